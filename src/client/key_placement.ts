@@ -1,16 +1,18 @@
-/** Tells by which client's hash the keys of a topic are placed. Commands, REST and stream programs all ask here. */
+/** Finds the partitioner that a topic uses. Commands, REST and stream applications all use {@link partitioningOf}. */
 
-import { spread } from "../core/collections/lists.ts";
 import { DecodeError } from "../core/errors.ts";
 import { latin1Of } from "../core/text/text_file.ts";
 import type { Cluster } from "./cluster.ts";
 import { fetchOnce } from "./consumer/fetch_once.ts";
 import type { FetchedRecord } from "./consumer/fetched.ts";
-import { BrokerError, UnreachableError } from "./errors.ts";
+import { BrokerError, NotServedError, UnreachableError } from "./errors.ts";
 import type { CommittedOffset } from "./group/group_offsets.ts";
 import { keyOf } from "./group/topic_partitions.ts";
 import { EARLIEST, LATEST, reachableOffsets } from "./offsets.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "./partitioner.ts";
+import { topicRights } from "./admin/access/rights.ts";
+import { topicConfigValues } from "./admin/configs.ts";
+import { AclOperation } from "../security/acl/names.ts";
 
 /** How many partitions are read, and how much of each. */
 const MAX_PARTITIONS = 16;
@@ -20,11 +22,6 @@ const FETCH_BYTES = 65_536;
 const FITTING_SHARE = 0.9;
 /** The odds against a hash that explains keys by chance, from which on it is taken as known. */
 const MIN_ODDS = 1_000;
-/** How many keys are tried with each number of partitions that a topic may have had. */
-const MAX_TRIED_KEYS = 200;
-/** The memory of {@link SeenKeys}, and what a key takes beside its bytes. */
-const MAX_SEEN_BYTES = 1024 * 1024;
-const ENTRY_BYTES = 100;
 
 export interface PlacedKey {
   readonly key: Uint8Array;
@@ -39,126 +36,101 @@ function groupedByKey(keys: readonly PlacedKey[]): PlacedKey[][] {
   return [...Map.groupBy(keys, ({ key }) => latin1Of(key)).values()];
 }
 
-/** The hash that explains most keys. Java's if none explains two thirds, so that chance does not decide. */
-export function commonestPartitioner(keys: readonly PlacedKey[], count: number): PartitionerName {
-  const strays = PARTITIONER_NAMES.map((hash) =>
-    keys.filter(({ key, partition }) => PARTITIONERS[hash](key, count) !== partition).length
-  );
-  const fewest = Math.min(...strays);
-  return 3 * fewest <= keys.length ? PARTITIONER_NAMES[strays.indexOf(fewest)]! : "java";
-}
-
-/** Remembers where the first keys were seen. That shows a key which has moved, also if no known hash has placed it. */
-export class SeenKeys {
-  readonly #partitions = new Map<string, number>();
-  #bytes = 0;
-  /** While a hash has placed all keys, none can have moved, and most keys need no look-up. */
-  #areAllHashed = true;
-
-  /** Notes a sample. `hash` is the one that explains most of it, among `count` partitions. */
-  add(keys: readonly PlacedKey[], hash: PartitionerName | null, count: number): void {
-    for (const { key, partition } of keys) {
-      const isHashed = hash !== null && PARTITIONERS[hash](key, count) === partition;
-      // A sample may show a new hash, by which known keys have moved.
-      if (this.#firstPartitionOf(key, partition) !== partition || !isHashed) this.#areAllHashed = false;
-    }
-  }
-
-  /** Whether `key` was seen in another partition. `isHashed` says that the hash of the other keys chooses this one. */
-  hasMoved(key: Uint8Array, partition: number, isHashed: boolean): boolean {
-    this.#areAllHashed &&= isHashed;
-    return !this.#areAllHashed && this.#firstPartitionOf(key, partition) !== partition;
-  }
-
-  #firstPartitionOf(key: Uint8Array, partition: number): number {
-    const name = latin1Of(key);
-    const first = this.#partitions.get(name);
-    if (first === undefined && this.#bytes < MAX_SEEN_BYTES) {
-      this.#partitions.set(name, partition);
-      this.#bytes += ENTRY_BYTES + name.length;
-    }
-    return first ?? partition;
-  }
-}
-
-/** The keys to examine. The positions of a group stand for the last keys that it has read. */
+/** The records to sample. The committed offsets of a group select the last records that it has read. */
 type Part = "newest" | "oldest" | readonly CommittedOffset[];
 
-/** What some keys of a topic show. */
-export interface TopicKeys {
-  readonly keys: readonly PlacedKey[];
-  /** The hashes that explain them. None if there are no keys. */
-  readonly hashes: readonly PartitionerName[];
-  /** Whether there are so many keys that no hash explains them by chance. */
-  readonly isPlain: boolean;
+interface Sampling {
+  readonly part?: Part | undefined;
+  /** Takes the sample even if the partitioner is known without one. */
+  readonly needsSample?: boolean;
+  /** Receives each sampled record. */
+  readonly onRecord?: ((record: FetchedRecord) => void) | undefined;
 }
 
-/** The cluster must have the metadata of `topic`. */
-export async function topicKeysOf(
+export interface Partitioning {
+  /** The sampled keys. */
+  readonly keys: readonly PlacedKey[];
+  /** The partitioners that the topic may use, in order of preference: all if it has no keys, none for a custom one. */
+  readonly hashes: readonly PartitionerName[];
+  /** Whether the topic config states `hashes`. */
+  readonly isConfigured: boolean;
+  /** Whether `hashes` is configured, or fits too many keys for a coincidence. */
+  readonly isConclusive: boolean;
+}
+
+export const NO_KEYS: Partitioning = {
+  keys: [],
+  hashes: PARTITIONER_NAMES,
+  isConfigured: false,
+  isConclusive: false,
+};
+
+/**
+ * Reads the topic config `key.partitioner`, or else one sample of the keys; Apache Kafka has no such config. The cluster
+ * must have the metadata of `topic`.
+ */
+export async function partitioningOf(
   cluster: Cluster,
   topic: string,
-  part: Part = "newest",
-): Promise<TopicKeys> {
+  sampling: Sampling = {},
+): Promise<Partitioning> {
   const count = cluster.known(topic)?.partitions.length ?? 0;
-  const keys = count > 1 ? await sampleKeys(cluster, topic, part) : [];
-  return keys.length === 0 ? { keys, hashes: [], isPlain: false } : judgedKeys(keys, count);
-}
-
-/** What `keys` show of a topic with `count` partitions. Without keys, all hashes explain them. */
-export function judgedKeys(keys: readonly PlacedKey[], count: number): TopicKeys {
-  // A key that comes often counts once.
-  const copies = groupedByKey(keys);
+  // A broker logs each denied request, so the permissions are checked first.
+  const allows = (await topicRights(cluster, [topic])).get(topic);
+  const config = allows?.(AclOperation.DESCRIBE_CONFIGS) === false
+    ? undefined
+    : await configOf(cluster, topic);
+  const isConfigured = config !== undefined && config !== "auto";
+  const isSampled = sampling.needsSample || (count > 1 && !isConfigured);
+  const keys = isSampled && allows?.(AclOperation.READ) !== false
+    ? await sampleKeys(cluster, topic, sampling)
+    : [];
+  // A repeated key counts once.
+  const distinct = groupedByKey(keys);
   const hashes = PARTITIONER_NAMES.filter((name) => {
-    const fitting = copies.filter((all) => {
-      const home = PARTITIONERS[name](all[0]!.key, count);
-      return all.some(({ partition }) => partition === home);
+    if (isConfigured) return name === config;
+    const fitting = distinct.filter((all) => {
+      const expected = PARTITIONERS[name](all[0]!.key, count);
+      return all.some(({ partition }) => partition === expected);
     });
-    return fitting.length >= FITTING_SHARE * copies.length;
+    return fitting.length >= FITTING_SHARE * distinct.length;
   });
-  return { keys, hashes, isPlain: count ** copies.length >= MIN_ODDS };
+  return { keys, hashes, isConfigured, isConclusive: isConfigured || count ** distinct.length >= MIN_ODDS };
 }
 
-/** The hash of a topic that has grown to `count` partitions, whose older keys it has placed among fewer. */
-export function hashOfGrown(keys: readonly PlacedKey[], count: number): PartitionerName | undefined {
-  const some = spread(groupedByKey(keys).map(([first]) => first!), MAX_TRIED_KEYS);
-  return PARTITIONER_NAMES.find((hash) => {
-    // A partition is the remainder of this number, so each key is read once.
-    const hashed = some.map(({ key, partition }) => ({ whole: PARTITIONERS[hash](key, 2 ** 32), partition }));
-    const older = hashed.filter(({ whole, partition }) => whole % count !== partition);
-    for (let former = 2; former < count; former++) {
-      const fitting = some.length -
-        older.filter(({ whole, partition }) => whole % former !== partition).length;
-      // Each key has two partitions that fit, and each former number is another try.
-      const chance = count * (1 / count + 1 / former) ** fitting;
-      if (fitting >= FITTING_SHARE * some.length && chance * MIN_ODDS <= 1) return true;
-    }
-    return false;
-  });
+async function configOf(cluster: Cluster, topic: string): Promise<string | undefined> {
+  try {
+    return (await topicConfigValues(cluster, [topic], "key.partitioner")).get(topic);
+  } catch (error) {
+    // Some Kafka-compatible servers lack DescribeConfigs.
+    if (error instanceof NotServedError) return undefined;
+    throw error;
+  }
 }
 
 /** The hashes that explain the keys of all these topics. */
-export function sharedHashes(topics: readonly TopicKeys[]): PartitionerName[] {
+export function sharedHashes(topics: readonly Partitioning[]): PartitionerName[] {
   return PARTITIONER_NAMES.filter((name) => topics.every(({ hashes }) => hashes.includes(name)));
 }
 
 /** The one way in which keys are placed. A hash that explains them does not count if many are in other partitions too. */
-export function placementOf({ keys, hashes }: TopicKeys): KeyPlacement {
+export function placementOf({ keys, hashes }: Partitioning): KeyPlacement {
   const copies = groupedByKey(keys);
   const together = copies.filter((all) => all.every(({ partition }) => partition === all[0]!.partition));
   return together.length < FITTING_SHARE * copies.length ? "other" : hashes[0] ?? "other";
 }
 
-/** How the newest keys of a topic are placed. Null if it has one partition, or no keys that the user may read. */
+/** The partitioner to show for a topic. Null if neither its config nor its keys show one. */
 export async function keyPlacementOf(cluster: Cluster, topic: string): Promise<KeyPlacement | null> {
-  const shown = await topicKeysOf(cluster, topic);
-  return shown.keys.length === 0 ? null : placementOf(shown);
+  const shown = await partitioningOf(cluster, topic);
+  return shown.keys.length === 0 && !shown.isConfigured ? null : placementOf(shown);
 }
 
 /** Copies of some keys of a topic whose metadata the client has. Partitions that cannot be read are left out. */
 export async function sampleKeys(
   cluster: Cluster,
   topic: string,
-  part: Part = "newest",
+  { part = "newest", onRecord }: Sampling = {},
 ): Promise<PlacedKey[]> {
   const places = (cluster.known(topic)?.partitions ?? []).map(({ index }) => ({ topic, partition: index }));
   const [starts, latest] = await Promise.all([
@@ -178,6 +150,7 @@ export async function sampleKeys(
         let count = 0;
         for (const record of (await fetchOnce(cluster, place, options)).records()) {
           if (++count > MAX_RECORDS || (read && record.offset >= end)) break;
+          onRecord?.(record);
           const { key, value, headers } = record;
           // librdkafka spreads the records with an empty key.
           if (!key?.length) continue;

@@ -10,7 +10,7 @@ import { parseHumanValue } from "./sources/human_values.ts";
 const POSITIVE = { min: 1 };
 const NOT_NEGATIVE = { min: 0 };
 
-const streamTable = {
+export const streamTable = {
   "application.id": text("As --application-id.", null),
   "auto.offset.reset": choice("Where a new application starts reading.", "earliest", {
     choices: ["earliest", "latest"],
@@ -27,6 +27,13 @@ const streamTable = {
   "fetch.max.bytes": int("The maximum bytes per fetch.", null, POSITIVE),
   "fetch.max.wait.ms": int("How long a fetch waits for records.", null, NOT_NEGATIVE),
   "heartbeat.interval.ms": int("How often an instance sends heartbeats.", null, POSITIVE),
+  "key.partitioner": choice(
+    "The partitioner of repartition topics. With auto, that of the joined topics.",
+    "auto",
+    {
+      choices: ["auto", "java", "librdkafka", "sarama"],
+    },
+  ),
   "linger.ms": int("How long a batch waits for more records.", null, NOT_NEGATIVE),
   "max.partition.fetch.bytes": int("The maximum bytes per partition in a fetch.", null, POSITIVE),
   "max.poll.interval.ms": int("How long a rebalance waits for an instance.", null, POSITIVE),

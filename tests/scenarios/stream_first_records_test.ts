@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
-import { PARTITIONERS } from "../../src/client/partitioner.ts";
+import { type PartitionerName, PARTITIONERS } from "../../src/client/partitioner.ts";
 import { encodeUtf8, textOf } from "../../src/core/bytes/bytes.ts";
 import { declared } from "../../src/stream/graph/program.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
@@ -38,31 +38,50 @@ function write(lab: StreamLab, [topic, text, hash]: Write, timestamp: number): P
   return lab.produce(topic, [{ key, value, timestamp, headers: [], partition: hash(key, PARTITIONS) }]);
 }
 
-/** Writes the records while the program runs. If it ends, runs the program that `correct` makes of its message. */
+interface Setup {
+  readonly instances?: number;
+  /** The config `key.partitioner` of the application, and that of its topics. */
+  readonly partitioner?: PartitionerName | null;
+  readonly ofTopics?: string;
+}
+
+const topologyWith = async (program: Program, moved: readonly string[] = []) =>
+  topologyOf(await declared(() => program(moved)), "app");
+
+/** Writes the records while the application runs. */
 async function run(
   program: Program,
   writes: readonly Write[],
-  { instances = 1, correct = (message: string) => message.match(/; read (.*) with/)![1]!.split('"') } = {},
+  { instances = 1, partitioner = null, ofTopics = "auto" }: Setup = {},
 ) {
   const lab = new StreamLab(realHost, 1);
-  const topologyWith = async (moved: readonly string[]) =>
-    topologyOf(await declared(() => program(moved)), "app");
   return await lab.run(async () => {
-    await lab.createTopics(["rows", "orders", "out"], PARTITIONS);
-    let [topology, message] = [await topologyWith([]), ""];
+    await lab.createTopics(["rows", "orders", "out"], PARTITIONS, { "key.partitioner": ofTopics });
     for (let count = 0; count < instances; count++) {
-      const { ended } = lab.start({ topology: await topologyWith([]) }, { mayFail: true });
-      void ended.then((error) => message ||= String(error ?? ""));
+      lab.start({ topology: await topologyWith(program), partitioner });
     }
     await lab.sleep(5_000);
     for (const [timestamp, one] of writes.entries()) {
       await write(lab, one, timestamp);
       await lab.sleep(300);
     }
-    if (message !== "") lab.start({ topology: topology = await topologyWith(correct(message)) });
-    await lab.untilDone(topology, 300);
+    await lab.untilDone(await topologyWith(program), 300);
     const results = (await lab.read("out")).map(({ key, value }) => `${textOf(key!)} ${textOf(value!)}`);
-    return { message, outcome: { results: results.sort(), warnings: lab.warnings } };
+    return { results: results.sort(), warnings: lab.warnings };
+  });
+}
+
+/** Runs `first` over one row and one order, and resolves with the error of the `next` start. */
+async function errorAfter(first: Program, next: Parameters<StreamLab["start"]>[0]): Promise<string> {
+  const lab = new StreamLab(realHost, 1);
+  const topology = await topologyWith(first);
+  return await lab.run(async () => {
+    await lab.createTopics(["rows", "orders", "out"], PARTITIONS);
+    for (const one of inTurn([apart[0]!], java, java)) await write(lab, one, 0);
+    const { instance } = lab.start({ topology });
+    await lab.untilDone(topology, 300);
+    await instance.stop();
+    return String(await lab.start(next, { mayFail: true }).ended);
   });
 }
 
@@ -71,41 +90,42 @@ const right = (keys: readonly string[]) => ({
   warnings: [],
 });
 
+const MISMATCH = /a key is not in the partition that the partitioner selects.*repartition\(\)/;
+
 for (const [kind, program] of Object.entries({ "a table": lookUp, "two streams": pairs })) {
-  Deno.test(`${kind}: a join ends before it misses a key, and its advice gives each result once`, async () => {
-    const cases = [[apart, librdkafka, java], [byChance, librdkafka, java], [
-      byChance,
-      java,
-      librdkafka,
-    ]] as const;
-    for (const [keys, ofRows, ofOrders] of cases) {
-      const { message, outcome } = await run(program, inTurn(keys, ofRows, ofOrders));
-      assert.match(message, /with stream\(topic\).repartition\(\), and add toTable\(\) for a table$/);
-      assert.deepEqual(outcome, right(keys));
+  Deno.test(`${kind}: a join counts keys of another partitioner, and its advice gives each result once`, async () => {
+    for (const keys of [apart, byChance]) {
+      const writes = inTurn(keys, librdkafka, java);
+      assert.match((await run(program, writes)).warnings.join(), MISMATCH);
+      assert.deepEqual(await run(() => program(["rows", "orders"]), writes), right(keys));
     }
   });
 }
 
-Deno.test("a join ends also if its first records have different keys", async () => {
-  const first: Write[] = [["rows", apart[0]!, librdkafka], ["orders", apart[1]!, java]];
-  const { outcome } = await run(lookUp, [...first, ...inTurn(apart.slice(2), librdkafka, java)]);
-  assert.deepEqual(outcome, {
-    ...right([]),
-    results: [`${apart[1]} "none"`, ...right(apart.slice(2)).results].sort(),
-  });
+Deno.test("keys are not counted if the topics are configured with a custom partitioner", async () => {
+  const writes = inTurn(apart, () => 1, () => 1);
+  assert.match((await run(lookUp, writes)).warnings.join(), /key.partitioner=custom/);
+  assert.deepEqual(await run(lookUp, writes, { ofTopics: "custom" }), right(apart));
 });
 
-Deno.test("a second producer among the first orders ends a join before its record", async () => {
-  const writes = apart.flatMap((key, at) => inTurn([key], librdkafka, at === 2 ? java : librdkafka));
-  assert.deepEqual((await run(lookUp, writes)).outcome, right(apart));
-});
+const withNewKeys = () => rekeyed().leftJoin(rows([]), second).to("out");
 
 Deno.test("new keys follow the first rows of a table, whichever instance reads these", async () => {
-  const program = () => rekeyed().leftJoin(rows([]), second).to("out");
-  for (const keys of [apart, byChance]) {
-    const found = await run(program, inTurn(keys, librdkafka, java), { instances: 3 });
-    assert.deepEqual(found, { message: "", outcome: right(keys) });
+  assert.deepEqual(await run(withNewKeys, inTurn(apart, librdkafka, java), { instances: 3 }), right(apart));
+});
+
+Deno.test("the partitioner is fixed before the first write, and a config states it if the keys cannot", async () => {
+  const writes = inTurn(byChance, librdkafka, java);
+  assert.match((await run(withNewKeys, writes)).warnings.join(), MISMATCH);
+  for (const setup of [{ partitioner: "librdkafka" }, { ofTopics: "librdkafka" }] as const) {
+    assert.deepEqual(await run(withNewKeys, writes, setup), right(byChance));
   }
+});
+
+Deno.test("a configured partitioner is refused if it would separate keys from their state", async () => {
+  const counts = () => rekeyed().groupByKey().count({ store: "n" }).to("out");
+  const error = await errorAfter(counts, { topology: await topologyWith(counts), partitioner: "sarama" });
+  assert.match(error, /key.partitioner is sarama, but store "n" is partitioned by java/);
 });
 
 Deno.test("the advice names the reset if orders on their way to a table were placed with its hash", async () => {
@@ -129,6 +149,6 @@ Deno.test("the advice names the reset if orders on their way to a table were pla
 });
 
 Deno.test("a table that has been read does not begin empty behind a repartition topic", async () => {
-  const found = run(lookUp, inTurn(byChance, librdkafka, java), { correct: () => ["orders", "rows"] });
-  await assert.rejects(found, /"rows-toTable" is new and begins empty.*sluice stream reset app/);
+  const error = await errorAfter(lookUp, { topology: await topologyWith(lookUp, ["orders", "rows"]) });
+  assert.match(error, /"rows-toTable" is new and begins empty.*sluice stream reset app/);
 });

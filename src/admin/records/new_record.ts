@@ -7,7 +7,7 @@ import type { ProducerRecord } from "../../client/producer/options.ts";
 import { fromBase64 } from "../../core/bytes/base64.ts";
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { isFields, membersOf, plainNumber, printExact } from "../../core/text/exact_json.ts";
-import { type RecordPart, SCHEMA_HEADERS } from "../../schemas/wire_format.ts";
+import type { RecordPart } from "../../schemas/wire_format.ts";
 import { partitionIndex, timestamp } from "../fields.ts";
 import {
   anyJson,
@@ -19,6 +19,7 @@ import {
   mapOf,
   named,
   nullable,
+  oneOf,
   optional,
   quoted,
   type Schema,
@@ -26,8 +27,11 @@ import {
   struct,
 } from "../schema.ts";
 import type { Origin } from "./originals.ts";
-import { isSameJson, keptInText, unlessEdited } from "./same_json.ts";
+import { keptInText, unlessEdited } from "./same_json.ts";
 import { schemaChoice } from "./schema_choice.ts";
+import { PARTITIONER_NAMES } from "../../client/partitioner.ts";
+import { fromOtherTools } from "./input/other_tools.ts";
+import { BINARY_PLACEHOLDERS } from "./record_fields.ts";
 
 /** A field of exported records. Nothing depends on it being valid, so it is described, but not checked. */
 const lenient = <T>({ json }: Schema<T>) => optional<T>({ json, read: (value) => value as T });
@@ -43,11 +47,10 @@ const bytesNote =
  */
 const READ_ONLY = "Part of records that were read; not used.";
 
-const COPY =
-  "Part of records that were read. Such a copy goes by its key if its partition does not fit here.";
+const COPY = "Part of records that were read. Without `keyHash`, the partitioner of that topic is looked up.";
 
 const decodedNote = (part: string) =>
-  `Part of records that were read. It is encoded with ${part}Schema if either was changed; otherwise the original bytes are stored.`;
+  `Part of records that were read. If it or ${part}Schema was changed, it is encoded again; otherwise the original bytes are stored.`;
 
 export const storedText = (part: string) =>
   lenient(string({
@@ -84,20 +87,29 @@ const newHeaders: typeof headerList = {
   },
 };
 
-/** A record to produce. */
-export const newRecord = named(
+export const keyHash = named(
+  "KeyHash",
+  struct({ name: oneOf(PARTITIONER_NAMES), partition: partitionIndex }, {
+    description:
+      "The partitioner that maps the key to this partition. A record that is sent again is partitioned by " +
+      "its key, unless its `partition` was changed.",
+  }),
+);
+
+const ownRecord = named(
   "NewRecord",
   struct({
     key: optional(anyJson({ description: `Decides on the partition unless one is given. ${bytesNote}` })),
-    keyBase64: optional(base64("key")),
+    keyBase64: optional(nullable(base64("key"))),
     keyText: storedText("key"),
     value: optional(anyJson({ description: `${bytesNote} A null is a tombstone.` })),
-    valueBase64: optional(base64("value")),
+    valueBase64: optional(nullable(base64("value"))),
     valueText: storedText("value"),
     keySchema: optional(schemaChoice),
     valueSchema: optional(schemaChoice),
     headers: optional(newHeaders),
     partition: optional(nullable(partitionIndex)),
+    keyHash: optional(nullable(keyHash)),
     timestamp: optional(nullable(timestamp)),
     topic: lenient(string({ description: COPY })),
     offset: lenient(integer({ description: COPY })),
@@ -115,13 +127,12 @@ export const newRecord = named(
     atLeastOne: ["value", "valueBase64"],
   }),
 );
-export type NewRecord = Infer<typeof newRecord>;
+export type NewRecord = Infer<typeof ownRecord>;
 
-/** A new record. Its key and value may already be bytes that were encoded with a schema. */
-export type ReadyRecord = Omit<NewRecord, "key" | "value"> & {
-  readonly key?: Json | Uint8Array | undefined;
-  readonly value?: Json | Uint8Array | undefined;
-  readonly warnings?: readonly string[];
+/** A record to produce, also as kcat or rpk prints it. */
+export const newRecord: typeof ownRecord = {
+  ...ownRecord,
+  read: (given) => ownRecord.read(fromOtherTools(given)),
 };
 
 /** Takes a warning about a field that is not stored as its author may expect. */
@@ -130,18 +141,40 @@ export type OnWarning = (text: string) => void;
 export const decodedField = (part: RecordPart) => part === "key" ? "decodedKey" : "decodedValue";
 
 /** Where a record was read or exported from; undefined for a new one. */
-export function originOf({ topic, partition, offset: given, timestamp }: ReadyRecord): Origin | undefined {
+export function originOf({ topic, partition, offset: given, timestamp }: NewRecord): Origin | undefined {
   const offset = plainNumber(given);
   if (typeof offset !== "number") return undefined;
   const name = typeof topic === "string" ? topic : undefined;
   return { topic: name, partition: partition ?? undefined, offset, timestamp: timestamp ?? undefined };
 }
 
+/** The fields that describe the key or the value. A placeholder for binary data counts as missing. */
+export function fieldsOf(given: NewRecord, part: RecordPart) {
+  const isKey = part === "key";
+  const value = isKey ? given.key : given.value;
+  const isBinary = value === (isKey ? BINARY_PLACEHOLDERS.key : BINARY_PLACEHOLDERS.value);
+  return {
+    isBinary,
+    value: isBinary ? undefined : value,
+    // jq gives null for a field that a record lacks.
+    base64: (isKey ? given.keyBase64 : given.valueBase64) ?? undefined,
+    text: isKey ? given.keyText : given.valueText,
+    decoded: isKey ? given.decodedKey : given.decodedValue,
+    choice: isKey ? given.keySchema : given.valueSchema,
+  };
+}
+
 /** The bytes of a key or value that is stored without encoding. Throws `InvalidValue`. */
-export function partBytes(given: ReadyRecord, part: RecordPart, onWarning?: OnWarning): Uint8Array | null {
-  const [value, base64, text] = part === "key"
-    ? [given.key, given.keyBase64, given.keyText]
-    : [given.value, given.valueBase64, given.valueText];
+export function partBytes(given: NewRecord, part: RecordPart, onWarning?: OnWarning): Uint8Array | null {
+  const { isBinary, value, base64, text } = fieldsOf(given, part);
+  if (base64 === undefined && isBinary) {
+    throw new InvalidValue(
+      `stands for binary data, but its bytes are missing; keep the field "${part}Base64" of the export`,
+    ).inside(part);
+  }
+  if (base64 === undefined && value === undefined && part === "value") {
+    throw new InvalidValue("is missing; expected value or valueBase64").inside(part);
+  }
   const kept = onWarning && text !== undefined && base64 === undefined ? keptInText(text, value) : null;
   if (kept !== null) onWarning!(`the ${part} ${kept}; to change it, remove ${part}Text`);
   return bytesOf(part, { value: unlessEdited(text, value), base64 }, onWarning);
@@ -149,7 +182,7 @@ export function partBytes(given: ReadyRecord, part: RecordPart, onWarning?: OnWa
 
 function bytesOf(
   name: RecordPart,
-  { value, base64 }: { readonly value: Json | Uint8Array | undefined; readonly base64: string | undefined },
+  { value, base64 }: { readonly value: Json | undefined; readonly base64: string | undefined },
   onWarning: OnWarning | undefined,
 ): Uint8Array | null {
   if (base64 !== undefined) {
@@ -161,7 +194,6 @@ function bytesOf(
     return bytes;
   }
   if (value === undefined || value === null) return null;
-  if (value instanceof Uint8Array) return value;
   const text = typeof value === "string" ? value : printExact(value);
   // Different keys would become one, and compaction would delete all but its last record.
   if (name === "key" && !text.isWellFormed()) {
@@ -180,7 +212,7 @@ function wellFormed(text: string, onWarning: OnWarning | undefined): string {
 const NO_HEADERS: NonNullable<ProducerRecord["headers"]> = [];
 
 /** Converts the headers of a JSON record to bytes. Throws `InvalidValue`. */
-export function headersOf({ headers }: ReadyRecord, onWarning?: OnWarning): typeof NO_HEADERS {
+export function headersOf({ headers }: NewRecord, onWarning?: OnWarning): typeof NO_HEADERS {
   return headers?.map(({ key, value, valueBase64: base64 }, index) => {
     try {
       return { key: wellFormed(key, onWarning), value: bytesOf("value", { value, base64 }, onWarning) };
@@ -188,31 +220,4 @@ export function headersOf({ headers }: ReadyRecord, onWarning?: OnWarning): type
       throw error instanceof InvalidValue ? error.inside(index).inside("headers") : error;
     }
   }) ?? NO_HEADERS;
-}
-
-/** Throws `InvalidValue` for an export whose key or value was edited in a field that its other fields would override. */
-export function checkEdit(given: ReadyRecord, part: RecordPart, hasSchema: boolean): void {
-  const [bytes, decoded] = [part === "key" ? "keyBase64" : "valueBase64", decodedField(part)] as const;
-  if (given[part] === undefined) return;
-  const isOverridden = given[bytes] !== undefined || (hasSchema && isReplaced(given, part));
-  if (!isOverridden || originOf(given) === undefined) return;
-  const others = [bytes, decoded].filter((name) => given[name] !== undefined).map((name) => `"${name}"`);
-  throw new InvalidValue(`conflicts with the exported ${part}; to store it, remove ${others.join(" and ")}`)
-    .inside(part);
-}
-
-/** Beside its decoded JSON, an export has the stored bytes: as text, or parsed if they are that JSON. */
-function isReplaced(given: ReadyRecord, part: RecordPart): boolean {
-  const [value, decoded] = [given[part], given[decodedField(part)]];
-  if (decoded === undefined || typeof value === "string") return false;
-  if (value === null) return true;
-  const isParsed = given.headers?.some(({ key }) => key === SCHEMA_HEADERS[part]);
-  return !isParsed && !isSameJson(printExact(decoded), printExact(value));
-}
-
-/** The warning about a key or value that is encoded from its decoded JSON, although its other fields differ; or null. */
-export function overriddenField(given: ReadyRecord, part: RecordPart): string | null {
-  const value = given[part];
-  if (value !== null && (value === undefined || given[`${part}Base64`] === undefined)) return null;
-  return `the field "${part}" was not used; "${decodedField(part)}" was stored instead`;
 }

@@ -1,12 +1,14 @@
-/** Looks up the originals of copies in the topic that they name, to tell what was edited. */
+/** Records that are about to be produced, and the originals of those that come from an export. */
 
 import type { Cluster } from "../../client/cluster.ts";
 import { fetchOnce } from "../../client/consumer/fetch_once.ts";
-import { BrokerError, UnreachableError } from "../../client/errors.ts";
+import { BrokerError } from "../../client/errors.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import { DecodeError } from "../../core/errors.ts";
+import type { KeyHash } from "./key_hash.ts";
+import type { FetchedRecord } from "../../client/consumer/fetched.ts";
 
-const FETCH_BYTES = 262_144;
+const FETCH_BYTES = 1_024;
 
 /** The place and time of the original of a record that was read or exported. */
 export interface Origin {
@@ -16,42 +18,36 @@ export interface Origin {
   readonly timestamp: ProducerRecord["timestamp"];
 }
 
-export type Copy = ProducerRecord & {
-  readonly origin?: Origin;
+/** A record from the input of a command or a REST request. */
+export type InputRecord = ProducerRecord & {
+  readonly origin?: Origin | undefined;
+  readonly keyHash?: KeyHash | undefined;
   /** Further partitions in which a tombstone is stored, because they have its key. */
   readonly alsoIn?: readonly number[];
+  /** How the stored record may differ from what its sender expects. */
+  readonly warnings?: readonly string[] | undefined;
 };
 
+export function withWarning<T extends Pick<InputRecord, "warnings">>(record: T, text: string): T {
+  return { ...record, warnings: [...record.warnings ?? [], text] };
+}
+
 /**
- * Tells for each copy whose original is in `topic` whether it still has that key. A record with another timestamp is not
- * the original: the copy then comes from another cluster. Originals that cannot be read are left out.
+ * Returns the original of a record if this cluster has it: the same timestamp at the same offset. A topic name alone
+ * proves nothing, because the export may come from another cluster or from a deleted topic.
  */
-export async function keptKeys(
-  cluster: Cluster,
-  topic: string,
-  copies: readonly Copy[],
-): Promise<Map<Origin, boolean>> {
-  const kept = new Map<Origin, boolean>();
-  const count = cluster.known(topic)?.partitions.length ?? 0;
-  for (const [partition, all] of Map.groupBy(copies, ({ origin }) => origin?.partition)) {
-    if (partition === undefined || partition >= count) continue;
-    const byOffset = Map.groupBy(all, ({ origin }) => origin!.offset);
-    let readTo = -1;
-    try {
-      for (const offset of [...byOffset.keys()].sort((a, b) => a - b)) {
-        if (offset <= readTo) continue;
-        const options = { offset, maxBytes: FETCH_BYTES, isolation: "read_uncommitted" } as const;
-        for (const stored of (await fetchOnce(cluster, { topic, partition }, options)).records()) {
-          readTo = stored.offset;
-          for (const { key, origin } of byOffset.get(stored.offset) ?? []) {
-            if ((origin!.timestamp ?? stored.timestamp) !== stored.timestamp) continue;
-            kept.set(origin!, key?.join() === stored.key?.join());
-          }
-        }
-      }
-    } catch (error) {
-      if (![BrokerError, UnreachableError, DecodeError].some((kind) => error instanceof kind)) throw error;
-    }
+export async function findOriginal(cluster: Cluster, { origin }: InputRecord): Promise<FetchedRecord | null> {
+  if (origin?.topic === undefined || origin.partition === undefined) return null;
+  const { topic, partition, offset, timestamp } = origin;
+  try {
+    await cluster.refresh([topic]);
+    if (partition >= (cluster.known(topic)?.partitions.length ?? 0)) return null;
+    const options = { offset, maxBytes: FETCH_BYTES, isolation: "read_uncommitted" } as const;
+    const stored = (await fetchOnce(cluster, { topic, partition }, options)).cursor().next();
+    return stored?.offset === offset && (timestamp ?? stored.timestamp) === stored.timestamp ? stored : null;
+  } catch (error) {
+    // The original was deleted, or the user may not read it.
+    if (error instanceof BrokerError || error instanceof DecodeError) return null;
+    throw error;
   }
-  return kept;
 }

@@ -4,6 +4,22 @@ import type { TopicPartition } from "../../client/leaders.ts";
 import { toBase64 } from "../../core/bytes/base64.ts";
 import { textOf } from "../../core/bytes/bytes.ts";
 import { decodedFields, type ReadableRecord } from "../../registry/reading/readable_records.ts";
+import type { RecordPart } from "../../schemas/wire_format.ts";
+import type { KeyHasher } from "./key_hash.ts";
+
+/**
+ * The fields `key` and `value` have these texts if the bytes are in base64. If they were missing, a filter such as
+ * `jq '{key, value}'` would make them null, and turn the record into a tombstone.
+ */
+export const BINARY_PLACEHOLDERS = {
+  key: "<binary: see keyBase64>",
+  value: "<binary: see valueBase64>",
+} as const;
+
+/** The partition that records are exported from. */
+export interface ExportedPartition extends TopicPartition {
+  readonly keyHashOf?: KeyHasher | undefined;
+}
 
 /**
  * A function that converts bytes to a JSON field. For text, the field is called `name`. For binary data, the field name
@@ -24,21 +40,31 @@ export function jsonBytes(name: string, bytes: Uint8Array | null): Record<string
 /** Returns the fields of a record for `printExact`: the original bytes, plus the values decoded with a schema. */
 export function recordFields(
   record: ReadableRecord,
-  { topic, partition }: TopicPartition,
+  { topic, partition, keyHashOf }: ExportedPartition,
   { show = jsonBytes, showHeader = jsonBytes }: {
     readonly show?: ShowBytes;
     readonly showHeader?: ShowBytes;
   } = {},
 ) {
+  const keyHash = record.key && keyHashOf?.(record.key, partition);
   return {
     topic,
     partition,
     offset: record.offset,
     timestamp: record.timestamp,
-    ...show("key", record.key),
-    ...show("value", record.value),
+    ...partFields("key", record.key, show),
+    ...partFields("value", record.value, show),
     ...decodedFields("key", record.decodedKey),
     ...decodedFields("value", record.decodedValue),
     headers: record.headers.map(({ key, value }) => ({ key, ...showHeader("value", value) })),
+    ...keyHash && { keyHash },
   };
+}
+
+function partFields(part: RecordPart, bytes: Uint8Array | null, show: ShowBytes): object {
+  const fields = show(part, bytes) as Readonly<Record<string, unknown>>;
+  const placeholder = BINARY_PLACEHOLDERS[part];
+  if (fields[part] === undefined) return { [part]: placeholder, ...fields };
+  // A text that equals the placeholder needs its bytes too, or it could not be imported.
+  return fields[part] === placeholder ? { ...fields, [`${part}Base64`]: toBase64(bytes!) } : fields;
 }

@@ -6,26 +6,24 @@
 
 import type { FetchedRecord } from "../../client/consumer/fetched.ts";
 import { decodeUtf8 } from "../../core/bytes/utf8.ts";
-import { printExact } from "../../core/text/exact_json.ts";
 import type { FoundSchema } from "../../registry/reading/found_schemas.ts";
 import type { Decoded, ReadableRecords, Reading } from "../../registry/reading/readable_records.ts";
 import type { RecordPart } from "../../schemas/wire_format.ts";
 import { isSameJson } from "./same_json.ts";
 
 /** A key or value that is stored as the bytes of its original, which name a schema. */
-export interface CopiedBytes {
+interface CopiedBytes {
   readonly part: RecordPart;
   readonly bytes: Uint8Array;
   readonly headers: FetchedRecord["headers"];
   /** The field `decodedKey` or `decodedValue` of the export. */
-  readonly decoded: unknown;
+  readonly json: string;
 }
 
-export interface Misreading {
-  readonly text: string;
-  /** Set if the bytes are known to differ from the JSON. Otherwise they could not be compared. */
-  readonly isRefused: boolean;
-}
+/** Why the bytes could not be compared, or the schema that decodes them to other JSON or not at all. */
+type Misreading =
+  | { readonly kind: "unchecked"; readonly text: string }
+  | { readonly kind: "different" | "unreadable"; readonly schema: FoundSchema };
 
 /** Bytes that name no schema are not decoded at all. */
 const NO_SCHEMA: Decoded = { json: null, schema: null, problem: "no schema has this id" };
@@ -51,17 +49,15 @@ export async function misreadings(
 }
 
 function misreading(
-  { part, decoded }: CopiedBytes,
+  { part, json: exported }: CopiedBytes,
   { json, schema, problem, isAtLimit }: Decoded,
 ): Misreading | null {
   if (schema === null || isAtLimit) {
     return {
       text: `the schema id of the ${part} could not be checked in this cluster (${problem})`,
-      isRefused: false,
+      kind: "unchecked",
     };
   }
-  if (json !== null && isSameJson(decodeUtf8(json, 0, json.length), printExact(decoded))) return null;
-  const text =
-    `differs from the bytes of the ${part}: it was edited, or schema id ${schema.id} names another schema in this cluster`;
-  return { text, isRefused: true };
+  if (json !== null && isSameJson(decodeUtf8(json, 0, json.length), exported)) return null;
+  return { kind: json === null ? "unreadable" : "different", schema };
 }

@@ -7,7 +7,7 @@ import { Transaction } from "../../client/transactions/transaction.ts";
 import { asError } from "../../core/errors.ts";
 import { PROGRAMS_TOPIC } from "../../protocol/records/stream_programs.ts";
 import { Problem, problemOf } from "../problem.ts";
-import type { Copy } from "./originals.ts";
+import type { InputRecord } from "./originals.ts";
 
 /** The transaction timeout in milliseconds, after which the brokers abort a transaction. */
 const TRANSACTION_TIMEOUT_MS = 30_000;
@@ -18,7 +18,7 @@ export type SendResult = RecordResult & { readonly outcome: "done" | "refused" |
 /** A record and the topic that it is for. */
 export interface Addressed {
   readonly topic: string;
-  readonly record: Copy;
+  readonly record: InputRecord;
 }
 
 /**
@@ -37,7 +37,7 @@ export function mustBeSendable(topic: string): void {
 export async function sendRecords(
   producer: Pick<Producer, "send">,
   topic: string,
-  records: readonly Copy[],
+  records: readonly InputRecord[],
 ): Promise<SendResult[]> {
   mustBeSendable(topic);
   const results = await Promise.all(records.map((record) => send(producer, { topic, record })));

@@ -106,7 +106,7 @@ export const describeTopic = operation({
     configs: list(configEntry),
     partitioner: nullable(oneOf([...PARTITIONER_NAMES, "other"], {
       description:
-        "The client whose hash has placed the newest keys. Null with one partition, without keys, or without READ.",
+        "The config `key.partitioner`, or else the partitioner of the newest keys. Null with one partition, without keys, or without READ.",
     })),
   }),
   async run(cluster, { topic }) {
@@ -115,17 +115,11 @@ export const describeTopic = operation({
     const [states, configs, partitioner] = await Promise.all([
       partitionStates(cluster, name, partitions),
       describeConfigs(cluster, { type: ResourceType.TOPIC, name }),
-      hasPlacement ? readablePlacement(cluster, name) : null,
+      hasPlacement ? keyPlacementOf(cluster, name) : null,
     ]);
     return { name, topicId, isInternal, partitions: states, configs, partitioner };
   },
 });
-
-/** Asks for the right first, because a broker logs each denial. */
-async function readablePlacement(cluster: Cluster, topic: string) {
-  const mayRead = (await topicRights(cluster, [topic])).get(topic)?.(AclOperation.READ) !== false;
-  return mayRead ? await keyPlacementOf(cluster, topic) : null;
-}
 
 export const describePartition = operation({
   name: "describePartition",

@@ -38,7 +38,7 @@ export async function runGroupConsume(
     throw new UsageError("--until and --group cannot be used together; use --exit or --count to stop");
   }
   // Creates the printer first, so that an invalid format throws before any connection is opened.
-  const print = recordPrinter(options);
+  const print = recordPrinter({ ...options, isTerminal: context.process.stdout.isTerminal });
   return await withInterrupts(context, async (interrupts) => {
     return await withCluster(options, context, async (cluster) => {
       // A group member can wait for a missing topic to be created. With --exit, a missing topic is an error instead.

@@ -27,10 +27,16 @@ import {
   unreadableText,
 } from "../../admin/records/unreadable.ts";
 import { statesOf } from "../../admin/records/fetch_with_states.ts";
+import { type KeyHasher, keyHasher } from "../../admin/records/key_hash.ts";
+import { partitioningOf } from "../../client/key_placement.ts";
+import { outlast } from "../../client/outlast.ts";
+import type { PartitionerName } from "../../client/partitioner.ts";
 
 const OUTPUT_BYTES = 256 * 1024;
 /** The maximum number of different record problems to report. */
 const MAX_TOLD = 20;
+/** How long the lookup of a partitioner is retried while brokers are down, in milliseconds. */
+const LOOKUP_TIMEOUT_MS = 120_000;
 
 /** Warns that the offset `from` no longer exists, and that reading continues at `to`. */
 export function tellReset(
@@ -61,6 +67,7 @@ export class RecordOutput {
   #filter: Filter | null = null;
   #unreadable: UnreadableRecords | undefined;
   readonly #cluster: Cluster;
+  readonly #partitioners = new Map<string, readonly PartitionerName[]>();
 
   constructor(cluster: Cluster, print: RecordPrinter, options: ConsumeOptions, context: CliContext) {
     this.#cluster = cluster;
@@ -117,6 +124,12 @@ export class RecordOutput {
     const stateAt = format === "json" && !committed
       ? await statesOf(this.#cluster.forSlowRequests, fetched)
       : null;
+    const { topic, partition } = fetched;
+    const place = {
+      topic,
+      partition,
+      keyHashOf: format === "json" ? await this.#keyHasherOf(topic) : undefined,
+    };
     const visit = (record: ReadableRecord) => {
       if (this.isFull || this.#isClosed || !isWanted(record)) {
         upTo = record.offset;
@@ -126,11 +139,7 @@ export class RecordOutput {
       if (isMatch) {
         const transaction = stateAt?.(record.offset);
         this.#left--;
-        this.#print(
-          this.#waiting,
-          record,
-          transaction ? { topic: fetched.topic, partition: fetched.partition, transaction } : fetched,
-        );
+        this.#print(this.#waiting, record, transaction ? { ...place, transaction } : place);
       } else if (isMatch === null) {
         this.#unreadable = addUnreadable(this.#unreadable, unreadableOf(record, fetched.partition));
       }
@@ -151,6 +160,24 @@ export class RecordOutput {
       });
     }
     return upTo;
+  }
+
+  /** The partitioner of a topic is looked up once, at its first records. Its number of partitions may change later. */
+  async #keyHasherOf(topic: string): Promise<KeyHasher> {
+    const cluster = this.#cluster.forSlowRequests;
+    if (!this.#partitioners.has(topic)) {
+      const { hashes } = await outlast(cluster.options, async () => {
+        await cluster.refresh([topic]);
+        return await partitioningOf(cluster, topic);
+      }, {
+        what: `find the partitioner of "${topic}"`,
+        timeoutMs: LOOKUP_TIMEOUT_MS,
+        isWanted: () => !this.#isClosed,
+      });
+      this.#partitioners.set(topic, hashes);
+    }
+    const count = (this.#cluster.known(topic) ?? cluster.known(topic))?.partitions.length ?? 0;
+    return keyHasher(this.#partitioners.get(topic)!, count);
   }
 
   /**

@@ -23,7 +23,7 @@ import { defaultPosition, endOfWaiting, hasEnds, isolationOf } from "./start.ts"
 
 export async function runConsume(options: ConsumeOptions, context: CliContext): Promise<number> {
   // Creates the printer first, so that an invalid format throws before any connection is opened.
-  const print = recordPrinter(options);
+  const print = recordPrinter({ ...options, isTerminal: context.process.stdout.isTerminal });
   return await withInterrupts(context, async (interrupts) => {
     return await withCluster(options, context, async (cluster) => {
       const points = await interrupts.orAsked(whereToBegin(cluster, options, context));

@@ -27,7 +27,7 @@ export function checkTogether(options: ProduceOptions): void {
 }
 
 function checkSchemas(options: ProduceOptions): void {
-  const { schema, message, keySchema, keyMessage, registry, format, keySeparator, tombstone } = options;
+  const { schema, message, keySchema, keyMessage, registry, format, tombstone } = options;
   const refuse = (name: string, wanted: string) => {
     throw new UsageError(`${name} requires ${wanted}`);
   };
@@ -44,12 +44,15 @@ function checkSchemas(options: ProduceOptions): void {
   if (options.unregistered && ((schema ?? keySchema) === undefined || registry !== undefined)) {
     refuse("--no-register", "--schema or --key-schema, and cannot be used with --registry");
   }
-  const hasKeys = format === "json" || tombstone ||
-    (keySeparator ?? options.key ?? options.keyColumn) !== undefined;
-  if (keySchema !== undefined && !hasKeys) {
+  if (keySchema !== undefined && !hasKeys(options)) {
     refuse(
       "--key-schema",
       "records with keys; pass one of --key, --key-column, --key-separator, --tombstone or --format json",
     );
   }
+}
+
+/** Whether the records of the input can have keys. */
+export function hasKeys({ format, tombstone, keySeparator, key, keyColumn }: ProduceOptions): boolean {
+  return format === "json" || tombstone || (keySeparator ?? key ?? keyColumn) !== undefined;
 }

@@ -48,7 +48,7 @@ const flags = {
   format: withDefault(
     option("-o", "--format", choice(["line", "json", "csv"], { metavar: "FORMAT" }), {
       description:
-        message`Each line is a value (line, the default), or an object with value and optionally key, headers, partition and timestamp (json). Records from a topic with another number of partitions go by their keys. JSON may also be an array of such objects. With csv, each row becomes a JSON object with the names of the header line.`,
+        message`Each line is a value (line, the default), or an object with value and optionally key, headers, partition and timestamp (json). The exports of consume, kcat -J and rpk are accepted. JSON may also be an array of such objects. With csv, each row becomes a JSON object with the names of the header line.`,
     }),
     "line" as const,
   ),
@@ -86,7 +86,7 @@ const flags = {
   partitioner: optional(
     option("--partitioner", choice(PARTITIONER_CHOICES, { metavar: "CLIENT" }), {
       description:
-        message`Place keys with the hash of java, librdkafka (kcat, Confluent's Python and .NET clients) or sarama. The default is java, or the hash that the keys of a compacted topic have. With keep, JSON records stay in the partitions that they name.`,
+        message`Partition all records by key, with the partitioner of java, librdkafka (kcat, Confluent's Python and .NET clients) or sarama. The default is the topic's partitioner, then that of an exported record, then java. With keep, JSON records stay in the partitions that they name.`,
     }),
   ),
   delayMs: optional(option("--delay", delay, {

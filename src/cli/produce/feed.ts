@@ -1,18 +1,17 @@
 /** Turns the lines of the input into records, and hands them to the producer in their order. */
 
 import type { Expiry } from "../../admin/records/expiry.ts";
-import type { Copy } from "../../admin/records/originals.ts";
+import type { InputRecord } from "../../admin/records/originals.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { Producer } from "../../client/producer/producer.ts";
 import { Delays } from "../../client/share/due_time.ts";
 import { UsageError } from "../../core/errors.ts";
 import { humanBytes } from "../../core/text/amounts.ts";
 import type { CliContext } from "../context.ts";
-import type { Draft } from "../shared/records/draft.ts";
-import { type Lines, TOO_LONG, UnreadableRest } from "../shared/records/lines.ts";
+import { type Draft, isEncoded } from "../../admin/records/input/json_part.ts";
+import { type Line, type Lines, TOO_LONG, UnreadableRest } from "../shared/records/lines.ts";
 import type { Interrupts } from "../shared/terminal/interrupt.ts";
 import type { ProduceOptions } from "./command.ts";
-import type { CopyCheck } from "./copies.ts";
 import { countIfMoved, countWarning, type Oddities } from "./oddities.ts";
 import type { Placing } from "./placing.ts";
 import type { RecordMaker } from "./records.ts";
@@ -21,10 +20,9 @@ import type { Tally } from "./tally.ts";
 
 /** The command sends this many input lines, and then yields to the event loop. */
 const LINES_PER_TURN = 5_000;
-/** The most input that the first copies are held back with. */
-const MAX_HELD_BYTES = 32 * 1024 * 1024;
 
-const UNINTERRUPTED: Pick<Interrupts, "asked" | "orAsked"> = { asked: false, orAsked: (work) => work };
+/** Whether a line is only an opening brace or bracket. */
+const opensJson = (line: Uint8Array) => line.length === 1 && (line[0] === 0x7b || line[0] === 0x5b);
 
 /** The objects that the functions for sending records share. */
 export interface Sending {
@@ -45,109 +43,144 @@ export interface Input {
   readonly oddities: Oddities;
   /** Encodes keys and values with their schemas; null if no schema is used. */
   readonly writer: RecordWriter | null;
-  readonly copies: CopyCheck | null;
   readonly placing: Placing;
   readonly interrupts: Interrupts;
 }
 
 /** Sends lines until the input ends or the command is stopped. */
-export async function feed(sending: Sending, producer: Producer, input: Input): Promise<void> {
-  const { options: { rate }, context: { platform: { clock, timers } }, tally } = sending;
-  const { lines, maxLineBytes, make, needsKeys, writer, placing, interrupts } = input;
-  const send = senderOf(sending, producer, input);
-  const startMs = clock.monotonicMs();
-  /** Waits until `--rate` allows the record of a line. */
-  const pace = async (number: number) => {
-    const waitMs = startMs + ((number - 1) * 1000) / rate! - clock.monotonicMs();
-    if (waitMs > 0) await interrupts.orAsked(timers.sleep(waitMs));
-  };
-  /** The records that still have to be checked or encoded with a schema, by line number. That is done for many at once. */
-  const drafts = new Map<number, Draft>();
-  /** Whether the drafts wait for more. Copies can, while other drafts may point into the read buffer. */
-  const areHeld = () =>
-    placing.isLearning && drafts.values().next().value?.origin !== undefined && tally.bytes < MAX_HELD_BYTES;
-  const sendDrafts = async () => {
-    if (drafts.size === 0) return;
-    // Held copies may have been read long ago, and a group may have committed them since.
-    const waiting = areHeld() && rate === undefined ? UNINTERRUPTED : interrupts;
-    const [numbers, given] = [[...drafts.keys()], [...drafts.values()]];
-    drafts.clear();
-    for (const [index, record] of (await waiting.orAsked(prepared(given, input)) ?? []).entries()) {
-      if (rate !== undefined && !interrupts.asked) await pace(numbers[index]!);
-      if (typeof record === "string") tally.onFailure(`${lines.unit} ${numbers[index]}: ${record}`);
-      const taken = typeof record === "string" || waiting.asked ? undefined : send(record);
-      if (taken !== undefined) await waiting.orAsked(taken);
-    }
-  };
-  const fill = async () => {
-    if (!areHeld()) await sendDrafts();
-    const filled = lines.fill();
-    if (areHeld() && !await interrupts.orAsked(placing.waitForMore(drafts.values(), filled))) {
-      await sendDrafts();
-    }
-    return await interrupts.orAsked(filled);
-  };
-  let number = 0;
-  while (await fill()) {
-    for (let line = lines.next(); line !== undefined; line = lines.next()) {
-      number++;
-      if (line === TOO_LONG) {
-        tally.onFailure(`${lines.unit} ${number} is longer than ${humanBytes(maxLineBytes)}`);
-        continue;
-      }
-      if (rate !== undefined && writer === null) await pace(number);
-      if (interrupts.asked) return;
-      let record: Draft | null;
-      try {
-        if (line instanceof UsageError) throw line;
-        tally.bytes += line.length;
-        record = make(line);
-        if (needsKeys && record?.key === null) {
-          throw new UsageError("missing key; a compacted topic needs one (INVALID_RECORD)");
-        }
-        if (record?.value === null) placing.checkKey(record.key);
-      } catch (error) {
-        if (!(error instanceof UsageError)) throw error;
-        if (!areHeld()) await sendDrafts();
-        const reason = `${lines.unit} ${number}: ${error.message}`;
-        if (error instanceof UnreadableRest) tally.unread = reason;
-        else tally.onFailure(reason);
-        continue;
-      }
-      if (record === null) continue;
-      if (writer !== null) {
-        if (drafts.set(number, record).size === LINES_PER_TURN) await sendDrafts();
-        continue;
-      }
-      const taken = send(record as Copy);
-      if (taken !== undefined) await interrupts.orAsked(taken);
-      if (number % LINES_PER_TURN === 0) await timers.yield();
-    }
-  }
+export function feed(sending: Sending, producer: Producer, input: Input): Promise<void> {
+  return new Feeder(sending, producer, input).run();
 }
 
-/** Checks, encodes and places drafts. The result has a record for each, or the reason why it is refused. */
-async function prepared(
-  drafts: readonly Draft[],
-  { copies, writer, placing, oddities }: Input,
-): Promise<(Copy | string)[]> {
-  const refusals = await copies?.refusals(drafts, (text) => countWarning(oddities, text));
-  const written = (await writer!.write(drafts)).map((one, index) => refusals?.get(drafts[index]!) ?? one);
-  const placed = (await placing.placed(written.filter((one) => typeof one !== "string"))).values();
-  return written.map((one) => typeof one === "string" ? one : placed.next().value!);
+class Feeder {
+  readonly #sending: Sending;
+  readonly #input: Input;
+  readonly #send: ReturnType<typeof senderOf>;
+  readonly #startMs: number;
+  /** The records that wait to be encoded with a schema, by line number. That is done for many at once. */
+  readonly #drafts = new Map<number, Draft>();
+  /** The number of the current line. */
+  #number = 0;
+
+  constructor(sending: Sending, producer: Producer, input: Input) {
+    this.#sending = sending;
+    this.#input = input;
+    this.#send = senderOf(sending, producer, input);
+    this.#startMs = sending.context.platform.clock.monotonicMs();
+  }
+
+  async run(): Promise<void> {
+    const { lines, interrupts } = this.#input;
+    while (await interrupts.orAsked(lines.fill())) {
+      while (!interrupts.asked) {
+        const wait = this.#takeLines();
+        if (wait === undefined) break;
+        await interrupts.orAsked(wait);
+      }
+      if (interrupts.asked) return;
+      // Drafts may point into the read buffer.
+      await interrupts.orAsked(this.#sendDrafts());
+    }
+  }
+
+  /** Sends the buffered lines until one has to wait. It is not async, because runtimes optimize such loops less. */
+  #takeLines(): Promise<void> | undefined {
+    const { lines } = this.#input;
+    for (let line = lines.next(); line !== undefined; line = lines.next()) {
+      this.#number++;
+      const wait = this.#take(line);
+      if (wait !== undefined) return wait;
+      if (this.#number % LINES_PER_TURN === 0) return this.#sending.context.platform.timers.yield();
+    }
+    return undefined;
+  }
+
+  #take(line: Line): Promise<void> | undefined {
+    if (line === TOO_LONG) {
+      const { lines, maxLineBytes } = this.#input;
+      return void this.#sending.tally.onFailure(
+        `${lines.unit} ${this.#number} is longer than ${humanBytes(maxLineBytes)}`,
+      );
+    }
+    if (line instanceof UsageError) return this.#refuse(line);
+    let record: Draft | null;
+    try {
+      record = this.#draftOf(line);
+    } catch (error) {
+      if (error instanceof UsageError) return this.#refuse(error);
+      throw error;
+    }
+    if (record === null) return undefined;
+    if (this.#drafts.size === 0 && isEncoded(record)) return this.#sendInTime(record, this.#number);
+    return this.#drafts.set(this.#number, record).size === LINES_PER_TURN ? this.#sendDrafts() : undefined;
+  }
+
+  #draftOf(line: Uint8Array): Draft | null {
+    const { make, needsKeys, placing, oddities } = this.#input;
+    const { tally, options } = this.#sending;
+    tally.bytes += line.length;
+    if (this.#number === 1) oddities.isIndentedJson = options.format === "line" && opensJson(line);
+    const record = make(line);
+    if (needsKeys && record?.key === null) {
+      throw new UsageError("missing key; a compacted topic needs one (INVALID_RECORD)");
+    }
+    if (record?.value === null) placing.checkKey(record.key);
+    return record;
+  }
+
+  /** Reports the current line, after any errors of earlier lines. */
+  async #refuse(error: UsageError): Promise<void> {
+    const { tally } = this.#sending;
+    await this.#sendDrafts();
+    const reason = `${this.#input.lines.unit} ${this.#number}: ${error.message}`;
+    if (error instanceof UnreadableRest) tally.unread = reason;
+    else tally.onFailure(reason);
+  }
+
+  async #sendDrafts(): Promise<void> {
+    if (this.#drafts.size === 0) return;
+    const { lines, writer, interrupts } = this.#input;
+    const numbers = [...this.#drafts.keys()];
+    const records = await writer!.write([...this.#drafts.values()]);
+    this.#drafts.clear();
+    for (const [index, record] of records.entries()) {
+      if (interrupts.asked) return;
+      if (typeof record === "string") {
+        this.#sending.tally.onFailure(`${lines.unit} ${numbers[index]}: ${record}`);
+        continue;
+      }
+      const wait = this.#sendInTime(record, numbers[index]!);
+      if (wait !== undefined) await wait;
+    }
+  }
+
+  #sendInTime(record: InputRecord, number: number): Promise<void> | undefined {
+    const { rate } = this.#sending.options;
+    return rate === undefined
+      ? this.#send(record)
+      : this.#sendAt(record, this.#startMs + ((number - 1) * 1000) / rate);
+  }
+
+  async #sendAt(record: InputRecord, dueMs: number): Promise<void> {
+    const { clock, timers } = this.#sending.context.platform;
+    const waitMs = dueMs - clock.monotonicMs();
+    if (waitMs > 0) await timers.sleep(waitMs);
+    if (!this.#input.interrupts.asked) await this.#send(record);
+  }
 }
 
 /** Returns a function that sends a record. The caller must wait for its promise. */
 function senderOf(
   { cluster, options: { topic, delayMs }, context, tally }: Sending,
   producer: Producer,
-  { expiry, oddities, placing }: Input,
-): (record: Copy) => Promise<void> | undefined {
+  { expiry, oddities, placing, interrupts }: Input,
+): (record: InputRecord) => Promise<void> | undefined {
   const { clock } = context.platform;
   const delays = new Delays(cluster);
-  const send = (record: Copy) => {
+  const send = (record: InputRecord) => {
     const timed = delayMs === undefined ? record : delays.delayed(record, delayMs);
     tally.underWay++;
+    if (record.value === null) tally.tombstones++;
     if (timed.timestamp !== undefined && expiry.isExpired(timed.timestamp, clock.wallMs())) {
       oddities.expired.count++;
       oddities.expired.limit = expiry.limit;
@@ -158,13 +191,23 @@ function senderOf(
       placing.isRestored(record) ? countIfMoved(record.origin!, oddities) : undefined,
     );
   };
-  const sendEverywhere = async (record: Copy) => {
+  const sendEverywhere = async (record: InputRecord) => {
     await send(record);
     for (const partition of record.alsoIn!) await send({ ...record, partition });
   };
-  return (given) => {
-    if (placing.isSuperseded(given)) return void oddities.superseded++;
-    const record = placing.inTable(given);
+  const sendAfter = async (lookUp: Promise<void>, given: InputRecord) => {
+    await lookUp;
+    if (!interrupts.asked) await placeAndSend(given);
+  };
+  const placeAndSend = (given: InputRecord): Promise<void> | undefined => {
+    const lookUp = placing.lookUp(given);
+    if (lookUp !== undefined) return sendAfter(lookUp, given);
+    const record = placing.placed(given);
+    if (placing.isSuperseded(record)) return void oddities.superseded++;
+    if (record.warnings !== undefined) {
+      for (const text of record.warnings) countWarning(oddities, text);
+    }
     return record.alsoIn === undefined ? send(record) : sendEverywhere(record);
   };
+  return placeAndSend;
 }

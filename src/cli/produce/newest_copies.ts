@@ -3,7 +3,7 @@
  * it has grown, or had several kinds of clients. The copy joins these, but its input has them in any order.
  */
 
-import type { Copy } from "../../admin/records/originals.ts";
+import type { InputRecord } from "../../admin/records/originals.ts";
 import { latin1Of } from "../../core/text/text_file.ts";
 
 /** The memory for about a million keys. Further keys keep the order of the input. */
@@ -11,15 +11,15 @@ const MAX_BYTES = 128 * 1024 * 1024;
 const ENTRY_BYTES = 100;
 
 export class NewestCopies {
-  /** The last copy that was sent, by its source topic and key. */
+  /** The last copy that was sent, by its source topic, target partition and key. */
   readonly #sent = new Map<string, { readonly partition: number; readonly timestamp: number | bigint }>();
   #bytes = 0;
 
   /** Whether a newer copy with this key, from another partition, has been sent. If not, this one counts as sent. */
-  isSuperseded({ key, origin }: Copy): boolean {
+  isSuperseded({ key, origin }: InputRecord, targetPartition: number): boolean {
     const { topic = "", partition, timestamp } = origin ?? {};
     if (key === null || partition === undefined || timestamp === undefined) return false;
-    const name = `${topic}/${latin1Of(key)}`;
+    const name = `${topic}/${targetPartition}/${latin1Of(key)}`;
     const last = this.#sent.get(name);
     if (last !== undefined && last.partition !== partition && last.timestamp > timestamp) return true;
     if (last === undefined) this.#bytes += ENTRY_BYTES + name.length;

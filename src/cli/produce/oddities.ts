@@ -12,22 +12,34 @@ export type Oddities = Record<TransactionState, number> & {
   readonly warnings: Map<string, number>;
   /** The number of exported records that were stored at another place than their originals. */
   moved: number;
+  /** Whether lines of text begin like indented JSON. */
+  isIndentedJson: boolean;
   /** The number of copies that were left out, because they would have replaced newer ones. */
   superseded: number;
   /** The number of records that retention may delete at once, and the limit that they are older than. */
   readonly expired: { count: number; limit: string };
 };
 
+const INDENTED = "warning: the input looks like JSON over several lines, but each line is a record; " +
+  'use "jq -c" to put each value on one line, or --whole to send the input as one record';
+
 export const noOddities = (): Oddities => ({
   aborted: 0,
   pending: 0,
   warnings: new Map(),
   moved: 0,
+  isIndentedJson: false,
   superseded: 0,
   expired: { count: 0, limit: "" },
 });
 
-export function countWarning({ warnings }: Oddities, text: string): void {
+/** The most different warnings. Some quote data, so each record could have its own. */
+const MAX_WARNINGS = 20;
+
+export function countWarning({ warnings }: Oddities, given: string): void {
+  const text = warnings.size < MAX_WARNINGS || warnings.has(given)
+    ? given
+    : "further warnings were suppressed";
   warnings.set(text, (warnings.get(text) ?? 0) + 1);
 }
 
@@ -45,9 +57,10 @@ export function countIfMoved(origin: Origin, oddities: Oddities): RecordCallback
 }
 
 export async function warnOfOddities(
-  { aborted, pending, warnings, moved, superseded, expired }: Oddities,
+  { aborted, pending, warnings, moved, superseded, expired, isIndentedJson }: Oddities,
   context: CliContext,
 ): Promise<void> {
+  if (isIndentedJson) await sayLine(context, INDENTED);
   for (const [text, count] of warnings) {
     await sayLine(context, `warning: in ${counted(count, "record")}, ${text}`);
   }

@@ -4,9 +4,10 @@ import type { ProducerRecord } from "../../client/producer/options.ts";
 import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
 import { indexOfBytes, isSameList } from "../../core/collections/lists.ts";
-import { type Draft, JsonPart, NO_SCHEMAS } from "../shared/records/draft.ts";
+import { type Draft, JsonPart, NO_SCHEMAS } from "../../admin/records/input/json_part.ts";
 import { jsonRecord } from "../shared/records/json_record.ts";
-import { countWarning, noOddities } from "./oddities.ts";
+import { noOddities } from "./oddities.ts";
+import { ExportReader } from "../shared/records/export_reader.ts";
 
 /**
  * Describes how input lines become records: the format of a line, and the key, headers and partition that all records
@@ -51,19 +52,22 @@ export function recordMaker(
   const valueOf = bytesMaker(orNull, schemas.value);
   // CSV is handled as JSON here, because its rows have already been converted to JSON.
   if (format.format !== "line") {
-    const warnings = new Set<string>();
-    const reading = { onWarning: (text: string) => void warnings.add(text), takesChoices: true };
-    return (line) => {
+    const reading = { hasRegistry: true };
+    const exports = schemas.key || schemas.value ? null : new ExportReader();
+    const parse = (line: Uint8Array) => {
       const text = textOf(line);
       if (text === null) throw new UsageError("invalid UTF-8; expected JSON in UTF-8");
       if (text.trim() === "") return null;
-      warnings.clear();
       const record = jsonRecord(text, schemas, reading);
       const { transaction } = record;
       if (transaction === "aborted" || transaction === "pending") oddities[transaction]++;
-      if (transaction === "aborted") return null;
-      for (const warning of warnings) countWarning(oddities, warning);
-      return hasCommon ? { ...common, ...record, headers: [...headers, ...record.headers] } : record;
+      return transaction === "aborted" ? null : record;
+    };
+    return (line) => {
+      const record = exports?.read(line) ?? parse(line);
+      return record !== null && hasCommon
+        ? { ...record, ...common, headers: [...headers, ...record.headers] }
+        : record;
     };
   }
   if (format.tombstone) return (line) => ({ ...common, key: keyOf(line), value: null });

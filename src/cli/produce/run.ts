@@ -2,27 +2,28 @@
 
 import { readableTopicConfigs } from "../../admin/configs/operations.ts";
 import { expiryOf } from "../../admin/records/expiry.ts";
-import { isCompacted } from "../../admin/records/partitioner.ts";
+import { isCompacted } from "../../admin/records/input/target.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { Delays } from "../../client/share/due_time.ts";
-import { humanBytes, withCommas } from "../../core/text/amounts.ts";
+import { counted, humanBytes, withCommas } from "../../core/text/amounts.ts";
 import { withCluster } from "../shared/connection/connect.ts";
-import { type CliContext, complain, ExitCode, say, tell } from "../context.ts";
+import { type CliContext, complain, ExitCode, say, sayLine, tell } from "../context.ts";
 import { CommandError } from "../exit.ts";
-import { openSource } from "../shared/terminal/input.ts";
+import { openSource, type Source } from "../shared/terminal/input.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import { showProgress } from "../shared/terminal/progress.ts";
 import { checkTogether } from "./check_options.ts";
 import type { ProduceOptions } from "./command.ts";
 import { feed, type Input, type Sending } from "./feed.ts";
 import { givenLines, readLines } from "./input.ts";
-import type { ByteSource, Lines } from "../shared/records/lines.ts";
+import type { Lines } from "../shared/records/lines.ts";
 import { producerOptions } from "../shared/records/producer_flags.ts";
-import { countWarning, noOddities, warnOfOddities } from "./oddities.ts";
+import { noOddities, warnOfOddities } from "./oddities.ts";
 import { Placing } from "./placing.ts";
 import { recordMaker } from "./records.ts";
 import { Tally } from "./tally.ts";
 import { beginTransaction, endTransaction, orAbort } from "./transaction.ts";
+import { checkSchemaIds, keyScanOf } from "./input_file.ts";
 
 /**
  * The producer's batch size. It is larger than the client library's default, because a tool in a pipe needs throughput
@@ -81,7 +82,8 @@ export async function runProduce(options: ProduceOptions, context: CliContext): 
       ExitCode.INTERRUPTED,
     );
   }
-  await tell(context, `${withCommas(tally.stored)} record${tally.stored === 1 ? "" : "s"} stored`);
+  const tombstones = tally.tombstones === 0 ? "" : `, including ${counted(tally.tombstones, "tombstone")}`;
+  await tell(context, `${counted(tally.stored, "record")} stored${tombstones}`);
   return isInterrupted ? ExitCode.INTERRUPTED : ExitCode.DONE;
 }
 
@@ -91,18 +93,16 @@ function isTyped({ file, values, template, whole }: ProduceOptions, { process }:
 }
 
 /** Sends all lines. Resolves with true if the user interrupted the command. */
-async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<boolean> {
+async function sendAll(sending: Sending, source: Source | Lines): Promise<boolean> {
   const { cluster, options, context } = sending;
   const schemas = { key: options.keySchema !== undefined, value: options.schema !== undefined };
   // The schema code is loaded only when needed, because most users have no schemas.
   const writer = schemas.key || schemas.value || options.format === "json"
     ? new (await import("./schemas.ts")).RecordWriter(cluster, options, context)
     : null;
-  const copies = options.format === "json"
-    ? new (await import("./copies.ts")).CopyCheck(cluster, options, context)
-    : null;
   const interrupts = listenForInterrupts(context);
   const oddities = noOddities();
+  let placing: Placing | undefined;
   try {
     // The schemas come first, because the look-up of the topic may create it.
     if (writer !== null) await interrupts.orAsked(writer.open());
@@ -119,13 +119,14 @@ async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<bo
     const maxRecordBytes = Number(configs.get("max.message.bytes") ?? MAX_RECORD_BYTES);
     const hasJson = options.format !== "line" || writer !== null;
     const maxLineBytes = maxRecordBytes * (hasJson ? JSON_GROWTH : 1);
-    const onWarning = (text: string) => countWarning(oddities, text);
-    const placing = await interrupts.orAsked(Placing.open({ ...sending, onWarning, interrupts }, configs));
+    const file = options.format === "json" && "part" in source && source.part() !== null
+      ? { options, context, maxLineBytes, make: recordMaker(options, schemas) }
+      : null;
+    const scan = file && keyScanOf(file);
+    placing = await interrupts.orAsked(Placing.open({ cluster, options, configs, scan, interrupts }));
     if (placing === undefined) return true;
-    if (copies !== null && "read" in source) {
-      const examined = copies.examineFile(recordMaker(options, schemas), maxLineBytes);
-      await interrupts.orAsked(examined.then((sample) => placing.learn(sample)));
-    }
+    // A transaction is aborted after an error, and needs no check.
+    if (file !== null && !options.transaction) await interrupts.orAsked(checkSchemaIds(file, writer!));
     if (writer !== null && !interrupts.asked) await interrupts.orAsked(writer.register());
     if (interrupts.asked) return true;
     const lines = "read" in source ? await readLines(source, options, maxLineBytes) : source;
@@ -137,14 +138,13 @@ async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<bo
       expiry: expiryOf(configs),
       oddities,
       writer,
-      copies,
       placing,
       interrupts,
     });
   } finally {
     interrupts.release();
     writer?.close();
-    copies?.close();
+    for (const note of placing?.notes ?? []) await sayLine(context, note);
     await warnOfOddities(oddities, context);
   }
 }
@@ -159,7 +159,6 @@ async function sendLines(sending: Sending, maxRecordBytes: number, input: Input)
   const producer = new Producer(cluster, {
     ...producerOptions(options),
     ...(transaction === undefined ? {} : { transaction }),
-    partitioner: input.placing.partitionOf,
     batchBytes: BATCH_BYTES,
     maxRequestBytes: Math.max(maxRecordBytes, MAX_RECORD_BYTES),
     lingerMs: LINGER_MS,

@@ -1,27 +1,27 @@
-/** Writes keys and values with the schemas of `sluice produce --schema` and `--key-schema`. */
+/** Finds the schemas of `sluice produce`: those of `--schema` and `--key-schema`, and those that records name. */
 
-import { compareCopies, type Copy, type Original } from "../../admin/records/copies.ts";
+import { encodeDrafts, type Encoding, SchemaMismatch } from "../../admin/records/input/encode.ts";
+import type { InputRecord } from "../../admin/records/originals.ts";
+import { InvalidValue } from "../../admin/schema.ts";
 import { remoteSchema, type SchemaChoice } from "../../admin/records/schema_choice.ts";
 import { RegistryError } from "../../registry/errors.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import type { ProducerRecord } from "../../client/producer/options.ts";
 import { UsageError } from "../../core/errors.ts";
 import type { FencedSchema } from "../../registry/fence/fenced_schema.ts";
-import { checkWriter, encoded, whyNotEncoded, type Writer } from "../../registry/fence/record_encoder.ts";
+import { checkWriter, type Writer } from "../../registry/fence/record_encoder.ts";
 import { contextOf, DEFAULT_CONTEXT } from "../../registry/subjects.ts";
 import { SchemaError } from "../../schemas/schema.ts";
-import { type RecordPart, type SchemaData, withId } from "../../schemas/wire_format.ts";
+import type { RecordPart, SchemaName } from "../../schemas/wire_format.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { schemaOfFile } from "../shared/schemas/file_schema.ts";
 import { openSchemasLater } from "../shared/schemas/later_sources.ts";
 import type { ProduceOptions } from "./command.ts";
-import { type Draft, JsonPart } from "../shared/records/draft.ts";
+import type { Draft } from "../../admin/records/input/json_part.ts";
+import { fieldError, OPTION_NAMES } from "../shared/records/json_record.ts";
+import { readableRecordsOf } from "../shared/schemas/readable.ts";
 
 const PARTY = "produce";
-/** The maximum number of different warnings about copies. */
-const MAX_WARNINGS = 20;
-const MISMATCH = "does not match its schema";
 
 /** Encodes keys and values with the schemas of one `sluice produce` command. */
 export class RecordWriter {
@@ -35,12 +35,20 @@ export class RecordWriter {
   readonly #bodies = new Map<RecordPart, Awaited<ReturnType<typeof schemaOfFile>>["body"]>();
   /** The writers that records have selected, by the JSON of the choice. */
   readonly #chosen = new Map<string, Writer | SchemaError>();
-  readonly #told = new Set<string>();
+  readonly #encoding: Encoding;
 
   constructor(cluster: Cluster, options: ProduceOptions, context: CliContext) {
     this.#options = options;
     this.#context = context;
     this.#schemas = openSchemasLater(cluster, options, context);
+    this.#encoding = {
+      topic: options.topic,
+      names: OPTION_NAMES,
+      writers: this.#writers,
+      reader: { readable: readableRecordsOf(this.#schemas, context) },
+      writerOf: (choice, part) => this.#writerOf(choice, part),
+      schemaOf: (name, part) => this.#schemaOf(name, part),
+    };
   }
 
   /** Looks up the schemas, or reads them from their files. Changes nothing. */
@@ -96,52 +104,18 @@ export class RecordWriter {
   }
 
   /** Encodes the drafts. Returns for each draft either its record, or the reason why it does not match the schema. */
-  async write(drafts: readonly Draft[]): Promise<(ProducerRecord | string)[]> {
-    const [keys, values] = [await this.#encode(drafts, "key"), await this.#encode(drafts, "value")];
-    const hint = this.#options.format === "csv"
-      ? "; CSV cells are text unless --json-column names their column"
-      : "";
-    return drafts.map((draft, index) => {
-      const [key, value] = [keys[index] ?? null, values[index] ?? null];
-      if (key instanceof SchemaError) return `the key ${whyNotEncoded(key, MISMATCH)}`;
-      if (value instanceof SchemaError) return `the value ${whyNotEncoded(value, MISMATCH)}${hint}`;
-      return { ...draft, key, value };
-    });
+  async write(drafts: readonly Draft[]): Promise<(InputRecord | string)[]> {
+    const results = await encodeDrafts(drafts, this.#encoding);
+    return results.map((result) => result instanceof Error ? this.#reasonOf(result) : result);
   }
 
-  async #encode(drafts: readonly Draft[], part: RecordPart): Promise<(Uint8Array | SchemaError | null)[]> {
-    const results: (Draft[RecordPart] | SchemaError)[] = drafts.map((draft) => draft[part]);
-    while (results.some((one) => one instanceof JsonPart)) {
-      const copies: (Copy & Pick<JsonPart, "otherwise" | "choice"> & { readonly index: number })[] = [];
-      for (const [index, one] of results.entries()) {
-        if (!(one instanceof JsonPart)) continue;
-        const writer = one.choice ? await this.#writerOf(one.choice, part) : this.#writers.get(part)!;
-        if (writer instanceof SchemaError) {
-          results[index] = writer;
-          continue;
-        }
-        copies.push({
-          ...one,
-          writer,
-          index,
-          original: one.original && await this.#originalOf(one.original, part),
-        });
-      }
-      const open = await compareCopies(copies, PARTY);
-      let done = 0;
-      for await (const some of encoded(open, PARTY)) {
-        for (const result of some) {
-          const { index, otherwise, choice, writer, isUnchanged, original, warnings } = open[done++]!;
-          if (result instanceof SchemaError) {
-            results[index] = otherwise === null ? result : new JsonPart(otherwise, { choice });
-          } else results[index] = isUnchanged ? withId(writer.id!, original!.data) : result;
-          if (!(result instanceof SchemaError)) {
-            for (const text of warnings) await this.#warn(`a ${part} ${text}`);
-          }
-        }
-      }
-    }
-    return results as (Uint8Array | SchemaError | null)[];
+  #reasonOf(error: Error): string {
+    if (!(error instanceof InvalidValue)) return error.message;
+    const part = error.pointer.slice(1);
+    const hint = this.#options.format === "csv" && part === "value"
+      ? "; CSV cells are text unless --json-column names their column"
+      : "";
+    return error instanceof SchemaMismatch ? `the ${part} ${error.message}${hint}` : fieldError(error);
   }
 
   async #writerOf(choice: SchemaChoice, part: RecordPart): Promise<Writer | SchemaError> {
@@ -163,25 +137,14 @@ export class RecordWriter {
     return this.#chosen.get(text)!;
   }
 
-  async #originalOf({ schema: name, data }: SchemaData, part: RecordPart): Promise<Original> {
-    const { id, schema } = this.#writers.get(part)!;
-    if (name === id) return { data, schema, hasSameSchema: true };
+  async #schemaOf(name: SchemaName, part: RecordPart): Promise<FencedSchema | null> {
     const key = `${part} ${name}`;
     if (!this.#ofOriginals.has(key)) {
       // The original may come from another cluster, and --no-register needs no registry.
       const found = await this.#schemas.find(name, { topic: this.#options.topic, part }).catch(() => null);
       this.#ofOriginals.set(key, found?.schema ?? null);
     }
-    return { data, schema: this.#ofOriginals.get(key) ?? null, hasSameSchema: false };
-  }
-
-  async #warn(text: string): Promise<void> {
-    if (this.#told.size > MAX_WARNINGS || this.#told.has(text)) return;
-    const isLast = this.#told.add(text).size > MAX_WARNINGS;
-    await sayLine(
-      this.#context,
-      `warning: ${isLast ? "further warnings about copies are suppressed" : text}`,
-    );
+    return this.#ofOriginals.get(key) ?? null;
   }
 
   close(): void {

@@ -10,6 +10,8 @@ export class Tally {
   underWay = 0;
   stored = 0;
   failed = 0;
+  /** The number of tombstones that were sent. */
+  tombstones = 0;
   bytes = 0;
   /** Whether the transaction was aborted, so that none of its records is committed. */
   isAborted = false;

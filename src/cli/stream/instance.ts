@@ -82,6 +82,7 @@ function streamOptionsOf(flags: ProgramOptions, config: StreamConfig): Partial<S
     rebalanceTimeoutMs: config["max.poll.interval.ms"],
     cleanupDelayMs: config["state.cleanup.delay.ms"],
     cacheBytes: config["statestore.cache.max.bytes"],
+    partitioner: config["key.partitioner"] === "auto" ? undefined : config["key.partitioner"],
     sortBytes: config["repartition.sort.max.bytes"],
     producer: withoutUndefined({
       batchBytes: config["batch.size"],

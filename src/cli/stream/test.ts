@@ -28,13 +28,14 @@ import {
   multiple,
   option,
   optional,
-  pair,
+  parsePair,
   string,
   toggle,
+  valueOf,
   withDefault,
 } from "../shared/values/options.ts";
 import { withoutMark } from "../shared/records/byte_order_mark.ts";
-import type { WithSchemas } from "../shared/records/draft.ts";
+import type { WithSchemas } from "../../admin/records/input/json_part.ts";
 import { jsonRecord } from "../shared/records/json_record.ts";
 import { callsIn, loadProgram, placed } from "./load_program.ts";
 import { idleTimeoutFlag, programFlags } from "./run_command.ts";
@@ -60,7 +61,7 @@ const flags = {
   ),
   idleTimeout: idleTimeoutFlag,
   registry: programFlags.registry,
-  schemas: multiple(option("--schema", pair, {
+  schemas: multiple(option("--schema", valueOf("SUBJECT=FILE", parsePair), {
     description: message`The schema file of a subject, as in orders-value=order.avsc. May be repeated.`,
   })),
   format: withDefault(
@@ -180,7 +181,11 @@ async function run(
   if (options.order) return await explainOrder(topology, context);
   const internal = internalTopics(topology);
   const topicOf = topicFinder(topology, options.topic);
-  const printRecord = recordPrinter({ format: options.format, nullMarker: "" });
+  const printRecord = recordPrinter({
+    format: options.format,
+    nullMarker: "",
+    isTerminal: context.process.stdout.isTerminal,
+  });
   const output = new ByteWriter();
   const problems: unknown[] = [];
   const warnings: string[] = [];

@@ -17,7 +17,7 @@ import type { SchemaRegistry } from "../../stream/serdes/schemas.ts";
 import type { AnySerde, SchemaText } from "../../stream/serdes/serde.ts";
 import type { CliContext } from "../context.ts";
 import { clientOf, withClientConfig } from "../shared/connection/connect.ts";
-import { JsonPart } from "../shared/records/draft.ts";
+import { JsonPart } from "../../admin/records/input/json_part.ts";
 import { jsonRecord } from "../shared/records/json_record.ts";
 import { hasNamedRegistry, type RegistryOptions } from "../shared/schemas/registry.ts";
 import { bodyOf } from "../shared/schemas/schemas.ts";

@@ -1,6 +1,6 @@
 /** The configs of a topic. */
 
-import { boolean, int, list, long, LONG_MAX } from "../definition.ts";
+import { boolean, choice, int, list, long, LONG_MAX } from "../definition.ts";
 import { throttledReplicas } from "../changes/rules.ts";
 import { follows } from "./broker.ts";
 
@@ -32,6 +32,12 @@ export const topicConfigs = {
   "internal.segment.bytes": int("A segment size below the usual minimum, for tests.", null, {
     internal: true,
   }),
+  "key.partitioner": choice(
+    "The partitioner that the topic's producers use. Sluice's commands, REST and stream applications follow it. " +
+      "With auto, they sample the newest keys.",
+    "auto",
+    { choices: ["auto", "java", "librdkafka", "sarama", "custom"], acts: true, own: true },
+  ),
   "leader.replication.throttled.replicas": list(
     "The replicas that are throttled on the leader side, as partition:broker pairs; * means all.",
     [],

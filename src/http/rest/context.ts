@@ -78,7 +78,8 @@ export class RestContext {
 
   /** Creates the converter that formats records for one user's request. */
   viewFor(sender: Sender, { format, keyAs, valueAs }: ViewChoice): RecordView {
-    return new RecordView({ readable: this.readable, sender, format, keyAs, valueAs });
+    const { keyHasherOf } = this.partitioners;
+    return new RecordView({ readable: this.readable, keyHasherOf, sender, format, keyAs, valueAs });
   }
 
   /**

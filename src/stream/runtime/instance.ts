@@ -213,7 +213,10 @@ export class StreamInstance {
     this.#firstTopics ??= this.#options.startAt === "end"
       ? await firstTopicsOf(cluster, topology, this.#options.topology)
       : new Map();
-    const keys = new KeyRouting(cluster, topology, (text) => this.#warnOnce(text));
+    const keys = new KeyRouting(cluster, topology, {
+      partitioner: this.#options.partitioner,
+      warn: (text) => this.#warnOnce(text),
+    });
     const session = this.#session = await Session.open(this.#clusters, { ...this.#options, topology }, {
       limits: await this.#readLimits(),
       ...this.#tallies,
@@ -229,7 +232,7 @@ export class StreamInstance {
   async #checkApplication(): Promise<Application> {
     const { topology, acceptsStateChanges, deployment } = this.#options;
     const cluster = this.#clusters.writes;
-    await checkSources(cluster, topology);
+    await checkSources(cluster, topology, this.#options.partitioner);
     const application = new Application(cluster, topology, { isAccepted: acceptsStateChanges, deployment });
     await application.check();
     await endRetention(cluster, topology);

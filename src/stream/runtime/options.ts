@@ -6,6 +6,7 @@ import { DEFAULT_CACHE_BYTES, DEFAULT_LIMIT_BYTES } from "../stores/rows/memory.
 import type { Topology } from "../graph/topology.ts";
 import type { StateDirectory } from "./state/state_directory.ts";
 import type { Guarantee } from "./output/writer.ts";
+import type { PartitionerName } from "../../client/partitioner.ts";
 
 export interface StreamOptions {
   /** The topology to run. Its `applicationId` is also the id of the consumer group that all instances join. */
@@ -52,6 +53,8 @@ export interface StreamOptions {
   readonly cleanupDelayMs: number;
   /** `statestore.cache.max.bytes`: the memory for the caches of all stores on disk. */
   readonly cacheBytes: number;
+  /** `key.partitioner`: the partitioner of repartition topics; null follows the topics that they are joined with. */
+  readonly partitioner: PartitionerName | null;
   /** `repartition.sort.max.bytes`: the memory for the records that wait to be sorted by time. */
   readonly sortBytes: number;
   /** The memory limit for in-memory stores, including those of standby copies, in bytes. */
@@ -89,6 +92,7 @@ export const defaultStreamOptions: Omit<StreamOptions, "topology"> = {
   directory: null,
   cleanupDelayMs: 600_000,
   cacheBytes: DEFAULT_CACHE_BYTES,
+  partitioner: null,
   sortBytes: 134_217_728,
   stateBytes: DEFAULT_LIMIT_BYTES,
   instanceName: null,

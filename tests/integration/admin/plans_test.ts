@@ -521,5 +521,5 @@ Deno.test("REST drops no edit of a copied record in silence", async () => {
   const { topics } = await node.rest.done("POST", "/transactions", {
     topics: { copied: [{ ...plain, decodedKey: 8 }] },
   });
-  assert.match(topics.copied[0].warning, /decodedKey is not used/);
+  assert.match(topics.copied[0].warning, /"decodedKey" was not used/);
 });

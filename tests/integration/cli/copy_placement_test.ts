@@ -1,132 +1,148 @@
-/**
- * A copy puts each key where the producers of the target do. It keeps the partitions that it names only if it is exact,
- * or if its originals cannot be asked and it says so. The cases are drawn from a fixed seed.
- */
+/** A pipe at any pace, a file and REST put the same lines into the same partitions: those of the manual's table. */
 
 import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
 import fc from "fast-check";
-import { PARTITIONER_NAMES, PARTITIONERS } from "../../../src/client/partitioner.ts";
+import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
-import { becomes } from "../../harness/eventually.ts";
+import { bootstrapOf, sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { type CommandOptions, runCommand } from "../../harness/command.ts";
 import { Rest } from "../../harness/rest.ts";
 import { sized } from "../../harness/sample.ts";
 
 const shared = sharedBroker({ http: "127.0.0.1:0" });
 const rest = () => new Rest(shared.broker.httpUrl);
-const sluice = (line: string, input = "") =>
-  runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)], { input });
 
-const HASHES = [...PARTITIONER_NAMES, "custom"] as const;
-type Hash = typeof HASHES[number];
-const KEYS = 30;
-const COUNT = 4;
+async function sluice(line: string, input: CommandOptions["input"] = ""): Promise<string> {
+  const { code, stdout, stderr } = await runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)], {
+    input,
+  });
+  assert.equal(code, 0, stderr);
+  return stdout;
+}
+
+const KEYS = Array.from({ length: 30 }, (_, n) => `k${n}`);
+/** The producer of the source has chosen the partition of this key. */
+const PINNED = "k7";
+const SOURCE_COUNT = 4;
 
 const cases = fc.record({
-  from: fc.constantFrom(...HASHES),
-  /** The hash of the keys that the target has, if any. */
-  to: fc.constantFrom(null, null, null, ...HASHES),
+  from: fc.constantFrom(...PARTITIONER_NAMES),
+  /** The partitioner of the target, which its config or its keys show. */
+  to: fc.constantFrom(null, null, ...PARTITIONER_NAMES),
+  isConfigured: fc.boolean(),
   isCompacted: fc.boolean(),
-  count: fc.constantFrom(COUNT, COUNT, COUNT, 2, 3, 6, 8),
-  /** A source in another cluster may have the name of an unrelated topic here. */
-  source: fc.constantFrom("present", "gone", "elsewhere"),
-  edited: fc.constantFrom("none", "some", "all"),
-  flag: fc.constantFrom(...Array<null>(9).fill(null), "librdkafka"),
-  way: fc.constantFrom("command", "rest"),
-  salt: fc.nat(2),
+  count: fc.constantFrom(SOURCE_COUNT, 2, 3, 6),
+  isSourceGone: fc.boolean(),
+  edits: fc.array(fc.constantFrom("none", "none", "key", "partition", "no partition", "key and value only"), {
+    minLength: KEYS.length,
+    maxLength: KEYS.length,
+  }),
+  flag: fc.constantFrom(null, null, null, null, "sarama", "keep"),
+  /** The lengths of the pipe's first writes, and the pauses after them in milliseconds. */
+  writes: fc.array(fc.tuple(fc.integer({ min: 1, max: 600 }), fc.nat(20)), { maxLength: 8 }),
 });
 type Case = typeof cases extends fc.Arbitrary<infer T> ? T : never;
 
 interface Line {
   readonly key: string;
   readonly value: string;
-  readonly partition: number;
-  readonly timestamp: number;
+  readonly partition?: number | undefined;
+  readonly keyHash?: { readonly name: PartitionerName; readonly partition: number };
 }
 
-const home = (hash: Hash, key: string, count: number) =>
-  PARTITIONERS[hash === "custom" ? "java" : hash](encodeUtf8(hash === "custom" ? `${key}!` : key), count);
+const partitionBy = (name: PartitionerName, key: string, count: number) =>
+  PARTITIONERS[name](encodeUtf8(key), count);
 
-async function create(topic: string, partitions: number, rows: readonly object[], isCompacted = false) {
-  const configs = isCompacted ? { "cleanup.policy": "compact" } : {};
-  await rest().done("POST", `/topics/${topic}`, { partitions, configs });
-  if (rows.length > 0) await rest().done("POST", `/topics/${topic}/produce`, { records: rows });
+const exportOf = async (topic: string): Promise<Line[]> =>
+  (await sluice(`consume ${topic} --exit --format json`)).trim().split("\n").map((line) => JSON.parse(line));
+
+function expectedPartition({ key, partition, keyHash }: Line, { to, count, flag }: Case): number {
+  if (flag === "sarama") return partitionBy(flag, key, count);
+  const stays = partition !== undefined && partition < count &&
+    (flag === "keep" || partition !== keyHash?.partition);
+  return stays ? partition : partitionBy(to ?? keyHash?.name ?? "java", key, count);
 }
 
-const created = new Set<string>();
-
-async function createOnce(topic: string, partitions: number, rows: readonly object[]) {
-  if (!created.has(topic)) await create(topic, partitions, rows);
-  created.add(topic);
+function edited(line: Line, edit: Case["edits"][number]): Line {
+  if (line.key === PINNED) return line;
+  return {
+    "none": line,
+    "key": { ...line, key: `new-${line.key}` },
+    "partition": { ...line, partition: line.partition! + 1 },
+    "no partition": { ...line, partition: undefined },
+    "key and value only": { key: line.key, value: line.value },
+  }[edit];
 }
 
-/** The copies in a topic. A search has a time limit, so on a busy machine one may not find all of them. */
-async function copiesIn(topic: string): Promise<Line[]> {
-  let copies: Line[] = [];
-  await becomes(async () => {
-    const { records } = await rest().done("GET", `/topics/${topic}/records?from=earliest`);
-    return (copies = records.filter(({ value }: Line) => value === "copy")).length;
-  }, KEYS);
-  return copies;
-}
-
-/** Returns what the sender is told. */
-async function send({ way, flag }: Case, topic: string, records: readonly Line[]): Promise<string> {
-  if (way === "rest") {
-    const path = `/topics/${topic}/produce${flag ? `?partitioner=${flag}` : ""}`;
-    return JSON.stringify(await rest().done("POST", path, { records }));
+async function* piped(text: string, writes: Case["writes"]) {
+  let at = 0;
+  for (const [length, pauseMs] of writes) {
+    if (at + length >= text.length) break;
+    yield text.slice(at, at += length);
+    await sleep(pauseMs);
   }
-  const line = `produce ${topic} --format json${flag ? ` --partitioner ${flag}` : ""}`;
-  const { code, stderr } = await sluice(line, records.map((one) => JSON.stringify(one)).join("\n"));
-  assert.equal(code, 0, stderr);
-  return stderr;
+  yield text.slice(at);
 }
 
-async function check(given: Case, id: number): Promise<void> {
-  const { from, to, count, source, edited, flag, salt } = given;
-  const keys = Array.from({ length: KEYS }, (_, n) => `${salt}-${n}`);
-  const rows = (hash: Hash, count: number, value: string, timestamp = Date.now()) =>
-    keys.map((key) => ({ key, value, timestamp, partition: home(hash, key, count) }));
-  const [name, target] = [`${from}-${salt}`, `target-${id}`];
-  await createOnce(name, COUNT, rows(from, COUNT, "copy"));
-  await create(target, count, to ? rows(to, count, "old") : [], given.isCompacted);
-  const input = (await copiesIn(name)).map((one, at) => ({
-    ...one,
-    topic: source === "present" ? name : source,
-    key: edited === "all" || (edited === "some" && at % 6 === 0) ? `new-${one.key}` : one.key,
-  }));
-  if (source === "elsewhere") await createOnce(source, 2, rows("java", 2, "other", Date.now() + 600_000));
-
-  const said = await send(given, target, input);
-  const copies = await copiesIn(target);
-  const isAt = (partitionOf: (key: string) => number) =>
-    copies.every(({ key, partition }) => partition === partitionOf(key));
-  const by = (hash: Hash) => (key: string) => home(hash, key, count);
-  const named = (key: string) => input.find((one) => one.key === key)!.partition;
-  if (flag !== null) return assert.ok(isAt(by(flag)), "not by the chosen hash");
-  const known = [to, from].find((one) => one !== null && one !== "custom");
-  if (given.isCompacted && to === known) return assert.ok(isAt(by(to!)), "not by the hash of the target");
-  if (count === COUNT && edited === "none") return assert.ok(isAt(named), "not an exact copy");
-  const moved = by(known ?? "java");
-  if (source === "present") {
-    const stays = (key: string) => count === COUNT && !key.startsWith("new-");
-    return assert.ok(isAt((key) => stays(key) ? named(key) : moved(key)), "not by what the originals show");
-  }
-  // Keys that were all edited show no hash.
-  if (isAt(moved) || (edited === "all" && known === from && isAt(by("java")))) return;
-  const kept = (key: string) => named(key) < count ? named(key) : home("java", key, count);
-  assert.ok(
-    isAt(to === "custom" ? kept : named) && /warning.*partitioner/.test(said),
-    "neither moved, nor kept with a warning",
+async function createSource(name: PartitionerName): Promise<Line[]> {
+  await rest().done("POST", `/topics/${name}`, { partitions: SOURCE_COUNT });
+  const partitionOf = (key: string) =>
+    (partitionBy(name, key, SOURCE_COUNT) + Number(key === PINNED)) % SOURCE_COUNT;
+  const records = KEYS.map((key) => ({ key, value: "new", partition: partitionOf(key) }));
+  await rest().done("POST", `/topics/${name}/produce`, { records });
+  const lines = await exportOf(name);
+  const { records: fromRest } = await rest().done(
+    "GET",
+    `/topics/${name}/partitions/${partitionOf(PINNED)}/consume`,
   );
+  for (const { key, partition, keyHash } of [...lines, ...fromRest]) {
+    assert.deepEqual(keyHash, key === PINNED ? undefined : { name, partition });
+  }
+  return lines.sort((a, b) => a.partition! - b.partition!);
 }
 
-Deno.test("a copy puts each key where the producers of the target do, or says why it cannot", async () => {
-  const numRuns = sized({ gate: 50, long: 300 });
-  const failures: string[] = [];
+async function createTarget(topic: string, { to, count, isCompacted, isConfigured }: Case): Promise<void> {
+  const configs = {
+    "cleanup.policy": isCompacted ? "compact" : "delete",
+    "key.partitioner": isConfigured && to || "auto",
+  };
+  await rest().done("POST", `/topics/${topic}`, { partitions: count, configs });
+  if (to === null || isConfigured) return;
+  const records = KEYS.map((key) => ({ key, value: "old" }));
+  await rest().done("POST", `/topics/${topic}/produce?partitioner=${to}`, { records });
+}
+
+Deno.test("a pipe at any pace, a file and REST put the same lines into the same partitions", async () => {
+  const sources = new Map<string, Line[]>();
+  for (const name of PARTITIONER_NAMES) sources.set(name, await createSource(name));
+  const file = `${temporaryDirectory()}/export.jsonl`;
+  const numRuns = sized({ gate: 25, long: 200 });
   for (const [id, given] of fc.sample(cases, { seed: 1, numRuns, unbiased: true }).entries()) {
-    await check(given, id).catch((error) => failures.push(`${JSON.stringify(given)}: ${error.message}`));
+    const { from, flag, edits, writes, isSourceGone } = given;
+    const records = sources.get(from)!.map((line, at) =>
+      edited({ ...line, ...isSourceGone && { topic: "gone" } }, edits[at]!)
+    );
+    const text = records.map((one) => `${JSON.stringify(one)}\n`).join("");
+    Deno.writeTextFileSync(file, text);
+    const flags = `--format json${flag ? ` --partitioner ${flag}` : ""}`;
+    const ways: Record<string, (topic: string) => Promise<unknown>> = {
+      pipe: (topic) => sluice(`produce ${topic} ${flags}`, piped(text, writes)),
+      file: (topic) => sluice(`produce ${topic} ${flags} --file ${file}`),
+      rest: (topic) =>
+        rest().done("POST", `/topics/${topic}/produce${flag ? `?partitioner=${flag}` : ""}`, { records }),
+    };
+    const expected = records.map((line) => `${line.key} ${expectedPartition(line, given)}`).sort();
+    for (const [way, send] of Object.entries(ways)) {
+      const topic = `${way}-${id}`;
+      await createTarget(topic, given);
+      await send(topic);
+      const stored = (await exportOf(topic)).filter(({ value }) => value === "new");
+      assert.deepEqual(
+        stored.map(({ key, partition }) => `${key} ${partition}`).sort(),
+        expected,
+        `${way}: ${JSON.stringify(given)}`,
+      );
+    }
   }
-  assert.deepEqual(failures, []);
 });

@@ -28,23 +28,35 @@ for (const [type, schema] of Object.entries(schemas)) {
       "--key-schema",
     ]] as const
   ) {
-    Deno.test(`an edited export of a ${part} in ${type} is stored with the edit, or not at all`, async () => {
+    Deno.test(`an edited export of a ${part} in ${type} is stored with the edit`, async () => {
       const topic = `${type}-${part}`;
-      const first = { value: "v", [part]: { total: 99 }, [`${part}Schema`]: { type, schema } };
-      assert.equal((await sluice(`produce ${topic} --format json`, first)).stderr, "");
-      const exported = JSON.parse((await lines(`consume ${topic} --exit --format json`))[0]!);
-      const edited = { ...exported, [field]: { total: 9 }, [`${part}Schema`]: undefined, offset: undefined };
-
-      const { code, stderr } = await sluice(`produce ${topic} --format json`, edited);
-      assert.equal(code, 1);
-      assert.match(stderr, new RegExp(`line 1: field "${field}" differs from the bytes.* pass ${flag}`));
-      const { status, body } = await post(topic, edited);
-      assert.equal(status, 422);
-      assert.match(body.detail, new RegExp(`differs from the bytes.* add ${part}Schema`));
-
-      assert.equal((await sluice(`produce ${topic} --format json ${flag} ${topic}-${part}`, edited)).code, 0);
+      // The bytes of a small number are text, and those of a large one need base64.
+      for (const total of [1, 1_000]) {
+        await post(topic, { value: "v", [part]: { total }, [`${part}Schema`]: { type, schema } });
+      }
+      const exported = (await lines(`consume ${topic} --exit --format json`)).map((line) => JSON.parse(line));
+      const fromRest =
+        (await new Rest(shared.broker.httpUrl).done("GET", `/topics/${topic}/records`)).records;
+      for (const record of [...exported, ...fromRest]) {
+        for (const edit of [{ [field]: { total: 9 } }, { [part]: { total: 9 } }, { [part]: '{"total":9}' }]) {
+          assert.equal((await sluice(`produce ${topic} --format json`, { ...record, ...edit })).stderr, "");
+          const { status, body } = await post(topic, { ...record, ...edit });
+          assert.deepEqual([status, body.warning], [200, undefined]);
+        }
+        const edited = { ...record, [field]: { total: 9 } };
+        assert.equal(
+          (await sluice(`produce ${topic} --format json ${flag} ${topic}-${part}`, edited)).stderr,
+          "",
+        );
+        const wrong = { ...record, [field]: { total: "x" } };
+        assert.match(
+          (await sluice(`produce ${topic} --format json`, wrong)).stderr,
+          /line 1: .*does not match.*total/,
+        );
+        assert.equal((await post(topic, wrong)).status, 422);
+      }
       const stored = await lines(`consume ${topic} --exit --format json`);
-      assert.deepEqual(stored.map((line) => JSON.parse(line)[field].total), [99, 9]);
+      assert.deepEqual(stored.map((line) => JSON.parse(line)[field].total), [1, 1_000, ...Array(28).fill(9)]);
     });
   }
 }
@@ -66,22 +78,21 @@ Deno.test("a command and REST store the same for a record in any accepted form",
   );
 });
 
-Deno.test("a file with an edit that needs --schema is refused before its first line is stored", async () => {
+Deno.test("a file with an edit that does not match its schema is refused before its first line is stored", async () => {
   for (const total of [1, 2]) {
     await post("filed", { value: { total }, valueSchema: { schema: schemas.AVRO } });
   }
   const [first, second] = await lines("consume filed --exit --format json");
   const file = await Deno.makeTempFile();
   try {
-    await Deno.writeTextFile(file, `${first}\n${second!.replace('"total":2', '"total":9')}\n`);
+    await Deno.writeTextFile(file, `${first}\n${second!.replace('"total":2', '"total":"x"')}\n`);
     const { code, stderr } = await sluice(`produce filed --format json -f ${file}`);
     assert.equal(code, 1);
     assert.match(stderr, /line 2: field "decodedValue" differs .* Nothing was stored/);
-    assert.equal((await sluice(`produce filed --format json -f ${file} --schema filed-value`)).stderr, "");
     await Deno.writeTextFile(file, first!);
     assert.equal((await sluice(`produce filed --format json -f ${file}`)).stderr, "");
     const totals = (await lines("consume filed --exit")).map((line) => JSON.parse(line).total);
-    assert.deepEqual(totals, [1, 2, 1, 9, 1]);
+    assert.deepEqual(totals, [1, 2, 1]);
   } finally {
     await Deno.remove(file);
   }
@@ -91,4 +102,59 @@ Deno.test("a small long is not taken for the schema id 0", async () => {
   await post("longs", { keyBase64: "AAAAAAAAAAc=", value: "v" });
   const { stdout, stderr } = await sluice("consume longs --exit --format json");
   assert.deepEqual([JSON.parse(stdout).keyProblem, stderr], [undefined, ""]);
+});
+
+Deno.test("a filter that keeps only key and value never turns binary data into null", async () => {
+  await post("binary", { records: [{ key: "a", valueBase64: "/w==" }, { keyBase64: "/w==", value: "b" }] });
+  const fromRest = (await new Rest(shared.broker.httpUrl).done("GET", "/topics/binary/records")).records;
+  const exported = (await lines("consume binary --exit --format json")).map((line) => JSON.parse(line));
+  for (
+    const { key = null, value = null, keyBase64 = null, valueBase64 = null } of [...exported, ...fromRest]
+  ) {
+    const advice = /its bytes are missing; keep the field "(key|value)Base64"/;
+    assert.match((await sluice("produce filtered --format json", { key, value })).stderr, advice);
+    assert.match((await post("filtered", { key, value })).body.detail, advice);
+    assert.equal(
+      (await sluice("produce filtered --format json", { key, value, keyBase64, valueBase64 })).stderr,
+      "",
+    );
+  }
+  assert.deepEqual(await lines("consume filtered --exit --format %k{hex}%v{hex}"), [
+    "61ff",
+    "ff62",
+    "61ff",
+    "ff62",
+  ]);
+});
+
+Deno.test("plain JSON among values with a schema gets a warning, whose advice encodes it", async () => {
+  const value = { total: 1 };
+  await post("typed", { value, valueSchema: { schema: schemas.AVRO } });
+  const warning = /the value is plain JSON, but other values of "typed" have a schema; .* typed-value/;
+  assert.match((await sluice("produce typed", value)).stderr, warning);
+  assert.match((await sluice("produce typed --format json", { value })).stderr, warning);
+  assert.match((await post("typed", { value })).body.warning, warning);
+  assert.equal((await sluice("produce typed --schema typed-value", value)).stderr, "");
+});
+
+Deno.test("the records of kcat -J and rpk are accepted", async () => {
+  const ts = Date.now();
+  const kcat = { topic: "t", partition: 0, offset: 4, tstype: "create", ts, broker: 1 };
+  const rpk = (fields: object) => ({ topic: "t", ...fields, timestamp: ts, partition: 0, offset: 4 });
+  const cases = [
+    [{ ...kcat, headers: ["a", "1", "a", null], key: "k", payload: "v" }, "k/v/a=1,a=-"],
+    [{ ...kcat, key: "k", payload: null }, "k/-/"],
+    [rpk({ value: "v", headers: [{ key: "a", value: "1" }] }), "-/v/a=1"],
+    [rpk({ key: "k" }), "k/-/"],
+  ] as const;
+  for (const [record] of cases) {
+    assert.equal((await sluice("produce others --format json", record)).stderr, "");
+    assert.equal((await post("others", record)).status, 200);
+  }
+  const lost = { topic: "t", partition: 0, offset: 4, timestamp: ts, key: "k", headers: [] };
+  for (const record of [rpk({ value: "\uFFFD" }), rpk({ value_size: 3 }), lost]) {
+    assert.equal((await sluice("produce others --format json", record)).code, 1);
+  }
+  const expected = cases.flatMap(([, line]) => Array(2).fill(`${ts}/${line}`));
+  assert.deepEqual(await lines("consume others --exit --null - --format %T/%k/%v/%h"), expected);
 });

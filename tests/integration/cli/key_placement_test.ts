@@ -29,8 +29,6 @@ async function sluice(line: string, input: CommandOptions["input"] = "", isTermi
 
 const KEYS = Array.from({ length: 30 }, (_, n) => `c${n}`);
 const FOLLOWS_INPUT = "keys are placed by librdkafka's hash, like those of the input\n";
-const SHOWS_NONE =
-  "keys are placed by Java's hash, because the input shows none; pass --partitioner to name another, or to keep the partitions\n";
 const home = (name: PartitionerName, key: string, count: number) =>
   PARTITIONERS[name](encodeUtf8(key), count);
 const exported = async (topic: string) => (await sluice(`consume ${topic} --exit --format json`)).stdout;
@@ -92,7 +90,7 @@ for (const name of PARTITIONER_NAMES) {
   });
 }
 
-Deno.test("a copy keeps its partitions only if the topics have the same number", async () => {
+Deno.test("an export goes by its keys, unless its producer chose the partitions", async () => {
   const byHand = (key: string) => key.length % 3;
   await fill("by-hand", byHand);
   await fill("hashed", (key) => home("librdkafka", key, 3));
@@ -100,7 +98,6 @@ Deno.test("a copy keeps its partitions only if the topics have the same number",
   const elsewhere = (await exported("hashed")).replaceAll('"topic":"hashed"', '"topic":"elsewhere"');
   const cases = [
     [await exported("by-hand"), 3, byHand, ""],
-    [await exported("by-hand"), 6, (key: string) => home("java", key, 6), SHOWS_NONE],
     [elsewhere, 3, (key: string) => home("librdkafka", key, 3), ""],
     // The producers of the original must find its keys in the copy.
     [await exported("hashed"), 6, (key: string) => home("librdkafka", key, 6), FOLLOWS_INPUT],
@@ -112,9 +109,8 @@ Deno.test("a copy keeps its partitions only if the topics have the same number",
     assert.equal((await sluice(`produce copy-${index} --format json`, input)).stderr, said);
     await assertPlaced(`copy-${index}`, partitionOf, KEYS.length);
   }
-  // One key alone does not show its hash, but the copy does by now.
-  await sluice("produce copy-3 --format json", (await exported("hashed")).split("\n")[1]);
-  await assertPlaced("copy-3", cases[3][2], KEYS.length + 1);
+  await sluice("produce copy-2 --format json", (await exported("hashed")).split("\n")[1]);
+  await assertPlaced("copy-2", cases[2][2], KEYS.length + 1);
 });
 
 for (const [from, to] of [["java", "librdkafka"], ["librdkafka", "java"]] as const) {
@@ -217,9 +213,9 @@ Deno.test("a partition that is named by hand is kept, although some hash may exp
 
 Deno.test("REST looks at the source of a copy only for a sender who may read it", async () => {
   await fill("secret", (key) => home("librdkafka", key, 3));
-  await sluice("topic create open -p 3");
+  await sluice("topic create open -p 5");
   using cluster = clientOf([shared.address]);
-  const guess = KEYS.find((key) => home("librdkafka", key, 3) !== 0)!;
+  const guess = KEYS.find((key) => home("librdkafka", key, 3) === 0)!;
   const origin = { topic: "secret", partition: 0, offset: 0, timestamp: undefined };
   const copy = { key: encodeUtf8(guess), value: null, partition: 0, origin };
   for (const [mayRead, partition] of [[true, undefined], [false, 0]] as const) {
@@ -247,19 +243,19 @@ Deno.test("the export of a topic that had two kinds of clients, or has grown, ke
       `produce ${topic} --format json`,
       JSON.stringify(exportOf(300, partitionOf)),
     );
-    if (topic === "mixed") assert.equal(stderr, "");
+    assert.match(stderr, /^warning: in \d+ records, .* was kept; .*\n$/);
     await assertPlaced(topic, partitionOf, 300);
   }
 });
 
-Deno.test("an export with a stray key keeps its partitions, and the warning names its hash", async () => {
+Deno.test("an export with a stray key keeps its partitions, with a warning", async () => {
   const partitionOf = (key: string) => (home("sarama", key, 3) + (key === "k7" ? 1 : 0)) % 3;
   const input = JSON.stringify(exportOf(300, partitionOf));
   for (const [topic, flag] of [["stray", ""], ["stray-kept", " --partitioner keep"]] as const) {
     await sluice(`topic create ${topic} -p 3`);
     const line = `produce ${topic} --format json -b ${bootstrapOf(shared.address)}${flag}`;
     const { stderr } = await runCommand(line.split(" "), { input });
-    assert.match(stderr, flag ? /^$/ : /^warning: in 1 record, .* pass --partitioner sarama /);
+    assert.match(stderr, flag ? /^$/ : /^warning: in 1 record, .* pass --partitioner /);
     await assertPlaced(topic, partitionOf, 300);
   }
 });
@@ -294,6 +290,11 @@ Deno.test("a copy whose partition was edited goes there", async () => {
   await assertPlaced("gathered", () => 2, KEYS.length);
 });
 
+const withKeyHash = (record: { partition: number }) => ({
+  ...record,
+  keyHash: { name: "librdkafka", partition: record.partition },
+});
+
 const asLines = (records: readonly object[]) => records.map((one) => JSON.stringify(one) + "\n").join("");
 
 Deno.test("copies that never pause are stored while their pipe is open", async () => {
@@ -309,22 +310,8 @@ Deno.test("copies that never pause are stored while their pipe is open", async (
   await sluice("produce live --format json", trickle());
 });
 
-for (const [count, flags] of [[8, ` ${COMPACTED}`], [3, ""]] as const) {
-  Deno.test(`a pause after its first lines does not change a copy into ${count} partitions`, async () => {
-    await sluice(`topic create paused-${count} -p ${count}${flags}`);
-    const records = exportOf(60, (key) => home("librdkafka", key, 6));
-    async function* pausing() {
-      yield asLines(records.slice(0, 3));
-      await sleep(1_000);
-      yield asLines(records.slice(3));
-    }
-    assert.equal((await sluice(`produce paused-${count} --format json`, pausing())).stderr, FOLLOWS_INPUT);
-    await assertPlaced(`paused-${count}`, (key) => home("librdkafka", key, count), records.length);
-  });
-}
-
 Deno.test("a few more copies go where the first run has put their keys", async () => {
-  const records = exportOf(60, (key) => home("librdkafka", key, 6));
+  const records = exportOf(60, (key) => home("librdkafka", key, 6)).map(withKeyHash);
   for (const count of [4, 12]) {
     await createWith(`increments-${count}`, count, records);
     for (const some of [records.slice(0, 1), records.slice(1, 4), records.slice(20, 25)]) {
@@ -382,8 +369,11 @@ for (const [way, send] of Object.entries(senders)) {
       await sluice(`produce ${topic} -k : -n 300 --template user{{n}}:v --partitioner librdkafka`);
       const ofStrays = async () => (await rowsOf(topic)).filter((row) => !row.startsWith("user"));
       if (hash === "java") {
-        await send(topic, strays.map((key) => ({ key, value: "new" })));
-        assert.deepEqual(await ofStrays(), strays.map((key) => `${key}=new`).sort());
+        const { stderr } = await sluice(
+          `produce ${topic} -k :`,
+          strays.map((key) => `${key}:new`).join("\n"),
+        );
+        assert.match(stderr, /the key has an older record in another partition/);
       }
       await send(topic, [...strays.map((key) => ({ key, value: null })), { key: "guest", value: "back" }]);
       assert.deepEqual(await ofStrays(), ["guest=back"]);
@@ -392,20 +382,30 @@ for (const [way, send] of Object.entries(senders)) {
 }
 
 for (const hash of PARTITIONER_NAMES) {
-  Deno.test(`a table with the hash of ${hash} keeps it after it has grown`, async () => {
+  Deno.test(`a table with the hash of ${hash} keeps it after it has grown, if its config names it`, async () => {
     const topic = `growing-${hash}`;
     const write = (prefix: string, flag = "") =>
       sluice(`produce ${topic} -k : -n 15 --template ${prefix}{{n}}:v${flag}`);
     await sluice(`topic create ${topic} -p 6 ${COMPACTED}`);
     await write("old", ` --partitioner ${hash}`);
     await sluice(`topic alter ${topic} -p 8`);
+    assert.match(
+      (await sluice(`produce ${topic} --tombstone`, "unknown")).stderr,
+      /no single partitioner fits/,
+    );
+    await sluice(`topic alter ${topic} -c key.partitioner=${hash}`);
+    assert.equal((await rest().done("GET", `/topics/${topic}`)).partitioner, hash);
     // The second run finds keys of both numbers of partitions.
     for (const prefix of ["new", "newer"]) await write(prefix);
-    await assertPlaced(topic, (key) => home(hash, key, key.startsWith("old") ? 6 : 8), 45);
+    await assertPlaced(
+      topic,
+      (key) => home(key === "unknown" ? "java" : hash, key, key.startsWith("old") ? 6 : 8),
+      46,
+    );
   });
 }
 
-Deno.test("an export whose value was edited beside its bytes is refused, and the manual's way deletes", async () => {
+Deno.test("an export whose value was set to null beside its bytes is refused, and the manual's way deletes", async () => {
   await sluice(`topic create binary ${COMPACTED}`);
   const record = { key: "eve", value: 1000, valueSchema: { schema: '"long"' } };
   await sluice("produce binary --format json", JSON.stringify(record));
@@ -413,11 +413,7 @@ Deno.test("an export whose value was edited beside its bytes is refused, and the
   const valueSchema = { subject: "binary-value" };
   const edits = [
     [{ value: null }, false],
-    [{ value: "7" }, false],
-    [{ value: 7 }, true],
     [{ value: null, valueBase64: undefined }, true],
-    // Small numbers give bytes that are exported as text, in the field that is edited here.
-    [{ value: 7, valueBase64: undefined }, true],
   ] as const;
   const conflict = /conflicts with the exported value; to store it, remove .*"decodedValue"/;
   for (const [edit, hasSchema] of edits) {
@@ -434,26 +430,13 @@ Deno.test("an export whose value was edited beside its bytes is refused, and the
     (await sluice("produce binary --format json --partitioner keep", asLines([tombstone]))).stderr,
     "",
   );
-  assert.deepEqual((await recordsOf("binary")).map(({ value }) => value), [undefined, null]);
+  assert.deepEqual((await recordsOf("binary")).map(({ value }) => value), [
+    "<binary: see valueBase64>",
+    null,
+  ]);
 });
 
-Deno.test("the first copy into a table says so if nothing shows the hash of its keys", async () => {
-  await fill("single", () => 0, "-p 1");
-  const renamed = exportOf(30, (key) => home("librdkafka", key, 6))
-    .map((one) => ({ ...one, key: `new-${one.key}` }));
-  for (const [at, input] of [await exported("single"), asLines(renamed)].entries()) {
-    const line = `produce table-${at} --format json`;
-    await sluice(`topic create table-${at} -p 4 ${COMPACTED}`);
-    assert.match(
-      (await sluice(line, input)).stderr,
-      /^keys are placed by Java's hash, .* --partitioner .*\n$/,
-    );
-    assert.equal((await sluice(line, input)).stderr, "");
-    await assertPlaced(`table-${at}`, (key) => home("java", key, 4), 60);
-  }
-});
-
-Deno.test("copies that wait for more are stored when the command is interrupted", async () => {
+Deno.test("records that were read are stored when the command is interrupted", async () => {
   await sluice("topic create interrupted -p 4");
   async function* quiet() {
     yield asLines(exportOf(2, (key) => home("java", key, 4)));
@@ -479,23 +462,26 @@ Deno.test("the newest value of each key wins in a table that is copied from a gr
     .sort((a, b) => a.partition - b.partition);
   for (const count of [1, 3]) {
     await sluice(`topic create merged-${count} -p ${count} ${COMPACTED}`);
-    const { stderr } = await sluice(`produce merged-${count} --format json`, asLines(input));
+    const { stderr } = await sluice(
+      `produce merged-${count} --format json --partitioner java`,
+      asLines(input),
+    );
     assert.match(stderr, /^left out \d+ records, /m);
     const last = new Map((await recordsOf(`merged-${count}`)).map(({ key, value }) => [key, value]));
     assert.deepEqual([last.size, new Set(last.values())], [60, new Set(["new"])]);
   }
 });
 
-Deno.test("a table whose older keys have Java's hash keeps that default, and tombstones are warned of", async () => {
+Deno.test("a table whose producers have changed follows the newest, and tombstones get a warning", async () => {
   await sluice(`topic create eras -p 2 ${COMPACTED}`);
   for (const hash of ["java", "librdkafka"]) {
     await sluice(`produce eras -k : -n 500 --template ${hash}{{n}}:v --partitioner ${hash}`);
   }
   // The oldest and the newest keys are seen, and these are between them.
   const keys = KEYS.map((_, n) => `java${500 - n}`);
-  assert.match((await sluice("produce eras --tombstone", keys.join("\n"))).stderr, /^warning: .* may miss /);
+  assert.match((await sluice("produce eras --tombstone", keys.join("\n"))).stderr, /^warning: .* may miss /m);
   const tombstones = (await recordsOf("eras")).filter(({ value }) => value === null);
-  assert.deepEqual(tombstones.filter(({ key, partition }) => partition !== home("java", key, 2)), []);
+  assert.deepEqual(tombstones.filter(({ key, partition }) => partition !== home("librdkafka", key, 2)), []);
 });
 
 Deno.test("the first copies of a pipe outlast brokers that cannot be reached", async () => {
@@ -506,31 +492,73 @@ Deno.test("the first copies of a pipe outlast brokers that cannot be reached", a
   let attempts = 0;
   cluster.refresh = (...words) =>
     ++attempts % 3 === 0 ? refresh(...words) : Promise.reject(new UnreachableError("down"));
-  const target = {
+  const parts = {
     cluster,
     options: { topic: "mirror" },
-    onWarning: assert.fail,
+    configs: new Map(),
+    scan: null,
     interrupts: { asked: false },
   };
-  const placing = await Placing.open(target as never, new Map());
-  const copies = exportOf(60, (key) => home("java", key, 4)).map(({ key, ...origin }) => ({
-    ...{ key: encodeUtf8(key), value: null, partition: origin.partition },
-    origin: { ...origin, timestamp: undefined },
-  }));
-  assert.deepEqual(new Set((await placing.placed(copies)).map(({ hash }) => hash)), new Set(["java"]));
+  const placing = await Placing.open(parts as never);
+  const origin = { topic: "gone", partition: 1, offset: 0, timestamp: undefined };
+  const record = { key: encodeUtf8("k"), value: null, partition: 1, origin };
+  await placing.lookUp(record);
+  assert.deepEqual([attempts, placing.lookUp(record), placing.placed(record).partition], [3, undefined, 1]);
 });
 
-Deno.test("later copies keep their partitions if the first few had to", async () => {
-  const partitionOf = (key: string) => home("librdkafka", key, 4);
-  const records = exportOf(60, partitionOf);
-  await createWith("stepwise", 6, records.filter((_, at) => at % 12 === 0));
-  await sluice("produce stepwise --format json", asLines(records));
-  await assertPlaced("stepwise", partitionOf, 65);
+Deno.test("new records follow the partitioner of a topic that is not compacted", async () => {
+  const partitionOf = (key: string) => home("librdkafka", key, 3);
+  await fill("ordinary", partitionOf);
+  for (const send of Object.values(senders)) {
+    await send("ordinary", KEYS.map((key) => ({ key, value: "paid" })));
+  }
+  await assertPlaced("ordinary", partitionOf, 4 * KEYS.length);
 });
 
-Deno.test("the copy of a topic that has grown gets the hash of its keys", async () => {
-  await createWith("outgrown", 3, rowsBy(3));
-  await sluice("topic alter outgrown --partitions 6");
-  await createWith("regrown", 5, await linesOf("outgrown"));
-  await assertPlaced("regrown", (key) => home("librdkafka", key, 5), KEYS.length);
+Deno.test("an export without keyHash follows its source or its whole file, and otherwise keeps its partitions", async () => {
+  await fill("earlier", (key) => home("sarama", key, 3));
+  const present = (await linesOf("earlier")).map((one) => ({ ...one, keyHash: undefined }));
+  const gone = present.map((one) => ({ ...one, topic: "gone" }));
+  const file = await Deno.makeTempFile();
+  try {
+    await Deno.writeTextFile(file, asLines(gone));
+    const cases = [[present, "", 5], [[], ` --file ${file}`, 5], [gone, "", 3]] as const;
+    for (const [at, [records, flag, count]] of cases.entries()) {
+      await sluice(`topic create earlier-${at} -p 5`);
+      const { stderr } = await sluice(`produce earlier-${at} --format json${flag}`, asLines(records));
+      assert.match(stderr, count === 3 ? /^warning: .* was kept; .*\n$/ : /^keys are placed by sarama.*\n$/);
+      await assertPlaced(`earlier-${at}`, (key) => home("sarama", key, count), KEYS.length);
+    }
+  } finally {
+    await Deno.remove(file);
+  }
+});
+
+Deno.test("a record without keyHash gets a warning only if the others move to new partitions", async () => {
+  const records = exportOf(30, (key) => home("librdkafka", key, 3)).map(withKeyHash);
+  const pinned = {
+    topic: "gone",
+    offset: 0,
+    key: "k0",
+    value: "v",
+    partition: (home("librdkafka", "k0", 3) + 1) % 3,
+  };
+  for (
+    const [count, said] of [[3, /^[^:]*$/], [
+      6,
+      /warning: in 1 record, .* --partitioner librdkafka /,
+    ]] as const
+  ) {
+    await sluice(`topic create pinned-${count} -p ${count}`);
+    assert.match(
+      (await sluice(`produce pinned-${count} --format json`, asLines([pinned, ...records]))).stderr,
+      said,
+    );
+  }
+});
+
+Deno.test("--partition overrides the partition of a line", async () => {
+  await sluice("topic create flagged -p 3");
+  await sluice("produce flagged --format json -p 2", asLines([{ key: "a", value: "v", partition: 1 }]));
+  await assertPlaced("flagged", () => 2, 1);
 });

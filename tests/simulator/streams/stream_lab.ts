@@ -87,8 +87,12 @@ export class StreamLab {
   }
 
   /** Creates topics that keep their records, however old these are. */
-  async createTopics(names: readonly string[], partitions: number): Promise<void> {
-    const configs = [["retention.ms", "-1"]] as const;
+  async createTopics(
+    names: readonly string[],
+    partitions: number,
+    more: Record<string, string> = {},
+  ): Promise<void> {
+    const configs = Object.entries({ "retention.ms": "-1", ...more });
     await createTopics(
       this.client,
       names.map((name) => ({ name, partitions, replicationFactor: 1, configs })),

@@ -357,3 +357,28 @@ Deno.test("a reader that goes away, as head does, ends consume with 0 and withou
   assert.deepEqual([code, stderr], [0, ""]);
   fake.close();
 });
+
+Deno.test("on a terminal, control characters of records are escaped, and those of the template are not", () => {
+  const text = "a\x1b[2J\x9b\r\t\nb";
+  const shown = "a\\u001b[2J\\u009b\\r\t\nb";
+  const bytes = encodeUtf8(text);
+  const controlling = { ...record, key: bytes, value: bytes, headers: [{ key: text, value: bytes }] };
+  for (
+    const [format, expected] of [["%v", "@\n"], ["raw", "@"], [
+      "\\x1b[1m%k %v %h",
+      "\x1b[1m@ @ @=@\n",
+    ]] as const
+  ) {
+    for (const isTerminal of [true, false]) {
+      const output = new ByteWriter();
+      recordPrinter({ format, nullMarker: "", isTerminal })(output, controlling, {
+        topic: "t",
+        partition: 0,
+      });
+      assert.equal(
+        new TextDecoder().decode(output.written),
+        expected.replaceAll("@", isTerminal ? shown : text),
+      );
+    }
+  }
+});

@@ -269,12 +269,12 @@ Deno.test("produce tells a person on a terminal how much was stored", async () =
   const { host, port } = fake.addresses[0]!;
   try {
     const ran = await runProgram({
-      args: ["produce", "t", "-b", `${host}:${port}`],
+      args: ["produce", "t", "-b", `${host}:${port}`, "--null", "b"],
       input: "a\nb\n",
       isTerminal: true,
     }, fake.network);
     assert.equal(ran.code, 0);
-    assert.match(ran.stderr, /Press Ctrl-D to finish[^]*2 records stored\n$/);
+    assert.match(ran.stderr, /Press Ctrl-D to finish[^]*2 records stored, including 1 tombstone\n$/);
   } finally {
     fake.close();
   }
@@ -368,6 +368,18 @@ Deno.test("produce ends at once when it is told to while no broker answers", asy
     assert.ok(process.signal("SIGTERM"));
     assert.equal(await ended, 130);
     assert.match(process.stderr.text, /nothing was sent/);
+  } finally {
+    fake.close();
+  }
+});
+
+Deno.test("indented JSON that is read as lines gets a hint", async () => {
+  const fake = new FakeCluster();
+  try {
+    const json = '{\n  "id": 1\n}\n';
+    assert.match((await produce(fake, "t", json)).stderr, /^warning: .*"jq -c".* --whole .*\n$/);
+    assert.equal((await produce(fake, "whole --whole", json)).stderr, "");
+    assert.deepEqual(fake.values("whole"), [json]);
   } finally {
     fake.close();
   }

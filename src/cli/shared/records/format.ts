@@ -1,20 +1,25 @@
 /** Formats records for output, either as JSON or according to a text template. */
 
-import { jsonBytes, recordFields, type ShowBytes } from "../../../admin/records/record_fields.ts";
+import {
+  type ExportedPartition,
+  jsonBytes,
+  recordFields,
+  type ShowBytes,
+} from "../../../admin/records/record_fields.ts";
 import { toBase64 } from "../../../core/bytes/base64.ts";
 import { type ByteWriter, encodeUtf8 } from "../../../core/bytes/bytes.ts";
 import { parseGiven, printExact } from "../../../core/text/exact_json.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { toHex } from "../../../core/bytes/hex.ts";
 import type { Long } from "../../../core/bytes/long.ts";
-import { visible } from "../../../core/text/visible.ts";
+import { visible, visibleLines } from "../../../core/text/visible.ts";
 import type { ReadableRecord } from "../../../registry/reading/readable_records.ts";
 import { parseEscapes } from "../values/escapes.ts";
+import { decodeUtf8 } from "../../../core/bytes/utf8.ts";
+import { ExportLines } from "./export_lines.ts";
 
 /** The topic and partition of a record. */
-export interface Place {
-  readonly topic: string;
-  readonly partition: number;
+export interface Place extends ExportedPartition {
   /** Set for a record that is not committed. */
   readonly transaction?: string;
 }
@@ -29,14 +34,22 @@ export interface FormatOptions {
   readonly nullMarker: string;
   /** In the `json` format, whether a value that contains JSON is embedded as JSON rather than printed as a string. */
   readonly jsonValues?: boolean;
+  /** Whether control characters in records are escaped, so that a record cannot control the terminal. */
+  readonly isTerminal?: boolean;
 }
 
 /** Creates the printer for a format. Throws {@link UsageError} for an invalid format. */
-export function recordPrinter({ format, nullMarker, jsonValues = false }: FormatOptions): RecordPrinter {
-  if (format === "json") return jsonPrinter(jsonValues ? embeddedJson : jsonBytes);
+export function recordPrinter(
+  { format, nullMarker, jsonValues = false, isTerminal = false }: FormatOptions,
+): RecordPrinter {
+  if (format === "json") return jsonValues ? jsonPrinter(embeddedJson) : exportPrinter();
   if (jsonValues) throw new UsageError("--json-values requires --format json");
-  if (format === "raw") return (output, record) => output.writeRaw(record.value ?? encodeUtf8(nullMarker));
-  const parts = templateParts(format, encodeUtf8(nullMarker));
+  const guard = isTerminal ? escaping : (print: RecordPrinter) => print;
+  if (format === "raw") {
+    return guard((output, record) => output.writeRaw(record.value ?? encodeUtf8(nullMarker)));
+  }
+  if (format === "%v") return guard(valueLinePrinter(encodeUtf8(nullMarker)));
+  const parts = templateParts(format, encodeUtf8(nullMarker), guard);
   if (parts.length === 1) return parts[0]!;
   return (output, record, place) => {
     for (const print of parts) print(output, record, place);
@@ -44,7 +57,7 @@ export function recordPrinter({ format, nullMarker, jsonValues = false }: Format
 }
 
 /** Splits a template into printers: one for each placeholder, and one for each literal text between placeholders. */
-function templateParts(template: string, nullMarker: Uint8Array): RecordPrinter[] {
+function templateParts(template: string, nullMarker: Uint8Array, guard: typeof escaping): RecordPrinter[] {
   const printers = placeholders(nullMarker);
   const parts: RecordPrinter[] = [];
   const addText = (text: string) => {
@@ -81,22 +94,29 @@ function templateParts(template: string, nullMarker: Uint8Array): RecordPrinter[
     }
     addText(text);
     text = "";
-    parts.push(printer);
+    parts.push(guard(printer));
   }
   addText(/[\n\0]$/.test(text) ? text : `${text}\n`);
-  return joined(parts, template, nullMarker);
+  return parts;
 }
 
-/**
- * Optimizes the most common template, `%v`: returns one printer that writes both the value and the line break. For
- * other templates, returns `parts` unchanged.
- */
-function joined(parts: RecordPrinter[], template: string, nullMarker: Uint8Array): RecordPrinter[] {
-  if (template !== "%v") return parts;
-  return [(output, record) => {
+/** The printer for the most common template, `%v`. */
+function valueLinePrinter(nullMarker: Uint8Array): RecordPrinter {
+  return (output, record) => {
     output.writeRaw(shownValue(record) ?? nullMarker);
     output.writeUint8(10);
-  }];
+  };
+}
+
+/** Escapes the control characters that `print` writes, except tab and newline. */
+function escaping(print: RecordPrinter): RecordPrinter {
+  return (output, record, place) => {
+    const start = output.position;
+    print(output, record, place);
+    const text = decodeUtf8(output.buffer, start, output.position);
+    output.position = start;
+    output.writeRaw(encodeUtf8(visibleLines(text)));
+  };
 }
 
 /** Returns the printer for `%v{hex}`, `%v{base64}`, `%k{hex}` or `%k{base64}`; undefined for any other placeholder. */
@@ -133,6 +153,16 @@ function printHeaders(output: ByteWriter, record: ReadableRecord, nullMarker: Ui
     output.writeRaw(encodeUtf8(`${key}=`));
     output.writeRaw(value ?? nullMarker);
   });
+}
+
+function exportPrinter(): RecordPrinter {
+  const lines = new ExportLines();
+  const printAny = jsonPrinter(jsonBytes);
+  return (output, record, place) => {
+    if (place.transaction !== undefined || !lines.write(output, record, place)) {
+      printAny(output, record, place);
+    }
+  };
 }
 
 function jsonPrinter(show: ShowBytes): RecordPrinter {

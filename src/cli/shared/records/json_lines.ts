@@ -33,8 +33,7 @@ export function jsonLines(input: ByteSource, maxBytes: number): Lines {
     next: () => lines?.next(),
     async fill() {
       if (lines === null) {
-        const buffer = new Uint8Array(SAMPLE_BYTES);
-        const sample = buffer.subarray(0, await source.read(buffer));
+        const sample = await sampleOf(source);
         const whole = startingWith(sample, source);
         lines = NOT_BY_LINES.test(latin1Of(sample))
           ? generatedLines("object", valuesOf(whole, maxBytes))
@@ -43,6 +42,18 @@ export function jsonLines(input: ByteSource, maxBytes: number): Lines {
       return await lines.fill();
     },
   };
+}
+
+/** Reads until the input shows its form, however a pipe has split it. */
+async function sampleOf(source: ByteSource): Promise<Uint8Array> {
+  const buffer = new Uint8Array(SAMPLE_BYTES);
+  let length = 0;
+  while (length < SAMPLE_BYTES && /^\s*(\{\s*)?$/.test(latin1Of(buffer.subarray(0, length)))) {
+    const count = await source.read(buffer.subarray(length));
+    if (count === 0) break;
+    length += count;
+  }
+  return buffer.subarray(0, length);
 }
 
 /**

@@ -11,8 +11,10 @@ import { readValue } from "../serve.ts";
 import { type NewRecord, newRecord } from "../../../admin/records/new_record.ts";
 import { schemaChoice } from "../../../admin/records/schema_choice.ts";
 import { recordOf, type SentRecord } from "./record_json.ts";
-import { type Destination, type Write, writerFor } from "./write/schema_writer.ts";
+import { type Destination, encodingFor } from "./write/schema_writer.ts";
 import { produceRecords } from "../../../admin/records/operations.ts";
+import { encodeDrafts } from "../../../admin/records/input/encode.ts";
+import { isEncoded } from "../../../admin/records/input/json_part.ts";
 
 /** The label under which metrics report the time spent on parsing records. */
 const WORK = "reading records";
@@ -27,9 +29,6 @@ export const newRecords = named(
   }, { description: "Records to store. The schemas apply to records without their own." }),
 );
 
-/** The encoder for records without a schema. It returns each record unchanged. */
-const AS_SENT: Write = (record) => record;
-
 /**
  * Reads the records of a JSON body. The body is either one record or an object with the field `records`. The topic is
  * checked first, because reading may register a schema.
@@ -39,11 +38,11 @@ export function recordsOf(
   to: Destination,
 ): SentRecord | SentRecord[] | Promise<SentRecord | SentRecord[]> {
   produceRecords.check(to.topic);
-  const nowMs = to.rest.http.clock.wallMs();
   if (typeof body !== "object" || body === null || !("records" in body)) {
     const given = readValue(newRecord, body);
-    const make = (write: Write) => checked(() => recordOf(write(given), nowMs));
-    return writerFor([given], to)?.then(make) ?? make(AS_SENT);
+    const draft = checked(() => recordOf(given, to.rest.http.clock.wallMs()));
+    if (isEncoded(draft)) return draft as SentRecord;
+    return encodedRecords([given], to, (_, make) => checked(make)).then(([record]) => record!);
   }
   const { records, keySchema, valueSchema } = readValue(newRecords, body);
   const given = keySchema === undefined && valueSchema === undefined ? records : records.map((one) => ({
@@ -51,12 +50,27 @@ export function recordsOf(
     keySchema: one.keySchema ?? keySchema,
     valueSchema: one.valueSchema ?? valueSchema,
   }));
-  const make = (write: Write) =>
-    runSteps(mapSteps(given, (one, index) => checked(() => sent(write, one, nowMs, index))), {
-      loop: to.rest.http,
-      what: WORK,
-    });
-  return writerFor(given, to)?.then(make) ?? make(AS_SENT);
+  return encodedRecords(given, to, (index, make) => checked(() => inRecords(index, make)));
+}
+
+/** Converts JSON records to bytes. `at` runs a step for one record, and adds the record's position to its error. */
+export async function encodedRecords(
+  given: readonly NewRecord[],
+  to: Destination,
+  at: <T>(index: number, step: () => T) => T,
+): Promise<SentRecord[]> {
+  const { http } = to.rest;
+  const nowMs = http.clock.wallMs();
+  const steps = mapSteps(given, (one, index) => at(index, () => recordOf(one, nowMs)));
+  const drafts = await runSteps(steps, { loop: http, what: WORK });
+  if (drafts.every(isEncoded)) return drafts as SentRecord[];
+  const results = await encodeDrafts(drafts, encodingFor(to));
+  return results.map((result, index) =>
+    at(index, () => {
+      if (result instanceof Error) throw result;
+      return result as SentRecord;
+    })
+  );
 }
 
 /** Calls `make`, and converts an `InvalidValue` that it throws to a {@link Problem}. */
@@ -64,9 +78,9 @@ function checked<T>(make: () => T): T {
   return readValue({ json: {}, read: make }, undefined);
 }
 
-function sent(write: Write, given: NewRecord, nowMs: number, index: number): SentRecord {
+function inRecords<T>(index: number, make: () => T): T {
   try {
-    return recordOf(write(given), nowMs);
+    return make();
   } catch (error) {
     throw error instanceof InvalidValue ? error.inside(index).inside("records") : error;
   }
@@ -82,14 +96,10 @@ export async function recordsOfLines(text: string, to: Destination): Promise<Sen
   if (lines.length > MAX_BATCH_RECORDS) {
     throw new Problem(413, `the request has ${lines.length} records; the limit is ${MAX_BATCH_RECORDS}`);
   }
-  const nowMs = http.clock.wallMs();
   const work = { loop: http, what: WORK };
   const read = (line: Line) => inLine(line, () => readValue(newRecord, parseJson(line.text, parseGiven)));
   const given = await runSteps(mapSteps(lines, read), work);
-  const write = await writerFor(given, to) ?? AS_SENT;
-  const make = (one: NewRecord, index: number) =>
-    inLine(lines[index]!, () => checked(() => recordOf(write(one), nowMs)));
-  return await runSteps(mapSteps(given, make), work);
+  return await encodedRecords(given, to, (index, make) => inLine(lines[index]!, () => checked(make)));
 }
 
 interface Line {

@@ -1,25 +1,14 @@
 /** The JSON form of records in the REST interface. */
 
-import type { TopicPartition } from "../../../client/leaders.ts";
-import type { Copy } from "../../../admin/records/originals.ts";
+import { type InputRecord, withWarning } from "../../../admin/records/originals.ts";
 import type { FetchedRecord } from "../../../client/consumer/fetched.ts";
 import { TRANSACTION_STATES } from "../../../admin/records/fetch_with_states.ts";
-import { recordFields } from "../../../admin/records/record_fields.ts";
-import {
-  base64,
-  checkEdit,
-  decodedField,
-  header,
-  headersOf,
-  originOf,
-  partBytes,
-  type ReadyRecord,
-  storedText,
-} from "../../../admin/records/new_record.ts";
-import { isPlainReading } from "../../../admin/records/same_json.ts";
+import { type ExportedPartition, recordFields } from "../../../admin/records/record_fields.ts";
+import { base64, header, keyHash, type NewRecord, storedText } from "../../../admin/records/new_record.ts";
+import { draftOf, type OptionNames } from "../../../admin/records/input/draft.ts";
+import { type Draft, NO_SCHEMAS } from "../../../admin/records/input/json_part.ts";
 import type { Long } from "../../../core/bytes/long.ts";
 import { SCHEMA_TYPES } from "../../../schemas/schema.ts";
-import { RECORD_PARTS } from "../../../schemas/wire_format.ts";
 import { partitionIndex } from "../../../admin/fields.ts";
 import {
   anyJson,
@@ -35,34 +24,22 @@ import {
 } from "../../../admin/schema.ts";
 import { shownBytes, type ValueFormat } from "./write/json_values.ts";
 
-/** A record with its creation time, and the warning for its sender. */
-export type SentRecord = Copy & { readonly timestamp: Long; readonly warning?: string };
+/** A record with its creation time. */
+export type SentRecord = InputRecord & { readonly timestamp: Long };
 
-/** Converts a JSON record to a record for the producer. Throws `InvalidValue` if its fields conflict. */
-export function recordOf(given: ReadyRecord, nowMs: number): SentRecord {
-  const { partition, transaction } = given;
-  const origin = originOf(given);
-  const warnings = [...given.warnings ?? []];
-  const onWarning = (text: string) => void (warnings.includes(text) || warnings.push(text));
-  const record = {
-    key: partBytes(given, "key", onWarning),
-    value: partBytes(given, "value", onWarning),
-    headers: headersOf(given, onWarning),
-    partition: partition ?? undefined,
-    timestamp: given.timestamp ?? nowMs,
-    ...origin && { origin },
-  };
-  if (transaction === "aborted" || transaction === "pending") {
-    warnings.push(`the original is ${transaction}, but readers of committed records see this copy`);
-  }
-  for (const part of RECORD_PARTS) {
-    checkEdit(given, part, false);
-    const field = decodedField(part);
-    const decoded = given[field];
-    if (decoded === undefined || given[`${part}Schema`] || isPlainReading(decoded, record[part])) continue;
-    warnings.push(`${field} is not used without ${part}Schema, so an edit of it is not stored`);
-  }
-  return warnings.length === 0 ? record : { ...record, warning: warnings.join("; ") };
+export const OPTION_NAMES: OptionNames = {
+  key: "keySchema",
+  value: "valueSchema",
+  partitioner: "?partitioner=",
+};
+const READING = { names: OPTION_NAMES, schemas: NO_SCHEMAS, hasRegistry: true };
+
+/** Reads a record of a request, and gives it a timestamp. Throws `InvalidValue` if its fields conflict. */
+export function recordOf(given: NewRecord, nowMs: number): Draft {
+  const { transaction } = given;
+  const draft = { ...draftOf(given, READING), timestamp: given.timestamp ?? nowMs };
+  if (transaction !== "aborted" && transaction !== "pending") return draft;
+  return withWarning(draft, `the original is ${transaction}, but readers of committed records see this copy`);
 }
 
 const usedSchema = named(
@@ -94,13 +71,16 @@ export const storedRecord = named(
     partition: partitionIndex,
     offset: integer({ minimum: 0 }),
     timestamp: long({ description: "Unix milliseconds; -1 when it has none." }),
-    key: optional(anyJson({ description: "Null for none; missing when it is not UTF-8." })),
+    key: optional(anyJson({ description: "Null for none; a placeholder when the bytes are in base64." })),
     keyBase64: optional(base64("key")),
     keyText: storedText("key"),
-    value: optional(anyJson({ description: "Null for a tombstone; missing when it is not UTF-8." })),
+    value: optional(
+      anyJson({ description: "Null for a tombstone; a placeholder when the bytes are in base64." }),
+    ),
     valueBase64: optional(base64("value")),
     valueText: storedText("value"),
     headers: list(header),
+    keyHash: optional(keyHash),
     decodedKey: decoded("key"),
     keySchema: optional(usedSchema),
     decodedValue: decoded("value"),
@@ -121,7 +101,7 @@ export type RecordJson = Infer<typeof storedRecord>;
  * Converts a record to a JSON value, without the fields that need decoding with a schema. Long keys and values are not
  * copied, so the result must be serialized with `jsonPieceSteps`.
  */
-export function recordJson(record: FetchedRecord, place: TopicPartition, format: ValueFormat): RecordJson {
+export function recordJson(record: FetchedRecord, place: ExportedPartition, format: ValueFormat): RecordJson {
   const { offset, timestamp, key, value, headers } = record;
   return recordFields({ offset, timestamp, key, value, headers }, place, {
     show: (name, bytes) => shownBytes(name, bytes, format),

@@ -24,6 +24,7 @@ import type { RouteContext } from "../../context.ts";
 import type { Sender } from "../../sender.ts";
 import type { ValueFormat } from "./write/json_values.ts";
 import { type RecordJson, recordJson } from "./record_json.ts";
+import type { KeyHasher } from "../../../admin/records/key_hash.ts";
 
 /** The timeout for looking up the schema of a record, in milliseconds. */
 const TIMEOUT_MS = 2_000;
@@ -68,12 +69,14 @@ export interface ViewChoice {
 export interface ViewOptions extends ViewChoice {
   readonly readable: ReadableRecords;
   readonly sender: Sender;
+  readonly keyHasherOf: (topic: string) => KeyHasher | Promise<KeyHasher>;
 }
 
 export class RecordView {
   readonly #options: ViewOptions;
   #decodedLength = 0;
   #storedBytes = 0;
+  readonly #keyHashers = new Map<string, KeyHasher>();
 
   constructor(options: ViewOptions) {
     this.#options = options;
@@ -95,7 +98,10 @@ export class RecordView {
     visit: (record: ReadableRecord) => boolean,
     work: { readonly loop: Loop; readonly what: string },
   ): Promise<void> {
-    const { format, readable, keyAs, valueAs } = this.#options;
+    const { format, readable, keyAs, valueAs, keyHasherOf } = this.#options;
+    if (!fetched.isEmpty && !this.#keyHashers.has(fetched.topic)) {
+      this.#keyHashers.set(fetched.topic, await keyHasherOf(fetched.topic));
+    }
     if (format === "base64" && (keyAs ?? valueAs) === undefined) {
       return await fetched.forEachInSlices(visit, work);
     }
@@ -120,8 +126,13 @@ export class RecordView {
     transaction: TransactionState | undefined,
   ): RecordJson {
     this.#storedBytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
+    const { topic, partition } = place;
     return {
-      ...recordJson(record, place, this.#options.format),
+      ...recordJson(
+        record,
+        { topic, partition, keyHashOf: this.#keyHashers.get(topic) },
+        this.#options.format,
+      ),
       ...this.#decodedFields(record.decodedKey, place.topic, "key"),
       ...this.#decodedFields(record.decodedValue, place.topic, "value"),
       ...transaction && { transaction },

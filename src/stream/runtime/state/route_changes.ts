@@ -2,7 +2,7 @@
 
 import type { Cluster } from "../../../client/cluster.ts";
 import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
-import { placementOf, sharedHashes, topicKeysOf } from "../../../client/key_placement.ts";
+import { partitioningOf, placementOf, sharedHashes } from "../../../client/key_placement.ts";
 import { readEntries, writeEntry } from "../../../client/stream_application.ts";
 import { counted } from "../../../core/text/amounts.ts";
 import { type Move, movesOf, type Placement, placementInWords } from "../../graph/placements.ts";
@@ -100,9 +100,9 @@ export async function movedKeys(
     const met = now.flatMap((one) => joinedWith(topology, one.topic)).filter((one) => !internal.has(one));
     await cluster.refresh([...read, ...met]);
     const shown = (await Promise.all([
-      ...read.map((one) => topicKeysOf(cluster, one, positions)),
-      ...met.map((one) => topicKeysOf(cluster, one)),
-    ])).filter(({ keys }) => keys.length > 0);
+      ...read.map((one) => partitioningOf(cluster, one, { part: positions })),
+      ...met.map((one) => partitioningOf(cluster, one)),
+    ])).filter(({ keys, isConfigured }) => isConfigured || keys.length > 0);
     const hashes = shown.some((one) => placementOf(one) === "other") ? [] : sharedHashes(shown);
     const noted = (await readEntries(cluster, applicationId)).get(hashEntry(store)) ?? "java";
     const isFollowing = shown.length > 0 && before.every(isOfSource) && met.length > 0;

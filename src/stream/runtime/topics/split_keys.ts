@@ -1,6 +1,6 @@
 /** Says why the topics of a group have equal keys in different partitions, judging by samples of their keys. */
 
-import { type PlacedKey, placementOf, type TopicKeys } from "../../../client/key_placement.ts";
+import { type Partitioning, type PlacedKey, placementOf } from "../../../client/key_placement.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../client/partitioner.ts";
 import type { KnownStore } from "../../graph/store_changes.ts";
 import { placingSerdeOf, type Topology } from "../../graph/topology.ts";
@@ -11,7 +11,7 @@ import { shownValue, sortedKey, storedText } from "../../serdes/values.ts";
 import { isPlacedBy } from "../state/key_placements.ts";
 
 /** The keys of a source. If there are none, all hashes explain them. */
-export interface SourceKeys extends TopicKeys {
+export interface SourceKeys extends Partitioning {
   readonly topic: string;
   readonly examples: readonly KeyExample[];
 }
@@ -68,11 +68,11 @@ function differingSchemas({ sources, hash }: Placed): Split | null {
 }
 
 function differingHashes({ sources, own, hash }: Placed): Split | null {
-  const known = sources.filter(({ keys }) => keys.length > 0);
+  const known = sources.filter(({ keys, isConfigured }) => isConfigured || keys.length > 0);
   // Sources that no hash explains may well have one partitioner of their own.
   const differ = own.length > 0
     ? known.some(({ hashes }) => !hashes.includes(hash!))
-    : hash === null && known.some(({ hashes, isPlain }) => isPlain && hashes.length > 0);
+    : hash === null && known.some(({ hashes, isConclusive }) => isConclusive && hashes.length > 0);
   if (!differ) return null;
   const each = known.map(({ topic, hashes }) => `"${topic}" has ${hashes[0] ?? "an unknown one"}`);
   if (own.length > 0) each.push(`the new keys of the program have ${hash}`);

@@ -9,7 +9,7 @@ import { finish } from "../../../../src/core/work/steps.ts";
 import { chunksOf, jsonPieceSteps } from "../../../../src/http/json.ts";
 import { newRecord, partBytes } from "../../../../src/admin/records/new_record.ts";
 import { shownBytes, type ValueFormat } from "../../../../src/http/rest/records/write/json_values.ts";
-import { recordJson, recordOf } from "../../../../src/http/rest/records/record_json.ts";
+import { recordJson, recordOf, type SentRecord } from "../../../../src/http/rest/records/record_json.ts";
 import { parseExact, printExact } from "../../../../src/core/text/exact_json.ts";
 import { indexOfBytes } from "../../../../src/core/collections/lists.ts";
 import { recordFilter, type SearchTerms } from "../../../../src/admin/records/search_terms.ts";
@@ -25,12 +25,12 @@ const bytesOf = (_: "value", value: Json | undefined, valueBase64: string | unde
 Deno.test("a text is its bytes, null is none, anything else is its JSON text", () => {
   assert.deepEqual(bytesOf("value", "é", undefined), encodeUtf8("é"));
   assert.equal(bytesOf("value", null, undefined), null);
-  assert.equal(bytesOf("value", undefined, undefined), null);
+  assert.throws(() => bytesOf("value", undefined, undefined), /is missing/);
   assert.deepEqual(bytesOf("value", { a: [1, null] }, undefined), encodeUtf8(`{"a":[1,null]}`));
   assert.deepEqual(bytesOf("value", 1.5, undefined), encodeUtf8("1.5"));
   assert.deepEqual(bytesOf("value", "", undefined), new Uint8Array(0));
   assert.deepEqual(bytesOf("value", undefined, "/wA="), Uint8Array.of(255, 0));
-  assert.match(recordOf({ value: "b", valueBase64: "YQ==" }, 0).warning!, /"value" was not used/);
+  assert.match(recordOf({ value: "b", valueBase64: "YQ==" }, 0).warnings!.join(), /"value" was not used/);
   assert.throws(() => bytesOf("value", undefined, "*"), InvalidValue);
 });
 
@@ -48,7 +48,7 @@ Deno.test("numbers arrive as they were written, on their way in and out", () => 
   const text =
     `{"id":12345678901234567890,"small":-7,"amount":1234567890.123456789,"total":10.50,"huge":1E400}`;
   const whole = newRecord.read(parseExact(`{"key":2.0,"value":${text},"headers":{"h":-0.0,"i":[1.0]}}`));
-  const { key, value, headers } = recordOf(whole, 0);
+  const { key, value, headers } = recordOf(whole, 0) as SentRecord;
   assert.deepEqual([key, value, ...headers!.map((one) => one.value)].map((bytes) => textOf(bytes!)), [
     ...["2.0", text],
     ...["-0.0", "[1.0]"],
@@ -97,6 +97,7 @@ Deno.test("shown as JSON, values that are none stay text", () => {
   assert.deepEqual(shown(encodeUtf8("12 apples"), "json"), { value: "12 apples" });
   assert.deepEqual(shown(encodeUtf8("{"), "json"), { value: "{" });
   assert.deepEqual(shown(Uint8Array.of(255), "json"), { valueBase64: "/w==" });
+  assert.deepEqual(shown(encodeUtf8("null"), "json"), { value: "null" });
   assert.deepEqual(shown(null, "json"), { value: null });
 });
 
@@ -113,6 +114,9 @@ Deno.test("a record is read with its headers in both forms", () => {
     headers: [{ key: "a", value: encodeUtf8("1") }, { key: "b", value: null }],
     partition: 2,
     timestamp: 5,
+    origin: undefined,
+    keyHash: undefined,
+    warnings: undefined,
   });
   const twice = read({ value: null, headers: [{ key: "a", value: 1 }, { key: "a", valueBase64: "AA==" }] });
   assert.deepEqual(twice.headers, [{ key: "a", value: encodeUtf8("1") }, {

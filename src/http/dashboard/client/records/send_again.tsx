@@ -36,11 +36,14 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
   const isSource = cluster.value === "" && topic.value === source;
   const to = isSource ? from : answer?.topics.find(({ name }) => name === topic.value)?.partitions ?? 0;
   if (chosen.value === "same" && to < from) chosen.value = "";
-  const placeOf = ({ partition, offset }: Pick<StoredRecord, "partition" | "offset">) => {
+  const placeOf = (
+    { partition, offset, keyHash }: Pick<StoredRecord, "partition" | "offset" | "keyHash">,
+  ) => {
     if (chosen.value !== "") return chosen.value === "same" ? { partition } : {};
+    if (keyHash !== undefined) return { partition, keyHash };
     // Another cluster knows neither the source nor its number of partitions.
     if (cluster.value !== "") return to === from && !isKeyEdited ? { partition, offset } : {};
-    return { topic: source, offset, ...!isKeyEdited && { partition } };
+    return { topic: source, offset, ...to === from && !isKeyEdited && { partition } };
   };
   /** The first warning of each target, by its address. */
   const warnings = useSignal<Readonly<Record<string, string>>>({});

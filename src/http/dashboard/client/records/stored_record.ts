@@ -24,9 +24,14 @@ export type StoredRecord = Omit<RecordJson, "key" | "value" | "headers" | "decod
   readonly valueAs?: string | undefined;
 };
 
-export function storedRecord({ timestamp, decodedKey, decodedValue, ...fields }: RecordJson): StoredRecord {
+export function storedRecord(
+  { timestamp, key, value, decodedKey, decodedValue, ...fields }: RecordJson,
+): StoredRecord {
   return {
     ...fields as unknown as StoredRecord,
+    // Beside base64, these fields only have a placeholder.
+    ...(fields.keyBase64 === undefined ? { key: key as string | null } : {}),
+    ...(fields.valueBase64 === undefined ? { value: value as string | null } : {}),
     timestamp: longOf(timestamp) ?? -1,
     ...(decodedKey === undefined ? {} : { decodedKey: printExact(decodedKey) }),
     ...(decodedValue === undefined ? {} : { decodedValue: printExact(decodedValue) }),

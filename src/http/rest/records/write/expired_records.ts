@@ -5,6 +5,7 @@ import { expiryOf } from "../../../../admin/records/expiry.ts";
 import { within } from "../../../../platform/time/within.ts";
 import type { RestContext } from "../../context.ts";
 import type { SentRecord } from "../record_json.ts";
+import { withWarning } from "../../../../admin/records/originals.ts";
 
 /** Younger records are not checked, so that live traffic causes no request for configs. */
 const MIN_AGE_MS = 60_000;
@@ -23,10 +24,6 @@ export function withExpiryWarnings(
   return within(timers, WAIT_MS, readableTopicConfigs(rest.reading, topic)).then((configs) => {
     const { isExpired, limit } = expiryOf(configs ?? new Map());
     const text = `the timestamp is older than ${limit}, so the record may be deleted at once`;
-    return records.map((one) =>
-      isExpired(one.timestamp, nowMs)
-        ? { ...one, warning: one.warning ? `${one.warning}; ${text}` : text }
-        : one
-    );
+    return records.map((one) => isExpired(one.timestamp, nowMs) ? withWarning(one, text) : one);
   });
 }

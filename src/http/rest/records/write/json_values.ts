@@ -50,7 +50,9 @@ function parsedFields(name: string, text: string): { readonly [field: string]: J
   if (!/^\s*[[{"\d\-tfn]/.test(text)) return { [name]: text };
   try {
     const value = parseGiven(text) as Json;
-    const isExact = value !== null && typeof value !== "string" && JSON.stringify(JSON.parse(text)) === text;
+    // Only a tombstone has a null value.
+    if (value === null) return { [name]: text };
+    const isExact = typeof value !== "string" && JSON.stringify(JSON.parse(text)) === text;
     return isExact ? { [name]: value } : { [name]: value, [`${name}Text`]: text };
   } catch {
     return { [name]: text };

@@ -1,38 +1,40 @@
-/** Places the keys of a REST request: by the hash that it names, or that a compacted topic or a copy has. */
+/** Partitions the records of REST requests, and caches what that needs to know about each topic. */
 
 import { readableTopicConfigs } from "../../../../admin/configs/operations.ts";
-import { CopyPlacement } from "../../../../admin/records/copy_placement.ts";
-import type { Copy } from "../../../../admin/records/originals.ts";
-import { hashIn, isCompacted, TablePlacement } from "../../../../admin/records/partitioner.ts";
+import { ExportSources } from "../../../../admin/records/input/export_sources.ts";
+import { isPlainJson, Target } from "../../../../admin/records/input/target.ts";
+import { type KeyHasher, keyHasherOf } from "../../../../admin/records/key_hash.ts";
+import { type InputRecord, withWarning } from "../../../../admin/records/originals.ts";
 import type { Cluster } from "../../../../client/cluster.ts";
 import type { PartitionerChoice, PartitionerName } from "../../../../client/partitioner.ts";
 import { TopicRight } from "../../../../security/acl/rights.ts";
 import type { Sender } from "../../../sender.ts";
+import { OPTION_NAMES } from "../record_json.ts";
+import { TopicCache } from "../topic_cache.ts";
+import { KeptPartitions } from "../../../../admin/records/input/kept_partitions.ts";
 
-/** How long the hash of a topic is remembered, in milliseconds. */
-const KNOWN_MS = 10_000;
-const MAX_TOPICS = 10_000;
-
-type Followed = PartitionerName | null;
-type Sent = Copy & { readonly warning?: string };
-
-/** Records that are ready for the producer, and the hash that they follow although nobody has chosen it. */
+/** Records that are ready for the producer, and their partitioner if it is neither Java's nor the chosen one. */
 interface Placed<T> {
   readonly records: readonly T[];
-  readonly followed: Followed;
+  readonly followed: PartitionerName | null;
 }
 
 export class Partitioners {
   readonly #cluster: () => Cluster;
-  /** `table` is a promise while the topic is examined. Requests wait for the same one, and so keep their order. */
-  readonly #topics = new Map<string, { untilMs: number; table: TablePlacement | Promise<TablePlacement> }>();
+  readonly #targets = new TopicCache(examine);
+  /** For requests that need no partitioner. These may fill the topic, so their sample must not choose one later. */
+  readonly #schemaTargets = new TopicCache(examine);
+  readonly #keyHashers = new TopicCache(keyHasherOf);
 
   constructor(cluster: () => Cluster) {
     this.#cluster = cluster;
   }
 
-  /** Gives records their hash, and takes from copies a partition that does not fit. Usually there is nothing to wait for. */
-  place<T extends Sent>(
+  readonly keyHasherOf = (topic: string): KeyHasher | Promise<KeyHasher> =>
+    this.#keyHashers.get(this.#cluster(), topic);
+
+  /** Chooses the partitions of records. Usually there is nothing to wait for. */
+  place<T extends InputRecord>(
     topic: string,
     records: readonly T[],
     { chosen, sender }: {
@@ -40,90 +42,76 @@ export class Partitioners {
       readonly sender: Pick<Sender, "has">;
     },
   ): Placed<T> | Promise<Placed<T>> {
-    if (records.some(({ origin }) => origin !== undefined)) {
-      return this.#placeCopies(topic, withoutHiddenSources(records, sender), chosen);
+    if (records.some(isExported)) {
+      return this.#placeExport(topic, withoutHiddenSources(records, sender), chosen);
     }
-    const hash = hashIn(chosen);
-    if (hash !== undefined) return { records: withHash(records, hash), followed: null };
-    const table = this.#tableOf(topic, records);
-    return table instanceof Promise
-      ? table.then((found) => inTable(records, found))
-      : inTable(records, table);
+    const target = this.#targetFor(topic, records, chosen);
+    return target instanceof Promise
+      ? target.then((found) => placedIn(found, records, chosen))
+      : placedIn(target, records, chosen);
   }
 
-  async #placeCopies<T extends Sent>(
+  #targetFor(topic: string, records: readonly InputRecord[], chosen: PartitionerChoice = "keep") {
+    const cluster = this.#cluster();
+    const needsPartitioner = chosen === "keep" &&
+      records.some(({ key, partition }) => key !== null && partition === undefined);
+    if (needsPartitioner) return this.#targets.get(cluster, topic);
+    return records.some(isPlainJson)
+      ? this.#schemaTargets.get(cluster, topic)
+      : new Target(cluster, topic, OPTION_NAMES);
+  }
+
+  /** An import bypasses the cache, so that it sees the topic as `sluice produce` would. */
+  async #placeExport<T extends InputRecord>(
     topic: string,
-    records: readonly T[],
+    given: readonly T[],
     chosen: PartitionerChoice | undefined,
   ): Promise<Placed<T>> {
-    const [cluster, hash] = [this.#cluster(), hashIn(chosen) ?? null];
-    const [configs] = await Promise.all([readableTopicConfigs(cluster, topic), cluster.refresh([topic])]);
-    if (cluster.known(topic) === undefined) return { records: withHash(records, hash), followed: null };
-    const target = { cluster, topic, isCompacted: isCompacted(configs), chosen, flag: "?partitioner=" };
-    const placement = new CopyPlacement(target);
-    const { records: copies, unexplained } = await placement.place(records.filter(({ origin }) => origin));
-    const inOrder = copies.values();
-    const placed = records.map((given) => {
-      const one = given.origin === undefined ? given : inOrder.next().value!;
-      return unexplained.has(given) ? withWarning(one, placement.warning) : one;
-    });
-    if (hash !== null || !placed.some(goesByKey)) return { records: withHash(placed, hash), followed: null };
-    const table = await TablePlacement.of(cluster, topic, configs);
-    const own = placed.find((one) => one.origin !== undefined && goesByKey(one))?.hash;
-    return inTable(placed, table, own === "java" ? null : own);
-  }
-
-  #tableOf(topic: string, records: readonly Copy[]): TablePlacement | Promise<TablePlacement> {
-    if (!records.some(goesByKey)) return TablePlacement.JAVA;
     const cluster = this.#cluster();
-    const { clock } = cluster.options;
-    const known = this.#topics.get(topic);
-    if (known !== undefined && clock.monotonicMs() < known.untilMs) return known.table;
-    if (this.#topics.size >= MAX_TOPICS) this.#topics.clear();
-    const table = examine(cluster, topic).then((found) => {
-      this.#topics.set(topic, { untilMs: clock.monotonicMs() + KNOWN_MS, table: found });
-      return found;
-    }, (error) => {
-      this.#topics.delete(topic);
-      throw error;
-    });
-    this.#topics.set(topic, { untilMs: Infinity, table });
-    return table;
+    const target = await examine(cluster, topic);
+    if (chosen !== undefined || target.count === 1) return placedIn(target, given, chosen);
+    const sources = new ExportSources(cluster, topic);
+    for (const record of given) if (sources.needsLookUp(record)) await sources.lookUp(record);
+    const { records, followed } = placedIn(target, given.map((one) => sources.withKeyHash(one)), chosen);
+    if (target.count === Infinity) return { records, followed };
+    const kept = new KeptPartitions(target, sources);
+    records.forEach((record, index) => kept.add(given[index]!, record));
+    const warning = kept.warning(OPTION_NAMES);
+    const warned = (one: T) => warning?.appliesTo(one) ? withWarning(one, warning.text) : one;
+    return { records: records.map(warned), followed };
   }
 }
 
+const isExported = ({ origin, keyHash }: InputRecord) => origin !== undefined || keyHash !== undefined;
+
 /** A node reads the sources of copies with its own rights, and a partition would tell the sender about their keys. */
-function withoutHiddenSources<T extends Copy>(records: readonly T[], sender: Pick<Sender, "has">): T[] {
+function withoutHiddenSources<T extends InputRecord>(
+  records: readonly T[],
+  sender: Pick<Sender, "has">,
+): T[] {
   return records.map((one) => {
     const isHidden = one.origin?.topic !== undefined && !sender.has(TopicRight.READ, one.origin.topic);
     return isHidden ? { ...one, origin: { ...one.origin, topic: undefined } } : one;
   });
 }
 
-const goesByKey = ({ key, partition }: Copy) => key !== null && partition === undefined;
-
-const withHash = <T extends Copy>(records: readonly T[], hash: Followed) =>
-  hash === null ? records : records.map((one) => ({ ...one, hash }));
-
-const withWarning = <T extends Sent>(record: T, text: string): T => ({
-  ...record,
-  warning: record.warning ? `${record.warning}; ${text}` : text,
-});
-
-function inTable<T extends Sent>(
-  records: readonly T[],
-  table: TablePlacement,
-  followed = table.hash,
+function placedIn<T extends InputRecord>(
+  target: Target,
+  given: readonly T[],
+  chosen: PartitionerChoice | undefined,
 ): Placed<T> {
-  const placed = withHash(records, followed).map((given) => {
-    let warned: T | undefined;
-    const record = table.placed(given, (text) => warned = withWarning(given, text));
-    return warned ?? record;
+  const records = given.map((one) => {
+    // The producer refuses a new record that names a missing partition, so the sender learns of the mistake.
+    const isMistake = !isExported(one) && (one.partition ?? 0) >= target.count;
+    return target.checked(isMistake ? one : target.placed(one, chosen));
   });
-  return { records: placed, followed };
+  const followed = records.find(({ hash = "java" }) => hash !== "java" && hash !== chosen)?.hash ?? null;
+  return { records, followed };
 }
 
-async function examine(cluster: Cluster, topic: string): Promise<TablePlacement> {
+async function examine(cluster: Cluster, topic: string): Promise<Target> {
   const [configs] = await Promise.all([readableTopicConfigs(cluster, topic), cluster.refresh([topic])]);
-  return await TablePlacement.of(cluster, topic, configs);
+  const target = new Target(cluster, topic, OPTION_NAMES);
+  if (cluster.known(topic) !== undefined) await target.examine(configs);
+  return target;
 }

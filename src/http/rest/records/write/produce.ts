@@ -22,7 +22,7 @@ import {
 import { acksNames, type ProduceTarget } from "./producers.ts";
 import { newRecords, recordsOf, recordsOfLines } from "../read_records.ts";
 import { newRecord } from "../../../../admin/records/new_record.ts";
-import { partitionerChoice } from "../../../../admin/records/partitioner.ts";
+import { partitionerChoice } from "../../../../admin/records/input/target.ts";
 import type { PartitionerChoice } from "../../../../client/partitioner.ts";
 import type { SentRecord } from "../record_json.ts";
 import { produceRecords } from "../../../../admin/records/operations.ts";
@@ -145,11 +145,11 @@ function isList(records: SentRecord | readonly SentRecord[]): records is readonl
   return Array.isArray(records);
 }
 
-function placeOf({ partition, offset, logAppendTimeMs }: SendResult, { timestamp, warning }: SentRecord) {
+function placeOf({ partition, offset, logAppendTimeMs }: SendResult, { timestamp, warnings }: SentRecord) {
   const place = {
     partition,
     offset: offset < 0 ? null : offset,
     timestamp: logAppendTimeMs < 0 ? timestamp : logAppendTimeMs,
   };
-  return warning === undefined ? place : { ...place, warning };
+  return warnings === undefined ? place : { ...place, warning: warnings.join("; ") };
 }

@@ -23,11 +23,11 @@ import {
 import { readValue } from "../../serve.ts";
 import { MAX_RECORD_BYTES } from "./producers.ts";
 import { newRecord } from "../../../../admin/records/new_record.ts";
-import { partitionerChoice } from "../../../../admin/records/partitioner.ts";
+import { partitionerChoice } from "../../../../admin/records/input/target.ts";
 import type { PartitionerChoice } from "../../../../client/partitioner.ts";
-import { recordOf, type SentRecord } from "../record_json.ts";
+import type { SentRecord } from "../record_json.ts";
 import { withExpiryWarnings } from "./expired_records.ts";
-import { writerFor } from "./schema_writer.ts";
+import { encodedRecords } from "../read_records.ts";
 import { produceAtomically } from "../../../../admin/records/operations.ts";
 import { declaredBy } from "../../mount.ts";
 
@@ -93,13 +93,13 @@ export const transactionRoute = route({
     const byTopic = Map.groupBy(records.keys(), (index) => records[index]!.topic);
     const topics = await Promise.all([...byTopic].map(async ([topic, indexes]) => {
       const sent = await withExpiryWarnings(rest, topic, indexes.map((index) => records[index]!.record));
-      const places = sent.map(({ timestamp, warning }, at): Infer<typeof place> => {
+      const places = sent.map(({ timestamp, warnings }, at): Infer<typeof place> => {
         const { partition, offset, logAppendTimeMs } = results[indexes[at]!]!;
         return {
           partition,
           offset,
           timestamp: logAppendTimeMs < 0 ? timestamp : logAppendTimeMs,
-          ...warning && { warning },
+          ...warnings && { warning: warnings.join("; ") },
         };
       });
       return [topic, places] as const;
@@ -122,7 +122,6 @@ async function placedAll(
 }
 
 async function addressedIn(body: unknown, rest: RestContext, sender: Sender): Promise<Addressed[]> {
-  const nowMs = rest.http.clock.wallMs();
   const { topics } = readValue(newTransaction, body);
   const count = sum(Object.values(topics).map((ofTopic) => ofTopic.length));
   if (count === 0) throw new Problem(422, "the request body has no records; send at least one");
@@ -131,15 +130,15 @@ async function addressedIn(body: unknown, rest: RestContext, sender: Sender): Pr
   }
   const records: Addressed[] = [];
   for (const [topic, ofTopic] of Object.entries(topics)) {
-    const write = await writerFor(ofTopic, { rest, sender, topic });
-    for (const [index, given] of ofTopic.entries()) {
+    const encoded = await encodedRecords(ofTopic, { rest, sender, topic }, (index, make) => {
       try {
-        records.push({ topic, record: recordOf(write === null ? given : write(given), nowMs) });
+        return make();
       } catch (error) {
         if (!(error instanceof InvalidValue)) throw error;
         throw new Problem(422, `topics.${topic}[${index}]: ${error.message}`);
       }
-    }
+    });
+    for (const record of encoded) records.push({ topic, record });
   }
   return records;
 }

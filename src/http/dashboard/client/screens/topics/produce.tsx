@@ -117,7 +117,7 @@ export function ProduceDialog(
   const headers = useSignal<readonly Header[]>([]);
   const stored = useSignal<Stored | null>(null);
   const send = async () => {
-    const query = partitioner.value && `?partitioner=${partitioner.value}`;
+    const query = partitioner.value && partition.value === "" ? `?partitioner=${partitioner.value}` : "";
     stored.value = await request<Stored>("POST", `${path("topics", topic.name)}/produce${query}`, {
       ...(key.value === "" ? {} : { key: key.value }),
       ...(isTombstone.value
@@ -160,7 +160,7 @@ export function ProduceDialog(
           label="Hash"
           value={partitioner}
           options={[
-            ["", "Java's, unless the topic is compacted and has another"],
+            ["", "the topic's, or else Java's"],
             ...(["java", "librdkafka", "sarama"] as const).map((one) => [one, KEY_PLACEMENTS[one]] as const),
           ]}
         />

@@ -1,0 +1,223 @@
+/** The second step from a JSON record to bytes, for commands and REST: encodes keys and values with their schemas. */
+
+import type { FencedSchema } from "../../../registry/fence/fenced_schema.ts";
+import { encoded, whyNotEncoded, type Writer } from "../../../registry/fence/record_encoder.ts";
+import { SchemaError } from "../../../schemas/schema.ts";
+import {
+  RECORD_PARTS,
+  type RecordPart,
+  SCHEMA_HEADERS,
+  type SchemaName,
+  withId,
+} from "../../../schemas/wire_format.ts";
+import { InvalidValue } from "../../schema.ts";
+import { compareCopies, type Copy } from "../copies.ts";
+import { decodedField } from "../new_record.ts";
+import { type InputRecord, withWarning } from "../originals.ts";
+import type { SchemaChoice } from "../schema_choice.ts";
+import { misreadings } from "../schema_ids.ts";
+import { type OptionNames, unusedDecoded } from "./draft.ts";
+import { type Draft, JsonPart } from "./json_part.ts";
+import { LimitError } from "../../../registry/fence/helper.ts";
+
+/** The caller's access to the schema registry. Its functions are called for each record, so they must cache. */
+export interface Encoding {
+  readonly topic: string;
+  readonly names: OptionNames;
+  /** The caller's schemas for all keys and all values. */
+  readonly writers?: ReadonlyMap<RecordPart, Writer>;
+  /** Decodes records as a consumer of `topic` would. */
+  readonly reader: Parameters<typeof misreadings>[2];
+  /** Stops encoding at the first error. Only the errors among the results are then meaningful. */
+  readonly stopsAtError?: boolean;
+  /** Resolves to the reason if the schema cannot be used. */
+  writerOf(choice: SchemaChoice, part: RecordPart): Promise<Writer | Error>;
+  /** Resolves to null if the registry does not have the schema. */
+  schemaOf(name: SchemaName, part: RecordPart): Promise<FencedSchema | null>;
+}
+
+/** JSON that does not match its schema. The message continues "the key" or "the value". */
+export class SchemaMismatch extends InvalidValue {}
+
+/** A key or value, and the index of its record. */
+interface Pending {
+  readonly index: number;
+  readonly given: JsonPart;
+}
+
+type Job = Pending & Copy;
+
+/** Returns for each draft its record, or the reason why it is refused. */
+export async function encodeDrafts(
+  drafts: readonly Draft[],
+  encoding: Encoding,
+): Promise<(InputRecord | Error)[]> {
+  const results: (Draft | Error)[] = [...drafts];
+  for (const part of RECORD_PARTS) await new PartEncoder(results, part, encoding).run();
+  return results as (InputRecord | Error)[];
+}
+
+/** Encodes either the keys or the values of `results`, in place. */
+class PartEncoder {
+  readonly #results: (Draft | Error)[];
+  readonly #part: RecordPart;
+  readonly #encoding: Encoding;
+
+  constructor(results: (Draft | Error)[], part: RecordPart, encoding: Encoding) {
+    this.#results = results;
+    this.#part = part;
+    this.#encoding = encoding;
+  }
+
+  async run(): Promise<void> {
+    const part = this.#part;
+    const { topic, writers, names } = this.#encoding;
+    const ofTopic = { subject: `${topic}-${part}` };
+    const jobs: Job[] = [];
+    const exported: Pending[] = [];
+    for (const [index, draft] of this.#results.entries()) {
+      const given = draft instanceof Error ? null : draft[part];
+      if (!(given instanceof JsonPart)) continue;
+      const { schema, fallback } = given;
+      if (schema === "original") {
+        exported.push({ index, given });
+        continue;
+      }
+      const writer = schema === "caller"
+        ? writers!.get(part)!
+        : await this.#encoding.writerOf(schema === "topic" ? ofTopic : schema, part);
+      if (!(writer instanceof Error)) jobs.push(await this.#jobOf({ index, given }, writer));
+      else if (schema === "topic") {
+        this.#warn(index, unusedDecoded(part, names));
+        this.#set(index, fallback!);
+      } else if (choosesOriginal(given) && fallback !== null && !choiceOf(given)!.required) {
+        // The choice is part of an export, and may name a subject of another cluster.
+        exported.push({ index, given: new JsonPart(given.json, { ...given, schema: "original" }) });
+      } else this.#set(index, writer);
+    }
+    const retries = await this.#encode(jobs.concat(await this.#editsAmong(exported)));
+    await this.#encode(retries);
+  }
+
+  async #jobOf({ index, given }: Pending, writer: Writer): Promise<Job> {
+    const job = { index, given, writer, json: given.json, original: null, isExact: choiceOf(given)?.exact };
+    if (given.original === null) return job;
+    const { schema: name, data } = given.original;
+    const hasSameSchema = given.schema === "original" || choosesOriginal(given) || name === writer.id;
+    const schema = hasSameSchema ? writer.schema : await this.#encoding.schemaOf(name, this.#part);
+    return { ...job, original: { data, schema, hasSameSchema } };
+  }
+
+  /** Keeps the exported bytes that decode to their JSON. Returns jobs for the others, which were edited. */
+  async #editsAmong(exported: readonly Pending[]): Promise<Job[]> {
+    const part = this.#part;
+    const { topic, reader, names } = this.#encoding;
+    const copies = exported.map(({ index, given }) => ({
+      part,
+      bytes: given.fallback as Uint8Array,
+      headers: this.#draftAt(index).headers ?? [],
+      json: given.json,
+    }));
+    const writers = new Map<number, Writer>();
+    const jobs: Job[] = [];
+    for (const [at, found] of (await misreadings(copies, topic, reader)).entries()) {
+      const { index, given } = exported[at]!;
+      if (found === null || found.kind === "unchecked") {
+        if (found !== null) this.#warn(index, `${found.text}; ${unusedDecoded(part, names)}`);
+        this.#set(index, given.fallback!);
+      } else if (found.kind === "unreadable") {
+        this.#set(
+          index,
+          this.#otherSchema(
+            index,
+            found.schema.id,
+            `differs from the bytes of the ${part}, which cannot be decoded`,
+          ),
+        );
+      } else {
+        const { id, schema } = found.schema;
+        if (!writers.has(id)) writers.set(id, { id, schema });
+        jobs.push(await this.#jobOf({ index, given }, writers.get(id)!));
+      }
+    }
+    return jobs;
+  }
+
+  /** Returns the jobs that have failed and have another text to try. */
+  async #encode(jobs: readonly Job[]): Promise<Job[]> {
+    const party = `writing ${this.#encoding.topic}`;
+    const compared = await compareCopies(jobs, party);
+    for (const { index, given, writer, isUnchanged, warnings } of compared) {
+      for (const text of warnings) this.#warn(index, `the ${this.#part} ${text}`);
+      if (!isUnchanged) continue;
+      if (given.schema !== "caller" && given.fallback instanceof Uint8Array) this.#set(index, given.fallback);
+      else this.#setEncoded(index, withId(writer.id!, given.original!.data));
+    }
+    const changed = compared.filter(({ isUnchanged }) => !isUnchanged);
+    const retries: Job[] = [];
+    let done = 0;
+    for await (const some of encoded(changed, party)) {
+      for (const result of some) {
+        const job = changed[done++]!;
+        const { otherwise } = job.given;
+        if (!(result instanceof SchemaError)) this.#setEncoded(job.index, result);
+        else if (otherwise !== null && otherwise !== job.json && !(result instanceof LimitError)) {
+          retries.push({ ...job, json: otherwise, original: null });
+        } else {
+          this.#set(job.index, this.#mismatch(job, result));
+          if (this.#encoding.stopsAtError) return [];
+        }
+      }
+    }
+    return retries;
+  }
+
+  #mismatch({ index, given, writer }: Job, error: SchemaError): InvalidValue {
+    if (given.schema !== "original") {
+      return new SchemaMismatch(whyNotEncoded(error, "does not match its schema")).inside(this.#part);
+    }
+    const reason = whyNotEncoded(error, "does not match their schema");
+    return this.#otherSchema(index, writer.id, `differs from the bytes of the ${this.#part}, and ${reason}`);
+  }
+
+  #otherSchema(index: number, id: number | null, reason: string): InvalidValue {
+    const part = this.#part;
+    const { topic, names } = this.#encoding;
+    const subject = `${this.#draftAt(index).origin?.topic ?? topic}-${part}`;
+    return new InvalidValue(
+      `${reason}; if schema id ${id} names another schema in this cluster, pass ${
+        names[part]
+      } with a subject such as ${subject}`,
+    ).inside(decodedField(part));
+  }
+
+  #draftAt(index: number): Draft {
+    return this.#results[index] as Draft;
+  }
+
+  #warn(index: number, text: string): void {
+    this.#results[index] = withWarning(this.#draftAt(index), text);
+  }
+
+  #set(index: number, result: Uint8Array | Error): void {
+    this.#results[index] = result instanceof Error
+      ? result
+      : { ...this.#draftAt(index), [this.#part]: result };
+  }
+
+  /** Newly encoded bytes begin with their schema id, so a header that names the previous schema is removed. */
+  #setEncoded(index: number, bytes: Uint8Array): void {
+    const draft = this.#draftAt(index);
+    const headers = draft.headers?.filter(({ key }) => key !== SCHEMA_HEADERS[this.#part]) ?? [];
+    this.#results[index] = { ...draft, headers, [this.#part]: bytes };
+  }
+}
+
+const choiceOf = ({ schema }: JsonPart) => typeof schema === "string" ? undefined : schema;
+
+/** Whether a record chooses the schema of its original by id. A GUID cannot be compared with an id, and is accepted. */
+function choosesOriginal(given: JsonPart): boolean {
+  const id = choiceOf(given)?.id;
+  const name = given.original?.schema;
+  return id !== undefined && (name === id || typeof name === "string");
+}

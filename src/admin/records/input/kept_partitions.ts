@@ -1,0 +1,62 @@
+/** Decides whether to warn of records that kept a partition which their keys do not select. It moves no record. */
+
+import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../client/partitioner.ts";
+import type { InputRecord } from "../originals.ts";
+import type { OptionNames } from "./draft.ts";
+import type { ExportSources } from "./export_sources.ts";
+import type { Target } from "./target.ts";
+
+export class KeptPartitions {
+  readonly #target: Target;
+  readonly #sources: ExportSources;
+  /** For each partitioner, the number of kept records that it would put elsewhere. */
+  readonly #mismatches = new Map(PARTITIONER_NAMES.map((name) => [name, 0]));
+  #hasKeyHashes = false;
+  /** The partitioner that has moved records to other partitions, if any has. */
+  #movedBy: PartitionerName | undefined;
+
+  constructor(target: Target, sources: ExportSources) {
+    this.#target = target;
+    this.#sources = sources;
+  }
+
+  /** Counts a record, before and after it was placed. */
+  add(given: InputRecord, placed: InputRecord): void {
+    if (!given.key?.length || given.partition === undefined) return;
+    this.#hasKeyHashes ||= given.keyHash !== undefined;
+    if (placed.partition === undefined) {
+      if (this.#movedBy === undefined && this.#target.partitionOf(placed) !== given.partition) {
+        this.#movedBy = placed.hash;
+      }
+      return;
+    }
+    for (const [name, count] of this.#mismatches) {
+      if (this.#isMismatch(placed, name)) this.#mismatches.set(name, count + 1);
+    }
+  }
+
+  /** The warning about all added records; null if there is none. */
+  warning(names: OptionNames) {
+    // In a current export, a record lacks `keyHash` because its producer chose the partition. An exact copy keeps that.
+    if (this.#movedBy === undefined && this.#hasKeyHashes) return null;
+    const countOf = (name: PartitionerName) => this.#mismatches.get(name)!;
+    const name = this.#movedBy ?? this.#target.partitioners.toSorted((a, b) => countOf(a) - countOf(b))[0];
+    if (name === undefined || countOf(name) === 0) return null;
+    // The advice names a partitioner only if the topic or the export has shown it.
+    const isKnown = this.#hasKeyHashes || this.#target.partitioners.length === 1;
+    return {
+      count: countOf(name),
+      text: 'the field "partition" is not the partition that the key selects, and was kept; pass ' +
+        `${names.partitioner}${
+          isKnown ? name : PARTITIONER_NAMES.join("|")
+        } to partition all records by key, or ${names.partitioner}keep`,
+      appliesTo: (placed: InputRecord) => this.#isMismatch(placed, name),
+    };
+  }
+
+  #isMismatch(placed: InputRecord, name: PartitionerName): boolean {
+    const { key, partition, keyHash } = placed;
+    if (!key?.length || partition === undefined || keyHash !== undefined) return false;
+    return PARTITIONERS[name](key, this.#target.count) !== partition && !this.#sources.isExactCopy(placed);
+  }
+}

@@ -1,0 +1,165 @@
+/** Chooses the partition of each record, for `sluice produce` and REST. No record affects the choice for another. */
+
+import type { Cluster } from "../../../client/cluster.ts";
+import type { FetchedRecord } from "../../../client/consumer/fetched.ts";
+import {
+  NO_KEYS,
+  type Partitioning,
+  partitioningOf,
+  type PlacedKey,
+  placementOf,
+} from "../../../client/key_placement.ts";
+import {
+  PARTITIONER_CHOICES,
+  type PartitionerChoice,
+  type PartitionerName,
+  PARTITIONERS,
+} from "../../../client/partitioner.ts";
+import { latin1Of } from "../../../core/text/text_file.ts";
+import { schemaDataOf } from "../../../schemas/wire_format.ts";
+import { oneOf, optional } from "../../schema.ts";
+import { type InputRecord, withWarning } from "../originals.ts";
+import type { OptionNames } from "./draft.ts";
+
+export const partitionerChoice = optional(oneOf(PARTITIONER_CHOICES, {
+  description:
+    "Partitions all records by key, as this client does. The default is the topic's partitioner, then " +
+    "that of `keyHash`, then `java`. With `keep`, records stay in the partitions that they name.",
+}));
+
+const OPEN_BRACE = 0x7b;
+/** Registries count schemas from 1, so bytes that begin with a larger id are other binary data. */
+const MAX_SCHEMA_ID = 2 ** 24;
+
+export function isCompacted(configs: ReadonlyMap<string, string | null>): boolean {
+  return configs.get("cleanup.policy")?.includes("compact") ?? false;
+}
+
+/** Whether a value is a JSON object without a schema. */
+export function isPlainJson({ value, headers = [] }: InputRecord): boolean {
+  return value?.[0] === OPEN_BRACE && schemaDataOf("value", value, headers) === null;
+}
+
+function hasSchema({ value, headers }: FetchedRecord): boolean {
+  const named = schemaDataOf("value", value, headers);
+  if (named === null) return false;
+  return named.isInHeader ||
+    (typeof named.schema === "number" && named.schema > 0 && named.schema < MAX_SCHEMA_ID);
+}
+
+/** The topic that records are written to, as it was before the first of them. */
+export class Target {
+  readonly #cluster: Cluster;
+  readonly #topic: string;
+  readonly #names: OptionNames;
+  #partitioning: Partitioning = NO_KEYS;
+  #hasSchemas = false;
+  /** For a compacted topic, the partitions of each sampled key. Empty if the partitioner finds them all. */
+  readonly #keyPartitions = new Map<string, Set<number>>();
+  /** Whether the topic is compacted, and no single partitioner finds its keys. */
+  #isMixed = false;
+
+  constructor(cluster: Cluster, topic: string, names: OptionNames) {
+    this.#cluster = cluster;
+    this.#topic = topic;
+    this.#names = names;
+  }
+
+  /** Reads the partitioner and a sample of the topic. The cluster must have its metadata. */
+  async examine(configs: ReadonlyMap<string, string | null>): Promise<void> {
+    const [cluster, topic] = [this.#cluster, this.#topic];
+    const onRecord = (record: FetchedRecord) => void (this.#hasSchemas ||= hasSchema(record));
+    const newest = this.#partitioning = await partitioningOf(cluster, topic, { needsSample: true, onRecord });
+    if (!isCompacted(configs) || this.count === 1 || newest.keys.length === 0) return;
+    const oldest = await partitioningOf(cluster, topic, { part: "oldest", needsSample: true });
+    this.#isMixed = placementOf(newest) === "other" || !oldest.hashes.includes(this.partitionerOf({}));
+    const keys = [...newest.keys, ...oldest.keys];
+    const isFound = ({ key, partition }: PlacedKey) =>
+      newest.hashes.every((hash) => PARTITIONERS[hash](key, this.count) === partition);
+    if (!this.#isMixed && keys.every(isFound)) return;
+    for (const [name, all] of Map.groupBy(keys, ({ key }) => latin1Of(key))) {
+      this.#keyPartitions.set(name, new Set(all.map(({ partition }) => partition)));
+    }
+  }
+
+  /** The number of partitions; infinite while the topic does not exist. */
+  get count(): number {
+    return this.#cluster.known(this.#topic)?.partitions.length ?? Infinity;
+  }
+
+  /** The partitioners that the topic may use. */
+  get partitioners(): readonly PartitionerName[] {
+    return this.#partitioning.hashes;
+  }
+
+  /** The partition to which the producer sends a placed record that has a key. */
+  partitionOf({ key, partition, hash = "java" }: InputRecord): number {
+    return partition ?? PARTITIONERS[hash](key!, this.count);
+  }
+
+  /** Whether all sampled keys begin with a zero byte, as keys with a schema do. */
+  get hasBinaryKeys(): boolean {
+    const { keys } = this.#partitioning;
+    return keys.length > 0 && keys.every(({ key }) => key[0] === 0);
+  }
+
+  /** The topic's partitioner, or else the record's, or else Java's. */
+  partitionerOf({ keyHash }: Pick<InputRecord, "keyHash">): PartitionerName {
+    const { hashes } = this.#partitioning;
+    const own = keyHash?.name ?? "java";
+    return hashes.includes(own) ? own : hashes[0] ?? own;
+  }
+
+  /** Returns the record for the producer: with a partition, or without one if its key selects it. */
+  placed<T extends InputRecord>(record: T, chosen: PartitionerChoice | undefined): T {
+    const { key, partition, keyHash } = record;
+    const exists = partition !== undefined && partition < this.count;
+    if (key === null) return exists || partition === undefined ? record : { ...record, partition: undefined };
+    if (chosen !== undefined && chosen !== "keep") return { ...record, partition: undefined, hash: chosen };
+    if (exists && (chosen === "keep" || partition !== keyHash?.partition)) return record;
+    const hash = this.partitionerOf(record);
+    const byKey = partition === undefined && hash === "java"
+      ? record
+      : { ...record, partition: undefined, hash };
+    return this.#keyPartitions.size > 0 ? this.#inCompacted(byKey, hash) : byKey;
+  }
+
+  /** A record replaces or deletes its key only in the partitions that it reaches. */
+  #inCompacted<T extends InputRecord>(record: T, hash: PartitionerName): T {
+    const own = this.partitionOf(record);
+    const known = this.#keyPartitions.get(latin1Of(record.key!));
+    if (record.value !== null) {
+      const { hashes, isConfigured } = this.#partitioning;
+      if (hashes.length === 0 && !isConfigured) {
+        return withWarning(
+          record,
+          `the key was partitioned by ${hash}, because no partitioner fits the keys of "${this.#topic}"; set the topic ` +
+            `config key.partitioner, or pass ${this.#names.partitioner}NAME`,
+        );
+      }
+      if (known === undefined || known.has(own)) return record;
+      return withWarning(
+        record,
+        "the key has an older record in another partition, which this one does not replace; to delete it, send a " +
+          "tombstone and then the value again",
+      );
+    }
+    if (known !== undefined) return { ...record, alsoIn: [...known].filter((one) => one !== own) };
+    if (!this.#isMixed) return record;
+    return withWarning(
+      record,
+      `the tombstone may miss its key, because no single partitioner fits the keys of "${this.#topic}"; ` +
+        '"sluice help scripting" shows how to delete it wherever it is',
+    );
+  }
+
+  /** Adds a warning to plain JSON that would be stored among values with a schema. */
+  checked<T extends InputRecord>(record: T): T {
+    if (!this.#hasSchemas || !isPlainJson(record)) return record;
+    return withWarning(
+      record,
+      `the value is plain JSON, but other values of "${this.#topic}" have a schema; to encode it, pass ` +
+        `${this.#names.value} with a subject such as ${this.#topic}-value`,
+    );
+  }
+}

@@ -1,0 +1,46 @@
+/** Caches a fact about each topic that would be too expensive to look up for every request. */
+
+import type { Cluster } from "../../../client/cluster.ts";
+
+const MAX_AGE_MS = 10_000;
+const MAX_TOPICS = 10_000;
+
+interface Entry<T> {
+  readonly untilMs: number;
+  readonly topicId?: string | undefined;
+  /** A promise during the lookup. Requests wait for the same one, and so keep their order. */
+  readonly value: T | Promise<T>;
+}
+
+export class TopicCache<T> {
+  readonly #lookUp: (cluster: Cluster, topic: string) => Promise<T>;
+  readonly #entries = new Map<string, Entry<T>>();
+
+  constructor(lookUp: (cluster: Cluster, topic: string) => Promise<T>) {
+    this.#lookUp = lookUp;
+  }
+
+  get(cluster: Cluster, topic: string): T | Promise<T> {
+    const { clock } = cluster.options;
+    const known = this.#entries.get(topic);
+    if (known?.value instanceof Promise) return known.value;
+    const nowMs = clock.monotonicMs();
+    if (known && nowMs < known.untilMs && known.topicId === cluster.known(topic)?.topicId) return known.value;
+    // Entries hold samples of keys, so expired ones must not accumulate. The oldest come first.
+    for (const [name, { untilMs }] of this.#entries) {
+      if (nowMs < untilMs && this.#entries.size < MAX_TOPICS) break;
+      this.#entries.delete(name);
+    }
+    const value = this.#lookUp(cluster, topic).then((found) => {
+      const topicId = cluster.known(topic)?.topicId;
+      this.#entries.set(topic, { untilMs: clock.monotonicMs() + MAX_AGE_MS, topicId, value: found });
+      return found;
+    }, (error) => {
+      this.#entries.delete(topic);
+      throw error;
+    });
+    this.#entries.delete(topic);
+    this.#entries.set(topic, { untilMs: Infinity, value });
+    return value;
+  }
+}

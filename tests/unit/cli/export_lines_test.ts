@@ -1,0 +1,70 @@
+/** The fast paths for exported lines give the same results as the general ones. */
+
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import { keyHasher } from "../../../src/admin/records/key_hash.ts";
+import { BINARY_PLACEHOLDERS, recordFields } from "../../../src/admin/records/record_fields.ts";
+import { ExportReader } from "../../../src/cli/shared/records/export_reader.ts";
+import { recordPrinter } from "../../../src/cli/shared/records/format.ts";
+import { jsonRecord } from "../../../src/cli/shared/records/json_record.ts";
+import { ByteWriter, encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
+import { printExact } from "../../../src/core/text/exact_json.ts";
+import { visible } from "../../../src/core/text/visible.ts";
+import type { ReadableRecord } from "../../../src/registry/reading/readable_records.ts";
+
+const text = fc.oneof(
+  { arbitrary: fc.string({ unit: fc.constantFrom(...'ab<{ "\\/\n\té😀') }), weight: 10 },
+  fc.string({ unit: fc.constantFrom(..."a\0\x1b\x7f\x9b\u2028\u202e\ufeff\ufffd") }),
+  fc.constantFrom(...Object.values(BINARY_PLACEHOLDERS)),
+);
+const bytes = fc.oneof({ arbitrary: text.map(encodeUtf8), weight: 8 }, fc.uint8Array(), fc.constant(null));
+const records = fc.record({
+  offset: fc.oneof(fc.nat(20), fc.maxSafeNat()),
+  timestamp: fc.constantFrom(0, 7, 1_767_225_600_000, 1_767_225_600_001, -1, 2n ** 62n + 1n),
+  key: bytes,
+  value: bytes,
+  headers: fc.array(fc.tuple(text, bytes).map(([key, value]) => ({ key, value })), { maxLength: 2 }),
+});
+const place = { topic: "t", partition: 1, keyHashOf: keyHasher(["librdkafka"], 2) };
+const print = recordPrinter({ format: "json", nullMarker: "" });
+
+function lineOf(record: ReadableRecord): Uint8Array {
+  const output = new ByteWriter(1);
+  print(output, record, place);
+  return output.written.slice(0, -1);
+}
+
+Deno.test("an exported line has the fields of its record, and gives its bytes again", () => {
+  fc.assert(
+    fc.property(records, (record) => {
+      const line = textOf(lineOf(record))!;
+      assert.equal(line, visible(printExact(recordFields(record, place))));
+      assert.equal((JSON.parse(line).value ?? null) === null, record.value === null);
+      const { key, value, headers } = jsonRecord(line);
+      assert.deepEqual([key, value, headers], [record.key, record.value, record.headers]);
+    }),
+    { seed: 1, numRuns: 1_000 },
+  );
+});
+
+Deno.test("a line that is read from its bytes gives the record that the parser gives, also after an edit", () => {
+  const reader = new ExportReader();
+  const edits = fc.array(
+    fc.tuple(fc.nat(), fc.nat(1), fc.constantFrom(0, 0xc3, ...encodeUtf8('09"\\,}]u.-'))),
+    { maxLength: 1 },
+  );
+  let recognized = 0;
+  fc.assert(
+    fc.property(records, edits, (record, edits) => {
+      const edited = [...lineOf(record)];
+      for (const [at, removed, byte] of edits) edited.splice(at % (edited.length + 1), removed, byte);
+      const line = Uint8Array.from(edited);
+      const read = reader.read(line);
+      if (read === null) return;
+      recognized++;
+      assert.deepEqual(read, jsonRecord(textOf(line)!));
+    }),
+    { seed: 1, numRuns: 5_000, unbiased: true },
+  );
+  assert.ok(recognized > 500, `${recognized} lines were recognized`);
+});
