@@ -32,6 +32,12 @@ __sluice_read() {
   typed[n]+=
 }
 
+__sluice_topic_configs() { words="cleanup.policy compression.gzip.level compression.lz4.level compression.type compression.zstd.level delete.retention.ms errors.deadletterqueue.group.enable file.delete.delay.ms flush.messages flush.ms follower.replication.throttled.replicas index.interval.bytes internal.segment.bytes key.partitioner leader.replication.throttled.replicas local.retention.bytes local.retention.ms max.compaction.lag.ms max.decompressed.message.bytes max.message.bytes message.timestamp.after.max.ms message.timestamp.before.max.ms message.timestamp.type min.cleanable.dirty.ratio min.compaction.lag.ms min.insync.replicas preallocate remote.copy.lag.bytes remote.copy.lag.ms remote.log.copy.disable remote.log.delete.on.disable remote.storage.enable retention.bytes max.decompressed.batch.bytes retention.disk.percent retention.ms segment.bytes segment.index.bytes segment.jitter.ms segment.ms unclean.leader.election.enable confluent.key.schema.validation confluent.key.subject.name.strategy confluent.value.schema.validation confluent.value.subject.name.strategy redpanda.key.schema.id.validation redpanda.key.subject.name.strategy redpanda.value.schema.id.validation redpanda.value.subject.name.strategy schema.data.validation"; }
+__sluice_broker_configs() { words="http.listen cluster.join cluster.id controller.listen rebalance.mode rebalance.delay.ms rebalance.max.concurrent.moves rebalance.throttle.bytes.per.second controller.quorum.first.election.wait.ms controller.seat.timeout.ms log.dir.slow.ms log.write.back.enable log.scrub.interval.ms log.cleaner.replica.wait.ms leader.rebalance.delay.ms gossip.enable broker.cores ephemeral logging.level logging.format log.reserved.disk.bytes queued.max.response.bytes log.close.timeout.ms log.max.decompressed.batch.bytes log.retention.disk.percent stream.deploy.enable stream.deploy.max.memory.bytes stream.deploy.max.busy.ms http.allow.remote http.tls http.allowed.hosts http.allowed.origins http.login http.open http.max.body.bytes http.max.header.bytes http.max.requests http.max.queued.bytes metrics.max.partitions metrics.max.client.series metrics.max.group.partitions schema.registry.listeners schema.registry.compatibility.level schema.providers.avro.validate.defaults schema.registry.max.bytes schema.job.max.ms schema.job.max.memory.bytes schema.registry.topic.replication.factor node.id broker.id broker.rack process.roles auto.create.topics.enable delete.topic.enable num.partitions default.replication.factor min.insync.replicas fetch.max.bytes max.incremental.fetch.session.cache.slots fetch.purgatory.purge.interval.requests producer.purgatory.purge.interval.requests delete.records.purgatory.purge.interval.requests share.fetch.purgatory.purge.interval.requests producer.id.expiration.ms producer.id.expiration.check.interval.ms create.topic.policy.class.name alter.config.policy.class.name config.providers listeners advertised.listeners listener.security.protocol.map inter.broker.listener.name early.start.listeners security.inter.broker.protocol socket.request.max.bytes socket.listen.backlog.size socket.receive.buffer.bytes socket.send.buffer.bytes socket.connection.setup.timeout.ms socket.connection.setup.timeout.max.ms max.connections max.connections.per.ip max.connections.per.ip.overrides max.connection.creation.rate connections.max.idle.ms connection.failed.authentication.delay.ms queued.max.requests queued.max.request.bytes num.network.threads num.io.threads background.threads request.timeout.ms max.request.partition.size.limit unstable.api.versions.enable unstable.feature.versions.enable server.max.startup.time.ms log.dir log.dirs log.dir.failure.timeout.ms cordoned.log.dirs log.segment.bytes log.segment.delete.delay.ms log.roll.hours log.roll.ms log.roll.jitter.hours log.roll.jitter.ms log.retention.hours log.retention.minutes log.retention.ms log.retention.bytes log.retention.check.interval.ms log.cleanup.policy log.cleaner.enable log.cleaner.threads log.cleaner.backoff.ms log.cleaner.dedupe.buffer.size log.cleaner.io.buffer.size log.cleaner.io.buffer.load.factor log.cleaner.io.max.bytes.per.second log.cleaner.delete.retention.ms log.cleaner.min.cleanable.ratio log.cleaner.min.compaction.lag.ms log.cleaner.max.compaction.lag.ms log.flush.interval.messages log.flush.interval.ms log.flush.scheduler.interval.ms log.flush.offset.checkpoint.interval.ms log.flush.start.offset.checkpoint.interval.ms log.index.interval.bytes log.index.size.max.bytes log.initial.task.delay.ms log.local.retention.bytes log.local.retention.ms log.message.timestamp.type log.message.timestamp.before.max.ms log.message.timestamp.after.max.ms log.preallocate max.decompressed.message.bytes message.max.bytes compression.type compression.gzip.level compression.lz4.level compression.zstd.level num.recovery.threads.per.data.dir num.replica.alter.log.dirs.threads group.coordinator.threads group.coordinator.background.threads group.coordinator.append.linger.ms group.coordinator.cached.buffer.max.bytes group.coordinator.rebalance.protocols group.initial.rebalance.delay.ms group.min.session.timeout.ms group.max.session.timeout.ms group.max.size group.consumer.assignor.offload.enable group.consumer.assignors group.consumer.assignment.interval.ms group.consumer.min.assignment.interval.ms group.consumer.max.assignment.interval.ms group.consumer.heartbeat.interval.ms group.consumer.min.heartbeat.interval.ms group.consumer.max.heartbeat.interval.ms group.consumer.session.timeout.ms group.consumer.min.session.timeout.ms group.consumer.max.session.timeout.ms group.consumer.max.size group.consumer.migration.policy group.consumer.regex.refresh.interval.ms offset.metadata.max.bytes offsets.commit.timeout.ms offsets.load.buffer.size offsets.retention.check.interval.ms offsets.retention.minutes offsets.topic.compression.codec offsets.topic.num.partitions offsets.topic.replication.factor offsets.topic.segment.bytes num.replica.fetchers replica.fetch.backoff.ms replica.fetch.max.bytes replica.fetch.min.bytes replica.fetch.response.max.bytes replica.fetch.wait.max.ms replica.forwarding.enable replica.high.watermark.checkpoint.interval.ms replica.lag.time.max.ms replica.selector.class replica.socket.receive.buffer.bytes replica.socket.timeout.ms auto.leader.rebalance.enable leader.imbalance.check.interval.seconds unclean.leader.election.enable unclean.leader.election.interval.ms controlled.shutdown.enable broker.heartbeat.interval.ms broker.session.timeout.ms initial.broker.registration.timeout.ms controller.socket.timeout.ms follower.fetch.last.tiered.offset.enable controller.listener.names controller.quorum.voters controller.quorum.bootstrap.servers controller.quorum.auto.join.enable controller.quorum.election.timeout.ms controller.quorum.election.backoff.max.ms controller.quorum.fetch.timeout.ms controller.quorum.request.timeout.ms controller.quorum.retry.backoff.ms controller.quorum.append.linger.ms controller.quorum.fetch.max.bytes controller.quorum.fetch.snapshot.max.bytes controller.performance.sample.period.ms controller.performance.always.log.threshold.ms metadata.log.dir metadata.log.segment.bytes metadata.log.segment.ms metadata.log.max.record.bytes.between.snapshots metadata.log.max.snapshot.interval.ms metadata.max.idle.interval.ms metadata.max.retention.bytes metadata.max.retention.ms internal.metadata.log.segment.bytes internal.metadata.max.batch.size.in.bytes internal.metadata.delete.delay.millis transaction.max.timeout.ms transactional.id.expiration.ms transaction.abort.timed.out.transaction.cleanup.interval.ms transaction.remove.expired.transaction.cleanup.interval.ms transaction.partition.verification.enable transaction.two.phase.commit.enable transaction.state.log.load.buffer.size transaction.state.log.min.isr transaction.state.log.num.partitions transaction.state.log.replication.factor transaction.state.log.segment.bytes add.partitions.to.txn.retry.backoff.ms add.partitions.to.txn.retry.backoff.max.ms quota.window.num quota.window.size.seconds controller.quota.window.num controller.quota.window.size.seconds replication.quota.window.num replication.quota.window.size.seconds alter.log.dirs.replication.quota.window.num alter.log.dirs.replication.quota.window.size.seconds client.quota.callback.class metric.reporters kafka.metrics.reporters kafka.metrics.polling.interval.secs metrics.num.samples metrics.sample.window.ms metrics.recording.level telemetry.max.bytes leader.replication.throttled.rate follower.replication.throttled.rate replica.alter.log.dirs.io.max.bytes.per.second authorizer.class.name super.users allow.everyone.if.no.acl.found principal.builder.class security.providers connections.max.reauth.ms delegation.token.secret.key delegation.token.expiry.check.interval.ms delegation.token.expiry.time.ms delegation.token.max.lifetime.ms ssl.allow.dn.changes ssl.allow.san.changes ssl.cipher.suites ssl.client.auth ssl.enabled.protocols ssl.endpoint.identification.algorithm ssl.engine.factory.class ssl.key.password ssl.keymanager.algorithm ssl.keystore.certificate.chain ssl.keystore.key ssl.keystore.location ssl.keystore.password ssl.keystore.type ssl.principal.mapping.rules ssl.protocol ssl.provider ssl.secure.random.implementation ssl.trustmanager.algorithm ssl.truststore.certificates ssl.truststore.location ssl.truststore.password ssl.truststore.type cluster.first.users cluster.first.users.file sasl.client.callback.handler.class sasl.enabled.mechanisms sasl.jaas.config sasl.kerberos.kinit.cmd sasl.kerberos.min.time.before.relogin sasl.kerberos.principal.to.local.rules sasl.kerberos.service.name sasl.kerberos.ticket.renew.jitter sasl.kerberos.ticket.renew.window.factor sasl.login.callback.handler.class sasl.login.class sasl.login.connect.timeout.ms sasl.login.read.timeout.ms sasl.login.refresh.buffer.seconds sasl.login.refresh.min.period.seconds sasl.login.refresh.window.factor sasl.login.refresh.window.jitter sasl.login.retry.backoff.max.ms sasl.login.retry.backoff.ms sasl.mechanism.controller.protocol sasl.mechanism.inter.broker.protocol sasl.oauthbearer.assertion.algorithm sasl.oauthbearer.assertion.claim.aud sasl.oauthbearer.assertion.claim.exp.seconds sasl.oauthbearer.assertion.claim.iss sasl.oauthbearer.assertion.claim.jti.include sasl.oauthbearer.assertion.claim.nbf.seconds sasl.oauthbearer.assertion.claim.sub sasl.oauthbearer.assertion.file sasl.oauthbearer.assertion.private.key.file sasl.oauthbearer.assertion.private.key.passphrase sasl.oauthbearer.assertion.template.file sasl.oauthbearer.client.credentials.client.id sasl.oauthbearer.client.credentials.client.secret sasl.oauthbearer.clock.skew.seconds sasl.oauthbearer.allow.unverified.audience sasl.oauthbearer.allow.unverified.issuer sasl.oauthbearer.expected.audience sasl.oauthbearer.expected.issuer sasl.oauthbearer.jwks.endpoint.refresh.ms sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms sasl.oauthbearer.jwks.endpoint.retry.backoff.ms sasl.oauthbearer.jwks.endpoint.url sasl.oauthbearer.jwt.retriever.class sasl.oauthbearer.jwt.validator.class sasl.oauthbearer.scope sasl.oauthbearer.scope.claim.name sasl.oauthbearer.sub.claim.name sasl.oauthbearer.token.endpoint.url sasl.server.callback.handler.class sasl.server.max.receive.size group.streams.acceptable.recovery.lag group.streams.assignor.offload.enable group.streams.assignors group.streams.max.warmup.replicas group.streams.min.task.offset.interval.ms group.streams.num.warmup.replicas group.streams.rack.aware.assignment.tags group.streams.task.offset.interval.ms group.streams.topology.description.plugin.class group.streams.assignment.interval.ms group.streams.min.assignment.interval.ms group.streams.max.assignment.interval.ms group.streams.heartbeat.interval.ms group.streams.min.heartbeat.interval.ms group.streams.max.heartbeat.interval.ms group.streams.session.timeout.ms group.streams.min.session.timeout.ms group.streams.max.session.timeout.ms group.streams.initial.rebalance.delay.ms group.streams.max.size group.streams.num.standby.replicas group.streams.max.standby.replicas errors.deadletterqueue.auto.create.topics.enable errors.deadletterqueue.topic.name.prefix group.share.assignor.offload.enable group.share.dlq.manager.class.name group.share.assignors group.share.assignment.interval.ms group.share.min.assignment.interval.ms group.share.max.assignment.interval.ms group.share.delivery.count.limit group.share.min.delivery.count.limit group.share.max.delivery.count.limit group.share.heartbeat.interval.ms group.share.min.heartbeat.interval.ms group.share.max.heartbeat.interval.ms group.share.session.timeout.ms group.share.min.session.timeout.ms group.share.max.session.timeout.ms group.share.initialize.retry.interval.ms group.share.max.size group.share.max.share.sessions group.share.partition.max.record.locks group.share.min.partition.max.record.locks group.share.max.partition.max.record.locks group.share.persister.class.name group.share.record.lock.duration.ms group.share.min.record.lock.duration.ms group.share.max.record.lock.duration.ms share.coordinator.append.linger.ms share.coordinator.cached.buffer.max.bytes share.coordinator.cold.partition.snapshot.interval.ms share.coordinator.load.buffer.size share.coordinator.snapshot.update.records.per.snapshot share.coordinator.state.topic.compression.codec share.coordinator.state.topic.min.isr share.coordinator.state.topic.num.partitions share.coordinator.state.topic.prune.interval.ms share.coordinator.state.topic.replication.factor share.coordinator.state.topic.segment.bytes share.coordinator.threads share.coordinator.write.timeout.ms remote.storage.url remote.storage.endpoint remote.storage.region remote.storage.ca.file remote.storage.path.style remote.storage.access.key.id remote.storage.secret.access.key remote.storage.session.token remote.storage.credentials.file remote.storage.config.file remote.storage.profile remote.storage.role.arn remote.storage.role.session.name remote.storage.web.identity.token.file remote.storage.sts.endpoint remote.storage.container.credentials.url remote.storage.container.token.file remote.storage.container.token remote.storage.instance.metadata.endpoint remote.storage.read.only remote.storage.backup.interval.ms remote.storage.takeover.hold.ms remote.storage.cache.size.bytes rsm.config.chunk.size rsm.config.compression.enabled rsm.config.compression.heuristic.enabled rsm.config.encryption.enabled rsm.config.encryption.key.pair.id rsm.config.encryption.key.pairs rsm.config.encryption.key.pairs.ID.public.key.file rsm.config.encryption.key.pairs.ID.private.key.file log.remote.copy.lag.bytes log.remote.copy.lag.ms remote.fetch.max.wait.ms remote.list.offsets.request.timeout.ms remote.log.index.file.cache.total.size.bytes remote.log.index.file.cache.ttl.ms remote.log.manager.copier.thread.pool.size remote.log.manager.copy.max.bytes.per.second remote.log.manager.copy.quota.window.num remote.log.manager.copy.quota.window.size.seconds remote.log.manager.expiration.thread.pool.size remote.log.manager.fetch.max.bytes.per.second remote.log.manager.fetch.quota.window.num remote.log.manager.fetch.quota.window.size.seconds remote.log.manager.follower.thread.pool.size remote.log.manager.task.interval.ms remote.log.manager.task.retry.backoff.ms remote.log.manager.task.retry.backoff.max.ms remote.log.manager.task.retry.jitter remote.log.manager.thread.pool.size remote.log.metadata.custom.metadata.max.bytes remote.log.metadata.manager.class.name remote.log.metadata.manager.class.path remote.log.metadata.manager.impl.prefix remote.log.metadata.manager.listener.name remote.log.reader.max.pending.tasks remote.log.reader.threads remote.log.storage.manager.class.name remote.log.storage.manager.class.path remote.log.storage.manager.impl.prefix remote.log.storage.system.enable"; }
+__sluice_client_configs() { words="basic.auth.credentials.source basic.auth.user.info bootstrap.servers schema.registry.url security.protocol sasl.jaas.config sasl.mechanism sasl.oauthbearer.client.credentials.client.id sasl.oauthbearer.client.credentials.client.secret sasl.oauthbearer.scope sasl.oauthbearer.token.command sasl.oauthbearer.token.endpoint.url sasl.password.command ssl.cipher.suites ssl.enabled.protocols ssl.endpoint.identification.algorithm ssl.key.password ssl.keystore.certificate.chain ssl.keystore.key ssl.keystore.location ssl.keystore.password ssl.keystore.type ssl.protocol ssl.truststore.certificates ssl.truststore.location ssl.truststore.password ssl.truststore.type"; }
+__sluice_stream_configs() { words="basic.auth.credentials.source basic.auth.user.info bootstrap.servers schema.registry.url security.protocol sasl.jaas.config sasl.mechanism sasl.oauthbearer.client.credentials.client.id sasl.oauthbearer.client.credentials.client.secret sasl.oauthbearer.scope sasl.oauthbearer.token.command sasl.oauthbearer.token.endpoint.url sasl.password.command ssl.cipher.suites ssl.enabled.protocols ssl.endpoint.identification.algorithm ssl.key.password ssl.keystore.certificate.chain ssl.keystore.key ssl.keystore.location ssl.keystore.password ssl.keystore.type ssl.protocol ssl.truststore.certificates ssl.truststore.location ssl.truststore.password ssl.truststore.type application.id auto.offset.reset batch.size buffer.memory client.id commit.interval.ms compression.type delivery.timeout.ms errors.dead.letter.queue.topic.name fetch.max.bytes fetch.max.wait.ms heartbeat.interval.ms key.partitioner linger.ms max.partition.fetch.bytes max.poll.interval.ms max.request.size metadata.max.age.ms num.standby.replicas processing.guarantee repartition.sort.max.bytes request.timeout.ms retry.backoff.ms session.timeout.ms state.cleanup.delay.ms state.dir statestore.cache.max.bytes transaction.timeout.ms"; }
+__sluice_resource_configs() { words="cleanup.policy compression.gzip.level compression.lz4.level compression.type compression.zstd.level delete.retention.ms errors.deadletterqueue.group.enable file.delete.delay.ms flush.messages flush.ms follower.replication.throttled.replicas index.interval.bytes internal.segment.bytes key.partitioner leader.replication.throttled.replicas local.retention.bytes local.retention.ms max.compaction.lag.ms max.decompressed.message.bytes max.message.bytes message.timestamp.after.max.ms message.timestamp.before.max.ms message.timestamp.type min.cleanable.dirty.ratio min.compaction.lag.ms min.insync.replicas preallocate remote.copy.lag.bytes remote.copy.lag.ms remote.log.copy.disable remote.log.delete.on.disable remote.storage.enable retention.bytes max.decompressed.batch.bytes retention.disk.percent retention.ms segment.bytes segment.index.bytes segment.jitter.ms segment.ms unclean.leader.election.enable confluent.key.schema.validation confluent.key.subject.name.strategy confluent.value.schema.validation confluent.value.subject.name.strategy redpanda.key.schema.id.validation redpanda.key.subject.name.strategy redpanda.value.schema.id.validation redpanda.value.subject.name.strategy schema.data.validation consumer.assignment.interval.ms consumer.assignor.offload.enable consumer.heartbeat.interval.ms consumer.session.timeout.ms errors.deadletterqueue.copy.record.enable errors.deadletterqueue.topic.name errors.deadletterqueue.whole.record.enable share.assignment.interval.ms share.assignor.offload.enable share.auto.offset.reset share.delayed.delivery.enable share.delivery.attempts share.delivery.count.limit share.heartbeat.interval.ms share.isolation.level share.key.order.enable share.partition.max.record.locks share.record.lock.duration.ms share.renew.acknowledge.enable share.retry.backoff.max.ms share.retry.backoff.ms share.session.timeout.ms streams.acceptable.recovery.lag streams.assignment.interval.ms streams.assignor.name streams.assignor.offload.enable streams.heartbeat.interval.ms streams.initial.rebalance.delay.ms streams.num.standby.replicas streams.num.warmup.replicas streams.rack.aware.assignment.tags streams.session.timeout.ms streams.task.offset.interval.ms http.listen cluster.join cluster.id controller.listen rebalance.mode rebalance.delay.ms rebalance.max.concurrent.moves rebalance.throttle.bytes.per.second controller.quorum.first.election.wait.ms controller.seat.timeout.ms log.dir.slow.ms log.write.back.enable log.scrub.interval.ms log.cleaner.replica.wait.ms leader.rebalance.delay.ms gossip.enable broker.cores ephemeral logging.level logging.format log.reserved.disk.bytes queued.max.response.bytes log.close.timeout.ms log.max.decompressed.batch.bytes log.retention.disk.percent stream.deploy.enable stream.deploy.max.memory.bytes stream.deploy.max.busy.ms http.allow.remote http.tls http.allowed.hosts http.allowed.origins http.login http.open http.max.body.bytes http.max.header.bytes http.max.requests http.max.queued.bytes metrics.max.partitions metrics.max.client.series metrics.max.group.partitions schema.registry.listeners schema.registry.compatibility.level schema.providers.avro.validate.defaults schema.registry.max.bytes schema.job.max.ms schema.job.max.memory.bytes schema.registry.topic.replication.factor node.id broker.id broker.rack process.roles auto.create.topics.enable delete.topic.enable num.partitions default.replication.factor fetch.max.bytes max.incremental.fetch.session.cache.slots fetch.purgatory.purge.interval.requests producer.purgatory.purge.interval.requests delete.records.purgatory.purge.interval.requests share.fetch.purgatory.purge.interval.requests producer.id.expiration.ms producer.id.expiration.check.interval.ms create.topic.policy.class.name alter.config.policy.class.name config.providers listeners advertised.listeners listener.security.protocol.map inter.broker.listener.name early.start.listeners security.inter.broker.protocol socket.request.max.bytes socket.listen.backlog.size socket.receive.buffer.bytes socket.send.buffer.bytes socket.connection.setup.timeout.ms socket.connection.setup.timeout.max.ms max.connections max.connections.per.ip max.connections.per.ip.overrides max.connection.creation.rate connections.max.idle.ms connection.failed.authentication.delay.ms queued.max.requests queued.max.request.bytes num.network.threads num.io.threads background.threads request.timeout.ms max.request.partition.size.limit unstable.api.versions.enable unstable.feature.versions.enable server.max.startup.time.ms log.dir log.dirs log.dir.failure.timeout.ms cordoned.log.dirs log.segment.bytes log.segment.delete.delay.ms log.roll.hours log.roll.ms log.roll.jitter.hours log.roll.jitter.ms log.retention.hours log.retention.minutes log.retention.ms log.retention.bytes log.retention.check.interval.ms log.cleanup.policy log.cleaner.enable log.cleaner.threads log.cleaner.backoff.ms log.cleaner.dedupe.buffer.size log.cleaner.io.buffer.size log.cleaner.io.buffer.load.factor log.cleaner.io.max.bytes.per.second log.cleaner.delete.retention.ms log.cleaner.min.cleanable.ratio log.cleaner.min.compaction.lag.ms log.cleaner.max.compaction.lag.ms log.flush.interval.messages log.flush.interval.ms log.flush.scheduler.interval.ms log.flush.offset.checkpoint.interval.ms log.flush.start.offset.checkpoint.interval.ms log.index.interval.bytes log.index.size.max.bytes log.initial.task.delay.ms log.local.retention.bytes log.local.retention.ms log.message.timestamp.type log.message.timestamp.before.max.ms log.message.timestamp.after.max.ms log.preallocate message.max.bytes num.recovery.threads.per.data.dir num.replica.alter.log.dirs.threads group.coordinator.threads group.coordinator.background.threads group.coordinator.append.linger.ms group.coordinator.cached.buffer.max.bytes group.coordinator.rebalance.protocols group.initial.rebalance.delay.ms group.min.session.timeout.ms group.max.session.timeout.ms group.max.size group.consumer.assignor.offload.enable group.consumer.assignors group.consumer.assignment.interval.ms group.consumer.min.assignment.interval.ms group.consumer.max.assignment.interval.ms group.consumer.heartbeat.interval.ms group.consumer.min.heartbeat.interval.ms group.consumer.max.heartbeat.interval.ms group.consumer.session.timeout.ms group.consumer.min.session.timeout.ms group.consumer.max.session.timeout.ms group.consumer.max.size group.consumer.migration.policy group.consumer.regex.refresh.interval.ms offset.metadata.max.bytes offsets.commit.timeout.ms offsets.load.buffer.size offsets.retention.check.interval.ms offsets.retention.minutes offsets.topic.compression.codec offsets.topic.num.partitions offsets.topic.replication.factor offsets.topic.segment.bytes num.replica.fetchers replica.fetch.backoff.ms replica.fetch.max.bytes replica.fetch.min.bytes replica.fetch.response.max.bytes replica.fetch.wait.max.ms replica.forwarding.enable replica.high.watermark.checkpoint.interval.ms replica.lag.time.max.ms replica.selector.class replica.socket.receive.buffer.bytes replica.socket.timeout.ms auto.leader.rebalance.enable leader.imbalance.check.interval.seconds unclean.leader.election.interval.ms controlled.shutdown.enable broker.heartbeat.interval.ms broker.session.timeout.ms initial.broker.registration.timeout.ms controller.socket.timeout.ms follower.fetch.last.tiered.offset.enable controller.listener.names controller.quorum.voters controller.quorum.bootstrap.servers controller.quorum.auto.join.enable controller.quorum.election.timeout.ms controller.quorum.election.backoff.max.ms controller.quorum.fetch.timeout.ms controller.quorum.request.timeout.ms controller.quorum.retry.backoff.ms controller.quorum.append.linger.ms controller.quorum.fetch.max.bytes controller.quorum.fetch.snapshot.max.bytes controller.performance.sample.period.ms controller.performance.always.log.threshold.ms metadata.log.dir metadata.log.segment.bytes metadata.log.segment.ms metadata.log.max.record.bytes.between.snapshots metadata.log.max.snapshot.interval.ms metadata.max.idle.interval.ms metadata.max.retention.bytes metadata.max.retention.ms internal.metadata.log.segment.bytes internal.metadata.max.batch.size.in.bytes internal.metadata.delete.delay.millis transaction.max.timeout.ms transactional.id.expiration.ms transaction.abort.timed.out.transaction.cleanup.interval.ms transaction.remove.expired.transaction.cleanup.interval.ms transaction.partition.verification.enable transaction.two.phase.commit.enable transaction.state.log.load.buffer.size transaction.state.log.min.isr transaction.state.log.num.partitions transaction.state.log.replication.factor transaction.state.log.segment.bytes add.partitions.to.txn.retry.backoff.ms add.partitions.to.txn.retry.backoff.max.ms quota.window.num quota.window.size.seconds controller.quota.window.num controller.quota.window.size.seconds replication.quota.window.num replication.quota.window.size.seconds alter.log.dirs.replication.quota.window.num alter.log.dirs.replication.quota.window.size.seconds client.quota.callback.class metric.reporters kafka.metrics.reporters kafka.metrics.polling.interval.secs metrics.num.samples metrics.sample.window.ms metrics.recording.level telemetry.max.bytes leader.replication.throttled.rate follower.replication.throttled.rate replica.alter.log.dirs.io.max.bytes.per.second authorizer.class.name super.users allow.everyone.if.no.acl.found principal.builder.class security.providers connections.max.reauth.ms delegation.token.secret.key delegation.token.expiry.check.interval.ms delegation.token.expiry.time.ms delegation.token.max.lifetime.ms ssl.allow.dn.changes ssl.allow.san.changes ssl.cipher.suites ssl.client.auth ssl.enabled.protocols ssl.endpoint.identification.algorithm ssl.engine.factory.class ssl.key.password ssl.keymanager.algorithm ssl.keystore.certificate.chain ssl.keystore.key ssl.keystore.location ssl.keystore.password ssl.keystore.type ssl.principal.mapping.rules ssl.protocol ssl.provider ssl.secure.random.implementation ssl.trustmanager.algorithm ssl.truststore.certificates ssl.truststore.location ssl.truststore.password ssl.truststore.type cluster.first.users cluster.first.users.file sasl.client.callback.handler.class sasl.enabled.mechanisms sasl.jaas.config sasl.kerberos.kinit.cmd sasl.kerberos.min.time.before.relogin sasl.kerberos.principal.to.local.rules sasl.kerberos.service.name sasl.kerberos.ticket.renew.jitter sasl.kerberos.ticket.renew.window.factor sasl.login.callback.handler.class sasl.login.class sasl.login.connect.timeout.ms sasl.login.read.timeout.ms sasl.login.refresh.buffer.seconds sasl.login.refresh.min.period.seconds sasl.login.refresh.window.factor sasl.login.refresh.window.jitter sasl.login.retry.backoff.max.ms sasl.login.retry.backoff.ms sasl.mechanism.controller.protocol sasl.mechanism.inter.broker.protocol sasl.oauthbearer.assertion.algorithm sasl.oauthbearer.assertion.claim.aud sasl.oauthbearer.assertion.claim.exp.seconds sasl.oauthbearer.assertion.claim.iss sasl.oauthbearer.assertion.claim.jti.include sasl.oauthbearer.assertion.claim.nbf.seconds sasl.oauthbearer.assertion.claim.sub sasl.oauthbearer.assertion.file sasl.oauthbearer.assertion.private.key.file sasl.oauthbearer.assertion.private.key.passphrase sasl.oauthbearer.assertion.template.file sasl.oauthbearer.client.credentials.client.id sasl.oauthbearer.client.credentials.client.secret sasl.oauthbearer.clock.skew.seconds sasl.oauthbearer.allow.unverified.audience sasl.oauthbearer.allow.unverified.issuer sasl.oauthbearer.expected.audience sasl.oauthbearer.expected.issuer sasl.oauthbearer.jwks.endpoint.refresh.ms sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms sasl.oauthbearer.jwks.endpoint.retry.backoff.ms sasl.oauthbearer.jwks.endpoint.url sasl.oauthbearer.jwt.retriever.class sasl.oauthbearer.jwt.validator.class sasl.oauthbearer.scope sasl.oauthbearer.scope.claim.name sasl.oauthbearer.sub.claim.name sasl.oauthbearer.token.endpoint.url sasl.server.callback.handler.class sasl.server.max.receive.size group.streams.acceptable.recovery.lag group.streams.assignor.offload.enable group.streams.assignors group.streams.max.warmup.replicas group.streams.min.task.offset.interval.ms group.streams.num.warmup.replicas group.streams.rack.aware.assignment.tags group.streams.task.offset.interval.ms group.streams.topology.description.plugin.class group.streams.assignment.interval.ms group.streams.min.assignment.interval.ms group.streams.max.assignment.interval.ms group.streams.heartbeat.interval.ms group.streams.min.heartbeat.interval.ms group.streams.max.heartbeat.interval.ms group.streams.session.timeout.ms group.streams.min.session.timeout.ms group.streams.max.session.timeout.ms group.streams.initial.rebalance.delay.ms group.streams.max.size group.streams.num.standby.replicas group.streams.max.standby.replicas errors.deadletterqueue.auto.create.topics.enable errors.deadletterqueue.topic.name.prefix group.share.assignor.offload.enable group.share.dlq.manager.class.name group.share.assignors group.share.assignment.interval.ms group.share.min.assignment.interval.ms group.share.max.assignment.interval.ms group.share.delivery.count.limit group.share.min.delivery.count.limit group.share.max.delivery.count.limit group.share.heartbeat.interval.ms group.share.min.heartbeat.interval.ms group.share.max.heartbeat.interval.ms group.share.session.timeout.ms group.share.min.session.timeout.ms group.share.max.session.timeout.ms group.share.initialize.retry.interval.ms group.share.max.size group.share.max.share.sessions group.share.partition.max.record.locks group.share.min.partition.max.record.locks group.share.max.partition.max.record.locks group.share.persister.class.name group.share.record.lock.duration.ms group.share.min.record.lock.duration.ms group.share.max.record.lock.duration.ms share.coordinator.append.linger.ms share.coordinator.cached.buffer.max.bytes share.coordinator.cold.partition.snapshot.interval.ms share.coordinator.load.buffer.size share.coordinator.snapshot.update.records.per.snapshot share.coordinator.state.topic.compression.codec share.coordinator.state.topic.min.isr share.coordinator.state.topic.num.partitions share.coordinator.state.topic.prune.interval.ms share.coordinator.state.topic.replication.factor share.coordinator.state.topic.segment.bytes share.coordinator.threads share.coordinator.write.timeout.ms remote.storage.url remote.storage.endpoint remote.storage.region remote.storage.ca.file remote.storage.path.style remote.storage.access.key.id remote.storage.secret.access.key remote.storage.session.token remote.storage.credentials.file remote.storage.config.file remote.storage.profile remote.storage.role.arn remote.storage.role.session.name remote.storage.web.identity.token.file remote.storage.sts.endpoint remote.storage.container.credentials.url remote.storage.container.token.file remote.storage.container.token remote.storage.instance.metadata.endpoint remote.storage.read.only remote.storage.backup.interval.ms remote.storage.takeover.hold.ms remote.storage.cache.size.bytes rsm.config.chunk.size rsm.config.compression.enabled rsm.config.compression.heuristic.enabled rsm.config.encryption.enabled rsm.config.encryption.key.pair.id rsm.config.encryption.key.pairs rsm.config.encryption.key.pairs.ID.public.key.file rsm.config.encryption.key.pairs.ID.private.key.file log.remote.copy.lag.bytes log.remote.copy.lag.ms remote.fetch.max.wait.ms remote.list.offsets.request.timeout.ms remote.log.index.file.cache.total.size.bytes remote.log.index.file.cache.ttl.ms remote.log.manager.copier.thread.pool.size remote.log.manager.copy.max.bytes.per.second remote.log.manager.copy.quota.window.num remote.log.manager.copy.quota.window.size.seconds remote.log.manager.expiration.thread.pool.size remote.log.manager.fetch.max.bytes.per.second remote.log.manager.fetch.quota.window.num remote.log.manager.fetch.quota.window.size.seconds remote.log.manager.follower.thread.pool.size remote.log.manager.task.interval.ms remote.log.manager.task.retry.backoff.ms remote.log.manager.task.retry.backoff.max.ms remote.log.manager.task.retry.jitter remote.log.manager.thread.pool.size remote.log.metadata.custom.metadata.max.bytes remote.log.metadata.manager.class.name remote.log.metadata.manager.class.path remote.log.metadata.manager.impl.prefix remote.log.metadata.manager.listener.name remote.log.reader.max.pending.tasks remote.log.reader.threads remote.log.storage.manager.class.name remote.log.storage.manager.class.path remote.log.storage.manager.impl.prefix remote.log.storage.system.enable"; }
+
 # The names of all topics, groups and the like, one a line.
 __sluice_names() {
   if [[ $1 == context ]]; then
@@ -103,7 +109,7 @@ __sluice_words() {
     "broker "*)
       case $prev in
         --config) : ;;
-        --set) : ;;
+        --set) __sluice_broker_configs ;;
         --node-id) : ;;
         --listen) : ;;
         --advertise) : ;;
@@ -129,7 +135,7 @@ __sluice_words() {
     "controller "*)
       case $prev in
         --config) : ;;
-        --set) : ;;
+        --set) __sluice_broker_configs ;;
         --node-id) : ;;
         --listen) : ;;
         --advertise) : ;;
@@ -152,12 +158,12 @@ __sluice_words() {
       case $prev in
         -p | --partitions) : ;;
         -r | --replication-factor) : ;;
-        -c | --config) : ;;
+        -c | --config) __sluice_topic_configs ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -174,7 +180,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -191,7 +197,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -208,7 +214,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -226,7 +232,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -244,7 +250,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -258,13 +264,13 @@ __sluice_words() {
     "topic alter")
       case $prev in
         -p | --partitions) : ;;
-        -c | --config) : ;;
-        -d | --delete-config) : ;;
+        -c | --config) __sluice_topic_configs ;;
+        -d | --delete-config) __sluice_topic_configs ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -281,7 +287,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -300,7 +306,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -318,7 +324,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -336,8 +342,8 @@ __sluice_words() {
         -k | --key-separator) : ;;
         --null) : ;;
         -H | --header) : ;;
-        --schema) : ;;
-        --key-schema) : ;;
+        --schema) names=$(__sluice_names schema) ;;
+        --key-schema) names=$(__sluice_names schema) ;;
         --message) : ;;
         --key-message) : ;;
         --registry) : ;;
@@ -358,7 +364,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -388,7 +394,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -414,7 +420,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --connect-timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -431,7 +437,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -447,7 +453,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -460,13 +466,13 @@ __sluice_words() {
       esac ;;
     "group reset")
       case $prev in
-        --topic) : ;;
+        --topic) names=$(__sluice_names topic) ;;
         --to) : ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -479,12 +485,12 @@ __sluice_words() {
       esac ;;
     "group delete")
       case $prev in
-        --topic) : ;;
+        --topic) names=$(__sluice_names topic) ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -503,7 +509,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -522,7 +528,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -542,7 +548,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -562,7 +568,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -580,7 +586,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -597,7 +603,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -614,7 +620,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -631,7 +637,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -651,7 +657,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -671,7 +677,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -691,7 +697,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -709,7 +715,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -728,7 +734,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -747,7 +753,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -765,7 +771,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -783,7 +789,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -802,7 +808,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -821,14 +827,14 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
           -*) words="--topic --broker --all-brokers --group --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
-          *) words="cleanup.policy compression.gzip.level compression.lz4.level compression.type compression.zstd.level delete.retention.ms errors.deadletterqueue.group.enable file.delete.delay.ms flush.messages flush.ms follower.replication.throttled.replicas index.interval.bytes internal.segment.bytes leader.replication.throttled.replicas local.retention.bytes local.retention.ms max.compaction.lag.ms max.decompressed.message.bytes max.message.bytes message.timestamp.after.max.ms message.timestamp.before.max.ms message.timestamp.type min.cleanable.dirty.ratio min.compaction.lag.ms min.insync.replicas preallocate remote.copy.lag.bytes remote.copy.lag.ms remote.log.copy.disable remote.log.delete.on.disable remote.storage.enable retention.bytes max.decompressed.batch.bytes retention.disk.percent retention.ms segment.bytes segment.index.bytes segment.jitter.ms segment.ms unclean.leader.election.enable confluent.key.schema.validation confluent.key.subject.name.strategy confluent.value.schema.validation confluent.value.subject.name.strategy redpanda.key.schema.id.validation redpanda.key.subject.name.strategy redpanda.value.schema.id.validation redpanda.value.subject.name.strategy schema.data.validation" ;;
+          *) __sluice_resource_configs ;;
         esac ;;
       esac ;;
     "config set")
@@ -840,7 +846,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -848,7 +854,7 @@ __sluice_words() {
         -o | --output) words="table json" ;;
         *) case $cur in
           -*) words="--topic --broker --all-brokers --group --dry-run --force --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
-          *) words="cleanup.policy compression.gzip.level compression.lz4.level compression.type compression.zstd.level delete.retention.ms errors.deadletterqueue.group.enable file.delete.delay.ms flush.messages flush.ms follower.replication.throttled.replicas index.interval.bytes internal.segment.bytes leader.replication.throttled.replicas local.retention.bytes local.retention.ms max.compaction.lag.ms max.decompressed.message.bytes max.message.bytes message.timestamp.after.max.ms message.timestamp.before.max.ms message.timestamp.type min.cleanable.dirty.ratio min.compaction.lag.ms min.insync.replicas preallocate remote.copy.lag.bytes remote.copy.lag.ms remote.log.copy.disable remote.log.delete.on.disable remote.storage.enable retention.bytes max.decompressed.batch.bytes retention.disk.percent retention.ms segment.bytes segment.index.bytes segment.jitter.ms segment.ms unclean.leader.election.enable confluent.key.schema.validation confluent.key.subject.name.strategy confluent.value.schema.validation confluent.value.subject.name.strategy redpanda.key.schema.id.validation redpanda.key.subject.name.strategy redpanda.value.schema.id.validation redpanda.value.subject.name.strategy schema.data.validation" ;;
+          *) __sluice_resource_configs ;;
         esac ;;
       esac ;;
     "apply "*)
@@ -859,7 +865,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -878,7 +884,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -895,7 +901,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -912,7 +918,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -930,7 +936,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -947,7 +953,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -966,7 +972,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -982,7 +988,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -999,7 +1005,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1017,7 +1023,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1035,7 +1041,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1053,7 +1059,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1072,7 +1078,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1091,7 +1097,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1110,7 +1116,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1130,7 +1136,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1148,7 +1154,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1165,7 +1171,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1185,7 +1191,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1197,14 +1203,14 @@ __sluice_words() {
       esac ;;
     "cluster reassign")
       case $prev in
-        -p | --partition) : ;;
+        -p | --partition) names=$(__sluice_names topic) ;;
         -f | --file) : ;;
         --throttle) : ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1216,13 +1222,13 @@ __sluice_words() {
       esac ;;
     "cluster disks")
       case $prev in
-        -m | --move) : ;;
+        -m | --move) names=$(__sluice_names topic) ;;
         --throttle) : ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1234,12 +1240,12 @@ __sluice_words() {
       esac ;;
     "cluster elect")
       case $prev in
-        -p | --partition) : ;;
+        -p | --partition) names=$(__sluice_names topic) ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1257,7 +1263,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1275,7 +1281,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1293,7 +1299,7 @@ __sluice_words() {
         --cluster) : ;;
         --node-id) : ;;
         --config) : ;;
-        --set) : ;;
+        --set) __sluice_broker_configs ;;
         *) case $cur in
           -*) words="--lost --from --cluster --node-id --config --set -h --help" ;;
           *) compopt +o default -o dirnames 2>/dev/null ;;
@@ -1303,7 +1309,7 @@ __sluice_words() {
       case $prev in
         --from) : ;;
         --config) : ;;
-        --set) : ;;
+        --set) __sluice_broker_configs ;;
         *) case $cur in
           -*) words="--from --config --set -h --help" ;;
           *) compopt +o default -o dirnames 2>/dev/null ;;
@@ -1317,7 +1323,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1333,7 +1339,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1349,7 +1355,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1367,7 +1373,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1401,7 +1407,7 @@ __sluice_words() {
     "log verify")
       case $prev in
         --config) : ;;
-        --set) : ;;
+        --set) __sluice_broker_configs ;;
         -o | --output) words="text json" ;;
         *) case $cur in
           -*) words="--deep --config --set -o --output -h --help" ;;
@@ -1411,7 +1417,7 @@ __sluice_words() {
     "stream run")
       case $prev in
         --application-id) : ;;
-        --state-dir) : ;;
+        --state-dir) compopt +o default -o dirnames 2>/dev/null ;;
         --guarantee) words="exactly-once at-least-once" ;;
         --dead-letter-topic) names=$(__sluice_names topic) ;;
         --late-topic) names=$(__sluice_names topic) ;;
@@ -1424,7 +1430,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_stream_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1441,13 +1447,13 @@ __sluice_words() {
         --advance) : ;;
         --idle-timeout) : ;;
         --registry) : ;;
-        --schema) : ;;
+        --schema) names=$(__sluice_names schema) ;;
         --format) : ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1472,7 +1478,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_stream_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1494,7 +1500,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1507,12 +1513,12 @@ __sluice_words() {
       esac ;;
     "stream reset")
       case $prev in
-        --state-dir) : ;;
+        --state-dir) compopt +o default -o dirnames 2>/dev/null ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1528,7 +1534,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1545,7 +1551,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1561,7 +1567,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1577,7 +1583,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1593,7 +1599,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1613,7 +1619,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1633,7 +1639,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1651,7 +1657,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1670,7 +1676,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1687,7 +1693,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1703,7 +1709,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;
@@ -1727,7 +1733,7 @@ __sluice_words() {
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
-        --set) : ;;
+        --set) __sluice_client_configs ;;
         --ca) : ;;
         --user) : ;;
         --password-file) : ;;

@@ -9,7 +9,7 @@ import { saslConfigs as ofLogins } from "./table/access/sasl.ts";
 import { securityConfigs as ofNodes } from "./table/access/security.ts";
 import { parseValue } from "./values.ts";
 
-const clientTable = {
+export const clientTable = {
   "basic.auth.credentials.source": choice(
     "Whether the schema registry uses its own credentials or those of the brokers.",
     "USER_INFO",

@@ -1,6 +1,14 @@
 /** Generates the completion script for bash 3.2 or later. The script needs no extra packages. */
 
-import { groupsOf, type LeafPath, leavesOf, type Values, type WordOption, type WordTree } from "./tree.ts";
+import {
+  CONFIG_LISTS,
+  groupsOf,
+  type LeafPath,
+  leavesOf,
+  type Values,
+  type WordOption,
+  type WordTree,
+} from "./tree.ts";
 
 export function bashScript(tree: WordTree): string {
   const names = (commands: readonly { readonly name: string }[]) => commands.map((one) => one.name).join(" ");
@@ -8,6 +16,9 @@ export function bashScript(tree: WordTree): string {
     `    2:${name}) words="${names(commands)} --help" ;;`
   );
   const leaves = leavesOf(tree).flatMap(leafCase);
+  const configs = Object.entries(CONFIG_LISTS).map(([of, all]) =>
+    `__sluice_${of}_configs() { words="${all.join(" ")}"; }`
+  );
   return `# Completions of sluice for bash. Written by "sluice completions bash".
 
 # Reads the line up to the cursor as bash does, but runs nothing and ignores COMP_WORDBREAKS. Sets typed to the words
@@ -41,6 +52,8 @@ __sluice_read() {
   done
   typed[n]+=
 }
+
+${configs.join("\n")}
 
 # The names of all topics, groups and the like, one a line.
 __sluice_names() {
@@ -134,6 +147,8 @@ function action(values: Values): string {
       return `words="${values.choices.join(" ")}"`;
     case "directories":
       return "compopt +o default -o dirnames 2>/dev/null";
+    case "configs":
+      return `__sluice_${values.of}_configs`;
     case "names":
       return `names=$(__sluice_names ${values.of})`;
     case "files":

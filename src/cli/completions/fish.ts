@@ -1,6 +1,14 @@
 /** Completions for fish. */
 
-import { groupsOf, type LeafPath, leavesOf, type Values, type WordOption, type WordTree } from "./tree.ts";
+import {
+  CONFIG_LISTS,
+  groupsOf,
+  type LeafPath,
+  leavesOf,
+  type Values,
+  type WordOption,
+  type WordTree,
+} from "./tree.ts";
 
 export function fishScript(tree: WordTree): string {
   const top = tree.commands.map(({ name, brief }) => line("__sluice_at", `-a ${name} -d ${quoted(brief)}`));
@@ -8,6 +16,9 @@ export function fishScript(tree: WordTree): string {
     group.commands.map(({ name, brief }) =>
       line(`__sluice_at ${group.name}`, `-a ${name} -d ${quoted(brief)}`)
     )
+  );
+  const configs = Object.entries(CONFIG_LISTS).map(([of, all]) =>
+    `set -g __sluice_${of}_configs ${all.join(" ")}`
   );
   return `# Completions of sluice for fish. Written by "sluice completions fish".
 
@@ -22,6 +33,8 @@ function __sluice_in
     set -l words (commandline -opc)
     test (count $words) -gt (count $argv); and test "$words[2..$(math (count $argv) + 1)]" = "$argv"
 end
+
+${configs.join("\n")}
 
 # The names of all topics, groups and the like.
 function __sluice_names
@@ -71,8 +84,10 @@ function valueSpec(values: Values): string {
       return "-r -F";
     case "directories":
       return "-x -a '(__fish_complete_directories)'";
+    case "configs":
+      return `-x -a '$__sluice_${values.of}_configs'`;
     case "names":
-      return `-x -a '(__sluice_names ${values.of})'`;
+      return `${values.orFiles ? "-r -F" : "-x"} -a '(__sluice_names ${values.of})'`;
     case "anything":
       return "-x";
   }

@@ -1,6 +1,6 @@
 /** Completions for PowerShell 5.1 and later. */
 
-import { groupsOf, leavesOf, type Values, type WordGroup, type WordTree } from "./tree.ts";
+import { CONFIG_LISTS, groupsOf, leavesOf, type Values, type WordGroup, type WordTree } from "./tree.ts";
 
 export function powershellScript(tree: WordTree): string {
   const namesIn = ({ commands }: WordGroup) => commands.map(({ name }) => name);
@@ -10,8 +10,8 @@ export function powershellScript(tree: WordTree): string {
   const lists = new Map<string, number>();
   const spec = (values: Values) => {
     if (values.kind === "names") return `'names ${values.of}'`;
-    if (values.kind !== "choices") return `'${values.kind}'`;
-    const list = values.choices.join(" ");
+    if (values.kind !== "choices" && values.kind !== "configs") return `'${values.kind}'`;
+    const list = (values.kind === "configs" ? CONFIG_LISTS[values.of] : values.choices).join(" ");
     if (!lists.has(list)) lists.set(list, lists.size);
     return `'choices ${lists.get(list)}'`;
   };

@@ -1,6 +1,8 @@
 /** All commands and options of the program, for the completion scripts. */
 
-import { topicTable } from "../../config/table.ts";
+import { clientTable } from "../../config/client_config.ts";
+import { streamTable } from "../../config/stream_config.ts";
+import { brokerTable, groupTable, topicTable } from "../../config/table.ts";
 import type { Group, Leaf } from "../command_tree.ts";
 import { docsOf, type OptionDocs } from "../shared/parser_docs.ts";
 
@@ -9,7 +11,19 @@ export type Values =
   | { readonly kind: "choices"; readonly choices: readonly string[] }
   | { readonly kind: "files" | "directories" | "anything" }
   /** The value is a resource name. The completion script gets the possible names by running `sluice <of> list`. */
-  | { readonly kind: "names"; readonly of: string };
+  | { readonly kind: "names"; readonly of: string; readonly orFiles: boolean }
+  /** The value begins with a name of {@link CONFIG_LISTS}. */
+  | { readonly kind: "configs"; readonly of: ConfigList };
+
+/** The names of configs. Many options share these long lists, so a script has each of them once. */
+export const CONFIG_LISTS = {
+  topic: Object.keys(topicTable),
+  broker: Object.keys(brokerTable),
+  client: Object.keys(clientTable),
+  stream: Object.keys({ ...clientTable, ...streamTable }),
+  resource: Object.keys({ ...topicTable, ...groupTable, ...brokerTable }),
+} as const;
+type ConfigList = keyof typeof CONFIG_LISTS;
 
 /**
  * Maps a placeholder such as TOPIC to a command group. The `list` command of that group prints the placeholder's
@@ -83,9 +97,10 @@ async function groupWords({ name, brief, commands }: Group): Promise<WordGroup> 
 
 async function leafWords({ name, brief, load }: Leaf): Promise<WordLeaf> {
   const docs = docsOf(await load());
-  const options = docs.sections.flatMap((section) => section.options).map(optionWords);
+  const all = docs.sections.flatMap((section) => section.options);
+  const options = all.map((one) => optionWords(one, settingsOf(all)));
   const [argument, ...others] = docs.arguments;
-  const values = argument === undefined ? null : valuesNamed(argument.metavar, argument.choices);
+  const values = argument === undefined ? null : valuesNamed(argument.metavar, argument.choices, "resource");
   // Existing resource names are not offered as completions in two cases: the command is `create`, which needs a new
   // name, or the command has more than one positional argument.
   const isOther = values?.kind === "names" && (name === "create" || others.length > 0);
@@ -97,24 +112,38 @@ async function leafWords({ name, brief, load }: Leaf): Promise<WordLeaf> {
   };
 }
 
-function optionWords({ names, metavar, description, choices, repeats }: OptionDocs): WordOption {
+function optionWords(
+  { names, metavar, description, choices, repeats }: OptionDocs,
+  settings: ConfigList,
+): WordOption {
   const [brief = ""] = description.split(/[.;:,(](?:\s|$)|\s\(/);
   return {
     names,
     brief: brief.trim(),
     repeats,
     metavar,
-    values: metavar === undefined ? null : valuesNamed(metavar, choices),
+    values: metavar === undefined
+      ? null
+      : names.includes("--set")
+      ? { kind: "configs", of: settings }
+      : valuesNamed(metavar, choices, "topic"),
   };
 }
 
-function valuesNamed(metavar: string, choices: readonly string[]): Values {
+function valuesNamed(metavar: string, choices: readonly string[], configs: ConfigList): Values {
   if (choices.length > 0) return { kind: "choices", choices };
   if (metavar === "FILE") return { kind: "files" };
-  if (metavar === "DIR") return { kind: "directories" };
-  if (metavar.startsWith("CONFIG")) return { kind: "choices", choices: Object.keys(topicTable) };
-  const of = LISTED[metavar];
-  return of === undefined ? { kind: "anything" } : { kind: "names", of };
+  if (metavar === "DIR" || metavar === "DIRECTORY") return { kind: "directories" };
+  if (metavar.startsWith("CONFIG")) return { kind: "configs", of: configs };
+  // A placeholder such as TOPIC:PARTITION begins with a name.
+  const of = LISTED[/^[A-Z]*/.exec(metavar)![0]];
+  return of === undefined ? { kind: "anything" } : { kind: "names", of, orFiles: metavar.endsWith("|FILE") };
+}
+
+/** The configs that `--set` takes in a command. Those that connect to a cluster have `--bootstrap`. */
+function settingsOf(options: readonly OptionDocs[]): ConfigList {
+  const has = (name: string) => options.some(({ names }) => names.includes(name));
+  return has("--guarantee") ? "stream" : has("--bootstrap") ? "client" : "broker";
 }
 
 /** Returns all runnable commands of a tree in order, each with its path. */

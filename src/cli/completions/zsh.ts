@@ -1,6 +1,7 @@
 /** Generates the completion script for zsh. It works both as a file in $fpath and when sourced. */
 
 import {
+  CONFIG_LISTS,
   groupsOf,
   type LeafPath,
   leavesOf,
@@ -17,8 +18,13 @@ ${commandList(group)}
     return
   fi`
   );
+  const configs = Object.entries(CONFIG_LISTS).map(([of, all]) =>
+    `_sluice_${of}_configs() { compadd -S '' ${all.join(" ")} }`
+  );
   return `#compdef sluice
 # Completions of sluice for zsh. Written by "sluice completions zsh".
+
+${configs.join("\n")}
 
 # The names of all topics, groups and the like.
 _sluice_names() {
@@ -90,8 +96,10 @@ function action(values: Values): string {
       return "_files";
     case "directories":
       return "_files -/";
+    case "configs":
+      return `_sluice_${values.of}_configs`;
     case "names":
-      return `_sluice_names ${values.of}`;
+      return values.orFiles ? `{_sluice_names ${values.of}; _files}` : `_sluice_names ${values.of}`;
     case "anything":
       return " ";
   }

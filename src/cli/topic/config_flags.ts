@@ -17,14 +17,14 @@ function parseConfigOrFile(text: string): ConfigOrFile {
   return parseConfig(text, topicTable);
 }
 
-const configOrFile = valueOf("KEY=VALUE", parseConfigOrFile);
+const configOrFile = valueOf("CONFIG=VALUE", parseConfigOrFile);
 
 export const configFlag = (description: Message) =>
   multiple(option("-c", "--config", configOrFile, {
     description: message`${description} Also accepts a file of client configs, as in other commands.`,
   }));
 
-export const deletedConfig = valueOf("KEY", (text) => configName(text, topicTable));
+export const deletedConfig = valueOf("CONFIG", (text) => configName(text, topicTable));
 
 /** Splits the values of --config into topic configs and the client config file. */
 export function splitConfigs<O extends ConnectionOptions & { readonly configs: readonly ConfigOrFile[] }>(

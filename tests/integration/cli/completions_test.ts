@@ -52,6 +52,15 @@ const cases: readonly (readonly [line: string, wanted: readonly string[], unwant
   ["sluice schema show --context trial ", ["bills-value"], ["orders-value"]],
   ["sluice stream pause ", ["large"], ["orders"]],
   ["sluice user delete ", ["alice"], ["orders"]],
+  ["sluice group reset g --topic ", ["orders", "payments"], ["billing"]],
+  ["sluice cluster elect --partition ", ["orders", "payments"], ["billing"]],
+  ["sluice produce orders --schema ", ["orders-value"], ["payments"]],
+  ["sluice topic create t --config retention.", ["retention.ms", "retention.bytes"], ["cleanup.policy"]],
+  ["sluice topic alter t --delete-config retention.", ["retention.ms", "retention.bytes"], [
+    "cleanup.policy",
+  ]],
+  ["sluice broker --set log.retention.", ["log.retention.ms", "log.retention.bytes"], ["retention.ms"]],
+  ["sluice topic list --set ssl.truststore.", ["ssl.truststore.location"], ["retention.ms"]],
   ["sluice completions ", ["bash", "fish", "powershell", "zsh"], ["orders"]],
 ];
 
