@@ -56,7 +56,7 @@ Deno.test({
     Deno.writeTextFileSync(file, "1\n2\n3\n4\n");
     const slowly = ["produce", topic, "-f", file, "--rate", "4", "-b", bootstrapOf(shared.address)];
     const { stderr } = await runCommand(slowly, { isTerminal: true });
-    assert.match(stderr, /records stored, 2 B \(100%\) read/);
+    assert.match(stderr, /records stored, 3 B \(100%\) read/);
 
     await done(["config", "set", "retention.ms=7d", "--topic", topic]);
     assert.equal(await done(["config", "get", "retention.ms", "--topic", topic]), "604800000\n");

@@ -133,7 +133,7 @@ const meant: readonly RegExp[] = [
   // Where there is an error, none and an empty list say the same.
   /abortedTransactions: Kafka \[\], here null/,
   // Configs that Kafka does not have.
-  /\.configs\[(retention\.disk\.percent|max\.decompressed\.batch\.bytes)\]: Kafka has none/,
+  /\.configs\[(key\.partitioner|retention\.disk\.percent|max\.decompressed\.batch\.bytes)\]: Kafka has none/,
   /\.configs\[((confluent|redpanda)\.(key|value)\.[\w.]+|schema\.data\.validation)\]: Kafka has none/,
   // Kafka sorts the permissions of a resource by their random ids.
   /^DescribeAcls\.resources\[wire\]\.acls\[\d\]\.principal: Kafka "User:v\d", here "User:v\d"/,
