@@ -7,6 +7,7 @@ import { BINARY_PLACEHOLDERS, type ExportedPartition } from "../../../admin/reco
 import { type ByteWriter, encodeUtf8, textOf } from "../../../core/bytes/bytes.ts";
 import { visible } from "../../../core/text/visible.ts";
 import type { ReadableRecord } from "../../../registry/reading/readable_records.ts";
+import { RecordCursor } from "../../../records/record.ts";
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
@@ -46,7 +47,10 @@ export class ExportLines {
     output.writeRaw(this.#afterOffset);
     if (!writeText(output, key)) return false;
     writeAscii(output, ',"value":');
-    if (!writeText(output, record.value)) return false;
+    // A view of the value would cost more than copying its bytes.
+    const isWritten = record instanceof RecordCursor && record.hasValue &&
+      writePrintable(output, record.payload, record.valueAt, record.valueEnd);
+    if (!isWritten && !writeText(output, record.value)) return false;
     writeAscii(output, ',"headers":[');
     for (let at = 0; at < headers.length; at++) {
       output.writeRaw(encodeUtf8(`${at > 0 ? "," : ""}{"key":${quoted(headers[at]!.key)},"value":`));
@@ -72,7 +76,7 @@ function writeAscii(output: ByteWriter, text: string): void {
 /** Writes a JSON string or null. Returns false if the bytes need base64. */
 function writeText(output: ByteWriter, bytes: Uint8Array | null): boolean {
   if (bytes === null) writeAscii(output, "null");
-  else if (bytes[0] === LESS_THAN || !writePrintable(output, bytes)) {
+  else if (!writePrintable(output, bytes, 0, bytes.length)) {
     const text = textOf(bytes);
     if (text === null || PLACEHOLDERS.includes(text)) return false;
     output.writeRaw(encodeUtf8(quoted(text)));
@@ -81,12 +85,14 @@ function writeText(output: ByteWriter, bytes: Uint8Array | null): boolean {
 }
 
 /** Writes a JSON string if all bytes are printable ASCII, and otherwise returns false. */
-function writePrintable(output: ByteWriter, bytes: Uint8Array): boolean {
-  output.ensure(2 * bytes.length + 2);
+function writePrintable(output: ByteWriter, bytes: Uint8Array, start: number, end: number): boolean {
+  // The text may be a placeholder.
+  if (bytes[start] === LESS_THAN) return false;
+  output.ensure(2 * (end - start) + 2);
   const { buffer } = output;
   let to = output.position;
   buffer[to++] = QUOTE;
-  for (let at = 0; at < bytes.length; at++) {
+  for (let at = start; at < end; at++) {
     const byte = bytes[at]!;
     if (byte < 0x20 || byte > 0x7e) return false;
     if (byte === QUOTE || byte === BACKSLASH) buffer[to++] = BACKSLASH;
