@@ -158,6 +158,10 @@ export class Cluster {
     });
   }
 
+  get isClosed(): boolean {
+    return this.#closed;
+  }
+
   /** The cached metadata of a topic. */
   known(topic: string): TopicMetadata | undefined {
     return this.#topics.get(topic);

@@ -127,10 +127,10 @@ export async function keyPlacementOf(cluster: Cluster, topic: string): Promise<K
 }
 
 /** Copies of some keys of a topic whose metadata the client has. Partitions that cannot be read are left out. */
-export async function sampleKeys(
+async function sampleKeys(
   cluster: Cluster,
   topic: string,
-  { part = "newest", onRecord }: Sampling = {},
+  { part = "newest", onRecord }: Sampling,
 ): Promise<PlacedKey[]> {
   const places = (cluster.known(topic)?.partitions ?? []).map(({ index }) => ({ topic, partition: index }));
   const [starts, latest] = await Promise.all([

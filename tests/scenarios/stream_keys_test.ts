@@ -473,7 +473,7 @@ for (
     Deno.test(`${kind} that began with ${topics} topics counts the keys of a second partitioner`, async () => {
       for (const [first, before] of Object.entries(PARTITIONERS)) {
         for (const second of new Set([first, "librdkafka", "by hand"])) {
-          const { warnings } = await inSteps(async ({ write, during, lab }) => {
+          const { warnings } = await inSteps(async ({ write, during }) => {
             const fill = () => write("b", before).then(() => write("a", before));
             if (!isEmpty) await fill();
             await during(declare, async () => {

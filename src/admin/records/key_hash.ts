@@ -3,6 +3,10 @@
 import type { Cluster } from "../../client/cluster.ts";
 import { partitioningOf } from "../../client/key_placement.ts";
 import { type PartitionerName, PARTITIONERS } from "../../client/partitioner.ts";
+import { outlast } from "../../client/outlast.ts";
+
+/** How long a consumer retries the lookup of a partitioner while brokers are down, in milliseconds. */
+const LOOKUP_TIMEOUT_MS = 120_000;
 
 export interface KeyHash {
   readonly name: PartitionerName;
@@ -20,9 +24,25 @@ export function keyHasher(names: readonly PartitionerName[], count: number): Key
   };
 }
 
-/** The hasher follows the cluster's metadata if the topic gets more partitions. */
-export async function keyHasherOf(cluster: Cluster, topic: string): Promise<KeyHasher> {
-  await cluster.refresh([topic]);
-  const { hashes } = await partitioningOf(cluster, topic);
-  return (key, partition) => keyHasher(hashes, cluster.known(topic)?.partitions.length ?? 0)(key, partition);
+/** The hasher follows the metadata of `cluster` if the topic gets more partitions. `client` sends the requests. */
+export async function keyHasherOf(cluster: Cluster, topic: string, client = cluster): Promise<KeyHasher> {
+  await client.refresh([topic]);
+  const { hashes } = await partitioningOf(client, topic);
+  return (key, partition) => {
+    const count = (cluster.known(topic) ?? client.known(topic))?.partitions.length ?? 0;
+    return keyHasher(hashes, count)(key, partition);
+  };
+}
+
+/** Like {@link keyHasherOf}, for a consumer: its connections are busy with fetches, and it outlasts outages. */
+export function consumerKeyHasherOf(
+  cluster: Cluster,
+  topic: string,
+  isWanted: () => boolean,
+): Promise<KeyHasher> {
+  return outlast(cluster.options, () => keyHasherOf(cluster, topic, cluster.forSlowRequests), {
+    what: `find the partitioner of "${topic}"`,
+    timeoutMs: LOOKUP_TIMEOUT_MS,
+    isWanted,
+  });
 }

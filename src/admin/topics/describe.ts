@@ -2,7 +2,7 @@
 
 import { describeConfigs, ResourceType, topicConfigValues } from "../../client/admin/configs.ts";
 import { isUnderReplicated, listTopics as topicsOf } from "../../client/admin/topics.ts";
-import { topicRights, topicsAllowing } from "../../client/admin/access/rights.ts";
+import { topicsAllowing } from "../../client/admin/access/rights.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { keyPlacementOf } from "../../client/key_placement.ts";
 import { PARTITIONER_NAMES } from "../../client/partitioner.ts";

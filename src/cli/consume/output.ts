@@ -27,16 +27,11 @@ import {
   unreadableText,
 } from "../../admin/records/unreadable.ts";
 import { statesOf } from "../../admin/records/fetch_with_states.ts";
-import { type KeyHasher, keyHasher } from "../../admin/records/key_hash.ts";
-import { partitioningOf } from "../../client/key_placement.ts";
-import { outlast } from "../../client/outlast.ts";
-import type { PartitionerName } from "../../client/partitioner.ts";
+import { consumerKeyHasherOf, type KeyHasher } from "../../admin/records/key_hash.ts";
 
 const OUTPUT_BYTES = 256 * 1024;
 /** The maximum number of different record problems to report. */
 const MAX_TOLD = 20;
-/** How long the lookup of a partitioner is retried while brokers are down, in milliseconds. */
-const LOOKUP_TIMEOUT_MS = 120_000;
 
 /** Warns that the offset `from` no longer exists, and that reading continues at `to`. */
 export function tellReset(
@@ -67,7 +62,7 @@ export class RecordOutput {
   #filter: Filter | null = null;
   #unreadable: UnreadableRecords | undefined;
   readonly #cluster: Cluster;
-  readonly #partitioners = new Map<string, readonly PartitionerName[]>();
+  readonly #keyHashers = new Map<string, KeyHasher>();
 
   constructor(cluster: Cluster, print: RecordPrinter, options: ConsumeOptions, context: CliContext) {
     this.#cluster = cluster;
@@ -125,11 +120,10 @@ export class RecordOutput {
       ? await statesOf(this.#cluster.forSlowRequests, fetched)
       : null;
     const { topic, partition } = fetched;
-    const place = {
-      topic,
-      partition,
-      keyHashOf: format === "json" ? await this.#keyHasherOf(topic) : undefined,
-    };
+    if (format === "json" && !this.#keyHashers.has(topic)) {
+      this.#keyHashers.set(topic, await consumerKeyHasherOf(this.#cluster, topic, () => !this.#isClosed));
+    }
+    const place = { topic, partition, keyHashOf: this.#keyHashers.get(topic) };
     const visit = (record: ReadableRecord) => {
       if (this.isFull || this.#isClosed || !isWanted(record)) {
         upTo = record.offset;
@@ -160,24 +154,6 @@ export class RecordOutput {
       });
     }
     return upTo;
-  }
-
-  /** The partitioner of a topic is looked up once, at its first records. Its number of partitions may change later. */
-  async #keyHasherOf(topic: string): Promise<KeyHasher> {
-    const cluster = this.#cluster.forSlowRequests;
-    if (!this.#partitioners.has(topic)) {
-      const { hashes } = await outlast(cluster.options, async () => {
-        await cluster.refresh([topic]);
-        return await partitioningOf(cluster, topic);
-      }, {
-        what: `find the partitioner of "${topic}"`,
-        timeoutMs: LOOKUP_TIMEOUT_MS,
-        isWanted: () => !this.#isClosed,
-      });
-      this.#partitioners.set(topic, hashes);
-    }
-    const count = (this.#cluster.known(topic) ?? cluster.known(topic))?.partitions.length ?? 0;
-    return keyHasher(this.#partitioners.get(topic)!, count);
   }
 
   /**

@@ -94,9 +94,3 @@ export function mergedLists<T>(lists: readonly (readonly T[])[]): T[][] {
     return [...groups.filter((other) => !isShared(other)), group];
   }, []);
 }
-
-/** Up to `most` items, at equal distances from each other. */
-export function spread<T>(all: readonly T[], most: number): T[] {
-  const step = Math.ceil(all.length / most);
-  return all.filter((_, at) => at % step === 0);
-}

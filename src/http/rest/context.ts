@@ -77,8 +77,11 @@ export class RestContext {
   }
 
   /** Creates the converter that formats records for one user's request. */
-  viewFor(sender: Sender, { format, keyAs, valueAs }: ViewChoice): RecordView {
-    const { keyHasherOf } = this.partitioners;
+  viewFor(
+    sender: Sender,
+    { format, keyAs, valueAs }: ViewChoice,
+    keyHasherOf = this.partitioners.keyHasherOf,
+  ): RecordView {
     return new RecordView({ readable: this.readable, keyHasherOf, sender, format, keyAs, valueAs });
   }
 

@@ -29,6 +29,7 @@ import type { RecordView } from "./record_view.ts";
 import { recordFilter, searchParams } from "../../../admin/records/search_terms.ts";
 import { addUnreadable, unreadableOf, type UnreadableRecords } from "../../../admin/records/unreadable.ts";
 import { idLines, isKnownId, resetEvent, type StreamStart, streamStart } from "./stream_position.ts";
+import { consumerKeyHasherOf } from "../../../admin/records/key_hash.ts";
 
 /** The interval of keep-alive events in a stream without records, in milliseconds. */
 const HEARTBEAT_MS = 15_000;
@@ -74,7 +75,12 @@ export const streamRoute = route({
         tellsTopicId: request.headers.get("accept")?.includes("text/event-stream") ?? false,
         isWhole: query.partition === undefined,
         accepts: (await recordFilter(query)).matches,
-        view: rest.viewFor(sender, query),
+        // A stream may outlive the clients of `rest`.
+        view: rest.viewFor(
+          sender,
+          query,
+          (name) => consumerKeyHasherOf(cluster, name, () => !cluster.isClosed),
+        ),
         limit: query.limit ?? Infinity,
         isolation: query.isolation,
         onEnd: release,
