@@ -273,7 +273,8 @@ class Compiler {
     const isComparison = COMPARISON.test(node.operator);
     const hasTime = this.#isTime(node.left) || this.#isTime(node.right);
     return (scope) => {
-      let [a, b] = [left(scope), right(scope)];
+      let a = left(scope);
+      let b = right(scope);
       if (typeof a === "string") scope.spend(a.length);
       if (typeof b === "string") scope.spend(b.length);
       if (isLong(a) || isLong(b)) scope.spend(LONG_NUMBER_COST);
