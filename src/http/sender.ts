@@ -16,6 +16,8 @@ export interface Sender {
   has(right: Right, name?: string): boolean;
   /** Throws a `Problem` with status 403 if the sender lacks a permission on a resource (default: the cluster). */
   demand(right: Right, name?: string): void;
+  /** Throws a `Problem` with status 401 if the user has been deleted since the request began. */
+  demandUser?(): void;
   /** Throws a `Problem` if the sender has read-only access. Such a sender may only preview changes with a dry run. */
   demandChange?(): void;
   /** Adds a change of a node's schema registry to the audit log. */

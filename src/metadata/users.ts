@@ -6,10 +6,13 @@ import { type MetadataImage, scramKey } from "./image.ts";
 const MECHANISMS = [1, 2];
 
 /** The numbers of the SCRAM mechanisms for which a user has a credential. */
-export function scramMechanismsOf({ scramCredentials }: MetadataImage, user: string): number[] {
+export function scramMechanismsOf(
+  { scramCredentials }: Pick<MetadataImage, "scramCredentials">,
+  user: string,
+): number[] {
   return MECHANISMS.filter((type) => scramCredentials.get(scramKey(user, type)) !== undefined);
 }
 
-export function hasScramCredential(image: MetadataImage, user: string): boolean {
+export function hasScramCredential(image: Pick<MetadataImage, "scramCredentials">, user: string): boolean {
   return scramMechanismsOf(image, user).length > 0;
 }

@@ -16,6 +16,7 @@ import type { Sender, SentHandler } from "../sender.ts";
 import { pathOf } from "../origin/url.ts";
 import { matchRoute } from "../rest/routes.ts";
 
+const USER_DELETED = "The user was deleted during the request.";
 const LOGIN_HINT = "Authentication is disabled on this node; enable it with http.login=true.";
 
 /** Authenticates a request. Returns its principal, or a response to send instead of handling the request. */
@@ -34,6 +35,8 @@ export interface AuthorizationParts {
    */
   metadata(): unknown;
   readonly digestOf: DigestOf;
+  /** Returns a function that tells whether a user has been deleted since this call. */
+  watchDeletions(): (name: string) => boolean;
   /** Returns whether a client has a permission, and logs a denial. */
   allows(client: Client, need: Need): boolean;
   /** Returns whether a client has a permission, without logging a denial. */
@@ -57,6 +60,7 @@ export class Authorization {
       if (part !== undefined && this.#parts.open.includes(part)) return await handler(request, info);
       // Lets CORS preflight requests pass, because browsers never send credentials with them.
       if (request.method === "OPTIONS") return await handler(request, info);
+      const isDeleted = this.#parts.watchDeletions();
       const principal = await identify(request, info);
       if (principal instanceof Response) return principal;
       const client = { principal, remote: info.remote };
@@ -64,8 +68,13 @@ export class Authorization {
       const needs = isRoute ? [] : needsOf(request.method, pathname);
       const missing = needs.filter((need) => !this.#parts.allows(client, need));
       if (missing.length > 0) return refuse(request, principal, missing);
-      const sender = this.#senderOf(client, request.method, pathname);
+      const sender = this.#senderOf(client, request.method, pathname, isDeleted);
       const response = await handler(request, { remote: info.remote, sender });
+      // A waiting read may have found records from after the deletion. A change that was made still gets its result.
+      if (request.method === "GET" && isDeleted(principal.name)) {
+        await response.body?.cancel();
+        return refusal(request, 401, USER_DELETED);
+      }
       if (isRoute && response.status === 403) return await this.#explained(request, response, client);
       return this.#endingWith(response, client, needs);
     };
@@ -102,7 +111,7 @@ export class Authorization {
     });
   }
 
-  #senderOf(client: Client, method: string, path: string): Sender {
+  #senderOf(client: Client, method: string, path: string, isDeleted: (name: string) => boolean): Sender {
     const { has, allows, onSchemaChange } = this.#parts;
     return {
       client,
@@ -110,6 +119,9 @@ export class Authorization {
       demand(right, name) {
         const need = { right, name: name ?? null };
         if (!allows(client, need)) throw new Problem(403, missingRightsText(client.principal, [need]));
+      },
+      demandUser() {
+        if (isDeleted(client.principal.name)) throw new Problem(401, USER_DELETED);
       },
       onSchemaChange: () => onSchemaChange(client, method, path),
     };

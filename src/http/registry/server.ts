@@ -68,7 +68,7 @@ export class RegistryServer {
     if (found === null) throw new RegistryError(404, "HTTP 404 Not Found");
     if (found.entry === null) throw new RegistryError(405, "HTTP 405 Method Not Allowed");
     if (asksForPlan(query)) {
-      const body = method === "GET" || method === "DELETE" ? null : await this.#bodyOf(request);
+      const body = method === "GET" || method === "DELETE" ? null : await this.#bodyOf(request, sender);
       return await answerPlanned(this.#apiFor(request, sender), { method, url: new URL(request.url), body });
     }
     const registry = await this.#http.registry();
@@ -79,7 +79,7 @@ export class RegistryServer {
       change: (decide) => registry.change(decide, sender.onSchemaChange),
       params: await withoutAlias(path, found.params, registry),
       query,
-      body: method === "GET" || method === "DELETE" ? null : await this.#bodyOf(request),
+      body: method === "GET" || method === "DELETE" ? null : await this.#bodyOf(request, sender),
       isTolerant: headers.get("confluent-accept-unknown-properties") === "true",
     });
   }
@@ -101,13 +101,13 @@ export class RegistryServer {
     };
   }
 
-  async #bodyOf(request: Request): Promise<unknown> {
+  async #bodyOf(request: Request, sender: Sender): Promise<unknown> {
     // Requires a JSON content type, to block cross-site requests. A page of another origin can send text/plain and
     // forms without a CORS preflight request, but it cannot send JSON that way.
     if (!ACCEPTED_TYPES.includes(contentTypeOf(request))) {
       throw new RegistryError(415, "HTTP 415 Unsupported Media Type");
     }
-    const text = await this.#bodies.read(request, this.#http.config.get("http.max.body.bytes"));
+    const text = await this.#bodies.read(request, this.#http.config.get("http.max.body.bytes"), sender);
     return text.trim() === "" ? null : parseJson(text);
   }
 

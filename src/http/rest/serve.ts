@@ -58,7 +58,7 @@ export class RouteServer {
         "path",
       ),
       query: readTexts(route.query ?? {}, queryOf(request.url), "query"),
-      body: await this.#readBody(request),
+      body: await this.#readBody(request, sender),
     };
     const isPreview = route.isDryRun?.(input.body) || (route.hasPlan && input.query["plan"]);
     if (!isPreview && route.method !== "GET") sender.demandChange?.();
@@ -66,7 +66,7 @@ export class RouteServer {
       const names = ["dryRun", "partitions", ...Object.keys(route.query ?? {})].filter((name) =>
         !queryOf(request.url).has(name)
       );
-      refuseParameters(await this.#rest.bodies.read(request, MAX_BODY_BYTES), names);
+      refuseParameters(await this.#rest.bodies.read(request, MAX_BODY_BYTES, sender), names);
     }
     const { http } = this.#rest;
     const what = `${route.method} ${route.path}`;
@@ -74,7 +74,7 @@ export class RouteServer {
     return await responseOf(route, reply, { loop: http, what, load: http.load });
   }
 
-  async #readBody(request: Request): Promise<unknown> {
+  async #readBody(request: Request, sender: Sender): Promise<unknown> {
     const { body, rawBody, method } = this.#route;
     if (method === "GET" || method === "DELETE") return undefined;
     const types = rawBody === undefined ? [JSON_TYPE] : Object.keys(rawBody.contentTypes);
@@ -87,7 +87,7 @@ export class RouteServer {
       });
     }
     if (rawBody !== undefined) return undefined;
-    const text = await this.#rest.bodies.read(request, MAX_BODY_BYTES);
+    const text = await this.#rest.bodies.read(request, MAX_BODY_BYTES, sender);
     if (body === undefined) return undefined;
     return readValue(body, text === "" && this.#route.isBodyOptional === true ? {} : parseJson(text));
   }

@@ -39,6 +39,7 @@ export async function withLogin(
     open: config.get("http.open"),
     metadata: () => context.image(),
     digestOf: (name) => context.accounts.digestOf(name),
+    watchDeletions: () => context.accounts.watchDeletions(),
     allows: (client, need) => users.check("allows", client, need),
     has: (client, need) => users.check("has", client, need),
     onSchemaChange: (connection, method, path) => users.audit.note({ connection }, method, [path]),

@@ -6,6 +6,7 @@
 import { createHmac } from "node:crypto";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import { type MetadataImage, scramKey } from "../../metadata/image.ts";
+import { hasScramCredential } from "../../metadata/users.ts";
 import type { Random } from "../../platform/platform.ts";
 import { parsePrincipal, tokenHmac } from "../../security/delegation_tokens.ts";
 import {
@@ -143,6 +144,16 @@ export class Accounts {
     const keys = SCRAM_MECHANISMS.flatMap(({ type }) => scramCredentials.get(scramKey(name, type)) ?? [])
       .map(({ storedKey }) => toBase64(storedKey));
     return keys.length === 0 ? null : this.#digest([name, ...keys].join(" ")).toString("base64");
+  }
+
+  /** Returns a function that tells whether a user has been deleted since this call. */
+  watchDeletions(): (name: string) => boolean {
+    const { scramCredentials } = this.#image();
+    return (name) => {
+      const image = this.#image();
+      if (image.scramCredentials === scramCredentials) return false;
+      return hasScramCredential({ scramCredentials }, name) && !hasScramCredential(image, name);
+    };
   }
 
   async #hasPassword(

@@ -197,6 +197,46 @@ Deno.test("http login: a session ends with the user, and with the password that 
   assert.deepEqual(await reader.read(), { done: true, value: undefined });
 });
 
+Deno.test("http login: requests in progress neither read nor write after their user is deleted", async () => {
+  const json = { "content-type": "application/json" };
+  const alice = { ...basic("alice:pass:wörd"), ...json };
+  const frank = { ...basic("frank:f"), ...json };
+  const post = (path: string, value: unknown) =>
+    statusOf(ask(path, alice, { method: "POST", body: JSON.stringify(value) }));
+  await post("/topics/late", {});
+  await post("/users/frank", { password: "f" });
+  await post("/acls", { user: "frank", operations: ["all"], resources: ["topic:late", "cluster"] });
+  await becomes(() => statusOf(ask("/topics/late", frank)), 200);
+
+  const deletion = Promise.withResolvers<void>();
+  const postSlowly = (path: string, value: unknown) => {
+    const body = new ReadableStream<string>({
+      async start(controller) {
+        controller.enqueue(" ");
+        await deletion.promise;
+        controller.enqueue(JSON.stringify(value));
+        controller.close();
+      },
+    }).pipeThrough(new TextEncoderStream());
+    return statusOf(ask(path, frank, { method: "POST", body }));
+  };
+  const statuses = Promise.all([
+    statusOf(ask("/topics/late/partitions/0/consume?offset=0&timeout=10000", frank)),
+    postSlowly("/topics/late/produce", { value: "x" }),
+    postSlowly("/transactions", { topics: { late: [{ value: "x" }] } }),
+    postSlowly("/users/successor", { password: "s" }),
+    postSlowly("/subjects/late-value/versions", { schema: '"string"' }),
+  ]);
+  // This round trip lets the requests above authenticate first.
+  assert.equal(await statusOf(ask("/topics/late", frank)), 200);
+  assert.equal(await statusOf(ask("/users/frank", alice, { method: "DELETE" })), 204);
+  await becomes(() => statusOf(ask("/topics/late", frank)), 401);
+  deletion.resolve();
+  assert.equal(await post("/topics/late/produce", { value: "secret" }), 200);
+  assert.deepEqual(await statuses, [401, 401, 401, 401, 401]);
+  assert.equal((await (await ask("/topics/late/partitions/0", alice)).json()).endOffset, 1);
+});
+
 Deno.test("http login: a page of another site logs nobody in and nobody out", async () => {
   const fields = { name: "alice", password: "pass:wörd" };
   const evil = { origin: "https://evil.example" };

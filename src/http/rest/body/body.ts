@@ -8,6 +8,7 @@ import { jsonSteps } from "../../../core/text/json_steps.ts";
 import { type Loop, runSteps } from "../../../core/work/runner.ts";
 import { encodingsOf, unpacked } from "./content_encoding.ts";
 import { FREE_BYTES, type HttpLoad } from "../../load.ts";
+import type { Sender } from "../../sender.ts";
 import { Problem } from "../../../admin/problem.ts";
 
 /** The timeout for receiving a request body, in milliseconds. */
@@ -60,11 +61,12 @@ export class BodyReader {
   /**
    * Reads the body of a request. On failure, throws a {@link Problem} with one of these statuses:
    * - 400: the body is truncated or timed out.
+   * - 401: the user of `sender` was deleted while the body arrived.
    * - 413: the body is too large.
    * - 415: the encoding or charset is unknown.
    * - 503: the memory limit or the limit on concurrent bodies is reached.
    */
-  async read(request: Request, maxBytes: number): Promise<string> {
+  async read(request: Request, maxBytes: number, sender?: Sender): Promise<string> {
     const encodings = encodingsOf(request);
     const length = request.headers.get("content-length");
     if (length !== null && Number(length) > maxBytes) throw tooLarge(maxBytes);
@@ -90,6 +92,7 @@ export class BodyReader {
     } finally {
       held?.release();
     }
+    sender?.demandUser?.();
     return decode(bytes, charsetOf(request));
   }
 

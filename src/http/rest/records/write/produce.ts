@@ -95,7 +95,7 @@ export const produceRoute = route({
   },
   problems: [404, 422],
   async handle({ params: { topic }, query: { acks, partitioner }, request, sender }, rest) {
-    const text = await rest.bodies.read(request, rest.http.config.get("http.max.body.bytes"));
+    const text = await rest.bodies.read(request, rest.http.config.get("http.max.body.bytes"), sender);
     const to = { rest, sender, topic };
     const records = contentTypeOf(request) === LINES_TYPE
       ? recordsOfLines(text, to)

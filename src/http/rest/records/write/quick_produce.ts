@@ -64,7 +64,8 @@ async function answer(request: Request, target: ProduceTarget, to: Destination):
   const { rest } = to;
   try {
     rest.checkServing();
-    const records = await recordsOf(parseJson(await rest.bodies.read(request, MAX_BYTES), parseGiven), to);
+    const text = await rest.bodies.read(request, MAX_BYTES, to.sender);
+    const records = await recordsOf(parseJson(text, parseGiven), to);
     const { status, body } = await produceAll(rest, {
       topic: target.topic,
       acks: target.acks,

@@ -70,7 +70,7 @@ export const transactionRoute = route({
   success: { status: 200, description: "Everything is stored.", schema: committed },
   problems: [404, 413, 422],
   async handle({ request, sender, query: { partitioner } }, rest) {
-    const text = await rest.bodies.read(request, rest.http.config.get("http.max.body.bytes"));
+    const text = await rest.bodies.read(request, rest.http.config.get("http.max.body.bytes"), sender);
     const body = await parseLargeJson(text, rest.http);
     const repeated = repeatedName(text, 2);
     if (repeated !== null) {
