@@ -172,7 +172,7 @@ export class Broker {
       ...{ nodeId: options.nodeId, config, logger, metadata, logs: options.logs, clock, timers },
       hasFailed: (directory) => this.#directories().offline.includes(directory),
       untilUnneeded: (partition, isLeaving) =>
-        untilUnneeded({ others, metadata, timers, logger }, partition, isLeaving),
+        untilUnneeded({ others, metadata, clock, timers, logger }, partition, isLeaving),
       compactedElsewhere: (partition) => others.compactedTo(partition),
       onAwaiting: (replica) => this.#assignments.tell(replica),
       events: this.#parts,

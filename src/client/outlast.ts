@@ -1,11 +1,12 @@
 /** Repeats a step of a long-running client while its brokers are down, or their coordinators are loading. */
 
 import { messageOf } from "../core/errors.ts";
+import { WarningLimiter } from "../core/warning_limiter.ts";
 import { Retries } from "../platform/time/retries.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import type { ClusterOptions } from "./cluster.ts";
 import { BrokerError, isConnectionError, isRetriable } from "./errors.ts";
-import { Reminders, SILENT_MS } from "./reminders.ts";
+import { EVERY_MINUTE, SILENT_MS } from "./warnings.ts";
 
 interface Patience {
   /** The step, for the warning: "start a worker". */
@@ -23,13 +24,15 @@ export async function outlast<T>(
   { what, timeoutMs, isWanted, mayPass = isOutage }: Patience,
 ): Promise<T> {
   const retries = new Retries(platform, { timeoutMs, backoffMs: 100 });
-  const reminders = new Reminders(platform);
+  const warnings = new WarningLimiter(platform, EVERY_MINUTE);
   while (true) {
     try {
       return await step();
     } catch (error) {
       if (!mayPass(error) || !isWanted() || !await retries.next() || !isWanted()) throw error;
-      if (!retries.isWithin(SILENT_MS)) reminders.warn("", `failed to ${what}; retrying`, messageOf(error));
+      if (!retries.isWithin(SILENT_MS)) {
+        warnings.warn(`failed to ${what}; retrying`, { reason: messageOf(error) });
+      }
     }
   }
 }

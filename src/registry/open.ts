@@ -2,9 +2,9 @@
 
 import type { Cluster } from "../client/cluster.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
-import { BoundedLog } from "../core/bounded_log.ts";
 import { lazily } from "../core/work/lazily.ts";
 import type { Logger } from "../core/logger.ts";
+import { perSecond, WarningLimiter } from "../core/warning_limiter.ts";
 import type { Platform } from "../platform/platform.ts";
 import { Fence } from "./fence/fence.ts";
 import { Registry } from "./registry.ts";
@@ -35,7 +35,7 @@ export function openRegistry(
     replicationFactor: () =>
       Math.min(config.get("schema.registry.topic.replication.factor"), replicaPlaces()),
   });
-  const limitLog = new BoundedLog(logger, () => platform.clock.monotonicMs(), { maxPerSecond: 1 });
+  const limitLog = new WarningLimiter({ clock: platform.clock, logger }, perSecond(1));
   return new Registry({
     topic,
     loop: platform,
@@ -48,7 +48,7 @@ export function openRegistry(
         maxMemoryBytes: config.get("schema.job.max.memory.bytes"),
       },
       onLimit: (job, reason) =>
-        limitLog.write("warn", "stopped processing a schema, because it exceeded the time or memory limit", {
+        limitLog.warn("stopped processing a schema, because it exceeded the time or memory limit", {
           job,
           reason,
         }),

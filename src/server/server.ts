@@ -4,10 +4,10 @@
  */
 
 import { assert } from "../core/assert.ts";
-import { BoundedLog } from "../core/bounded_log.ts";
 import type { ByteReader } from "../core/bytes/bytes.ts";
 import { messageOf } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
+import { perSecond, WarningLimiter } from "../core/warning_limiter.ts";
 import { TurnGate } from "../core/work/turn_gate.ts";
 import type { Address, Connection, Listener, ListenOptions, Network } from "../platform/network/network.ts";
 import type { Clock, Timer, Timers } from "../platform/platform.ts";
@@ -134,7 +134,8 @@ export class Server {
       name: options.name ?? null,
       clock,
       timers,
-      refusals: new BoundedLog(logger, () => clock.monotonicMs(), { maxPerSecond: MAX_REFUSALS_PER_SECOND }),
+      refusals: new WarningLimiter({ clock, logger }, perSecond(MAX_REFUSALS_PER_SECOND)),
+      tlsRefusals: new WarningLimiter({ clock, logger }, { repeatMs: 10_000, countField: "timesBefore" }),
       logger,
       stats: this.stats,
       buffers: this.#buffers,

@@ -1,6 +1,5 @@
 /** The counters of one server, from which metrics are computed. */
 
-import { Repeats } from "./repeats.ts";
 import { Histogram } from "../metrics/histogram.ts";
 import { errorVisitorOf, type VisitErrors } from "../protocol/response_errors.ts";
 import { lengthCheckOf } from "../protocol/response_length.ts";
@@ -76,8 +75,6 @@ export class ServerStats {
   connectionsRefused = 0;
   /** Connections closed because of an invalid request. */
   protocolErrors = 0;
-  /** Rate-limits the log messages about failed TLS handshakes. */
-  readonly refusals = new Repeats();
   /** The numbers of successful and failed logins, by SASL (including re-authentications) or by TLS certificate. */
   loginsAccepted = 0;
   loginsRefused = 0;

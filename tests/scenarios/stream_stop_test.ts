@@ -102,7 +102,7 @@ Deno.test("dead letters are told at a bounded rate, with their place and cause",
   const form = /^failed records so far: (\d+), written to "failed": in-0 at offset (\d+): .*JSON/;
   assert.deepEqual(lab.lines.map((one) => form.exec(one)?.slice(1).join() ?? one), [
     "1,0",
-    "50,1",
+    "50,49",
     "51,50",
   ]);
 });

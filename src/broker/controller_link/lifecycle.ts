@@ -16,6 +16,7 @@ import { brokerHeartbeat, type BrokerHeartbeatRequest } from "../../protocol/mes
 import type { ControllerChannel } from "./controller_channel.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { Logger } from "../../core/logger.ts";
+import { WarningLimiter } from "../../core/warning_limiter.ts";
 import { type Registrant, registrationRequest } from "./registration.ts";
 
 /** The registration data and the services that a {@link BrokerLifecycle} needs. */
@@ -127,8 +128,7 @@ export class BrokerLifecycle {
   #isKeptOut = false;
   /** Whether the controller has asked that the next heartbeat include the size and throughput of the partitions. */
   #mustTellLoads = false;
-  /** The last logged problem. */
-  #trouble: string | null = null;
+  readonly #warnings: WarningLimiter;
   /** The current endpoints of this broker. */
   #endpoints: readonly EndpointImage[];
   /** Whether the endpoints have changed since the last registration. */
@@ -136,6 +136,7 @@ export class BrokerLifecycle {
 
   constructor(options: LifecycleOptions) {
     this.#options = options;
+    this.#warnings = new WarningLimiter(options, { logsNewReason: true });
     this.#told = options.metadata.image;
     this.#endpoints = options.endpoints;
   }
@@ -222,7 +223,7 @@ export class BrokerLifecycle {
         );
         if (response.errorCode === ErrorCode.NONE) {
           this.#epoch = response.brokerEpoch;
-          this.#trouble = null;
+          this.#warnings.clear();
           this.#options.onRegistered();
           return;
         }
@@ -350,7 +351,7 @@ export class BrokerLifecycle {
         if (isFarewell) this.#leave?.(false);
         return RETRY_MS;
       }
-      this.#trouble = null;
+      this.#warnings.clear();
       this.#mustTellLoads = response.tellLoads;
       this.#options.onHeard?.();
       this.#unfencedMs = response.isFenced ? -Infinity : sentMs;
@@ -388,9 +389,6 @@ export class BrokerLifecycle {
 
   /** Logs a problem once, not at every attempt. */
   #complain(what: string, reason: string, level: "info" | "warn" = "warn"): void {
-    const trouble = `${what}: ${reason}`;
-    if (trouble === this.#trouble) return;
-    this.#trouble = trouble;
-    this.#options.logger[level](what, { reason });
+    this.#warnings.warn(what, { reason }, { level });
   }
 }

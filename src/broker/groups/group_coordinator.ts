@@ -4,6 +4,7 @@
 
 import { javaUuidFromRandom } from "../../core/bytes/uuid.ts";
 import { OFFSETS_TOPIC } from "../../core/topic_names.ts";
+import { WarningLimiter } from "../../core/warning_limiter.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import type { ShardMarker } from "../../coordinator/shard.ts";
 import type { DeletedTopic, GroupResponse } from "../../coordinator/group/types.ts";
@@ -26,10 +27,11 @@ export class GroupCoordinator {
   readonly shards: LedShards<GroupRunner>;
   readonly #parts: GroupCoordinatorParts;
   #topicsVersion = 0;
-  #saidKept = "";
+  readonly #warnings: WarningLimiter;
 
   constructor(parts: GroupCoordinatorParts) {
     this.#parts = parts;
+    this.#warnings = new WarningLimiter(parts);
     this.shards = new LedShards(OFFSETS_TOPIC, {
       ...parts,
       topic: () => offsetsTopic(parts),
@@ -106,11 +108,10 @@ export class GroupCoordinator {
     if (this.shards.isIncomplete || shards.some(({ isLoaded }) => !isLoaded)) return;
     const types = [...new Set(shards.flatMap(({ unknownTypes }) => [...unknownTypes]))].sort((a, b) => a - b);
     const recordTypes = types.join(", ");
-    if (types.length === 0 || recordTypes === this.#saidKept) return;
-    this.#saidKept = recordTypes;
-    this.#parts.logger.warn("__consumer_offsets has unsupported record types; they are kept but ignored", {
+    if (types.length === 0) return;
+    this.#warnings.warn("__consumer_offsets has unsupported record types; they are kept but ignored", {
       recordTypes,
-    });
+    }, { key: recordTypes });
   }
 
   #start(partition: Partition): GroupRunner {

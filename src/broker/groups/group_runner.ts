@@ -18,10 +18,10 @@ import type { TopicsImage } from "../../metadata/image.ts";
 import { endTxnMarkerOf } from "../../log/producers/producer_state.ts";
 import type { BatchCursor } from "../../records/batch.ts";
 import { visitRecords } from "../coordination/log_replay.ts";
-import { Repeats } from "../../server/repeats.ts";
 import { ShardRunner, type WithoutToken } from "../coordination/shard_runner.ts";
 import type { KeyValue, RunnerParts } from "../coordination/shard_writer.ts";
 import { decodeGroupRecord, encodeGroupRecord } from "./group_records.ts";
+import { WarningLimiter } from "../../core/warning_limiter.ts";
 
 /** The counters of all groups of a broker. */
 export class GroupCounters {
@@ -45,12 +45,13 @@ export type ShardRequest = WithoutToken<GroupRequest>;
 export class GroupRunner extends ShardRunner<GroupEvent, GroupRequest, GroupRecord, GroupResponse> {
   readonly shard: GroupShard;
   readonly #parts: GroupRunnerParts;
-  readonly #tooLarge = new Repeats();
+  readonly #warnings: WarningLimiter;
   /** Kafka's type numbers of the unknown records that were skipped while loading the log. */
   readonly unknownTypes = new Set<number>();
 
   constructor(parts: GroupRunnerParts) {
     super(parts);
+    this.#warnings = new WarningLimiter(parts, { repeatMs: 10_000 });
     this.#parts = parts;
     this.shard = new GroupShard(parts.config, parts.newUuid);
   }
@@ -66,21 +67,21 @@ export class GroupRunner extends ShardRunner<GroupEvent, GroupRequest, GroupReco
     for (const { to } of effects.transitions) {
       if (to === "CompletingRebalance") this.#parts.counters.rebalances++;
     }
-    for (const group of effects.tooLarge) this.#tellTooLarge(group, now);
+    for (const group of effects.tooLarge) this.#tellTooLarge(group);
     if (event.type === "loaded") this.#parts.onLoaded();
     return effects;
   }
 
-  #tellTooLarge(group: string, now: Moment): void {
-    if (this.#tooLarge.next(group, now.monotonicMs) === null) return;
-    const { logger, config } = this.#parts;
-    logger.warn(
+  #tellTooLarge(group: string): void {
+    const { config } = this.#parts;
+    this.#warnings.warn(
       "cannot store a consumer group: the metadata and assignments of its members are too large for one " +
         "record",
       {
         group,
         limit: `max.message.bytes=${config.maxRecordBytes} of ${this.partition.topic}`,
       },
+      { key: group },
     );
   }
 

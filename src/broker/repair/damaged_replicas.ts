@@ -12,6 +12,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import type { Logger } from "../../core/logger.ts";
+import { WarningLimiter } from "../../core/warning_limiter.ts";
 import { isReported, isUnreadable } from "../../log/damage/integrity.ts";
 import type { OffsetRange } from "../../log/offset_range.ts";
 import type { LogManager } from "../../log/log_manager.ts";
@@ -65,10 +66,7 @@ interface RepairState {
   wake: () => void;
   /** When the log was first seen offline, or last failed to open; in monotonic milliseconds. */
   triedMs: number | null;
-  /** The last logged failure. */
-  failure: string | null;
-  /** Whether the return of deleted keys was warned of. */
-  hasWarned: boolean;
+  readonly warnings: WarningLimiter;
 }
 
 export class DamagedReplicas {
@@ -122,7 +120,8 @@ export class DamagedReplicas {
     // Clients wait for a handover, so it does not wait for the back-off of a repair.
     if (partition.role.predecessor !== null && !partition.role.isCutting) this.#states.get(partition)?.wake();
     if (this.#states.has(partition) || !this.#needsCare(partition)) return;
-    const repair: RepairState = { wake() {}, triedMs: null, failure: null, hasWarned: false };
+    const warnings = new WarningLimiter(this.#parts, { logsNewReason: true });
+    const repair: RepairState = { wake() {}, triedMs: null, warnings };
     this.#states.set(partition, repair);
     void this.#run(partition, repair);
   }
@@ -181,7 +180,6 @@ export class DamagedReplicas {
   }
 
   async #attempt(partition: Partition, repair: RepairState): Promise<void> {
-    const { logger } = this.#parts;
     const { log } = partition;
     try {
       if (log.offline !== null) return await this.#reopen(partition, repair);
@@ -198,9 +196,7 @@ export class DamagedReplicas {
       if (!(error instanceof DiskError)) throw error;
       if (partition.closed || isAboutRemoved(error)) return;
       if (!error.isPassing) log.fail(error);
-      if (error.message === repair.failure) return;
-      repair.failure = error.message;
-      logger.warn("failed to repair a log; retrying", { log: log.name, reason: error.message });
+      repair.warnings.warn("failed to repair a log; retrying", { log: log.name, reason: error.message });
     }
   }
 
@@ -261,10 +257,8 @@ export class DamagedReplicas {
   }
 
   #warnOfRevival({ log }: Partition, repair: RepairState, offset: number): void {
-    if (repair.hasWarned) return;
-    repair.hasWarned = true;
     const reason = log.integrity.isRestoring ? "a lost segment was put back" : "no replica in sync is whole";
-    this.#parts.logger.warn(
+    repair.warnings.warn(
       "the repair of a compacted log may bring back deleted keys and aborted records",
       { partition: log.name, offset, reason },
     );

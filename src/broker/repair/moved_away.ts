@@ -4,7 +4,8 @@
  */
 
 import type { Logger } from "../../core/logger.ts";
-import type { Timers } from "../../platform/platform.ts";
+import { WarningLimiter } from "../../core/warning_limiter.ts";
+import type { Clock, Timers } from "../../platform/platform.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { Partition } from "../replica/partition.ts";
 import { commonEnd, historyOf, type OtherReplicas, type ReplicaAnswer } from "./other_replicas.ts";
@@ -13,6 +14,7 @@ import { findOwnRecords } from "./restored_records.ts";
 export interface MovedAwayParts {
   readonly others: Pick<OtherReplicas, "ask">;
   readonly metadata: Pick<MetadataCache, "topicById">;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
 }
@@ -20,7 +22,7 @@ export interface MovedAwayParts {
 /** The back-off between two rounds of requests doubles from the first value to the second. */
 const FIRST_PAUSE_MS = 20;
 const MAX_PAUSE_MS = 2_000;
-/** The operator is told when the pauses add up to this time. */
+/** The operator is told when the log is still needed after this time. */
 const WARN_AFTER_MS = 10_000;
 
 /** Resolves when no other replica needs the log of `partition`, or when `isLeaving` returns false. */
@@ -29,21 +31,17 @@ export async function untilUnneeded(
   partition: Partition,
   isLeaving: () => boolean,
 ): Promise<void> {
-  let [pauseMs, waitedMs] = [FIRST_PAUSE_MS, 0];
+  const warnings = new WarningLimiter(parts, { afterMs: WARN_AFTER_MS });
+  let pauseMs = FIRST_PAUSE_MS;
   while (isLeaving() && await isNeeded(parts, partition)) {
-    if (waitedMs >= WARN_AFTER_MS && waitedMs - pauseMs < WARN_AFTER_MS) {
-      parts.logger.warn(
-        "keeping the log of a replica that was moved away, until a replica in sync is whole",
-        {
-          partition: partition.log.name,
-          help: 'run "sluice doctor"',
-        },
-      );
-    }
+    warnings.warn("keeping the log of a replica that was moved away, until a replica in sync is whole", {
+      partition: partition.log.name,
+      help: 'run "sluice doctor"',
+    });
     pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS);
-    waitedMs += pauseMs;
     await parts.timers.sleep(pauseMs);
   }
+  warnings.clear();
 }
 
 async function isNeeded({ others, metadata }: MovedAwayParts, partition: Partition): Promise<boolean> {

@@ -7,7 +7,6 @@
  * one pending change.
  */
 
-import { RetryLog } from "../../client/retry_log.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { NodeId, Uuid } from "../../core/ids.ts";
 import { runSteps } from "../../core/work/runner.ts";
@@ -19,6 +18,7 @@ import { alterPartition } from "../../protocol/messages/56_alter_partition.ts";
 import type { Decoded } from "../../protocol/schema.ts";
 import type { ControllerChannel } from "../controller_link/controller_channel.ts";
 import type { Logger } from "../../core/logger.ts";
+import { NODE_GRACE_MS, WarningLimiter } from "../../core/warning_limiter.ts";
 import type { BrokerCounters } from "../../metrics/traffic.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { IsrProposal } from "../replica/partition_context.ts";
@@ -46,7 +46,7 @@ const MAX_NAMED = 3;
 
 export class IsrManager {
   readonly #parts: IsrManagerParts;
-  readonly #log: RetryLog;
+  readonly #warnings: WarningLimiter;
   #wishing = new Set<Partition>();
   /** ISR changes with an unknown outcome. The controller may have applied them, so they are sent again unchanged. */
   #unsettled: Wish[] = [];
@@ -59,7 +59,7 @@ export class IsrManager {
 
   constructor(parts: IsrManagerParts) {
     this.#parts = parts;
-    this.#log = new RetryLog(parts);
+    this.#warnings = new WarningLimiter(parts, { afterMs: NODE_GRACE_MS });
   }
 
   /** Starts checking for followers that have fallen behind. */
@@ -102,7 +102,7 @@ export class IsrManager {
       if (wishes.length === 0) break;
       if (!await this.#send(wishes) && !this.#stopped) await this.#parts.timers.sleep(RETRY_MS);
     }
-    this.#log.reset();
+    this.#warnings.clear();
     this.#isAsking = false;
   }
 
@@ -124,7 +124,7 @@ export class IsrManager {
     const reason = await this.#request(wishes);
     if (reason === null) return this.#unsettled.length === 0 && !this.#mustPause;
     if (!this.#stopped) {
-      this.#log.onFailure("could not alter in-sync replicas", { partitions: wishes.length, reason });
+      this.#warnings.warn("could not alter in-sync replicas", { partitions: wishes.length, reason });
     }
     this.#unsettled.push(...wishes);
     return false;
@@ -216,7 +216,7 @@ export class IsrManager {
         );
         return true;
       default:
-        this.#log.onFailure("could not alter in-sync replicas", fields);
+        this.#warnings.warn("could not alter in-sync replicas", fields);
         return false;
     }
   }

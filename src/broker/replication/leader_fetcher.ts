@@ -12,10 +12,10 @@
 
 import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
 import { ResponseBuffer } from "../../client/connection/response_buffer.ts";
-import { RetryLog } from "../../client/retry_log.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { NodeId, Uuid } from "../../core/ids.ts";
 import type { Logger } from "../../core/logger.ts";
+import { NODE_GRACE_MS, WarningLimiter } from "../../core/warning_limiter.ts";
 import type { Address } from "../../platform/network/network.ts";
 import type { Clock, Timer } from "../../platform/platform.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
@@ -82,13 +82,13 @@ export class LeaderFetcher {
   /** The broker epoch that this broker had when the fetch session started. */
   #sessionOf = -1;
   #failures = 0;
-  readonly #log: RetryLog;
+  readonly #warnings: WarningLimiter;
   #backoff: Timer | null = null;
   #closed = false;
 
   constructor(parts: LeaderFetcherParts) {
     this.#parts = parts;
-    this.#log = new RetryLog(parts);
+    this.#warnings = new WarningLimiter(parts, { afterMs: NODE_GRACE_MS });
     this.#requests = new FetchRequests(parts.settings.maxBytes);
     this.#link = new ForwardLink({ ...parts, giveBack: (followed) => this.#resume(followed, 0) });
     this.#repairs = new LogRepairs({
@@ -154,7 +154,7 @@ export class LeaderFetcher {
    */
   onAddressChanged(): void {
     this.#failures = 0;
-    this.#log.reset();
+    this.#warnings.reset();
     const address = this.#parts.address();
     const known = this.#connection?.address;
     if (known !== undefined && (known.host !== address?.host || known.port !== address.port)) {
@@ -281,7 +281,7 @@ export class LeaderFetcher {
     if (this.#closed || this.#backoff !== null) return;
     const { leaderId, connection, settings } = this.#parts;
     const delayMs = backoffAfter(this.#failures++, settings.backoffMs);
-    this.#log.onFailure("could not fetch from a leader", { leader: leaderId, reason: messageOf(reason) });
+    this.#warnings.warn("could not fetch from a leader", { leader: leaderId, reason: messageOf(reason) });
     this.#backoff = connection.timers.after(delayMs, () => {
       this.#backoff = null;
       this.#pump();
@@ -293,7 +293,7 @@ export class LeaderFetcher {
     this.#request = "none";
     if (response.errorCode !== ErrorCode.NONE) return this.#onRefused(connection, response.errorCode);
     this.#failures = 0;
-    this.#log.reset();
+    this.#warnings.clear();
     this.#requests.onAnswer(response.sessionId, () => this.#ready());
     for (const { topicId, partitions } of response.responses) {
       const ofTopic = this.#followed.get(topicId as Uuid);

@@ -8,8 +8,8 @@ import { stateChangeError } from "../../coordinator/group/share/state_changes.ts
 import type { StateResponse } from "../../coordinator/share/state_requests.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
-import { Repeats } from "../../server/repeats.ts";
 import type { NodeId } from "../../core/ids.ts";
+import { WarningLimiter } from "../../core/warning_limiter.ts";
 import type { GroupCoordinator } from "../groups/group_coordinator.ts";
 import type { ShareServices } from "./led_share.ts";
 import type { Peers } from "../peers.ts";
@@ -61,11 +61,12 @@ export class Shares {
   /** Whether the broker has begun to shut down. */
   isStopping = false;
   readonly #broker: SharesParts;
-  readonly #warnings = new Repeats();
+  readonly #warnings: WarningLimiter;
 
   constructor(broker: SharesParts, peers: SharePeers, local: LocalHandlers) {
     const { config, logger, metadata, replicas, autoTopics, platform: { clock, timers } } = broker;
     this.#broker = broker;
+    this.#warnings = new WarningLimiter({ clock, logger }, { repeatMs: 10_000 });
     this.coordinator = new StateCoordinator({
       config,
       logger,
@@ -96,9 +97,7 @@ export class Shares {
     message: string,
     fields: { readonly group: string } & Readonly<Record<string, string | number>>,
   ): void {
-    const { logger, platform: { clock } } = this.#broker;
-    const suppressed = this.#warnings.next(`${message} ${fields.group}`, clock.monotonicMs());
-    if (suppressed !== null) logger.warn(message, suppressed === 0 ? fields : { ...fields, suppressed });
+    this.#warnings.warn(message, fields, { key: `${message} ${fields.group}` });
   }
 
   /** Sends a request to the coordinator of a group, which must be on this broker. */

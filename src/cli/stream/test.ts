@@ -5,7 +5,7 @@ import { messageOf, UsageError } from "../../core/errors.ts";
 import { savedText } from "../../core/text/text_file.ts";
 import { LocalRun } from "../../stream/local_run.ts";
 import { orderNotes } from "../../stream/graph/proof/notes.ts";
-import { lateReason } from "../../stream/runtime/late_records.ts";
+import { lateReason } from "../../stream/runtime/record_warnings.ts";
 import { topologyOf } from "../../stream/graph/subtopologies.ts";
 import type { AnySerde } from "../../stream/serdes/serde.ts";
 import {

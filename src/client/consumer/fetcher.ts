@@ -14,7 +14,7 @@ import { isConnectionError, UnreachableError } from "../errors.ts";
 import { Gate } from "../gate.ts";
 import { keyOf } from "../group/topic_partitions.ts";
 import type { TopicPartition } from "../leaders.ts";
-import { SILENT_MS } from "../reminders.ts";
+import { SILENT_MS, warnOfThrottle } from "../warnings.ts";
 import { FetchBuffer } from "./fetch_buffer.ts";
 import { answerFor, fetchRequestOf, type PartitionAnswer } from "./fetch_request.ts";
 import { FetchedRecords } from "./fetched.ts";
@@ -313,7 +313,7 @@ export class Fetcher {
     );
     if (response === null || this.#ended) return;
     const { throttleTimeMs } = response;
-    this.#troubles.reminders.onThrottle(brokerId, throttleTimeMs);
+    warnOfThrottle(this.#troubles.warnings, { brokerId, throttleTimeMs });
     readings.forEach((reading, index) => {
       // The broker reads no request until the throttle time is over (KIP-219).
       if (throttleTimeMs > 0) reading.retries.notBeforeMs = this.#nowMs() + throttleTimeMs;

@@ -1,18 +1,19 @@
 /** Decides whether a fetcher outlasts an error, and warns of trouble that lasts. Its methods throw what ends reading. */
 
 import { messageOf } from "../../core/errors.ts";
+import { WarningLimiter } from "../../core/warning_limiter.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { MetadataResponse } from "../../protocol/messages/03_metadata.ts";
 import type { ClusterOptions } from "../cluster.ts";
 import { BrokerError, topicDeleted, UnreachableError } from "../errors.ts";
 import { keyOf } from "../group/topic_partitions.ts";
 import { MissingTopics } from "../missing_topics.ts";
-import { Reminders, SILENT_MS } from "../reminders.ts";
+import { EVERY_MINUTE, SILENT_MS } from "../warnings.ts";
 import type { FetcherOptions } from "./options.ts";
 import type { Reading } from "./reading.ts";
 
 export class ReadTroubles {
-  readonly reminders: Reminders;
+  readonly warnings: WarningLimiter;
   readonly #cluster: ClusterOptions;
   readonly #options: FetcherOptions;
   readonly #missing = new MissingTopics();
@@ -21,7 +22,7 @@ export class ReadTroubles {
   constructor(cluster: ClusterOptions, options: FetcherOptions) {
     this.#cluster = cluster;
     this.#options = options;
-    this.reminders = new Reminders(cluster);
+    this.warnings = new WarningLimiter(cluster, EVERY_MINUTE);
   }
 
   /** The cluster is reachable. */
@@ -60,7 +61,7 @@ export class ReadTroubles {
   }
 
   warn({ topic }: Pick<Reading, "topic">, reason: string): void {
-    this.reminders.warn(topic, "failed to read a partition; retrying", reason);
+    this.warnings.warn("failed to read a partition; retrying", { reason }, { key: topic });
   }
 
   /** Looks for topics that were deleted, or that the client may no longer read. */

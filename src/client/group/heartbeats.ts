@@ -1,9 +1,10 @@
 /** The common parts of heartbeats in groups whose coordinator assigns the partitions (KIP-848, KIP-932). */
 
 import { messageOf } from "../../core/errors.ts";
+import { WarningLimiter } from "../../core/warning_limiter.ts";
 import type { ClusterOptions } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
-import { RetryLog } from "../retry_log.ts";
+import { ONCE_IF_LASTING } from "../warnings.ts";
 
 export const JOIN_EPOCH = 0;
 export const LEAVE_EPOCH = -1;
@@ -22,10 +23,10 @@ const MAX_RETRY_PAUSE_MS = 1_000;
 export class HeartbeatPauses {
   #shortMs = FIRST_PAUSE_MS;
   #failures = 0;
-  readonly #log: RetryLog;
+  readonly #warnings: WarningLimiter;
 
   constructor(options: Pick<ClusterOptions, "clock" | "logger">) {
-    this.#log = new RetryLog(options);
+    this.#warnings = new WarningLimiter(options, ONCE_IF_LASTING);
   }
 
   /**
@@ -34,7 +35,7 @@ export class HeartbeatPauses {
    */
   after(intervalMs: number, { isWaiting }: { readonly isWaiting: boolean }): number {
     this.#failures = 0;
-    this.#log.reset();
+    this.#warnings.clear();
     if (isWaiting) return this.short(intervalMs);
     this.#shortMs = FIRST_PAUSE_MS;
     return intervalMs;
@@ -43,7 +44,9 @@ export class HeartbeatPauses {
   /** Returns the back-off after a failed heartbeat. */
   afterFailure(error: unknown): number {
     const problem = error instanceof BrokerError ? "refuses the heartbeat; retrying" : "does not respond";
-    this.#log.onFailure(`the group coordinator ${problem}`, { reason: messageOf(error) });
+    this.#warnings.warn(`the group coordinator ${problem}`, { reason: messageOf(error) }, {
+      key: "heartbeat",
+    });
     return Math.min(FIRST_PAUSE_MS * 2 ** this.#failures++, MAX_RETRY_PAUSE_MS);
   }
 

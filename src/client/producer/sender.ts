@@ -5,6 +5,7 @@
 
 import { addTo } from "../../core/collections/lists.ts";
 import { asError } from "../../core/errors.ts";
+import { WarningLimiter } from "../../core/warning_limiter.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { produce } from "../../protocol/messages/00_produce.ts";
@@ -12,8 +13,8 @@ import { Retries } from "../../platform/time/retries.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ClientConnection } from "../connection/connection.ts";
 import { BrokerError, isConnectionError } from "../errors.ts";
+import { EVERY_MINUTE, SILENT_MS, warnOfThrottle } from "../warnings.ts";
 import { keyOf } from "../group/topic_partitions.ts";
-import { Reminders, SILENT_MS } from "../reminders.ts";
 import type { ProducerBatch } from "./batch.ts";
 import type { ProducerOptions } from "./options.ts";
 import { type IdentityFailure, IdentitySource } from "./identity.ts";
@@ -55,7 +56,7 @@ export class Sender {
   readonly #identity: IdentitySource;
   readonly #identityRetries: Retries;
   readonly #lookup: LeaderLookup;
-  readonly #reminders: Reminders;
+  readonly #warnings: WarningLimiter;
   #askingIdentity = false;
   #isEntering = false;
   #pumpIsComing = false;
@@ -70,7 +71,7 @@ export class Sender {
     this.#options = options;
     this.#events = events;
     this.outcomes = new Outcomes(cluster.options, options, events);
-    this.#reminders = new Reminders(cluster.options);
+    this.#warnings = new WarningLimiter(cluster.options, EVERY_MINUTE);
     this.#identity = new IdentitySource(cluster, options.idempotent, options.transaction?.identity);
     this.#identityRetries = new Retries(cluster.options, { backoffMs: options.retryBackoffMs });
     this.#lookup = new LeaderLookup(cluster, this.#active, {
@@ -177,7 +178,7 @@ export class Sender {
     const waitedMs = nowMs - Math.max(oldest.createdMs + lingerMs, queue.storedMs);
     if (waitedMs >= SILENT_MS || oldest.attempts >= SILENT_ATTEMPTS) {
       const reason = oldest.lastError?.message ?? `${keyOf(queue)}: ${this.#whyWaiting(queue)}`;
-      this.#reminders.warn(queue.topic, "failed to produce records; retrying", reason);
+      this.#warnings.warn("failed to produce records; retrying", { reason }, { key: queue.topic });
     }
     return Math.min(oldest.createdMs + deliveryTimeoutMs, nowMs + OPEN_MS);
   }
@@ -256,7 +257,7 @@ export class Sender {
       link.retries.reset();
       const throttleTimeMs = response?.throttleTimeMs ?? 0;
       if (throttleTimeMs > 0) link.throttledUntilMs = this.#nowMs() + throttleTimeMs;
-      this.#reminders.onThrottle(link.brokerId, throttleTimeMs);
+      warnOfThrottle(this.#warnings, { brokerId: link.brokerId, throttleTimeMs });
       answersIn(response, parts).forEach((answer, index) => {
         if (answer !== null && staleLeaderCodes.has(answer.errorCode)) this.#lookup.isStale = true;
         this.outcomes.onAnswer(parts[index]!, answer);

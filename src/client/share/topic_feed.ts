@@ -6,18 +6,19 @@
  */
 
 import { messageOf } from "../../core/errors.ts";
+import { WarningLimiter } from "../../core/warning_limiter.ts";
 import { DELIVER_AT_HEADER, dueTimeOf } from "../../protocol/records/queue_headers.ts";
 import type { Cluster } from "../cluster.ts";
 import { isRetriable, topicDeleted } from "../errors.ts";
 import type { AssignedTopic } from "../group/heartbeats.ts";
 import { MissingTopics } from "../missing_topics.ts";
 import { Repeater } from "../repeater.ts";
+import { ONCE_IF_LASTING } from "../warnings.ts";
 import { type Delivery, keyOfPlace, type SharePlace } from "./deliveries.ts";
 import { DELAYED_DELIVERY, KEY_ORDER, type QueueOptions } from "./group_settings.ts";
 import { ShareMembership } from "./membership.ts";
 import { Queue } from "./queue.ts";
 import { ShareSession } from "./session.ts";
-import { RetryLog } from "../retry_log.ts";
 
 interface FeedOptions extends QueueOptions {
   /** The topic's place in the order of priority; 0 is served first. */
@@ -39,7 +40,7 @@ export class TopicFeed {
   readonly groupId: string;
   readonly queue: Queue;
   readonly #cluster: Cluster;
-  readonly #lookupLog: RetryLog;
+  readonly #lookupWarnings: WarningLimiter;
   readonly #options: FeedOptions;
   readonly #membership: ShareMembership;
   readonly #lookups: Repeater;
@@ -60,7 +61,7 @@ export class TopicFeed {
     this.groupId = groupId;
     this.#cluster = cluster;
     this.#options = options;
-    this.#lookupLog = new RetryLog(cluster.options);
+    this.#lookupWarnings = new WarningLimiter(cluster.options, ONCE_IF_LASTING);
     this.queue = new Queue(cluster, options);
     this.#lookups = new Repeater(cluster.options.timers, () => this.#lookUpLeaders());
     this.#membership = new ShareMembership(cluster, {
@@ -184,13 +185,13 @@ export class TopicFeed {
     try {
       this.#cluster.askAnother();
       const deleted = this.#missing.update(await this.#cluster.refresh([topic]));
-      this.#lookupLog.reset();
+      this.#lookupWarnings.clear();
       if (deleted.length > 0) onFailure(topicDeleted(topic));
       else if (this.#distribute() && this.#cluster.known(topic) !== undefined) return null;
     } catch (error) {
       if (this.#lookups.isStopped) return null;
       if (!isRetriable(error)) onFailure(error);
-      else this.#lookupLog.onFailure("failed to look up the partition leaders", { reason: messageOf(error) });
+      else this.#lookupWarnings.warn("failed to look up the partition leaders", { reason: messageOf(error) });
     }
     return LOOKUP_PAUSE_MS;
   }

@@ -9,6 +9,7 @@
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
+import { WarningLimiter } from "../../core/warning_limiter.ts";
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import type { BrokerImage, MetadataImage } from "../../metadata/image.ts";
 import { METADATA_VERSION, MetadataVersion } from "../../metadata/features.ts";
@@ -29,29 +30,26 @@ import { isRefusal, type Refusal, refuse } from "../outcome.ts";
 const MAX_NAMED_PARTITIONS = 10;
 
 export function brokerRegistrationHandler(controller: ControllerContext): Handler {
-  /**
-   * The last registration error logged for each broker. Rejected brokers retry ten times a second, so repeats are not
-   * logged.
-   */
-  const told = new Map<NodeId, string>();
+  // Rejected brokers retry ten times a second.
+  const { platform: { clock }, logger } = controller;
+  const warnings = new WarningLimiter({ clock, logger }, { logsNewReason: true });
   return handler(brokerRegistration, async (request, { connection }) => {
     const id = request.brokerId as NodeId;
     const formerId = formerIdOf(controller, request);
     if (formerId !== undefined) return { errorCode: ErrorCode.DUPLICATE_BROKER_REGISTRATION, formerId };
     const outcome = await register(controller, request, connection);
     if (isRefusal(outcome)) {
-      if (outcome.errorCode !== ErrorCode.NOT_CONTROLLER && outcome.message !== told.get(id)) {
-        told.set(id, outcome.message);
+      if (outcome.errorCode !== ErrorCode.NOT_CONTROLLER) {
         // Nodes that join at the same time ask for the same id, and the second takes the next one.
         const isRace = request.joins && outcome.errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION;
-        controller.logger[isRace ? "info" : "warn"]("rejected the registration of a broker", {
-          broker: id,
-          reason: outcome.message,
-        });
+        // A request whose sender has given up or exited needs no action either.
+        const level = isRace || connection.closed ? "info" : "warn";
+        const fields = { broker: id, reason: outcome.message };
+        warnings.warn("rejected the registration of a broker", fields, { key: String(id), level });
       }
       return { errorCode: outcome.errorCode };
     }
-    told.delete(id);
+    warnings.clear({ key: String(id) });
     controller.probes.onRegistered(id, connection);
     controller.logger.info("registered a broker", { broker: id, epoch: outcome.result });
     return { errorCode: ErrorCode.NONE, brokerEpoch: outcome.result };

@@ -11,6 +11,7 @@
 
 import { addedReplicas, balanceSteps, type PartitionMove } from "../../placement/balance_plan.ts";
 import type { NodeId } from "../../core/ids.ts";
+import { WarningLimiter } from "../../core/warning_limiter.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import { brokerConfigs, type MetadataImage, type PartitionImage } from "../../metadata/image.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
@@ -43,10 +44,11 @@ export class Rebalancer implements UpkeepTask {
   /** The remaining moves of the plan; null when there is no plan. */
   #plan: PartitionMove[] | null = null;
   /** The warnings about the current plan, so that each is logged once and not for every partition. */
-  readonly #warned = new Set<string>();
+  readonly #warnings: WarningLimiter;
 
   constructor(controller: ControllerContext) {
     this.#controller = controller;
+    this.#warnings = new WarningLimiter({ clock: controller.platform.clock, logger: controller.logger });
   }
 
   get firstMs(): number {
@@ -98,7 +100,7 @@ export class Rebalancer implements UpkeepTask {
   *#planSteps({ view }: PlanPoint): Generator<void, Plan<null>> {
     const { loads, logger } = this.#controller;
     const wanted = yield* balanceSteps(yield* balanceInput(view, loads));
-    this.#warned.clear();
+    this.#warnings.reset();
     const limits = new DiskLimits(view.image, this.#controller);
     const plan: PartitionMove[] = [];
     for (const move of wanted) {
@@ -174,9 +176,7 @@ export class Rebalancer implements UpkeepTask {
   }
 
   #warnOnce(message: string, fields: Readonly<Record<string, string>>): void {
-    const key = JSON.stringify([message, fields]);
-    if (!this.#warned.has(key)) this.#controller.logger.warn(message, fields);
-    this.#warned.add(key);
+    this.#warnings.warn(message, fields, { key: JSON.stringify([message, fields]) });
   }
 
   /**

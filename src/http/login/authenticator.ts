@@ -3,9 +3,9 @@
  * bearer token (RFC 6750). Both log in as users of the cluster.
  */
 
-import { BoundedLog } from "../../core/bounded_log.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
+import { perSecond, WarningLimiter } from "../../core/warning_limiter.ts";
 import type { HttpRequestInfo } from "../../platform/http.ts";
 import type { Clock, Random, Timers } from "../../platform/platform.ts";
 import type { Principal } from "../../security/principal.ts";
@@ -42,14 +42,13 @@ type Found = Principal | string | null;
 export class Authenticator {
   readonly #parts: AuthenticatorParts;
   readonly #sessions: Sessions;
-  readonly #refusals: BoundedLog;
+  readonly #refusals: WarningLimiter;
   #checks = 0;
 
   constructor(parts: AuthenticatorParts) {
     this.#parts = parts;
     this.#sessions = new Sessions(parts.clock, parts.random, parts.digestOf, parts.cookieName);
-    const nowMs = () => parts.clock.monotonicMs();
-    this.#refusals = new BoundedLog(parts.logger, nowMs, { maxPerSecond: MAX_REFUSALS_PER_SECOND });
+    this.#refusals = new WarningLimiter(parts, perSecond(MAX_REFUSALS_PER_SECOND));
   }
 
   /**
@@ -147,7 +146,7 @@ export class Authenticator {
   }
 
   async #slowDown({ remote }: HttpRequestInfo, reason: string): Promise<void> {
-    this.#refusals.write("warn", "a login failed", {
+    this.#refusals.warn("a login failed", {
       client: `${remote.host}:${remote.port}`,
       listener: "HTTP",
       reason,

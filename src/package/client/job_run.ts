@@ -13,8 +13,8 @@ import { keyOf } from "../../client/group/topic_partitions.ts";
 import { type Delivery, idOf, MAX_RETRY_AFTER_MS, type Outcome } from "../../client/share/deliveries.ts";
 import type { Deferral } from "../../client/share/job_slots.ts";
 import type { JobLock, ShareWorker } from "../../client/share/worker.ts";
-import type { Reminders } from "../../client/reminders.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
+import type { WarningLimiter } from "../../core/warning_limiter.ts";
 import { RegistryOutage } from "../../stream/serdes/schemas.ts";
 import type { Serdes } from "../../stream/serdes/serde.ts";
 import { publicErrorOf, UnreadableError } from "./calls.ts";
@@ -31,7 +31,7 @@ export interface JobRunner<V, K> {
   /** Null for no limit. */
   readonly timeouts: JobTimeouts | null;
   readonly platform: Pick<ClusterOptions, "logger" | "clock">;
-  readonly reminders: Reminders;
+  readonly warnings: WarningLimiter;
   readonly events: Events;
   readonly tracing: Tracing | null;
   readonly member: ShareWorker;
@@ -170,7 +170,9 @@ function onUnreadable<V, K>(
   runner: JobRunner<V, K>,
 ): Outcome | Deferral | Promise<Outcome | Deferral> {
   if (error instanceof RegistryOutage) {
-    runner.reminders.warn(delivery.topic, "a worker waits for the schema registry", error.message);
+    runner.warnings.warn("a worker waits for the schema registry", { reason: error.message }, {
+      key: delivery.topic,
+    });
     return { type: "defer" };
   }
   if (!(error instanceof UnreadableError)) throw error;

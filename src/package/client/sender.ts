@@ -9,13 +9,14 @@ import type { ClusterOptions } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { Gate } from "../../client/gate.ts";
 import { outlast } from "../../client/outlast.ts";
+import { EVERY_MINUTE, SILENT_MS } from "../../client/warnings.ts";
 import { recordBytes } from "../../client/producer/batch.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import type { Producer } from "../../client/producer/producer.ts";
 import type { SendBuffer } from "../../client/producer/send_buffer.ts";
-import { Reminders, SILENT_MS } from "../../client/reminders.ts";
 import type { Delays } from "../../client/share/due_time.ts";
 import { assert } from "../../core/assert.ts";
+import { WarningLimiter } from "../../core/warning_limiter.ts";
 import { sum } from "../../core/collections/lists.ts";
 import { checkOptions, checkValue } from "../../core/input/options.ts";
 import { ANY, type Rule, TEXT } from "../../core/input/rules.ts";
@@ -74,12 +75,12 @@ export class RecordSender {
   /** The topics that were sent records with schema ids. */
   readonly schemaTopics = new Set<string>();
   readonly #left = new Gate();
-  readonly #reminders: Reminders;
+  readonly #warnings: WarningLimiter;
 
   constructor(producer: TopicProducer, parts: SenderParts) {
     this.#producer = producer;
     this.#parts = parts;
-    this.#reminders = new Reminders(parts.platform);
+    this.#warnings = new WarningLimiter(parts.platform, EVERY_MINUTE);
   }
 
   async send(
@@ -165,7 +166,9 @@ export class RecordSender {
       );
     });
     const reminder = timers.after(SILENT_MS, () => {
-      this.#reminders.warn(topic, "failed to produce records; retrying", `topic "${topic}": ${NOT_ARRIVED}`);
+      this.#warnings.warn("failed to produce records; retrying", {
+        reason: `topic "${topic}": ${NOT_ARRIVED}`,
+      }, { key: topic });
     });
     const leave = () => {
       if (calls.delete(waiting)) buffer.usedBytes -= bytes;

@@ -2,12 +2,13 @@
 
 import type { Job, Worker, WorkOptions } from "./index.d.cts";
 import { Cluster } from "../../client/cluster.ts";
-import { Reminders } from "../../client/reminders.ts";
+import { EVERY_MINUTE } from "../../client/warnings.ts";
 import { MAX_RETRY_AFTER_MS } from "../../client/share/deliveries.ts";
 import { MAX_ATTEMPTS, type RetryChoices } from "../../client/share/group_settings.ts";
 import { MAX_RATE_JOBS, type Rate } from "../../client/share/rate_limit.ts";
 import { MAX_PARALLEL, ShareWorker } from "../../client/share/worker.ts";
 import { UsageError } from "../../core/errors.ts";
+import { WarningLimiter } from "../../core/warning_limiter.ts";
 import { checkOptions, checkValue } from "../../core/input/options.ts";
 import { ANY, FUNCTION, integer, type Rule, TEXT } from "../../core/input/rules.ts";
 import { Alarm } from "../../platform/time/alarm.ts";
@@ -79,7 +80,7 @@ export function startWorker<V, K>(
     events: parts.events,
     tracing: parts.tracing,
     platform: parts.cluster,
-    reminders: new Reminders(parts.cluster),
+    warnings: new WarningLimiter(parts.cluster, EVERY_MINUTE),
     owners: [member, parts.open],
   };
   const slowStop = new Alarm(parts.cluster, () => {

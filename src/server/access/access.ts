@@ -4,8 +4,8 @@
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
-import { BoundedLog } from "../../core/bounded_log.ts";
 import type { Logger } from "../../core/logger.ts";
+import { perSecond, WarningLimiter } from "../../core/warning_limiter.ts";
 import type { Clock } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { RequestError } from "../../protocol/refusals.ts";
@@ -60,7 +60,7 @@ function isRestTransaction({ principal }: Client, { resourceType }: Right, name:
 
 export class Access {
   readonly #authorizer: Authorizer | null;
-  readonly #refusals: BoundedLog;
+  readonly #refusals: WarningLimiter;
 
   constructor(
     config: BrokerConfig,
@@ -68,8 +68,7 @@ export class Access {
   ) {
     const rules = rulesOf(config);
     this.#authorizer = rules === null ? null : new Authorizer(rules);
-    const nowMs = () => clock.monotonicMs();
-    this.#refusals = new BoundedLog(logger, nowMs, { maxPerSecond: MAX_REFUSALS_PER_SECOND });
+    this.#refusals = new WarningLimiter({ clock, logger }, perSecond(MAX_REFUSALS_PER_SECOND));
   }
 
   /** Whether an authorizer is configured. */
@@ -154,13 +153,13 @@ export class Access {
   }
 
   #report({ principal, remote }: Client, { operation, resourceType }: Right, name: string): void {
-    this.#refusals.write("info", "denied an unauthorized request", {
+    this.#refusals.warn("denied an unauthorized request", {
       client: principalText(principal),
       host: remote.host,
       operation: nameOf(AclOperation, operation),
       resource: `${nameOf(ResourceType, resourceType)}:${name}`,
       ...operation === AclOperation.CLUSTER_ACTION ? { remedy: NODE_REMEDY } : {},
-    });
+    }, { level: "info" });
   }
 }
 

@@ -5,7 +5,7 @@
 
 import type { ByteReader } from "../../core/bytes/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
-import type { BoundedLog } from "../../core/bounded_log.ts";
+import type { WarningLimiter } from "../../core/warning_limiter.ts";
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
@@ -50,7 +50,7 @@ export interface GateTools {
   readonly timers: Timers;
   readonly stats: ServerStats;
   /** The rate-limited log of failed logins. */
-  readonly refusals: BoundedLog;
+  readonly refusals: WarningLimiter;
 }
 
 /** How long a client may take to log in, in milliseconds. */
@@ -205,7 +205,7 @@ export class LoginGate {
     this.#failure = null;
     const { listener, remote } = this.#connection;
     const client = `${remote.host}:${remote.port}`;
-    this.#tools.refusals.write("warn", "a login failed", {
+    this.#tools.refusals.warn("a login failed", {
       client,
       listener,
       mechanism: this.#state.mechanism,

@@ -2,42 +2,41 @@
  * Logs why a request failed or a connection was closed. Client errors are logged as warnings, server errors as errors.
  */
 
-import type { BoundedLog } from "../../core/bounded_log.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
+import type { WarningLimiter } from "../../core/warning_limiter.ts";
 import { type Address, NetworkError } from "../../platform/network/network.ts";
-import type { Clock } from "../../platform/platform.ts";
 import type { Api } from "../../protocol/schema.ts";
 import type { ServerStats } from "../stats.ts";
 
 /** The server components needed to log and count failures. */
 export interface FailureTools {
-  readonly clock: Clock;
   readonly logger: Logger;
   readonly stats: ServerStats;
-  readonly refusals: BoundedLog;
+  readonly refusals: WarningLimiter;
+  /** Limits the warnings about failed TLS handshakes, which clients repeat for ever. */
+  readonly tlsRefusals: WarningLimiter;
 }
 
 /** Logs and counts the error that ended a connection. */
 export function reportFailure(
   error: unknown,
   { remote, listener }: { readonly remote: Address; readonly listener: string },
-  { clock, logger, stats, refusals }: FailureTools,
+  { logger, stats, refusals, tlsRefusals }: FailureTools,
 ): void {
   const fields = { client: `${remote.host}:${remote.port}`, reason: messageOf(error) };
   const name = error instanceof Error ? error.name : "";
   if (error instanceof NetworkError && error.code === "tls") {
     stats.loginsRefused++;
     const reason = fields.reason.replace(/^TLS with \S+: /, "");
-    const unsaid = stats.refusals.next(`${remote.host} ${reason}`, clock.monotonicMs());
-    if (unsaid === null) return;
-    const more = unsaid === 0 ? {} : { timesBefore: unsaid };
-    return logger.warn("refused a client", { ...fields, reason, listener, ...more });
+    return tlsRefusals.warn("refused a client", { ...fields, reason, listener }, {
+      key: `${remote.host} ${reason}`,
+    });
   }
   if (name === "NetworkError") return logger.debug("connection lost", fields);
   if (name === "DecodeError") {
     stats.protocolErrors++;
-    return refusals.write("warn", "closed a connection after an invalid request", {
+    return refusals.warn("closed a connection after an invalid request", {
       ...fields,
       listener,
     });
@@ -54,13 +53,13 @@ export function reportFault(
     readonly tools: Pick<FailureTools, "refusals">;
   },
 ): void {
-  tools.refusals.write("error", "a request failed", {
+  tools.refusals.warn("a request failed", {
     api: name,
     client: `${remote.host}:${remote.port}`,
     listener,
     reason: messageOf(error),
     stack: stackOf(error),
-  });
+  }, { level: "error" });
 }
 
 function stackOf(error: unknown): string | undefined {

@@ -4,7 +4,6 @@
  * memory.
  */
 
-import type { BoundedLog } from "../../core/bounded_log.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import type { Steps } from "../../core/work/steps.ts";
 import type { Connection } from "../../platform/network/network.ts";
@@ -17,6 +16,7 @@ import {
   type RequestMemory,
   type Sender,
 } from "../limits/request_memory.ts";
+import type { WarningLimiter } from "../../core/warning_limiter.ts";
 
 /**
  * If at least this many bytes of a frame are missing, they are read directly into the frame's buffer, provided that the
@@ -33,7 +33,7 @@ const MAX_READ_BYTES = 1024 * 1024;
 export interface ReaderTools {
   readonly clock: Clock;
   readonly timers: Timers;
-  readonly refusals: BoundedLog;
+  readonly refusals: WarningLimiter;
   /** Limits the memory of large requests. If omitted, there is no limit. */
   readonly memory?: RequestMemory | null;
 }
@@ -123,7 +123,7 @@ export class RequestReader implements Sender {
     // Keeps the connection open if the request has fully arrived. Its client is not stalled; the request is only
     // waiting for earlier requests.
     if (this.#received.missingBytes === 0) return;
-    this.#tools.refusals.write("warn", "closed a connection that stalled in the middle of a request", {
+    this.#tools.refusals.warn("closed a connection that stalled in the middle of a request", {
       client: this.#handler.client,
       bytes: heldBytes,
       limit: "queued.max.request.bytes",

@@ -5,7 +5,7 @@
  */
 
 import { assert } from "../../core/assert.ts";
-import type { BoundedLog } from "../../core/bounded_log.ts";
+import type { WarningLimiter } from "../../core/warning_limiter.ts";
 import type { ByteWriter } from "../../core/bytes/bytes.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import type { Connection } from "../../platform/network/network.ts";
@@ -39,7 +39,7 @@ export interface ResponseTools {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly buffers: BufferPool;
-  readonly refusals: BoundedLog;
+  readonly refusals: WarningLimiter;
   readonly stats: ServerStats;
   /** Limits the memory of responses that clients do not read; unlimited by default. */
   readonly unsent?: UnsentAnswers | null;
@@ -243,7 +243,7 @@ export class ResponseQueue implements Pushes {
 
   #unsentOf({ length: bytes }: ByteWriter): UnsentAnswer {
     const giveUp = () => {
-      this.#tools.refusals.write("warn", "closed a connection that does not read its responses", {
+      this.#tools.refusals.warn("closed a connection that does not read its responses", {
         client: this.#connection.client,
         bytes,
         limit: "queued.max.response.bytes",

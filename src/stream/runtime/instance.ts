@@ -8,6 +8,7 @@ import type { FirstTopics } from "../../client/group/member/options.ts";
 import type { PlacedRow, StoreQuery } from "../../client/stream_queries.ts";
 import { faultOf } from "../../client/transactions/faults.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
+import { WarningLimiter } from "../../core/warning_limiter.ts";
 import { backoffMs } from "../../platform/time/backoff.ts";
 import { DatabaseError } from "../../platform/database.ts";
 import { NetworkError } from "../../platform/network/network.ts";
@@ -20,11 +21,8 @@ import { Application } from "./state/application.ts";
 import { repeat } from "./background.ts";
 import { StuckError } from "./output/failures.ts";
 import { endRetention, fewerReplicasIn, prepareTopics } from "./topics/internal_topics.ts";
-import { LateRecords } from "./late_records.ts";
-import { RecordTally } from "./record_tally.ts";
 import { DroppingJoins } from "./dropping_joins.ts";
 import { checkSources, KeyRouting } from "./topics/key_routing.ts";
-import { ProblemCounts } from "./problem_counts.ts";
 import { defaultStreamOptions, type StreamOptions } from "./options.ts";
 import { taskCount } from "./topics/partition_counts.ts";
 import { watchTopics } from "./topics/topic_changes.ts";
@@ -33,6 +31,7 @@ import { withMatchingTopics } from "./topics/patterns.ts";
 import { prepareQueries, QueryServer } from "./state/query_server.ts";
 import { Session, type StreamClusters } from "./session.ts";
 import type { Tallies } from "./tasks.ts";
+import { RecordWarnings } from "./record_warnings.ts";
 import { TopicLimits } from "./topics/topic_limits.ts";
 
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
@@ -68,7 +67,7 @@ export class StreamInstance {
   readonly #options: StreamOptions;
   readonly #tallies: Tallies;
   #firstTopics: FirstTopics | null = null;
-  readonly #warned = new Set<string>();
+  readonly #warnings: WarningLimiter;
   #application: Application | null = null;
   #queries: QueryServer | null = null;
   #hasPreparedQueries = false;
@@ -85,17 +84,16 @@ export class StreamInstance {
   constructor(cluster: Cluster, options: Pick<StreamOptions, "topology"> & Partial<StreamOptions>) {
     this.#clusters = { reads: new Cluster(cluster.options), writes: cluster };
     this.#options = { ...defaultStreamOptions, ...options };
+    this.#warnings = new WarningLimiter(cluster.options);
     this.#tallies = {
-      late: new LateRecords(cluster.options, this.#options.lateTopic),
-      deadLetters: new RecordTally(cluster.options, "failed records"),
-      problems: new ProblemCounts(cluster.options.logger),
+      warnings: new RecordWarnings(cluster.options),
       joins: new DroppingJoins(cluster.options.logger),
     };
   }
 
   /** The number of late records since the instance started. */
   get lateCount(): number {
-    return this.#tallies.late.count;
+    return this.#tallies.warnings.lateCount;
   }
 
   /**
@@ -109,9 +107,8 @@ export class StreamInstance {
       await Promise.race([sessions, this.#stopped.promise]);
       if (await within(timers, STOP_TIMEOUT_MS, sessions) === null) await this.#abandon();
     } finally {
-      const { late, deadLetters, joins, problems } = this.#tallies;
-      for (const tally of [late, deadLetters, joins]) tally.tell({ isLast: true });
-      problems.flush();
+      this.#tallies.warnings.flush({ isLast: true });
+      this.#tallies.joins.tell({ isLast: true });
       this.#queries?.close();
       this.#clusters.reads.close();
       this.#ended.resolve();
@@ -240,9 +237,7 @@ export class StreamInstance {
   }
 
   #warnOnce(warning: string | null): void {
-    if (warning === null || this.#warned.has(warning)) return;
-    this.#warned.add(warning);
-    this.#clusters.writes.options.logger.warn(warning);
+    if (warning !== null) this.#warnings.warn(warning);
   }
 
   async #readLimits(): Promise<TopicLimits> {

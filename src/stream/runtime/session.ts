@@ -377,7 +377,7 @@ export class Session {
   async #take(fetched: FetchedRecords): Promise<void> {
     const running = this.#tasks.of(fetched);
     if (running === undefined) return;
-    await this.#parts.keys.check(fetched, this.#parts.problems);
+    await this.#parts.keys.check(fetched, this.#parts.warnings);
     running.add(fetched);
     // Records can arrive for a task that is still restoring its stores. A fetch may have been in flight when the task's
     // sources were paused.
@@ -547,8 +547,7 @@ export class Session {
       let hasMore = false;
       for (const running of this.#tasks.ready()) hasMore = await this.#work(running) || hasMore;
       await this.#commits.runIfDue();
-      this.#parts.late.tell();
-      this.#parts.deadLetters.tell();
+      this.#parts.warnings.flush();
       this.#parts.joins.tell();
       return hasMore;
     });

@@ -13,9 +13,6 @@ import { Task } from "../task/task.ts";
 import type { Subtopology } from "../graph/topology.ts";
 import { deadLetter, RecordFailure } from "./output/failures.ts";
 import { Input } from "./input.ts";
-import { lateReason, type LateRecords } from "./late_records.ts";
-import type { RecordTally } from "./record_tally.ts";
-import type { ProblemCounts } from "./problem_counts.ts";
 import { LocalState, type StateParts } from "./state/local_state.ts";
 import type { StreamOptions } from "./options.ts";
 import type { OrderPlan } from "../graph/order_plan.ts";
@@ -26,6 +23,7 @@ import { staysBehind } from "../graph/upstream.ts";
 import { RunningTask, type Stall } from "./running_task.ts";
 import type { StreamClusters } from "./session.ts";
 import type { DroppingJoins } from "./dropping_joins.ts";
+import { lateReason, type RecordWarnings } from "./record_warnings.ts";
 import type { Standbys } from "./state/standbys.ts";
 import { TableFill } from "./state/table_fill.ts";
 
@@ -34,9 +32,7 @@ const MAX_REASON_LENGTH = 500;
 
 /** The counts of troubled records, which an instance keeps through all its sessions. */
 export interface Tallies {
-  readonly late: LateRecords;
-  readonly deadLetters: RecordTally;
-  readonly problems: ProblemCounts;
+  readonly warnings: RecordWarnings;
   readonly joins: DroppingJoins;
 }
 
@@ -241,7 +237,7 @@ export class Tasks {
         endsAtFailure: options.deadLetterTopic === null,
         failed: (failure) => this.#onFailure(failure, partition),
         late: (late) => this.#onLate(late, partition),
-        warn: (problem) => this.#parts.problems.add(problem, partition),
+        warn: (problem) => this.#parts.warnings.onProblem(problem, partition),
         joinCounts: (join) => this.#parts.joins.countsOf(join),
         after: (delayMs, act) => timers.after(delayMs, act),
         stepTimeoutMs,
@@ -297,15 +293,13 @@ export class Tasks {
     const { deadLetterTopic } = this.#parts.options;
     if (deadLetterTopic === null) throw new RecordFailure(failure, partition);
     this.#sendAside(deadLetterTopic, failure, partition);
-    this.#parts.deadLetters.note(() => ({
-      fate: `written to "${deadLetterTopic}"`,
-      reason: new RecordFailure(failure, partition).message.slice(0, MAX_REASON_LENGTH),
-    }));
+    const reason = new RecordFailure(failure, partition).message.slice(0, MAX_REASON_LENGTH);
+    this.#parts.warnings.onFailed(reason, deadLetterTopic);
   }
 
   #onLate(late: LateRecord, partition: number): void {
     const { lateTopic } = this.#parts.options;
-    this.#parts.late.add(late, partition);
+    this.#parts.warnings.onLate(late, partition, lateTopic);
     if (lateTopic === null) return;
     const error = Object.assign(new Error(lateReason(late)), { name: "LateRecord", stack: "" });
     this.#sendAside(lateTopic, { ...late, error }, partition);

@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { ByteReader, ByteWriter } from "../../../src/core/bytes/bytes.ts";
-import { BoundedLog } from "../../../src/core/bounded_log.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
 import { Prng } from "../../../src/core/prng.ts";
+import { perSecond, WarningLimiter } from "../../../src/core/warning_limiter.ts";
 import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
 import type { Connection } from "../../../src/platform/network/network.ts";
 import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
@@ -68,7 +68,8 @@ function connectionTo(stream: Connection, handlers: HandlerTable): ServerConnect
   return new ServerConnection(stream, { id: 1, listener: "TEST" }, {
     apis: handlers,
     login: null,
-    refusals: new BoundedLog(silentLogger, () => 0, { maxPerSecond: 1 }),
+    refusals: new WarningLimiter({ clock: { monotonicMs: () => 0 }, logger: silentLogger }, perSecond(1)),
+    tlsRefusals: new WarningLimiter({ clock: { monotonicMs: () => 0 }, logger: silentLogger }, perSecond(1)),
     clock: denoPlatform().clock,
     timers: denoPlatform().timers,
     logger: silentLogger,

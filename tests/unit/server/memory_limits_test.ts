@@ -1,8 +1,8 @@
 /** What clients may make a server hold: requests that nobody finishes and answers that nobody reads. */
 
 import assert from "node:assert/strict";
-import { BoundedLog } from "../../../src/core/bounded_log.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
+import { perSecond, WarningLimiter } from "../../../src/core/warning_limiter.ts";
 import type { Connection } from "../../../src/platform/network/network.ts";
 import { BufferPool } from "../../../src/server/connection/buffer_pool.ts";
 import { ReceiveBuffer } from "../../../src/server/connection/receive_buffer.ts";
@@ -103,7 +103,7 @@ Deno.test("a client that stops in the middle of a request loses the connection o
 Deno.test("a client is not taken for one that stopped while the broker does not listen to it", async () => {
   const time = new ManualTime();
   const room = Promise.withResolvers<void>();
-  const refusals = new BoundedLog(silentLogger, () => time.clock.monotonicMs(), { maxPerSecond: 1 });
+  const refusals = new WarningLimiter({ clock: time.clock, logger: silentLogger }, perSecond(1));
   let mayGoOn = false;
   const handler = { closed: false, handleFrames: () => mayGoOn, room: () => room.promise };
   const stream = { read: () => mayGoOn ? new Promise(() => {}) : Promise.resolve(1) };

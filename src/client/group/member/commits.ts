@@ -4,16 +4,17 @@
  */
 
 import { messageOf } from "../../../core/errors.ts";
+import { WarningLimiter } from "../../../core/warning_limiter.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { Cluster } from "../../cluster.ts";
 import { BrokerError, isConnectionError, isRetriable } from "../../errors.ts";
+import { ONCE_IF_LASTING } from "../../warnings.ts";
 import type { CoordinatorClient } from "../coordinator_client.ts";
 import { commitOffsets, type Committer, type OffsetToCommit } from "../group_offsets.ts";
 import type { GroupMembership } from "./membership.ts";
 import type { GroupConsumerOptions } from "./options.ts";
 import type { Commit, ReadPositions } from "./read_positions.ts";
 import { keyOf } from "../topic_partitions.ts";
-import { RetryLog } from "../../retry_log.ts";
 
 interface CommitsParts {
   readonly cluster: Cluster;
@@ -41,14 +42,14 @@ function notAMember(groupId: string): BrokerError {
 
 export class Commits {
   readonly #parts: CommitsParts;
-  readonly #log: RetryLog;
+  readonly #warnings: WarningLimiter;
   #dueMs = 0;
   #last: Promise<unknown> = Promise.resolve();
   #isAutomaticRunning = false;
 
   constructor(parts: CommitsParts) {
     this.#parts = parts;
-    this.#log = new RetryLog(parts.cluster.options);
+    this.#warnings = new WarningLimiter(parts.cluster.options, ONCE_IF_LASTING);
   }
 
   /** Restarts the interval until the next commit. */
@@ -67,9 +68,9 @@ export class Commits {
     this.restart();
     if (this.#isAutomaticRunning) return this.#dueMs;
     this.#isAutomaticRunning = true;
-    this.#commit(undefined).then(() => this.#log.reset(), (error) => {
+    this.#commit(undefined).then(() => this.#warnings.clear(), (error) => {
       if (!isRetriable(error) && !isConnectionError(error)) this.#onRefusal(error);
-      else this.#log.onFailure("failed to commit offsets", { reason: messageOf(error) });
+      else this.#warnings.warn("failed to commit offsets", { reason: messageOf(error) });
     }).finally(() => this.#isAutomaticRunning = false);
     return this.#dueMs;
   }

@@ -6,6 +6,7 @@
 
 import { isSameList } from "../../../core/collections/lists.ts";
 import { messageOf } from "../../../core/errors.ts";
+import { WarningLimiter } from "../../../core/warning_limiter.ts";
 import type { Timer } from "../../../platform/platform.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { Cluster } from "../../cluster.ts";
@@ -15,6 +16,7 @@ import { UNKNOWN_OFFSET } from "../../consumer/reading.ts";
 import type { RecordSource } from "../../consumer/record_source.ts";
 import { BrokerError, isRetriable } from "../../errors.ts";
 import type { TopicPartition } from "../../leaders.ts";
+import { ONCE_IF_LASTING } from "../../warnings.ts";
 import type { Assignor } from "../assignors/assignor.ts";
 import { encodeSubscription, NO_GENERATION, type TopicPartitions } from "../consumer_protocol.ts";
 import { Commits } from "./commits.ts";
@@ -32,7 +34,6 @@ import {
 } from "./options.ts";
 import type { Commit } from "./read_positions.ts";
 import { countPartitions, flatten, keyOf, minus } from "../topic_partitions.ts";
-import { RetryLog } from "../../retry_log.ts";
 
 type RequiredOptions = Pick<GroupConsumerOptions, "groupId" | "topics">;
 
@@ -67,7 +68,7 @@ export class GroupConsumer implements RecordSource {
   #joinError: unknown = null;
   #hasJoined = false;
   #failingSinceMs: number | null = null;
-  readonly #joinLog: RetryLog;
+  readonly #joinWarnings: WarningLimiter;
   #isLeader = false;
   #wake: () => void = () => {};
   #wakeTimer: Timer | null = null;
@@ -85,7 +86,7 @@ export class GroupConsumer implements RecordSource {
 
   constructor(cluster: Cluster, options: RequiredOptions & Partial<GroupConsumerOptions>) {
     this.#cluster = cluster;
-    this.#joinLog = new RetryLog(cluster.options);
+    this.#joinWarnings = new WarningLimiter(cluster.options, ONCE_IF_LASTING);
     this.#options = { ...defaultGroupConsumerOptions, ...options };
     this.#topics = this.#options.topics;
     this.#listener = this.#options.listener;
@@ -393,7 +394,7 @@ export class GroupConsumer implements RecordSource {
     const isPatient = (this.#hasJoined || this.#options.waitsForFirstJoin) &&
       this.#nowMs() - this.#failingSinceMs < outageTimeoutOf(this.#options);
     if (!isRetriable(error) || !isPatient) throw error;
-    this.#joinLog.onFailure("could not join the group", { reason: messageOf(error) });
+    this.#joinWarnings.warn("could not join the group", { reason: messageOf(error) });
     await this.#cluster.options.timers.sleep(REJOIN_BACKOFF_MS);
   }
 
@@ -415,7 +416,7 @@ export class GroupConsumer implements RecordSource {
     const added = minus(assigned, this.#owned);
     if (isFirst || added.size > 0) await this.#refreshTopics();
     this.#failingSinceMs = null;
-    this.#joinLog.reset();
+    this.#joinWarnings.clear();
     this.#cluster.options.logger.debug("joined the group", {
       generation: this.#membership.generationId,
       assignor: assignor.name,

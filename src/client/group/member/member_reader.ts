@@ -4,6 +4,7 @@
  */
 
 import { asError, messageOf } from "../../../core/errors.ts";
+import { WarningLimiter } from "../../../core/warning_limiter.ts";
 import { Retries } from "../../../platform/time/retries.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { Cluster } from "../../cluster.ts";
@@ -14,7 +15,7 @@ import { UNKNOWN_OFFSET } from "../../consumer/reading.ts";
 import { BrokerError, mayPass, UnreachableError } from "../../errors.ts";
 import { Gate } from "../../gate.ts";
 import type { TopicPartition } from "../../leaders.ts";
-import { Reminders, SILENT_MS } from "../../reminders.ts";
+import { EVERY_MINUTE, SILENT_MS } from "../../warnings.ts";
 import type { CoordinatorClient } from "../coordinator_client.ts";
 import { type CommittedOffset, fetchOffsetsOnce } from "../group_offsets.ts";
 import { keyOf } from "../topic_partitions.ts";
@@ -39,7 +40,7 @@ export class MemberReader {
   readonly positions = new ReadPositions((place) => this.#fetcher.topicIdOf(place));
   readonly #parts: MemberReaderParts;
   readonly #fetcher: Fetcher;
-  readonly #reminders: Reminders;
+  readonly #warnings: WarningLimiter;
   readonly #located = new Gate();
   /**
    * The topics at the member's first join. Partitions that were added or created again later are read from their
@@ -59,7 +60,7 @@ export class MemberReader {
     const { cluster, options: { fetcher }, onNews } = parts;
     this.#parts = parts;
     this.#firstTopics = parts.options.firstTopics ?? new Map();
-    this.#reminders = new Reminders(cluster.options);
+    this.#warnings = new WarningLimiter(cluster.options, EVERY_MINUTE);
     this.#fetcher = new Fetcher(cluster, {
       ...fetcher,
       onNews,
@@ -233,7 +234,7 @@ export class MemberReader {
         if (this.#isStopped) return;
         if (!mayPass(error) || isOutage) throw error;
         if (!retries.isWithin(SILENT_MS)) {
-          this.#reminders.warn("", "failed to fetch committed offsets; retrying", messageOf(error));
+          this.#warnings.warn("failed to fetch committed offsets; retrying", { reason: messageOf(error) });
         }
       }
       await retries.next();

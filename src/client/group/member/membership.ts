@@ -4,6 +4,7 @@
  */
 
 import { DecodeError, messageOf } from "../../../core/errors.ts";
+import { WarningLimiter } from "../../../core/warning_limiter.ts";
 import { NetworkError } from "../../../platform/network/network.ts";
 import type { Timer } from "../../../platform/platform.ts";
 import { ErrorCode, errorInfo } from "../../../protocol/error_codes.ts";
@@ -15,7 +16,7 @@ import type { Decoded } from "../../../protocol/schema.ts";
 import { Retries } from "../../../platform/time/retries.ts";
 import type { Cluster } from "../../cluster.ts";
 import { BrokerError, mayPass } from "../../errors.ts";
-import { Reminders, SILENT_MS } from "../../reminders.ts";
+import { EVERY_MINUTE, SILENT_MS } from "../../warnings.ts";
 import { type Assignments, type Assignor, type AssignorMember } from "../assignors/assignor.ts";
 import { assignorOf } from "../assignors/index.ts";
 import {
@@ -111,7 +112,7 @@ export class Membership {
   /** The timer for the next heartbeat. A leaving member reuses this field for the timeout of its pending SyncGroup. */
   #timer: Timer | null = null;
   #losses = 0;
-  readonly #reminders: Reminders;
+  readonly #warnings: WarningLimiter;
   /** Since when all heartbeats have failed, on the monotonic clock; null after a success. */
   #failingSinceMs: number | null = null;
   #left = false;
@@ -122,7 +123,7 @@ export class Membership {
     this.#parts = parts;
     this.#assignors = parts.options.assignors.map((one) => typeof one === "string" ? assignorOf(one) : one);
     this.#memberId = parts.memberId ?? "";
-    this.#reminders = new Reminders(parts.cluster.options);
+    this.#warnings = new WarningLimiter(parts.cluster.options, EVERY_MINUTE);
   }
 
   /** The member id; empty until the coordinator has assigned one. */
@@ -426,7 +427,7 @@ export class Membership {
       cluster.options.logger.debug("no response to a heartbeat", { groupId, reason: messageOf(error) });
       const nowMs = cluster.options.clock.monotonicMs();
       if (nowMs - (this.#failingSinceMs ??= nowMs) >= SILENT_MS) {
-        this.#reminders.warn("", "the group coordinator does not respond", messageOf(error));
+        this.#warnings.warn("the group coordinator does not respond", { reason: messageOf(error) });
       }
     }
     if (this.#generationId !== NO_GENERATION) this.#startHeartbeats();

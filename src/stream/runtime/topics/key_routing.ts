@@ -14,7 +14,7 @@ import { type KeyGroup, keyGroupsOf } from "../../graph/key_groups.ts";
 import { knownStores } from "../../graph/store_changes.ts";
 import { internalTopics, joinedIn, placingSerdeOf, type Topology } from "../../graph/topology.ts";
 import { learnKeySchemas } from "../../serdes/key_examples.ts";
-import type { ProblemCounts } from "../problem_counts.ts";
+import type { RecordWarnings } from "../record_warnings.ts";
 import { Flow } from "../../graph/flow.ts";
 import { choosePartitioner } from "../state/stored_partitioner.ts";
 import { unprocessedIn } from "../state/route_changes.ts";
@@ -91,7 +91,7 @@ export class KeyRouting {
   }
 
   /** Call it before a task processes `fetched`. Counts the keys that are in unexpected partitions. */
-  async check(fetched: FetchedRecords, problems: ProblemCounts): Promise<void> {
+  async check(fetched: FetchedRecords, warnings: RecordWarnings): Promise<void> {
     const { topic, partition } = fetched;
     for (const routing of this.#routings) {
       if (routing.fixedBy.includes(topic)) await this.#choose(routing, { isStart: false });
@@ -104,7 +104,7 @@ export class KeyRouting {
       if (!key?.length) return true;
       const fitting = routing.expected.filter((hash) => PARTITIONERS[hash](key, count) === partition);
       if (fitting.length > 0) routing.expected = fitting;
-      else problems.add({ topic, record, problem: MISPLACED }, partition);
+      else warnings.onProblem({ topic, record, problem: MISPLACED }, partition);
       return true;
     });
   }

@@ -1,7 +1,7 @@
 /** Sends records without waiting for them. Some are too large, some calls are aborted, and all memory is used again. */
 
 import { partitionOfKey } from "../../../../src/client/partitioner.ts";
-import { SILENT_MS } from "../../../../src/client/reminders.ts";
+import { SILENT_MS } from "../../../../src/client/warnings.ts";
 import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
 import { isKafkaError } from "../../../../src/package/client/index.cjs";
 import type { Client, ConnectOptions, Sent } from "../../../../src/package/client/index.d.cts";

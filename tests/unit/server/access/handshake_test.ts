@@ -3,7 +3,6 @@ import type { Connection } from "../../../../src/platform/network/network.ts";
 import { NetworkError } from "../../../../src/platform/network/network.ts";
 import type { TlsSession } from "../../../../src/platform/network/tls.ts";
 import { shakeHands } from "../../../../src/server/access/handshake.ts";
-import { Repeats } from "../../../../src/server/repeats.ts";
 
 const session: TlsSession = { version: "TLSv1.3", cipher: "", peer: new Uint8Array(1), distrust: null };
 
@@ -46,13 +45,4 @@ Deno.test("a certificate that is not trusted, or that no rule names, lets nobody
     /not trusted: it has expired/,
   );
   await assert.rejects(of(session, () => null), /no rule of ssl\.principal\.mapping\.rules/);
-});
-
-Deno.test("the same refusal is said once in ten seconds, with how often it was left out", () => {
-  const repeats = new Repeats();
-  const said = [0, 10, 9_999, 10_000, 10_001].map((ms) => repeats.next("a", ms));
-  assert.deepEqual(said, [0, null, null, 2, null]);
-  assert.equal(repeats.next("b", 5), 0);
-  for (let kind = 0; kind < 5_000; kind++) repeats.next(`${kind}`, 6);
-  assert.equal(repeats.next("b", 7), 0, "what was said first is forgotten");
 });

@@ -13,12 +13,10 @@ import { stream } from "../../../../src/stream/index.ts";
 import { declared } from "../../../../src/stream/graph/program.ts";
 import { OrderPlan } from "../../../../src/stream/graph/order_plan.ts";
 import { Input } from "../../../../src/stream/runtime/input.ts";
-import { RecordTally } from "../../../../src/stream/runtime/record_tally.ts";
-import { LateRecords } from "../../../../src/stream/runtime/late_records.ts";
-import { ProblemCounts } from "../../../../src/stream/runtime/problem_counts.ts";
 import { defaultStreamOptions } from "../../../../src/stream/runtime/options.ts";
 import { Outbox } from "../../../../src/stream/runtime/output/outbox.ts";
 import { Tasks } from "../../../../src/stream/runtime/tasks.ts";
+import { RecordWarnings } from "../../../../src/stream/runtime/record_warnings.ts";
 import { atLeastOnceWriter } from "../../../../src/stream/runtime/output/writer.ts";
 import { StateMemory } from "../../../../src/stream/stores/rows/memory.ts";
 import { topologyOf } from "../../../../src/stream/graph/subtopologies.ts";
@@ -57,9 +55,7 @@ async function withTasks(
     consumer,
     globals: new GlobalTables(topology, memory),
     state: stateParts(cluster, topology, memory),
-    late: new LateRecords(cluster.options, null),
-    deadLetters: new RecordTally(cluster.options, "failed records"),
-    problems: new ProblemCounts(cluster.options.logger),
+    warnings: new RecordWarnings(cluster.options),
     stepTimeoutMs: Infinity,
     standbys: null,
     plan: new OrderPlan(topology),

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { encodeUtf8, textOf } from "../../../../src/core/bytes/bytes.ts";
 import { session, sliding, stream, table, testStream, windowStore } from "../../../../src/stream/index.ts";
-import { LateRecords } from "../../../../src/stream/runtime/late_records.ts";
+import { LateRecords } from "../../../../src/stream/runtime/record_warnings.ts";
 import { silentLogger } from "../../../../src/core/logger.ts";
 import type { Clock } from "../../../../src/platform/platform.ts";
 import { LocalRun } from "../../../../src/stream/local_run.ts";

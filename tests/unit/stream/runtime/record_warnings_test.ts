@@ -2,19 +2,19 @@
 
 import assert from "node:assert/strict";
 import { warningLogger } from "../../../../src/cli/shared/connection/connect.ts";
-import { ProblemCounts } from "../../../../src/stream/runtime/problem_counts.ts";
 import type { RecordProblem } from "../../../../src/stream/task/task_host.ts";
+import { RecordWarnings } from "../../../../src/stream/runtime/record_warnings.ts";
 
 Deno.test("a warning names how many records have had the problem, and the place of the last one", () => {
   const lines: string[] = [];
-  const counts = new ProblemCounts(warningLogger((line) => lines.push(line)));
+  const logger = warningLogger((line) => lines.push(line));
+  const warnings = new RecordWarnings({ clock: { monotonicMs: () => 0 }, logger });
   for (let offset = 0; offset < 12; offset++) {
-    counts.add({ problem: "no key", topic: "in", record: { offset } } as RecordProblem, 2);
+    warnings.onProblem({ problem: "no key", topic: "in", record: { offset } } as RecordProblem, 2);
   }
-  counts.flush();
+  warnings.flush({ isLast: true });
   assert.deepEqual(lines, [
     "no key: records so far: 1, the last from in-2 at offset 0",
-    "no key: records so far: 10, the last from in-2 at offset 9",
     "no key: records so far: 12, the last from in-2 at offset 11",
   ]);
 });
