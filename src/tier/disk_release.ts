@@ -5,18 +5,18 @@
  * disappeared or changed since its upload, and the local segment would then be the only good one.
  */
 
-import type { Logger } from "../core/logger.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
 import { hasAllBatches } from "./catalogue/listed_segments.ts";
 import { LOG, segmentKey, type TieredPartition } from "./catalogue/object_keys.ts";
 import { BatchSurvey } from "./repair/batch_survey.ts";
 import { DamagedObjectError, type ObjectStore, StoreError } from "./store/object_store.ts";
+import type { StoreWarning } from "./store/store_warnings.ts";
 import type { SegmentInForce } from "./catalogue/segments_in_force.ts";
 
 export interface DiskReleaseParts {
   readonly store: ObjectStore;
   readonly partition: TieredPartition;
-  readonly logger: Logger;
+  readonly warning: StoreWarning;
   /** Called when a stored segment is missing, or when the request that checks it fails. */
   readonly onProblem: (error: StoreError) => void;
   /** Called when the batches of the stored segment `key` are damaged. */
@@ -28,6 +28,8 @@ export class DiskRelease {
   failure: string | null = null;
   readonly #parts: DiskReleaseParts;
   #isRunning = false;
+  /** The log start offset when the check of the current segment began. */
+  #checkedFrom = 0;
 
   constructor(parts: DiskReleaseParts) {
     this.#parts = parts;
@@ -43,16 +45,13 @@ export class DiskRelease {
     try {
       await this.#release(log, inForce, offset);
       this.failure = null;
+      this.#parts.warning.onSuccess();
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
-      const reason = error.message;
-      if (reason !== this.failure) {
-        this.#parts.logger.warn("keeping a segment on the local disk, because its upload is not confirmed", {
-          partition: log.name,
-          reason,
-        });
-      }
-      this.failure = reason;
+      // Retention may have deleted the records from the disk and the store during the check.
+      if (error.isMissing && log.logStartOffset > this.#checkedFrom) return;
+      this.#parts.warning.onFailure(error, { partition: log.name });
+      if (!error.isLocal) this.failure = error.message;
       this.#parts.onProblem(error);
     } finally {
       this.#isRunning = false;
@@ -65,6 +64,7 @@ export class DiskRelease {
     for (const { segment, from, to } of inForce) {
       if (to <= confirmedTo) continue;
       if (from > confirmedTo || confirmedTo >= offset) return;
+      this.#checkedFrom = log.logStartOffset;
       await this.#confirm(log, segment);
       confirmedTo = to;
       const end = Math.min(to, offset, log.copiedTo);

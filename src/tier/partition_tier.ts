@@ -6,6 +6,7 @@
 import type { NodeId } from "../core/ids.ts";
 import { sum } from "../core/collections/lists.ts";
 import type { Logger } from "../core/logger.ts";
+import { WarningLimiter } from "../core/warning_limiter.ts";
 import type { Long } from "../core/bytes/long.ts";
 import type { OffsetRange } from "../log/offset_range.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
@@ -20,6 +21,7 @@ import { NotWriterError, type StoreRights } from "./history/store_rights.ts";
 import { ListingSchedule } from "./catalogue/listing_schedule.ts";
 import { LOG, type TieredPartition } from "./catalogue/object_keys.ts";
 import { DamagedObjectError, type ObjectStore, StoreError } from "./store/object_store.ts";
+import { storeWarning } from "./store/store_warnings.ts";
 import type { ReadMemory } from "./read/read_memory.ts";
 import { recordLoss } from "./repair/accepted_loss.ts";
 import { StoreDamage, type TierState } from "./repair/store_damage.ts";
@@ -95,8 +97,7 @@ export class PartitionTier {
   readonly reads: TieredReads;
   /** The reason why the last task of this partition failed. Null if it succeeded. */
   #failure: string | null = null;
-  /** The last damage description that was logged, so that it is not logged again. */
-  #reported: string | null = null;
+  readonly #damageWarnings: WarningLimiter;
   readonly #copies = { copies: 0, copiedBytes: 0, copyErrors: 0 };
   readonly #context: TierContext;
   readonly #partition: TieredPartition;
@@ -155,10 +156,17 @@ export class PartitionTier {
     });
     this.#damage = new StoreDamage({ ...context, partition, stored, loader });
     this.#release = new DiskRelease({
-      ...{ store: context.store, partition, logger },
+      store: context.store,
+      partition,
+      warning: storeWarning(
+        context,
+        "keeping a segment on the local disk, because its upload is not confirmed",
+      ),
       onProblem: ({ isMissing }) => isMissing ? this.#onMissed() : this.#schedule.onDoubt(),
       onDamaged: (key, error) => this.#onFault({ key, part: LOG, error }),
     });
+    this.#damageWarnings = new WarningLimiter({ clock, logger });
+    const readWarnings = new WarningLimiter({ clock, logger }, { repeatMs: 60_000, logsNewReason: true });
     this.reads = new TieredReads({
       loader,
       memory,
@@ -166,7 +174,8 @@ export class PartitionTier {
       endOffset: () => owner.log.logStartOffset,
       onCome: () => owner.onCome(),
       onFailed: (error) => {
-        logger.warn("could not read from remote storage", { partition: this.#name, reason: error.message });
+        const fields = { partition: this.#name, reason: error.message };
+        if (!error.isLocal) readWarnings.warn("could not read from remote storage", fields);
         // The read may have failed because an object is truncated. Schedules a listing, which shows the object's size.
         if (this.#isLoaded) this.#schedule.onDoubt();
       },
@@ -219,13 +228,9 @@ export class PartitionTier {
     this.#failure = failure;
     if (failure !== null) this.#copies.copyErrors++;
     const damage = this.#describeDamage();
-    if (damage !== null && damage !== this.#reported) {
-      this.#context.logger.warn("a partition's data in remote storage is damaged", {
-        partition: this.#name,
-        damage,
-      });
-    }
-    this.#reported = damage;
+    if (damage === null) return this.#damageWarnings.clear();
+    const fields = { partition: this.#name, damage };
+    this.#damageWarnings.warn("a partition's data in remote storage is damaged", fields, { key: damage });
   }
 
   /**
@@ -423,7 +428,7 @@ export class PartitionTier {
 
   async #reconcile(): Promise<void> {
     if (this.#isClosed || !this.#owner.isLeader()) {
-      throw new StoreError(`this broker may no longer be the leader of ${this.#name}`);
+      throw new StoreError(`this broker may no longer be the leader of ${this.#name}`, { isLocal: true });
     }
     await discardDiverging(this.#parts);
     // Lowers the start offset in remote storage if it is beyond this leader's log end, which can happen after an

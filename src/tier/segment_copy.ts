@@ -96,13 +96,16 @@ async function copyFiles(
   copy: SegmentCopy & { readonly id: Uuid },
   { key, file }: { readonly key: string; readonly file: DiskFile },
 ): Promise<TieredSegment> {
+  const { truncations } = copy.log;
   const { indexes, described } = await describe(copy);
   await store.put(key + LOG, {
     byteLength: described.sizeBytes,
     async read(target, position) {
       const got = await file.read(target, position);
       if (got < target.length) {
-        throw new StoreError(`cannot upload ${key}: the segment was truncated during the upload`);
+        throw new StoreError(`cannot upload ${key}: the segment was truncated during the upload`, {
+          isLocal: copy.log.truncations !== truncations || copy.segment.deleted,
+        });
       }
     },
   });

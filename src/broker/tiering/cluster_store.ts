@@ -14,9 +14,10 @@ import { within } from "../../platform/time/within.ts";
 import { MAX_RENEWAL_MS } from "../../tier/history/claim.ts";
 import { History } from "../../tier/history/history.ts";
 import { WriterStore } from "../../tier/history/writer_store.ts";
-import { MarkedStore } from "../../tier/store/marked_store.ts";
+import { MarkedStore, type MarkedStoreParts } from "../../tier/store/marked_store.ts";
 import { type ObjectStore, StoreError } from "../../tier/store/object_store.ts";
 import type { StoreNote } from "../../tier/store/store_note.ts";
+import { type StoreWarning, storeWarning } from "../../tier/store/store_warnings.ts";
 import { TIER_TIMES, type TierTimes } from "../../tier/tier_times.ts";
 import type { TieringServices } from "./tiering.ts";
 
@@ -39,13 +40,13 @@ export class ClusterStore {
   readonly #marked: MarkedStore;
   readonly #beganMs: number;
   #known: { readonly use: StoreUse; readonly history: History } | null = null;
-  /** The last logged problem. */
-  #reason: string | null = null;
+  readonly #warning: StoreWarning;
   #timer: Timer;
   #isStopped = false;
 
   constructor(parts: ClusterStoreParts) {
     this.#parts = parts;
+    this.#warning = storeWarning(parts, "this node cannot write to remote storage");
     const { platform, logger, config, metadata: { image: { clusterId } }, replicas } = parts;
     this.#beganMs = platform.clock.monotonicMs();
     this.#marked = new MarkedStore({
@@ -131,19 +132,22 @@ export class ClusterStore {
    * The live broker with the lowest id writes the marker, and the others wait for it. Otherwise nodes with different
    * `remote.storage.url` values could each write a marker in their own location.
    */
-  #whyNotMark(): string | null {
+  #whyNotMark(): ReturnType<MarkedStoreParts["whyNotMark"]> {
     const { metadata: { image }, nodeId, platform, times = TIER_TIMES } = this.#parts;
-    if (!this.isInTouch) return "this node has not joined its cluster yet";
+    if (!this.isInTouch) return { message: "this node has not joined its cluster yet", isLocal: true };
     const user = storeUseOf(image).brokers.find((id) =>
       id !== nodeId && image.brokers.has(id as typeof nodeId)
     );
     if (user !== undefined) {
-      return `this is not the storage that node ${user} uses; mount the same disk, or set the same ` +
+      const message =
+        `this is not the storage that node ${user} uses; mount the same disk, or set the same ` +
         "remote.storage.url as on that node";
+      return { message, isLocal: false };
     }
     const first = [...image.brokers.keys()].find((id) => isAlive(image, id));
     const isLate = platform.clock.monotonicMs() - this.#beganMs >= times.listingMs;
-    return first === nodeId || isLate ? null : `waiting for node ${first} to write that object`;
+    if (first === nodeId || isLate) return null;
+    return { message: `waiting for node ${first} to write that object`, isLocal: true };
   }
 
   #checkAfter(delayMs: number): Timer {
@@ -156,20 +160,16 @@ export class ClusterStore {
   }
 
   async #check(): Promise<void> {
-    const { note, logger } = this.#parts;
+    const { note } = this.#parts;
     try {
       await note.writeTerms(this.#history.terms, { hasWritten: false });
       await this.store.check();
       await this.store.confirm();
       await note.writeTerms(this.#history.terms, { hasWritten: true });
-      if (this.#reason !== null) logger.info("this node can write to remote storage again");
-      this.#reason = null;
+      this.#warning.onSuccess("this node can write to remote storage again");
     } catch (error) {
       if (!(error instanceof StoreError || error instanceof DiskError)) throw error;
-      if (error.message !== this.#reason && !this.#isStopped) {
-        logger.warn("this node cannot write to remote storage", { reason: error.message });
-      }
-      this.#reason = error.message;
+      if (!this.#isStopped) this.#warning.onFailure(error);
     }
   }
 }

@@ -7,13 +7,13 @@
  * - It skips locations that another cluster also uses.
  */
 
-import { messageOf } from "../../core/errors.ts";
 import type { Uuid } from "../../core/ids.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { clustersIn } from "../../tier/store/marked_store.ts";
 import { partitionPrefix, topicIdOfFolder } from "../../tier/catalogue/object_keys.ts";
 import { StoreError } from "../../tier/store/object_store.ts";
+import { type StoreWarning, storeWarning } from "../../tier/store/store_warnings.ts";
 import { TIER_TIMES } from "../../tier/tier_times.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { TieringParts } from "./tiering.ts";
@@ -43,9 +43,16 @@ export class Leftovers {
   #waitTimer: Timer | null = null;
   #timer: Timer;
   #isStopped = false;
+  readonly #searchWarning: StoreWarning;
+  readonly #removalWarning: StoreWarning;
 
   constructor(parts: TieringParts) {
     this.#parts = parts;
+    this.#searchWarning = storeWarning(parts, "failed to check remote storage for data of deleted topics");
+    this.#removalWarning = storeWarning(
+      parts,
+      "failed to remove a deleted partition from remote storage; retrying later",
+    );
     this.#timer = this.#searchAfter(FIRST_SEARCH_MS);
   }
 
@@ -90,7 +97,7 @@ export class Leftovers {
   }
 
   async #search(): Promise<void> {
-    const { store, rights, metadata, logger } = this.#parts;
+    const { store, rights, metadata } = this.#parts;
     try {
       if (!this.#isSearcher || !await this.#isAlone()) return;
       const isKnown = (id: Uuid | null) => id === null || metadata.topicById(id) !== undefined;
@@ -101,9 +108,10 @@ export class Leftovers {
         if (!before.has(name) || !rights.mayRemove(`${name}/`)) continue;
         await this.#remove(`${name}/`, "the cluster has no topic with this id");
       }
+      this.#searchWarning.onSuccess();
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
-      logger.warn("failed to check remote storage for data of deleted topics", { reason: messageOf(error) });
+      this.#searchWarning.onFailure(error);
     }
   }
 
@@ -134,10 +142,7 @@ export class Leftovers {
       logger.info("removed a deleted partition from remote storage", { prefix, reason });
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
-      logger.warn("failed to remove a deleted partition from remote storage; retrying later", {
-        prefix,
-        reason: messageOf(error),
-      });
+      this.#removalWarning.onFailure(error, { prefix });
     }
   }
 }

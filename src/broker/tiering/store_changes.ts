@@ -11,6 +11,7 @@ import { decodeCheckpoint, encodeCheckpoint } from "../../log/files/checkpoint_f
 import type { Timer } from "../../platform/platform.ts";
 import { CLUSTERS } from "../../tier/store/marked_store.ts";
 import { contentOf, getIfPresent, type ObjectStore, StoreError } from "../../tier/store/object_store.ts";
+import { type StoreWarning, storeWarning } from "../../tier/store/store_warnings.ts";
 import type { TieringParts } from "./tiering.ts";
 
 /** The change list is uploaded at most this many times per `remote.log.manager.task.interval.ms`. */
@@ -23,14 +24,17 @@ function folderOf(clusterId: string): string {
 export class ChangesWriter {
   readonly #parts: TieringParts;
   #stored = "";
-  /** The message of the last logged upload error, so that the same error is logged only once. */
-  #reason: string | null = null;
+  readonly #warning: StoreWarning;
   #timer: Timer | null = null;
   #isDue = false;
   #isStopped = false;
 
   constructor(parts: TieringParts) {
     this.#parts = parts;
+    this.#warning = storeWarning(
+      parts,
+      "failed to upload the list of recent changes to remote storage; read-only nodes may see new data late",
+    );
   }
 
   /** Schedules an upload of the change list, because a partition may have changed in the store. */
@@ -54,7 +58,7 @@ export class ChangesWriter {
   }
 
   async #write(): Promise<void> {
-    const { replicas, store, metadata, nodeId, logger } = this.#parts;
+    const { replicas, store, metadata, nodeId } = this.#parts;
     const lines = [...replicas.partitions()]
       .flatMap(({ tier, topicId, index }) =>
         tier?.isLoaded === true ? `${topicId} ${index} ${tier.version}` : []
@@ -63,18 +67,10 @@ export class ChangesWriter {
     try {
       await store.put(folderOf(metadata.image.clusterId) + nodeId, contentOf(encodeCheckpoint(lines)));
       this.#stored = lines.join();
-      this.#reason = null;
+      this.#warning.onSuccess();
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
-      const reason = error.message;
-      if (reason !== this.#reason) {
-        logger.warn(
-          "failed to upload the list of recent changes to remote storage; read-only nodes may see new " +
-            "data late",
-          { reason },
-        );
-      }
-      this.#reason = reason;
+      this.#warning.onFailure(error);
     }
   }
 }

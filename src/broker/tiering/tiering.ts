@@ -5,7 +5,6 @@
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
-import { messageOf } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { Logger } from "../../core/logger.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
@@ -13,7 +12,8 @@ import { backoffMs } from "../../platform/time/backoff.ts";
 import { DiskError } from "../../platform/disk.ts";
 import type { Platform, Timer } from "../../platform/platform.ts";
 import type { StoreRights } from "../../tier/history/store_rights.ts";
-import { type ObjectStore, StoreError } from "../../tier/store/object_store.ts";
+import { isLocalError, type ObjectStore, StoreError } from "../../tier/store/object_store.ts";
+import { type StoreWarning, storeWarning } from "../../tier/store/store_warnings.ts";
 import { PartitionTier, type TierContext } from "../../tier/partition_tier.ts";
 import { ReadMemory } from "../../tier/read/read_memory.ts";
 import { TIER_TIMES, type TierTimes } from "../../tier/tier_times.ts";
@@ -25,6 +25,7 @@ import { Leftovers } from "./leftovers.ts";
 import { ChangesWriter } from "./store_changes.ts";
 import { StoredRemoval } from "./stored_removal.ts";
 import { StoreLimits } from "./store_limits.ts";
+import { isAboutRemoved } from "../../log/segments/segment.ts";
 
 /** The parts of a broker that remote storage uses. */
 export interface TieringServices {
@@ -53,8 +54,9 @@ interface Task {
   readonly partition: Partition;
   readonly tier: PartitionTier | StoredRemoval;
   failures: number;
-  /** The error message of the last attempt; null if that attempt succeeded. */
+  /** Why the store has failed since the last success; null if it has not. */
   reason: string | null;
+  readonly warning: StoreWarning;
   /** The timer for the next run; null while the task is running or queued. */
   timer: Timer | null;
 }
@@ -125,7 +127,11 @@ export class Tiering {
     if (task !== undefined && !isRight) this.#end(task);
     if (this.#tasks.has(partition) || !(isTiered || isRemoved)) return;
     const tier = isTiered ? partition.tier = this.#tierOf(partition) : this.#removalOf(partition);
-    const begun: Task = { partition, tier, failures: 0, reason: null, timer: null };
+    const warning = storeWarning(
+      this.#parts,
+      "remote storage is failing: segments stay on the local disk until they are uploaded",
+    );
+    const begun: Task = { partition, tier, warning, failures: 0, reason: null, timer: null };
     this.#tasks.set(partition, begun);
     this.#queue(begun);
   }
@@ -239,7 +245,7 @@ export class Tiering {
       this.#onFailed(task, error);
     }
     if (task.tier instanceof PartitionTier) task.tier.onWorked(task.reason);
-    if (task.reason === null && !this.#context.isFollowing) this.#changes.onWorked();
+    if (task.failures === 0 && !this.#context.isFollowing) this.#changes.onWorked();
     this.#running--;
     if (this.#isCurrent(task)) this.#queueLater(task);
     this.#next();
@@ -267,22 +273,19 @@ export class Tiering {
   }
 
   #onDone(task: Task): void {
-    if (task.reason !== null) {
-      this.#parts.logger.info("remote storage is available again", { partition: nameOf(task) });
-    }
+    task.warning.onSuccess("remote storage is available again");
     task.failures = 0;
     task.reason = null;
   }
 
-  /** Counts the failure of a task. Logs the error only if it differs from the task's previous error. */
+  /** Counts the failure of a task. Metrics and `sluice doctor` show it unless its cause is local. */
   #onFailed(task: Task, error: unknown): void {
     if (!(error instanceof StoreError || error instanceof DiskError)) throw error;
     task.failures++;
-    const reason = messageOf(error);
-    if (!this.#isCurrent(task) || reason === task.reason) return;
-    task.reason = reason;
-    const message = "remote storage is failing: segments stay on the local disk until they are uploaded";
-    this.#parts.logger.warn(message, { partition: nameOf(task), reason });
+    // Retention may delete a segment during its upload.
+    if (!this.#isCurrent(task) || error instanceof DiskError && isAboutRemoved(error)) return;
+    if (!isLocalError(error)) task.reason = error.message;
+    task.warning.onFailure(error, { partition: nameOf(task) });
   }
 }
 

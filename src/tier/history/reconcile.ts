@@ -36,6 +36,7 @@ export async function discardDiverging(parts: Reconciliation): Promise<void> {
     throw new StoreError(
       `the local log ${log.name} differs from its segments in remote storage, and the broker cannot ` +
         `correct the difference now: ${why}`,
+      { isLocal: log.repair.damage === null },
     );
   }
   await stored.discard(
@@ -85,7 +86,7 @@ export async function continueBehindStore(parts: Reconciliation): Promise<void> 
   const { latestEpoch } = log.epochs;
   if (endOffset <= log.logEndOffset) return;
   if (!parts.isLeader() || log.isBusy) {
-    throw new StoreError(`this broker may no longer be the leader of ${log.name}`);
+    throw new StoreError(`this broker may no longer be the leader of ${log.name}`, { isLocal: true });
   }
   await log.truncateFullyAndStartAt(endOffset);
   log.beginEpoch(latestEpoch);

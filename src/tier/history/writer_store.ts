@@ -12,6 +12,7 @@ import { DecodeError } from "../../core/errors.ts";
 import { toHex } from "../../core/bytes/hex.ts";
 import type { Logger } from "../../core/logger.ts";
 import { isRecovery, NO_TERM, numberOfTerm } from "../../core/store_terms.ts";
+import { NODE_GRACE_MS } from "../../core/warning_limiter.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { contentOf, type ObjectContent, type ObjectStore, StoreError } from "../store/object_store.ts";
 import { StoreLayer } from "../store/store_layer.ts";
@@ -75,6 +76,9 @@ export class WriterStore extends StoreLayer implements StoreRights {
   /** The last controller term in which this process held the write lease. */
   #claimedTerm = NO_TERM;
   #hasRival = false;
+  /** Since when every check has found a lease that this node may not take, and how many different ones. */
+  #foreignSinceMs = Infinity;
+  #foreignRenewals = 0;
   #checking: Promise<void> | null = null;
   #isReleased = false;
 
@@ -91,15 +95,30 @@ export class WriterStore extends StoreLayer implements StoreRights {
     const isOld = this.#nowMs - this.#checkedMs > 2 * this.#parts.renewalMs();
     if (isOld || this.#checkedTerm !== this.history.current) await this.check();
     if (this.#own !== null && !this.#isReleased) return;
+    if (this.#isReleased) throw new NotWriterError("this node is stopping", { isLocal: true });
+    if (!this.#isOtherClusterCertain) {
+      throw new NotWriterError("the write lease is from another controller term than this node's metadata", {
+        isLocal: true,
+      });
+    }
     throw new NotWriterError(
-      this.#isReleased
-        ? "this node is stopping"
-        : this.#hasRival
+      this.#hasRival
         ? "another cluster with the same id writes there (one was restored or rebuilt from the other), " +
           "so this cluster only reads"
         : "another cluster with the same id wrote there last, so this cluster only reads until the " +
           "other one has stopped",
     );
+  }
+
+  /**
+   * Whether the lease really belongs to another cluster. After a controller failover, the nodes of one cluster learn the
+   * new term at different times, so each may briefly find a lease that it does not recognize.
+   */
+  get #isOtherClusterCertain(): boolean {
+    const isRestored = this.#parts.isCopy || this.history.terms.slice(-2).some(isRecovery);
+    if (isRestored && this.#claimedTerm === NO_TERM) return true;
+    const graceMs = NODE_GRACE_MS + this.#parts.renewalMs();
+    return this.#foreignRenewals >= LEASE_RENEWALS || this.#checkedMs - this.#foreignSinceMs >= graceMs;
   }
 
   mayRemove(key: string): boolean {
@@ -131,6 +150,7 @@ export class WriterStore extends StoreLayer implements StoreRights {
       throw new StoreError(
         `cannot remove ${key}: the cluster that previously used this remote storage may still need the ` +
           "object",
+        { isLocal: this.#own?.state === "tentative" },
       );
     }
   }
@@ -160,13 +180,16 @@ export class WriterStore extends StoreLayer implements StoreRights {
     if (this.#isReleased) return;
     const beganMs = this.#nowMs;
     const claim = await this.#read();
-    if (!this.#parts.isInTouch()) throw new StoreError("this node has lost contact with its cluster");
+    if (!this.#parts.isInTouch()) {
+      throw new StoreError("this node has lost contact with its cluster", { isLocal: true });
+    }
     const { history } = this;
     this.#slowestRenewalMs = Math.max(this.#slowestRenewalMs, claim?.renewalMs ?? 0, this.#parts.renewalMs());
     const isRenewed = claim !== null && claim.renewal !== this.#seen?.renewal;
     const isOwn = claim !== null && lastTermOf(claim) === history.current && claim.state !== "released";
     const decision = isOwn ? this.#continued(claim) : this.#decide(claim, history, isRenewed);
     if (isRenewed) this.#seen = { renewal: claim.renewal, sinceMs: this.#nowMs };
+    if (isRenewed && decision === null) this.#foreignRenewals++;
     // Records the lease holder before the renewal, because the renewal fails if the store is full. This node must still
     // know that it holds the lease, so that it may remove objects to free space.
     if (isOwn || decision === null) this.#onChecked(isOwn ? claim : null, { beganMs, history });
@@ -181,7 +204,9 @@ export class WriterStore extends StoreLayer implements StoreRights {
     this.#tentativeSinceMs = own?.state === "tentative"
       ? Math.min(this.#tentativeSinceMs, this.#nowMs)
       : Infinity;
+    this.#foreignSinceMs = own === null ? Math.min(this.#foreignSinceMs, beganMs) : Infinity;
     if (own === null) return;
+    this.#foreignRenewals = 0;
     this.#claimedTerm = history.current;
     this.#hasRival = false;
   }

@@ -13,6 +13,7 @@ import { topicIdOfFolder } from "../catalogue/object_keys.ts";
 import {
   contentOf,
   hasObject,
+  isLocalError,
   type ListOptions,
   type ObjectContent,
   type ObjectRange,
@@ -50,7 +51,7 @@ export interface MarkedStoreParts {
   readonly clusterId: string;
   readonly note: StoreNote;
   /** Returns the reason why this node must not create the cluster marker; null if it may. */
-  readonly whyNotMark: () => string | null;
+  readonly whyNotMark: () => Pick<StoreError, "message" | "isLocal"> | null;
   /** Called when this node finds its cluster's marker object in the store for the first time. */
   readonly onNoted: () => void;
 }
@@ -117,7 +118,7 @@ export class MarkedStore extends StoreLayer {
       else await (this.#checking ??= this.#findMark().finally(() => this.#checking = null));
     } catch (error) {
       if (!(error instanceof StoreError || error instanceof DiskError)) throw error;
-      throw new StoreError(`${action}: ${error.message}`);
+      throw new StoreError(`${action}: ${error.message}`, { isLocal: isLocalError(error) });
     }
     this.#isFound = true;
   }
@@ -131,7 +132,8 @@ export class MarkedStore extends StoreLayer {
       if (objection !== null) {
         throw new StoreError(
           `the remote storage ${url} has no object ${this.#mark} (the marker of this cluster), and ` +
-            `this node cannot create it: ${objection}`,
+            `this node cannot create it: ${objection.message}`,
+          { isLocal: objection.isLocal },
         );
       }
       await this.#leaveMark();

@@ -11,11 +11,22 @@ export class StoreError extends Error {
   override readonly name = "StoreError";
   /** True if the object does not exist, so that a retry will not help. */
   readonly isMissing: boolean;
+  /**
+   * True if the cause is this node's own state, which passes by itself: the node is starting or stopping, was paused, or is
+   * no longer the leader. The store has not failed, so callers retry without a warning.
+   */
+  readonly isLocal: boolean;
 
-  constructor(message: string, options: { readonly isMissing?: boolean } = {}) {
+  constructor(message: string, options: { readonly isMissing?: boolean; readonly isLocal?: boolean } = {}) {
     super(message);
     this.isMissing = options.isMissing ?? false;
+    this.isLocal = options.isLocal ?? false;
   }
+}
+
+/** See {@link StoreError.isLocal}. */
+export function isLocalError(error: unknown): boolean {
+  return error instanceof StoreError && error.isLocal;
 }
 
 /** An object's bytes differ from those that were stored. */

@@ -11,7 +11,6 @@
 import type { Broker } from "../../../broker/broker.ts";
 import type { GroupRunner } from "../../../broker/groups/group_runner.ts";
 import type { BrokerConfig } from "../../../config/broker_config.ts";
-import { messageOf } from "../../../core/errors.ts";
 import type { Logger } from "../../../core/logger.ts";
 import { isAlive, type MetadataImage } from "../../../metadata/image.ts";
 import type { Platform, Timer } from "../../../platform/platform.ts";
@@ -22,6 +21,7 @@ import { endsFolder, metadataFolder, positionsFolder, schemasFolder } from "../.
 import { StoredVersions } from "../../backup/stored_versions.ts";
 import type { StoreRights } from "../../history/store_rights.ts";
 import { contentOf, type ObjectStore, StoreError } from "../../store/object_store.ts";
+import { type StoreWarning, storeWarning } from "../../store/store_warnings.ts";
 import { encodePositions } from "./group_positions.ts";
 import { isChanged, publicRecords } from "./public_metadata.ts";
 import { readWholeLog } from "./whole_log.ts";
@@ -51,13 +51,13 @@ export class StoreBackup {
   #schemasEnd = 0;
   readonly #positions = new WeakMap<GroupRunner, CopiedPositions>();
   #ends = "";
-  /** The error message of the last backup; null if it succeeded. */
-  #reason: string | null = null;
+  readonly #warning: StoreWarning;
   #timer: Timer;
   #isStopped = false;
 
   constructor(parts: StoreBackupParts) {
     this.#parts = parts;
+    this.#warning = storeWarning(parts, "failed to back up metadata and group offsets to remote storage");
     this.#metadata = new StoredVersions(parts, metadataFolder(parts.clusterId));
     this.#schemas = new StoredVersions(parts, schemasFolder(parts.clusterId));
     this.#timer = this.#copyLater();
@@ -78,7 +78,7 @@ export class StoreBackup {
   }
 
   async #copy(): Promise<void> {
-    const { logger, broker, rights } = this.#parts;
+    const { broker, rights } = this.#parts;
     try {
       await rights.confirm();
       await this.#copyMetadata();
@@ -87,17 +87,10 @@ export class StoreBackup {
       }
       await this.#copySchemas();
       await this.#copyEnds();
-      if (this.#reason !== null) {
-        logger.info("the backup of metadata and group offsets to remote storage works again");
-      }
-      this.#reason = null;
+      this.#warning.onSuccess("the backup of metadata and group offsets to remote storage works again");
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
-      const reason = messageOf(error);
-      if (reason !== this.#reason) {
-        logger.warn("failed to back up metadata and group offsets to remote storage", { reason });
-      }
-      this.#reason = reason;
+      if (!this.#isStopped) this.#warning.onFailure(error);
     }
   }
 
