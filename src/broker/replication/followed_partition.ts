@@ -48,6 +48,8 @@ export class FollowedPartition {
   isFull = false;
   /** Whether the next fetch has had to wait for the disk. */
   isDiskBehind = false;
+  /** Whether the log ended before the leader's high watermark at the last response, or may do so before the first. */
+  isBehind: boolean;
   /** How many more fetches must bring records before the partition is forwarded. A single one is not worth a flow. */
   fetchesToWait = 1;
   /** Failures since the last success. */
@@ -64,6 +66,7 @@ export class FollowedPartition {
     this.partition = partition;
     this.leaderEpoch = partition.leaderEpoch;
     this.isCompared = partition.state.isr.includes(partition.localId);
+    this.isBehind = !this.isCompared;
   }
 
   /** Whether the log must be compared with the leader's before it takes records. An empty log has nothing to compare. */
@@ -84,9 +87,18 @@ export class FollowedPartition {
   /** Returns the replication quotas that apply to this replica while it is catching up (KIP-73). */
   quotas({ follower, rebalance }: ReplicationQuotas): readonly ByteQuota[] {
     const { settings, state, localId } = this.partition;
-    const isNew = state.addingReplicas.includes(localId) && !state.isr.includes(localId);
+    if (state.isr.includes(localId)) return [];
+    const isNew = state.addingReplicas.includes(localId);
     if (settings.throttled.follower) return isNew ? [follower, rebalance] : [follower];
     return isNew ? [rebalance] : [];
+  }
+
+  /**
+   * How long the next fetch must wait for a throttle; ask again after that time. A replica that has caught up does not
+   * wait, because the leader is about to add it to the ISR.
+   */
+  throttleMs(quotas: ReplicationQuotas): number {
+    return this.isBehind ? Math.max(0, ...this.quotas(quotas).map(({ waitMs }) => waitMs)) : 0;
   }
 
   /** The leader epoch of the last local record. The leader uses it to detect diverging logs. */
@@ -112,6 +124,7 @@ export class FollowedPartition {
       partition.onReplicated(records.length);
     }
     partition.onLeaderHighWatermark(highWatermark);
+    this.isBehind = log.logEndOffset < highWatermark;
     // With a record of this epoch, the log has all that earlier leaders have committed.
     if (!log.integrity.isEndProven && log.epochs.latestEpoch === this.leaderEpoch) {
       if (log.logEndOffset >= highWatermark && !log.isShort) log.repair.onEndProven();

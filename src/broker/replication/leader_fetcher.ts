@@ -85,6 +85,8 @@ export class LeaderFetcher {
   readonly #warnings: WarningLimiter;
   #backoff: Timer | null = null;
   #closed = false;
+  /** Whether the response that is being handled has used up a quota. */
+  #hasExceededQuota = false;
 
   constructor(parts: LeaderFetcherParts) {
     this.#parts = parts;
@@ -306,7 +308,17 @@ export class LeaderFetcher {
         else this.#requests.onChanged(followed);
       }
     }
+    if (this.#hasExceededQuota) this.#holdThrottled();
     this.#pump();
+  }
+
+  /** A quota is shared, so it also holds back the partitions that got nothing in this response. */
+  #holdThrottled(): void {
+    this.#hasExceededQuota = false;
+    for (const followed of this.#ready()) {
+      const waitMs = followed.throttleMs(this.#parts.quotas);
+      if (waitMs > 0) this.#resume(followed, waitMs);
+    }
   }
 
   #onRefused(connection: ClientConnection, errorCode: number): void {
@@ -350,16 +362,17 @@ export class LeaderFetcher {
     }
   }
 
-  /** Fetches the next records. The fetch waits for a disk that is behind, and for the throttle of a replica out of sync. */
-  #askOn(followed: FollowedPartition, { records, highWatermark }: FetchedData): void {
+  /** Charges the received records to the quotas, and fetches the next ones as soon as the disk has caught up. */
+  #askOn(followed: FollowedPartition, { records }: FetchedData): void {
     const bytes = records?.length ?? 0;
-    const isBehind = followed.partition.log.logEndOffset < highWatermark;
-    const throttlesMs = isBehind ? followed.quotas(this.#parts.quotas).map((one) => one.take(bytes)) : [];
+    const { isBehind } = followed;
+    for (const quota of followed.quotas(this.#parts.quotas)) {
+      if (quota.take(bytes) > 0) this.#hasExceededQuota = true;
+    }
     // A replica that catches up must not crowd out those in sync.
     const diskMs = followed.partition.log.active.diskDelayMs(isBehind ? "producer" : "follower");
     followed.isDiskBehind = diskMs > 0;
-    const waitMs = Math.max(diskMs, ...throttlesMs);
-    if (waitMs > 0) this.#resume(followed, waitMs);
+    if (diskMs > 0) this.#resume(followed, diskMs);
     else if (bytes > 0 && !isBehind && this.#handOver(followed)) this.#hold(followed);
     else if (followed.partition.needsFlush) this.#repairs.flush(followed);
     else this.#requests.onChanged(followed);
@@ -383,7 +396,7 @@ export class LeaderFetcher {
     this.#link.drop(followed);
     if (delayMs > 0) {
       this.#hold(followed);
-      this.#parts.connection.timers.after(delayMs, () => this.#resume(followed, 0));
+      this.#parts.connection.timers.after(delayMs, () => this.#resume(followed, 0, { skipsComparison }));
       return;
     }
     const { log, role } = followed.partition;
@@ -394,6 +407,8 @@ export class LeaderFetcher {
     if (followed.needsComparison && !skipsComparison) {
       return void this.#comparisons.compare(followed, { isAccepted: false });
     }
+    const throttleMs = followed.throttleMs(this.#parts.quotas);
+    if (throttleMs > 0) return this.#resume(followed, throttleMs, { skipsComparison });
     followed.isFull = !this.#parts.hasRoom(followed.partition);
     if (!followed.isReady) this.#readyCount++;
     followed.isReady = true;
