@@ -10,7 +10,6 @@
  */
 
 import { addedReplicas, balanceSteps, type PartitionMove } from "../../placement/balance_plan.ts";
-import type { NodeId } from "../../core/ids.ts";
 import { WarningLimiter } from "../../core/warning_limiter.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import { brokerConfigs, type MetadataImage, type PartitionImage } from "../../metadata/image.ts";
@@ -22,6 +21,7 @@ import { balanceInput, mayReceive, moveRecord } from "./balance_view.ts";
 import { DiskLimits } from "./disk_limits.ts";
 import { lossesOfMove } from "./move_loss.ts";
 import type { UpkeepTask } from "./task.ts";
+import type { NewBrokers } from "./new_brokers.ts";
 
 /** How often a new rebalance plan is computed if `rebalance.mode=always`, in milliseconds. */
 const CHECK_MS = 300_000;
@@ -37,6 +37,7 @@ const MAX_REORDERED = 1_000;
 
 export class Rebalancer implements UpkeepTask {
   readonly #controller: ControllerContext;
+  readonly #newBrokers: NewBrokers;
   /** Whether a new plan is needed. */
   #isWanted = false;
   /** Whether the brokers were already asked to report partition sizes and traffic for the next plan. */
@@ -46,7 +47,8 @@ export class Rebalancer implements UpkeepTask {
   /** The warnings about the current plan, so that each is logged once and not for every partition. */
   readonly #warnings: WarningLimiter;
 
-  constructor(controller: ControllerContext) {
+  constructor(controller: ControllerContext, newBrokers: NewBrokers) {
+    this.#newBrokers = newBrokers;
     this.#controller = controller;
     this.#warnings = new WarningLimiter({ clock: controller.platform.clock, logger: controller.logger });
   }
@@ -62,7 +64,8 @@ export class Rebalancer implements UpkeepTask {
   onChange(change: MetadataChange, image: MetadataImage, before: MetadataImage): number | null {
     if (this.#mode(image) === "off") return null;
     for (const id of change.brokers) {
-      if (hasJoinedOrGone(id, image, before)) this.#isWanted = true;
+      const hasLeft = before.brokers.has(id) && !image.brokers.has(id);
+      if (hasLeft || this.#newBrokers.justJoined.has(id)) this.#isWanted = true;
     }
     if (change.brokers.size > 0 && (this.#isWanted || this.#plan !== null)) {
       // Discards the current plan, because the brokers have changed since it was made.
@@ -182,31 +185,22 @@ export class Rebalancer implements UpkeepTask {
   /**
    * Whether a broker has joined or left the cluster. This controller may have missed the event because it was not
    * active yet. So it looks for two signs in the metadata:
-   * - A broker without replicas has probably just joined.
+   * - A new broker has no replicas yet.
    * - An unregistered broker that still has replicas has left.
    */
   #hasReason(): boolean {
     if (this.#isWanted) return true;
     const { image } = this.#controller.quorum;
     const view = new ClusterView(image, this.#controller.config);
-    const partitions = partitionsOf(image);
-    const used = new Set(partitions.flatMap(({ replicas }) => replicas));
+    const used = new Set(partitionsOf(image).flatMap(({ replicas }) => replicas));
     if ([...used].some((id) => !image.brokers.has(id))) return true;
     const able = [...image.brokers.values()].filter((broker) => mayReceive(view, broker));
-    return partitions.length >= image.brokers.size && able.some(({ id }) => !used.has(id));
+    return able.some(({ id }) => !used.has(id) && this.#newBrokers.awaitingShare.has(id));
   }
 
   #mode(image: MetadataImage): string {
     return brokerConfigs(image).get("rebalance.mode") ?? this.#controller.config.get("rebalance.mode");
   }
-}
-
-/** Returns whether broker `id` has just joined (it was unfenced and has no replicas) or has just been unregistered. */
-function hasJoinedOrGone(id: NodeId, image: MetadataImage, before: MetadataImage): boolean {
-  const [old, now] = [before.brokers.get(id), image.brokers.get(id)];
-  if (now === undefined) return old !== undefined;
-  return !now.fenced && (old?.fenced ?? true) &&
-    !partitionsOf(image).some(({ replicas }) => replicas.includes(id));
 }
 
 function partitionsOf({ topics }: MetadataImage): PartitionImage[] {

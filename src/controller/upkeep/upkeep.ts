@@ -1,6 +1,6 @@
 /** All background tasks of the active controller. */
 
-import { emptyImage, type MetadataImage } from "../../metadata/image.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import type { ControllerContext } from "../context.ts";
 import { expiredTokens } from "./expired_tokens.ts";
@@ -12,18 +12,21 @@ import { Rebalancer } from "./rebalancer.ts";
 import { TaskRunner } from "./task.ts";
 import { uncleanElections } from "./unclean_elections.ts";
 import { VoterSeats } from "./voter_seats.ts";
+import { NewBrokers } from "./new_brokers.ts";
 
 export class Upkeep {
   readonly #runners: readonly TaskRunner[];
-  #before: MetadataImage = emptyImage("");
+  readonly #newBrokers = new NewBrokers();
+  #before: MetadataImage;
   #isActive = false;
 
   constructor(controller: ControllerContext) {
+    this.#before = controller.quorum.image;
     this.#runners = [
       leaderBalance(controller),
       uncleanElections(controller),
       internalTopics(controller),
-      new Rebalancer(controller),
+      new Rebalancer(controller, this.#newBrokers),
       idleRecords(controller),
       expiredTokens(controller),
       kraftUpgrade(controller),
@@ -43,9 +46,10 @@ export class Upkeep {
   }
 
   onImage(image: MetadataImage, change: MetadataChange): void {
-    if (!this.#isActive) return;
     const before = this.#before;
     this.#before = image;
+    this.#newBrokers.onChange(change, image, before);
+    if (!this.#isActive) return;
     for (const runner of this.#runners) runner.onChange(change, image, before);
   }
 }

@@ -1,0 +1,37 @@
+/**
+ * Tracks the brokers that have joined a cluster that already had partitions, and so are owed a share of them. A founding
+ * broker is not one of them, and neither is a broker that restarts without replicas.
+ *
+ * Standby controllers track them too, so that a controller failover does not lose a join.
+ */
+
+import type { NodeId } from "../../core/ids.ts";
+import { sum } from "../../core/collections/lists.ts";
+import type { MetadataChange } from "../../metadata/change.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+
+export class NewBrokers {
+  /** The brokers that have joined with the last change of the metadata. */
+  readonly justJoined = new Set<NodeId>();
+  /** The brokers that have had no replica since they joined, although there were enough partitions for all. */
+  readonly awaitingShare = new Set<NodeId>();
+  /** The brokers that have registered for the first time, until they are unfenced. */
+  readonly #starting = new Set<NodeId>();
+
+  onChange(change: MetadataChange, image: MetadataImage, before: MetadataImage): void {
+    this.justJoined.clear();
+    for (const id of change.brokers) {
+      if (!before.brokers.has(id)) this.#starting.add(id);
+      if (image.brokers.get(id)?.fenced !== false || !this.#starting.delete(id)) continue;
+      const count = sum([...before.topics.byId.values()].map(({ partitions }) => partitions.length));
+      if (count > 0) this.justJoined.add(id);
+      if (count >= image.brokers.size) this.awaitingShare.add(id);
+    }
+    if (this.awaitingShare.size === 0) return;
+    for (const { after, partitions } of change.topics.values()) {
+      for (const index of partitions) {
+        for (const id of after?.partitions[index]?.replicas ?? []) this.awaitingShare.delete(id);
+      }
+    }
+  }
+}
