@@ -43,10 +43,11 @@ export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage)
     autoJoin: config.get("controller.quorum.auto.join.enable") ||
       isNamed && !config.statics.has("controller.quorum.auto.join.enable"),
     // A controller that was removed from the cluster never joins automatically. The limits on the number of voters do
-    // not apply to a controller in the configured voter list.
-    mayJoin: (voters) =>
+    // not apply to a controller in the configured voter list. A voter with a new disk takes its own place again.
+    mayJoin: (voters, hasReplacedDisk) =>
       !isRemoved(image(), meta.nodeId) &&
-      (isNamed || areRolesSet || mayJoin(image(), voters, meta.nodeId)),
+      (isNamed || areRolesSet || hasReplacedDisk && voters.length % 2 === 0 ||
+        mayJoin(image(), voters, meta.nodeId)),
     bootstrapServerIds: servers.map((_, index) => (FIRST_BOOTSTRAP_ID - index) as NodeId),
     electionTimeoutMs: config.get("controller.quorum.election.timeout.ms"),
     fetchTimeoutMs,

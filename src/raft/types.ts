@@ -147,7 +147,7 @@ export interface RaftConfig {
   /**
    * Whether this node may automatically join the given voter set now. If the function is absent, joining is allowed.
    */
-  readonly mayJoin?: (voters: readonly Voter[]) => boolean;
+  readonly mayJoin?: (voters: readonly Voter[], hasReplacedDisk: boolean) => boolean;
   /**
    * The negative ids that the driver assigns to controller.quorum.bootstrap.servers. Raft queries these servers while
    * it knows no leader.

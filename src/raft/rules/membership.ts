@@ -38,6 +38,9 @@ import { keyText, sameReplica } from "../state/voters.ts";
 type ChangeRequest = AddVoterRequest | RemoveVoterRequest | UpdateVoterRequest | UpgradeKRaftVersionRequest;
 type Refusal = readonly [errorCode: number, message: string];
 
+/** How long a voter with a new disk may take to join again, in fetch timeouts. */
+const REPLACEMENT_TIMEOUTS = 15;
+
 /** Starts a change of the voter set or of kraft.version, or responds with an error. */
 export function handleChangeVoter(replica: Replica, token: number, request: ChangeRequest): void {
   const leader = replica.state;
@@ -50,6 +53,7 @@ export function handleChangeVoter(replica: Replica, token: number, request: Chan
   if (request.type === "updateVoter" && isUnchanged(replica, request.voter)) {
     return replica.reply(token, { type: "updateVoter", ...replica.leaderInfo(NONE), errorMessage: null });
   }
+  if (request.type === "removeVoter") noteReplacement(replica, leader, request.voterKey);
   leader.change = {
     kind: request.type,
     token,
@@ -59,6 +63,37 @@ export function handleChangeVoter(replica: Replica, token: number, request: Chan
       (request.type === "updateVoter" ? replica.config.requestTimeoutMs : Math.max(0, request.timeoutMs)),
     offset: null,
   };
+}
+
+/** Keeps the place of a removed voter for the same node, if that node is fetching with a new disk. */
+function noteReplacement(replica: Replica, leader: LeaderState, removed: ReplicaKey): void {
+  const successor = fetchingAs(replica, leader, removed).find(({ reportedKey }) =>
+    !sameReplica(reportedKey, removed)
+  );
+  if (successor === undefined) return;
+  const untilMs = replica.nowMs + REPLACEMENT_TIMEOUTS * replica.config.fetchTimeoutMs;
+  leader.replacement = { key: successor.reportedKey, untilMs };
+}
+
+/** Refuses only automatic joins, which are the requests that do not wait for their commit (KIP-1186). */
+function replacementRefusal(
+  replica: Replica,
+  { replacement }: LeaderState,
+  request: AddVoterRequest,
+): Refusal | null {
+  if (replacement === undefined || request.ackWhenCommitted || replica.nowMs >= replacement.untilMs) {
+    return null;
+  }
+  const { id } = replacement.key;
+  if (id === request.voter.id || replica.voters.voter(id) !== undefined) return null;
+  return [REQUEST_TIMED_OUT, `Node ${id} is rejoining the voters with a new disk.`];
+}
+
+/** The replicas with this node id that have fetched recently. */
+function fetchingAs(replica: Replica, leader: LeaderState, { id }: ReplicaKey): Progress[] {
+  return [...leader.replicas.values()].filter(({ key, lastFetchMs }) =>
+    key.id === id && lastFetchMs >= 0 && replica.nowMs - lastFetchMs < replica.config.fetchTimeoutMs
+  );
 }
 
 function voterOf(replica: Replica, request: ChangeRequest): Voter | null {
@@ -84,7 +119,9 @@ function membershipRefusal(replica: Replica, leader: LeaderState, request: Chang
   if (leader.change !== null || replica.voters.latest.offset >= replica.highWatermark) {
     return [REQUEST_TIMED_OUT, "Another voter change is in progress."];
   }
-  if (request.type === "addVoter") return addRefusal(replica, request.voter);
+  if (request.type === "addVoter") {
+    return addRefusal(replica, request.voter) ?? replacementRefusal(replica, leader, request);
+  }
   if (request.type === "upgradeKRaftVersion") return upgradeRefusal(replica, leader, request.kraftVersion);
   const key = request.type === "removeVoter" ? request.voterKey : request.voter;
   if (!replica.voters.includes(key)) return [VOTER_NOT_FOUND, `${keyText(key)} is not a voter.`];
@@ -110,11 +147,7 @@ function addRefusal(replica: Replica, voter: Voter): Refusal | null {
  */
 function removeRefusal(replica: Replica, leader: LeaderState, key: ReplicaKey): Refusal | null {
   if (replica.voters.voters.length === 1) return [INVALID_REQUEST, "The last voter cannot be removed."];
-  const isHeard = ({ lastFetchMs }: Progress) =>
-    lastFetchMs >= 0 && replica.nowMs - lastFetchMs < replica.config.fetchTimeoutMs;
-  const ofNode = [...leader.replicas.values()].filter((progress) =>
-    progress.key.id === key.id && isHeard(progress)
-  );
+  const ofNode = fetchingAs(replica, leader, key);
   const isLocal = key.id === replica.localKey.id;
   const isAlive = isLocal || ofNode.some((progress) => sameReplica(progress.reportedKey, key));
   const hasRival = ofNode.some((progress) =>

@@ -59,8 +59,11 @@ function upkeepRequest(replica: Replica, state: FollowerState): RaftRequest | nu
     config.autoJoin !== true || replica.hasJoined || !isCaughtUp || replica.voters.kraftVersion.version < 1
   ) return null;
   const timeoutMs = config.requestTimeoutMs;
-  if (entry !== undefined) return { type: "removeVoter", voterKey: keyOf(entry), timeoutMs };
-  if (config.mayJoin?.(replica.voters.voters) === false) return null;
+  if (entry !== undefined) {
+    replica.hasReplacedDisk = true;
+    return { type: "removeVoter", voterKey: keyOf(entry), timeoutMs };
+  }
+  if (config.mayJoin?.(replica.voters.voters, replica.hasReplacedDisk) === false) return null;
   return { type: "addVoter", voter: localVoter(replica), timeoutMs, ackWhenCommitted: false };
 }
 

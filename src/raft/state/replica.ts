@@ -33,6 +33,8 @@ export class Replica {
   isClosed = false;
   /** Whether this replica has been a voter at any time since its start. */
   hasJoined = false;
+  /** Whether this node has found its id among the voters with the directory id of an earlier disk. */
+  hasReplacedDisk = false;
   /** Elections in a row that this replica has lost. */
   lostElections = 0;
   /**

@@ -83,6 +83,8 @@ export interface LeaderState {
   readonly replicas: Map<string, Progress>;
   voters: VoterProgress | null;
   readonly held: HeldFetches;
+  /** A node with a new disk whose old voter entry was removed. No other node joins in its place before `untilMs`. */
+  replacement?: { readonly key: ReplicaKey; readonly untilMs: number };
   /** The time at which to remove the observers that no longer fetch. */
   sweepAtMs: number;
   /**
