@@ -378,11 +378,17 @@ export class LogManager {
     const log = this.get(topic, partition);
     if (log === undefined) return null;
     this.futures.forget(log.name);
-    const { vanished, displaced } = this.#logs.directoryOf(log);
+    const { vanished } = this.#logs.directoryOf(log);
+    const saved = this.displacedBy(log);
     const target = this.#logs.setAside(log);
-    const saved = displaced.get(log) ?? this.#logs.unfitting.get(log);
-    if (isReplaced && saved !== undefined && hadRecords(saved)) vanished.set(log.name, saved);
+    if (isReplaced && saved !== undefined) vanished.set(log.name, saved);
     return target;
+  }
+
+  /** Returns the saved offsets of another log with records whose place `log` has taken, if there was one. */
+  displacedBy(log: PartitionLog) {
+    const saved = this.#logs.directoryOf(log).displaced.get(log) ?? this.#logs.unfitting.get(log);
+    return saved !== undefined && hadRecords(saved) ? saved : undefined;
   }
 
   /** Saves a checkpoint file of every directory. Throws DiskError. */

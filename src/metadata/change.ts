@@ -30,4 +30,6 @@ export interface MetadataChange {
   readonly producerIds: boolean;
   /** Whether ACLs, SCRAM credentials or delegation tokens changed. */
   readonly security: boolean;
+  /** Set if a snapshot has replaced the metadata. A topic is then only known to be absent, not to be deleted. */
+  readonly isFromSnapshot?: true;
 }

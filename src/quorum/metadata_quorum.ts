@@ -365,7 +365,7 @@ export class MetadataQuorum {
     this.#applied = image;
     this.#commits.restartAt(id.offset);
     this.#snapshotter.onCommitted(0, content.control);
-    this.#publish({ image, change: compareImages(before, image) });
+    this.#publish({ image, change: { ...compareImages(before, image), isFromSnapshot: true } });
   }
 
   #activateIfReady(): void {

@@ -49,6 +49,9 @@ export class MetadataPublisher {
   onImage(image: MetadataImage, change: MetadataChange): void {
     if (this.#behind === null) return this.#apply(image, change);
     this.#behind = image;
+    for (const { id, after } of change.topics.values()) {
+      if (after === null && !change.isFromSnapshot) this.#options.context.replicas.deletedTopics.add(id);
+    }
     this.catchUp();
   }
 

@@ -115,6 +115,8 @@ export class ReplicaManager {
   readonly quotas: ReplicationQuotas;
   /** The logs of all partitions, with their directories. */
   readonly logs: LogManager;
+  /** The topics whose deletion this broker has read in the metadata log while it was starting. */
+  readonly deletedTopics = new Set<Uuid>();
   readonly #parts: ReplicaManagerParts;
   readonly #byName = new Map<string, HostedTopic>();
   readonly #byId = new Map<Uuid, HostedTopic>();
@@ -290,9 +292,9 @@ export class ReplicaManager {
   }
 
   /**
-   * Renames stray logs, which are logs that the metadata does not assign to this broker. Usually their topics were
-   * deleted while this broker was down. As in Kafka, stray logs are kept on disk, because the metadata might belong to
-   * another cluster.
+   * Renames stray logs, which are logs that the metadata does not assign to this broker. As in Kafka, they are
+   * kept on disk, because the metadata might be from a backup or another cluster. Only a log whose topic has a recorded
+   * deletion is deleted.
    */
   setStraysAside(): void {
     this.#knowsStrays = true;
@@ -306,7 +308,7 @@ export class ReplicaManager {
     if (this.awaitedDirectory(partition.topic, partition.partition) !== undefined) return;
     if (this.#leaveLate(log, partition)) return;
     try {
-      this.#setAside(partition.topic, partition.partition);
+      this.#discard(partition.topic, partition.partition);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       this.#parts.logger.error(
@@ -333,7 +335,10 @@ export class ReplicaManager {
     return true;
   }
 
-  #setAside(topic: string, partition: number, { isReplaced = false } = {}): void {
+  #discard(topic: string, partition: number, { isReplaced = false } = {}): void {
+    const log = this.logs.get(topic, partition)!;
+    const isDeleted = log.topicId !== null && this.deletedTopics.has(log.topicId);
+    if (isDeleted && this.logs.displacedBy(log) === undefined) return this.logs.delete(topic, partition);
     const directory = this.logs.setAside(topic, partition, { isReplaced });
     const name = `${topic}-${partition}`;
     this.#parts.logger.warn(
@@ -462,7 +467,7 @@ export class ReplicaManager {
       // Moves an existing log aside if it has another topic id. The log of a deleted topic must not become the data of
       // a new topic with the same name (KIP-516).
       if (existing !== undefined && existing.topicId !== null && !namesTopic(existing.topicId, id)) {
-        this.#setAside(name, index, { isReplaced: true });
+        this.#discard(name, index, { isReplaced: true });
       }
       const config = logConfigOf(hosted.config);
       if (logs.awaitedDirectory(name, index) !== undefined) {
