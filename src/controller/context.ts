@@ -51,6 +51,8 @@ export interface WriteOptions {
   readonly what?: string;
   /** For changes of topics and configs: whether to wait until the brokers have applied the records. */
   readonly awaitsBrokers?: boolean;
+  /** True if the plan writes no records, so that a timeout leaves no doubt about the result. */
+  readonly validateOnly?: boolean;
 }
 
 interface ControllerParts
@@ -113,7 +115,7 @@ export class ControllerContext {
    */
   async write<T>(
     plan: (at: PlanPoint) => Plan<T> | Refusal | PlainSteps<Plan<T> | Refusal>,
-    { timeoutMs, what = "controller", awaitsBrokers = false }: WriteOptions = {},
+    { timeoutMs, what = "controller", awaitsBrokers = false, validateOnly = false }: WriteOptions = {},
   ): Promise<Outcome<T>> {
     if (!this.isActive && !(await this.isActiveSoon())) return NOT_CONTROLLER;
     let planned: Plan<T> | Refusal | undefined;
@@ -133,7 +135,7 @@ export class ControllerContext {
       const { timers } = this.platform;
       const outcome =
         await (timeoutMs === undefined ? appended : within(timers, Math.max(0, timeoutMs), appended));
-      if (outcome === null) return TIMED_OUT;
+      if (outcome === null) return validateOnly ? VALIDATION_TIMED_OUT : TIMED_OUT;
       if (outcome.ok) {
         if (isRefusal(planned!)) return planned;
         const { records, result } = planned!;
@@ -197,4 +199,8 @@ const ACTIVATION_MS = 1_000;
 const TIMED_OUT: Refusal = refuse(
   ErrorCode.REQUEST_TIMED_OUT,
   "The change was not committed in time; it may still be committed later.",
+);
+const VALIDATION_TIMED_OUT: Refusal = refuse(
+  ErrorCode.REQUEST_TIMED_OUT,
+  "The request was not validated in time; nothing was changed.",
 );

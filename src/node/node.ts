@@ -37,7 +37,7 @@ import { type GossipPart, startGossip } from "./gossip_part.ts";
 import { NodeHttp } from "./http/node_http.ts";
 import { tellIdleConfigs, tellLostNames } from "./idle_configs.ts";
 import { NodeContext, type NodeOptions, type Undo } from "./node_context.ts";
-import { PeerListener, QuorumPart, tellRemoval } from "./quorum_part.ts";
+import { PeerListener, QuorumPart } from "./quorum_part.ts";
 import { writeNotes } from "../data_dir/node_notes.ts";
 import { restoreMetas } from "../data_dir/restore_metas.ts";
 import { keepsControllerLocal } from "./listeners/local_controller.ts";
@@ -188,7 +188,6 @@ export class Node {
     // The metadata log holds credentials and secret configs. Its parent may be a volume that others must reach.
     platform.disk.makePrivate?.(`${directory}/${METADATA_TOPIC}-0`);
     closeRevokedConnections(context, quorum.member.quorum, [listeners.server, quorum.server]);
-    tellRemoval(quorum.member, id, logger);
     const broker = isBroker
       ? await BrokerPart.open(context, { config, directories, metas, listeners, joins }, quorum)
       : null;

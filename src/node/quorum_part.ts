@@ -18,6 +18,7 @@ import { recallCluster } from "./membership/cluster_recall.ts";
 import type { ClusterSearchOptions } from "./membership/cluster_search.ts";
 import { LeaderWatch } from "./membership/leader_watch.ts";
 import type { Membership } from "./membership/membership.ts";
+import { watchRemoval } from "./membership/removal_watch.ts";
 import {
   bindController,
   type ConfiguredListener,
@@ -27,9 +28,6 @@ import {
 import { DRAIN_MS, type NodeContext, supportedFeatures } from "./node_context.ts";
 import { interBrokerListener } from "./login/peer_login.ts";
 import { QuorumMember } from "./quorum_member.ts";
-import type { NodeId } from "../core/ids.ts";
-import type { Logger } from "../core/logger.ts";
-import { isRemoved } from "../metadata/removed_nodes.ts";
 
 /** The in-process controller listener of a combined node. Only the node's own broker can reach it. */
 const IN_PROCESS_LISTENER = "IN_PROCESS";
@@ -91,6 +89,7 @@ export class QuorumPart {
   readonly #listener: PeerListener;
   readonly #transport: PeerTransport;
   readonly #watch: LeaderWatch;
+  readonly #unwatchRemoval: () => void;
 
   private constructor(parts: {
     readonly member: QuorumMember;
@@ -98,6 +97,7 @@ export class QuorumPart {
     readonly transport: PeerTransport;
     readonly gossipKeys: GossipKeys | null;
     readonly watch: LeaderWatch;
+    readonly unwatchRemoval: () => void;
   }) {
     this.member = parts.member;
     this.gossipKeys = parts.gossipKeys;
@@ -105,6 +105,7 @@ export class QuorumPart {
     this.#listener = parts.listener;
     this.#transport = parts.transport;
     this.#watch = parts.watch;
+    this.#unwatchRemoval = parts.unwatchRemoval;
   }
 
   /** Opens the metadata log. No requests are sent or handled until {@link start} is called. */
@@ -140,7 +141,9 @@ export class QuorumPart {
         recallCluster({ quorum: member.quorum, nodeId, search, listener: interBrokerListener(config) }),
     });
     context.onFailure(() => watch.stop());
-    return new QuorumPart({ member, listener, transport, gossipKeys, watch });
+    const unwatchRemoval = watchRemoval(member.quorum, { ...platform, id: nodeId, logger });
+    context.onFailure(unwatchRemoval);
+    return new QuorumPart({ member, listener, transport, gossipKeys, watch, unwatchRemoval });
   }
 
   /**
@@ -167,6 +170,7 @@ export class QuorumPart {
    */
   async stop(): Promise<void> {
     this.#watch.stop();
+    this.#unwatchRemoval();
     await this.member.shutdown(HANDOVER_MS);
     await this.#listener.server.stop(DRAIN_MS);
     this.#transport.close();
@@ -183,22 +187,4 @@ export class QuorumPart {
       server.serve(IN_PROCESS_LISTENER, apis, { unlimited: true, principal: NODE });
     }
   }
-}
-
-/**
- * Logs a warning whenever the metadata shows that this node was removed from the cluster. The warning tells the
- * operator how to add the node again.
- */
-export function tellRemoval(member: QuorumMember, id: NodeId, logger: Logger): void {
-  let wasRemoved = false;
-  const look = (image: QuorumMember["quorum"]["image"]) => {
-    const isOut = isRemoved(image, id);
-    if (isOut && !wasRemoved) {
-      const help = `stop it, start it with --join HOST:PORT, or run "sluice cluster remove ${id} --cancel"`;
-      logger.warn("this node was removed from its cluster and is waiting to be admitted again", { help });
-    }
-    wasRemoved = isOut;
-  };
-  look(member.quorum.image);
-  member.quorum.onImage(look);
 }

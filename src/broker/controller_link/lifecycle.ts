@@ -340,6 +340,8 @@ export class BrokerLifecycle {
           this.#complain(
             "this broker is no longer part of the cluster",
             "it was removed from the cluster; you can stop it",
+            // The node itself warns of a recorded removal, if it lasts.
+            this.#isKeptOut ? "info" : "warn",
           );
           return heartbeatIntervalMs;
         }

@@ -423,7 +423,7 @@ export class Partition {
     log.raiseLogStartOffset(offset);
     this.#onExpired();
     const message = `deleted ${rangeText(range)}, as an earlier leader did while this replica was away`;
-    log.context.report({ kind: "repaired", log: log.name, message });
+    log.context.report({ kind: "extended", log: log.name, message });
   }
 
   /**

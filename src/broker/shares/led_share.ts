@@ -24,6 +24,7 @@ import type { ShareConfig } from "./share_config.ts";
 import { ShareReader, type ShareReaderParts } from "./share_reads.ts";
 import { isUnavailable } from "./state_client.ts";
 import { isUninitialized, readState } from "./state_read.ts";
+import { summarizeOffsets } from "./offset_summary.ts";
 
 /** The parts of the broker that a share partition uses. */
 export interface ShareServices extends DeadLetterParts, ShareReaderParts {
@@ -452,12 +453,11 @@ export class LedShare {
     shares.counters.givenUp += sum(givenUp.map(({ first, last }) => last - first + 1));
     const outcome = config.hasDeadLetters ? "they become dead letters" : "they are dropped";
     for (const [why, ranges] of Map.groupBy(givenUp, whyGivenUp)) {
-      const offsets = ranges.map(({ first, last }) => first === last ? first : `${first}-${last}`).join(",");
       logger.warn(`a share group gave up on records; ${outcome}`, {
         group,
         topic,
         partition,
-        offsets,
+        ...summarizeOffsets(ranges),
         reason: why,
       });
     }

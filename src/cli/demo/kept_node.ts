@@ -9,9 +9,10 @@ import { within } from "../../platform/time/within.ts";
 import { readyIn } from "../../node/ready.ts";
 import type { KeeperWord } from "./demo_node.ts";
 import { type PlannedNode, SETTINGS_VARIABLE } from "./node_settings.ts";
+import { CommandError } from "../exit.ts";
 
 /** How long a node may take to start, and to stop, in milliseconds. */
-const START_MS = 30_000;
+const START_MS = 120_000;
 const STOP_MS = 20_000;
 /** The number of recent log lines that are kept to explain why the node exited. */
 const KEPT_LINES = 20;
@@ -53,10 +54,13 @@ export class KeptNode {
     return this.isReady && !this.isIsolated && !this.isFrozen;
   }
 
-  /** Starts the node; resolves when it serves. Throws an `Error` with the end of its log when the start fails. */
+  /** Starts the node; resolves when it serves. Throws `CommandError` with the end of its log when the start fails. */
   async start(): Promise<void> {
     const { process, platform } = this.#parts;
-    const environment = { [SETTINGS_VARIABLE]: JSON.stringify(this.#plan.settings) };
+    const environment = {
+      [SETTINGS_VARIABLE]: JSON.stringify(this.#plan.settings),
+      SLUICE_STATE_DIR: this.#plan.stateDirectory,
+    };
     const child = this.#child = process.startAgain(["demo"], environment);
     this.#log = [];
     const ready = Promise.withResolvers<"ready">();
@@ -78,9 +82,9 @@ export class KeptNode {
     if (this.isReady) return;
     await supervisor.kill();
     const why = outcome === null
-      ? `took longer than ${START_MS / 1_000} s`
+      ? `took longer than ${START_MS / 1_000} s; if the machine is busy, try "--brokers 1"`
       : `ended with ${await child.ended}`;
-    throw new Error([`node ${this.id} failed to start: it ${why}`, ...this.#log].join("\n"));
+    throw new CommandError([`node ${this.id} failed to start: it ${why}`, ...this.#log]);
   }
 
   /** Stops the node gracefully, and kills it after a timeout. */

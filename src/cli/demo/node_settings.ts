@@ -26,6 +26,8 @@ export interface PlannedNode {
   readonly settings: DemoNodeSettings;
   readonly client: Address;
   readonly http: Address;
+  /** Where the stream application keeps its stores, instead of the home directory. */
+  readonly stateDirectory: string;
 }
 
 /**
@@ -103,6 +105,7 @@ export function planNodes(
       "log.dirs": `${directory}/node-${id}`,
       "http.listen": `${HOST}:${http.port}`,
     };
-    return { settings: { id, configs, peerPorts: [peerPort, controllerPort] }, client, http };
+    const settings = { id, configs, peerPorts: [peerPort, controllerPort] };
+    return { settings, client, http, stateDirectory: `${directory}/state-${id}` };
   });
 }

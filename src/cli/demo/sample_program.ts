@@ -6,6 +6,7 @@ import type { Http } from "../../platform/http.ts";
 import type { Address } from "../../platform/network/network.ts";
 import { deployment, type Program } from "../../stream/deploy/programs.ts";
 import { createProgramTopics, storePrograms } from "../../stream/deploy/topic.ts";
+import { CommandError } from "../exit.ts";
 
 /** The name of the program, and of the topic that it writes. */
 export const REVENUE = "revenue";
@@ -57,7 +58,7 @@ export async function deploySampleProgram(
     }),
   );
   const answer = await response.text();
-  if (!response.ok) throw new Error(`cannot register the sample schema: ${answer}`);
+  if (!response.ok) throw new CommandError(`cannot register the sample schema: ${answer}`);
   await createProgramTopics(cluster, replicas);
   await storePrograms(cluster, deployment(REVENUE, PROGRAM, FLAGS));
 }

@@ -48,10 +48,11 @@ export interface LoadedConfig {
 }
 
 /** Environment variables that begin with SLUICE_ but are not broker configs. */
-const otherVariables = new Set([
-  ...["SLUICE_BOOTSTRAP", "SLUICE_CLIENT_CONFIG", "SLUICE_CONFIG", "SLUICE_CONTEXT", "SLUICE_DEBUG"],
-  ...["SLUICE_IMAGE", "SLUICE_NEW_PASSWORD", "SLUICE_PASSWORD", "SLUICE_REGISTRY"],
-]);
+const otherVariables =
+  /^SLUICE_(BOOTSTRAP|(CLIENT_)?CONFIG|CONTEXT|DEBUG|IMAGE|(NEW_)?PASSWORD|REGISTRY|STATE_DIR)$/;
+/** Variables that `sluice work` sets for the command of a job. */
+const jobVariables =
+  /^SLUICE_(TOPIC|PARTITION|OFFSET|TIMESTAMP|KEY(_BASE64)?|TOMBSTONE|HEADER_.+|DELIVERY_COUNT|JOB_ID)$/;
 /** Variables that Kubernetes sets for a service named sluice. */
 const kubernetesVariable = /^SLUICE_(.+_)?(SERVICE_(HOST|PORT)|PORT)(_.+)?$/;
 
@@ -173,11 +174,11 @@ function environmentEntries(environment: NonNullable<ConfigSources["environment"
   const entries: [string, string][] = [];
   const configNames = new Map(Object.keys(brokerTable).map((name) => [environmentName(name), name]));
   for (const [variable, text] of Object.entries(environment)) {
-    if (!variable.startsWith("SLUICE_") || text === undefined || otherVariables.has(variable)) continue;
+    if (!variable.startsWith("SLUICE_") || text === undefined || otherVariables.test(variable)) continue;
     const name = configNames.get(variable);
     if (name !== undefined) {
       entries.push([name, text]);
-    } else if (!kubernetesVariable.test(variable)) {
+    } else if (!kubernetesVariable.test(variable) && !jobVariables.test(variable)) {
       const suggestion = nearest(variable, configNames.keys());
       const hint = suggestion === null ? "" : `; did you mean ${suggestion}?`;
       warnings.push(`environment variable ${variable}: unknown config${hint}`);

@@ -47,8 +47,13 @@ export function createTopicsHandler(controller: ControllerContext): Handler {
       }
       return { records: request.validateOnly ? [] : records, result: topics };
     };
-    const { timeoutMs } = request;
-    const outcome = await controller.write(plan, { timeoutMs, what: createTopics.name, awaitsBrokers: true });
+    const { timeoutMs, validateOnly } = request;
+    const outcome = await controller.write(plan, {
+      timeoutMs,
+      validateOnly,
+      what: createTopics.name,
+      awaitsBrokers: true,
+    });
     if (isRefusal(outcome)) {
       return {
         throttleTimeMs: quota.throttleTimeMs,

@@ -48,6 +48,7 @@ export function createPartitionsHandler(controller: ControllerContext): Handler 
     };
     const outcome = await controller.write(plan, {
       timeoutMs,
+      validateOnly,
       what: createPartitions.name,
       awaitsBrokers: true,
     });

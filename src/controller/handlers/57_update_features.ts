@@ -75,7 +75,7 @@ async function write(
       records.push(planned);
     }
     return { records: isTrial ? [] : records, result: null };
-  }, { timeoutMs });
+  }, { timeoutMs, validateOnly: isTrial });
   return isRefusal(outcome) ? outcome : null;
 }
 

@@ -42,8 +42,9 @@ export function brokerRegistrationHandler(controller: ControllerContext): Handle
       if (outcome.errorCode !== ErrorCode.NOT_CONTROLLER) {
         // Nodes that join at the same time ask for the same id, and the second takes the next one.
         const isRace = request.joins && outcome.errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION;
-        // A request whose sender has given up or exited needs no action either.
-        const level = isRace || connection.closed ? "info" : "warn";
+        // A request whose sender has exited needs no action either, and a removed node warns by itself.
+        const isRemovedNode = outcome.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED;
+        const level = isRace || isRemovedNode || connection.closed ? "info" : "warn";
         const fields = { broker: id, reason: outcome.message };
         warnings.warn("rejected the registration of a broker", fields, { key: String(id), level });
       }

@@ -1,0 +1,47 @@
+/** Tells the operator that this node is still running although it was removed from the cluster. */
+
+import type { NodeId } from "../../core/ids.ts";
+import type { Logger } from "../../core/logger.ts";
+import { WarningLimiter } from "../../core/warning_limiter.ts";
+import { isRemoved } from "../../metadata/removed_nodes.ts";
+import type { Platform, Timer } from "../../platform/platform.ts";
+import { every } from "../../platform/time/every.ts";
+import type { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
+
+/** The first line waits this long, because a starting node may replay a removal that was cancelled later. */
+const CHECK_MS = 1_000;
+/** The operator who has removed a node gets this long to stop or readmit it. */
+const WARN_AFTER_MS = 60_000;
+const MESSAGE = "this node was removed from its cluster and is waiting to be admitted again";
+
+/** Returns a function that stops watching. */
+export function watchRemoval(
+  quorum: MetadataQuorum,
+  parts: Pick<Platform, "clock" | "timers"> & { readonly id: NodeId; readonly logger: Logger },
+): () => void {
+  const { id, timers } = parts;
+  const help = `stop it, start it with --join HOST:PORT, or run "sluice cluster remove ${id} --cancel"`;
+  const notices = new WarningLimiter(parts);
+  const warnings = new WarningLimiter(parts, { afterMs: WARN_AFTER_MS });
+  let timer: Timer | null = null;
+  const report = () => {
+    notices.warn(MESSAGE, { help }, { level: "info" });
+    warnings.warn(MESSAGE, { help });
+  };
+  const check = () => {
+    if (isRemoved(quorum.image, id)) {
+      timer ??= every(timers, CHECK_MS, report);
+      return;
+    }
+    timer?.cancel();
+    timer = null;
+    notices.clear();
+    warnings.reset();
+  };
+  check();
+  const unwatch = quorum.onImage(check);
+  return () => {
+    unwatch();
+    timer?.cancel();
+  };
+}
