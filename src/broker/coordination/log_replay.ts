@@ -9,6 +9,13 @@ import { BatchCursor } from "../../records/batch.ts";
 import { RecordCursor } from "../../records/record.ts";
 
 /**
+ * The least work between two yields, about a millisecond of CPU time. Time slices are measured by the clock, so on a busy
+ * machine one may end after a single step. With a step for each batch, clients would wait for thousands of event-loop
+ * iterations.
+ */
+const STEP_BYTES = 32 * 1024;
+
+/**
  * Calls `visit` for every batch of a log, including transaction markers. Throws if the log cannot be read.
  *
  * Records above the high watermark are replayed too, because a new leader may not know the true high watermark yet.
@@ -17,6 +24,7 @@ import { RecordCursor } from "../../records/record.ts";
 export function* replayLog(log: PartitionLog, visit: (batch: BatchCursor) => void): Steps<void> {
   const endOffset = log.logEndOffset;
   let offset = log.logStartOffset;
+  let stepBytes = 0;
   while (offset < endOffset) {
     const bytes = yield* waitFor(readSlice(log, offset, endOffset));
     if (bytes.length === 0) break;
@@ -25,6 +33,9 @@ export function* replayLog(log: PartitionLog, visit: (batch: BatchCursor) => voi
     while (batch.next()) {
       visit(batch);
       offset = batch.lastOffset + 1;
+      stepBytes += batch.sizeBytes;
+      if (stepBytes < STEP_BYTES) continue;
+      stepBytes = 0;
       yield;
     }
     if (offset === from) {

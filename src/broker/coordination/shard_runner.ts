@@ -97,6 +97,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
         what: `${topic}: load`,
         isStopped: () => this.#unloaded,
       });
+      const replayMs = Math.round(clock.monotonicMs() - startMs);
       // Waits until the log is committed. Uncommitted changes may be lost if this leader fails, so no client may see
       // them.
       const isCommitted = this.#unloaded || await partition.replicated(endOffset);
@@ -114,6 +115,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
           ...this.describe(),
           records,
           ms,
+          replayMs,
         });
       }
     } catch (error) {
