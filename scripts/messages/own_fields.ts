@@ -212,6 +212,26 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     'isSaturated: bool("2+", { tag: OWN_TAGS + 1 }),',
     "/** On request: the folders with logs that no partition uses. */",
     'strays: arrayOf(string, "2+", { optional: true, tag: OWN_TAGS + 9 }),',
+    "/** If the request sets `storage`: the replicas whose logs cannot be opened. */",
+    'unopened: array("2+", {',
+    '  topic: string("2+"),',
+    '  partition: int32("2+"),',
+    '  reason: string("2+"),',
+    "}, { optional: true, tag: OWN_TAGS + 2 }),",
+  ],
+  "AssignReplicasToDirsRequest.directories.topics.partitions": [
+    "/** Sluice extension: true if the replica is reported as lost because its log cannot be opened. */",
+    'isUnopened: bool("0+", { tag: OWN_TAGS }),',
+    "/** The current leader epoch if this replica has never had a log; otherwise -1. */",
+    'emptyInEpoch: int32("0+", { default: -1, tag: OWN_TAGS + 1 }),',
+  ],
+  ApiVersionsRequest: [
+    "/** Sluice extension: the client understands `unavailableReason`. */",
+    'acceptsReason: bool("3+", { tag: OWN_TAGS }),',
+  ],
+  ApiVersionsResponse: [
+    "/** Sluice extension: why the node does not serve clients yet; empty if it does. */",
+    'unavailableReason: string("3+", { default: "", tag: OWN_TAGS }),',
   ],
   DescribeLogDirsResponse: [
     "/** Sluice extension: the broker's time in Unix milliseconds if the request sets `storage`; otherwise 0. */",

@@ -53,7 +53,7 @@ import { DamagedReplicas } from "./repair/damaged_replicas.ts";
 import { untilUnneeded } from "./repair/moved_away.ts";
 import { OtherReplicas } from "./repair/other_replicas.ts";
 import { RestoredRecords } from "./repair/restored_records.ts";
-import { ReplicaManager } from "./replica/replica_manager.ts";
+import { ReplicaManager, type UnopenedReplica } from "./replica/replica_manager.ts";
 import { Replication } from "./replication/replication.ts";
 import { SchemaChecks } from "./produce/schema_checks.ts";
 import { type SharePeers, Shares } from "./shares/shares.ts";
@@ -211,10 +211,8 @@ export class Broker {
       broker: () => this.#self,
       image: () => metadata.image,
       find: (topic, index) => replicas.find(topic, index),
-      awaitedDirectory: (topic, index) =>
-        replicas.cannotOpen(topic, index)
-          ? LOST_DIRECTORY
-          : this.#idOf(replicas.awaitedDirectory(topic, index) ?? ""),
+      awaitedDirectory: (topic, index) => this.#idOf(replicas.awaitedDirectory(topic, index) ?? ""),
+      openFailure: (topic, index) => replicas.openFailure(topic, index),
       onKnown: ({ log }) => replicas.logs.futures.release(log.name),
       directoryOf: (partition) =>
         this.#damaged.isLost(partition) ? LOST_DIRECTORY : this.#idOf(replicas.directoryOf(partition)),
@@ -441,6 +439,11 @@ export class Broker {
   /** The partitions that this broker has a replica of. */
   partitions(): Iterable<Partition> {
     return this.#context.replicas.partitions();
+  }
+
+  /** The replicas of this broker that are offline because they have no open log. */
+  unopenedReplicas(): readonly UnopenedReplica[] {
+    return this.#context.replicas.unopened();
   }
 
   get groups(): GroupCoordinator {

@@ -42,6 +42,7 @@ export async function findingsOf(
     ...await singleReplicas(cluster, overview),
     ...records(dirs, overview),
     ...offlineLogs(dirs),
+    ...unopenedLogs(dirs),
     ...restoredLeaders(dirs),
     ...disks(dirs, overview),
     ...strays(dirs),
@@ -164,6 +165,16 @@ function offlineLogs(dirs: readonly LogDirDescription[]): Finding[] {
       detail:
         `the log on broker ${brokerId} is offline: ${storage.logFailure}; the broker tries to open it again`,
     }]
+  ).slice(0, MAX_NAMED_PARTITIONS);
+}
+
+function unopenedLogs(dirs: readonly LogDirDescription[]): Finding[] {
+  return dirs.flatMap(({ brokerId, unopened = [] }) =>
+    unopened.map(({ topic, partition, reason }): Finding => ({
+      status: "wrong",
+      check: `records of ${topic}-${partition}`,
+      detail: `broker ${brokerId} could not open its log: ${reason}`,
+    }))
   ).slice(0, MAX_NAMED_PARTITIONS);
 }
 

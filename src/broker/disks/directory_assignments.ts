@@ -14,6 +14,7 @@ import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import type { Uuid } from "../../core/ids.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import type { MetadataImage, TopicImage } from "../../metadata/image.ts";
+import { LOST_DIRECTORY } from "../../metadata/directories.ts";
 import type { Timers } from "../../platform/platform.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { assignReplicasToDirs } from "../../protocol/messages/73_assign_replicas_to_dirs.ts";
@@ -30,8 +31,10 @@ export interface DirectoryAssignmentsParts {
   readonly find: (topic: string, index: number) => Partition | undefined;
   /** The id of the directory that a partition's log is in. */
   readonly directoryOf: (partition: Partition) => Uuid | undefined;
-  /** The id of the offline directory that a replica has moved to, if only its old log is here; or the lost one. */
+  /** The id of the offline directory that a replica has moved to, if only its old log is here. */
   readonly awaitedDirectory: (topic: string, index: number) => Uuid | undefined;
+  /** Describes a replica whose log keeps failing to open; undefined for any other. */
+  readonly openFailure: (topic: string, index: number) => { readonly isNew: boolean } | undefined;
   /** Called when the metadata names the directory of a replica, or has no directory ids. */
   readonly onKnown: (partition: Partition) => void;
 }
@@ -44,6 +47,7 @@ interface Assignment {
   readonly topicId: Uuid;
   readonly index: number;
   readonly directory: Uuid;
+  readonly failure?: { readonly isUnopened: true; readonly emptyInEpoch: number };
 }
 
 export class DirectoryAssignments {
@@ -106,6 +110,19 @@ export class DirectoryAssignments {
     const partition = topic?.partitions[index];
     const at = partition?.replicas.indexOf(this.#parts.broker().id as never) ?? -1;
     if (topic === undefined || partition === undefined || at < 0) return null;
+    const failure = this.#parts.openFailure(topic.name, index);
+    if (failure !== undefined) {
+      const isAwaited = partition.leader < 0 &&
+        [...partition.isr, ...partition.elr].includes(partition.replicas[at]!);
+      const emptyInEpoch = failure.isNew && isAwaited ? partition.leaderEpoch : -1;
+      if (partition.directories[at] === LOST_DIRECTORY && emptyInEpoch < 0) return null;
+      return {
+        topicId: topic.id,
+        index,
+        directory: LOST_DIRECTORY,
+        failure: { isUnopened: true, emptyInEpoch },
+      };
+    }
     const here = this.#parts.find(topic.name, index);
     const directory = here === undefined
       ? this.#parts.awaitedDirectory(topic.name, index)
@@ -149,7 +166,7 @@ export class DirectoryAssignments {
       id,
       topics: [...Map.groupBy(inDirectory, ({ topicId }) => topicId)].map(([topicId, ofTopic]) => ({
         topicId,
-        partitions: ofTopic.map(({ index }) => ({ partitionIndex: index })),
+        partitions: ofTopic.map(({ index, failure }) => ({ partitionIndex: index, ...failure })),
       })),
     }));
     try {

@@ -51,6 +51,7 @@ export function describeLogDirsHandler(broker: BrokerContext): Handler {
       if (future !== undefined) note(future.directory, partition, describeFuture(partition.index, future));
       yield;
     }
+    const unopened = unopenedByDirectory(broker, request);
     const slow = broker.slowDirectories();
     return {
       errorCode: ErrorCode.NONE,
@@ -70,6 +71,7 @@ export function describeLogDirsHandler(broker: BrokerContext): Handler {
           isSaturated: broker.replicas.logs.directories.some(({ path, writeBack }) =>
             path === logDir && writeBack.isSaturated
           ),
+          unopened: unopened.get(logDir) ?? [],
           ...(request.strays && { strays: straysIn(broker, logDir) }),
         };
       }),
@@ -77,6 +79,18 @@ export function describeLogDirsHandler(broker: BrokerContext): Handler {
       build: request.storage ? BUILD : "",
     };
   }, { needs: broker.access.onCluster(ClusterRight.DESCRIBE) });
+}
+
+/** A log that was never created has no directory, so it is listed under the first one that works. */
+function unopenedByDirectory({ replicas }: BrokerContext, { storage, topics }: DescribeLogDirsRequest) {
+  const working = replicas.directories.filter((path) => !replicas.logs.failedDirectories.includes(path));
+  const found = new Map<string | undefined, { topic: string; partition: number; reason: string }[]>();
+  for (const { topic, partition, error } of storage && topics === null ? replicas.unopened() : []) {
+    if (error === null) continue;
+    const directory = working.find((path) => error.path.startsWith(`${path}/`)) ?? working[0];
+    addTo(found, directory, { topic, partition, reason: error.message });
+  }
+  return found;
 }
 
 function straysIn({ platform: { disk } }: BrokerContext, directory: string): string[] {

@@ -44,7 +44,7 @@ export const replicationMetrics: Metrics<BrokerView> = [
   }),
   gauge("sluice_broker_offline_replicas", {
     help: "Replicas on this broker whose log is offline.",
-    read: ({ totals }) => totals.offlineReplicas,
+    read: ({ totals, broker }) => totals.offlineReplicas + (broker?.replicas.unopened().length ?? 0),
     jmx: "kafka.server:type=ReplicaManager,name=OfflineReplicaCount",
   }),
   gauge("sluice_broker_damaged_replicas", {

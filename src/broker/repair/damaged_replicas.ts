@@ -84,7 +84,9 @@ export class DamagedReplicas {
     if (!this.#states.has(partition)) return false;
     const { state, localId, log } = partition;
     const isHeld = this.#isHeld(partition);
-    const isMarked = directoryOf(state, localId) === LOST_DIRECTORY;
+    // An eligible replica has the mark only because its log could not be opened. The partition is waiting for it.
+    const isMarked = directoryOf(state, localId) === LOST_DIRECTORY &&
+      ![...state.isr, ...state.elr].includes(localId);
     // A log that lacks only its last records needs no repair, because normal replication restores them. But the replica
     // must leave the ISR until it has caught up. Reporting the replica as lost makes the controller remove it from the
     // ISR.

@@ -99,8 +99,16 @@ interface Unopened {
   readonly state: PartitionImage;
   /** When opening first failed, in monotonic milliseconds; absent if the log is not retried. */
   readonly failedMs?: number;
-  /** Whether the failure has lasted, so that the other replicas should go on without this one. */
-  readonly isLost?: boolean;
+  /** Set once the failure has lasted, so that the other replicas should go on without this one. */
+  readonly error?: DiskError;
+  /** Whether this process has seen the replica being assigned, and has never had a log for it. */
+  readonly isNew?: boolean;
+}
+
+/** A replica that is offline because it has no open log. */
+export interface UnopenedReplica extends TopicPartition {
+  /** Why the log cannot be opened; null if its whole log directory is offline. */
+  readonly error: DiskError | null;
 }
 
 /** A log that still fails to open after this time, in milliseconds, is reported as lost. */
@@ -193,9 +201,24 @@ export class ReplicaManager {
       : undefined;
   }
 
-  /** Whether the log of a replica of this broker keeps failing to open. */
-  cannotOpen(topic: string, index: number): boolean {
-    return this.#byName.get(topic)?.unopened.get(index)?.isLost === true;
+  /** Describes a replica whose log keeps failing to open; undefined for any other. */
+  openFailure(topic: string, index: number): { readonly isNew: boolean } | undefined {
+    const unopened = this.#byName.get(topic)?.unopened.get(index);
+    return unopened?.error === undefined ? undefined : { isNew: unopened.isNew === true };
+  }
+
+  /** The replicas without an open log, except those that only wait for their check or for a first retry. */
+  unopened(): UnopenedReplica[] {
+    const { hasFailed, nodeId } = this.#parts;
+    const found: UnopenedReplica[] = [];
+    for (const { name: topic, unopened } of this.#byName.values()) {
+      for (const [partition, { state, error = null }] of unopened) {
+        const isOffline = error !== null || hasFailed(directoryOf(state, nodeId)) ||
+          this.awaitedDirectory(topic, partition) !== undefined;
+        if (isOffline) found.push({ topic, partition, error });
+      }
+    }
+    return found;
   }
 
   /** The clock that retention uses. */
@@ -457,8 +480,13 @@ export class ReplicaManager {
     const { logs, logger, nodeId, hasFailed } = this.#parts;
     const { name, id } = hosted;
     const before = hosted.unopened.get(index);
-    hosted.unopened.set(index, { state });
-    if (logs.unchecked.has(partitionDirectoryName(name, index))) return;
+    if (logs.unchecked.has(partitionDirectoryName(name, index))) {
+      return this.#awaitCheck(hosted, index, state);
+    }
+    const isNew = before === undefined
+      ? this.#knowsStrays && logs.get(name, index) === undefined
+      : before.isNew === true;
+    hosted.unopened.set(index, { state, isNew });
     try {
       const existing = logs.get(name, index);
       // The partition's log directory has failed, but its disk may come back. A new log in another directory would then
@@ -482,29 +510,49 @@ export class ReplicaManager {
       const partition = new Partition({ topic: name, topicId: id, index }, log, this.#context, start);
       hosted.partitions[index] = partition;
       hosted.unopened.delete(index);
-      if (before?.isLost) {
+      if (before?.error !== undefined) {
         logger.info("opened a partition that had failed", { topic: name, partition: index });
       }
       this.events.onRole(partition);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      this.#onOpenFailed(hosted, index, { ...before, state }, error);
+      this.#onOpenFailed(hosted, index, { ...before, state, isNew }, error);
     }
   }
 
-  /** Plans the next attempt. If the failure has lasted, tells the operator and the controller, once. */
-  #onOpenFailed(hosted: HostedTopic, index: number, unopened: Unopened, { code, message }: DiskError): void {
-    const { clock, timers, logger, onAwaiting } = this.#parts;
+  /** Waits for a log that needs recovery. The recovery has its own retries, and a failed disk is reported as a whole. */
+  #awaitCheck(hosted: HostedTopic, index: number, state: PartitionImage): void {
+    const { logs, nodeId, hasFailed } = this.#parts;
+    const before = hosted.unopened.get(index);
+    const error = logs.unchecked.failureOf(partitionDirectoryName(hosted.name, index));
+    if (error === undefined || hasFailed(directoryOf(state, nodeId))) hosted.unopened.set(index, { state });
+    else this.#reportOffline(hosted, index, { ...before, state }, error);
+  }
+
+  /** Plans the next attempt, and reports the failure if it has lasted. */
+  #onOpenFailed(hosted: HostedTopic, index: number, before: Unopened, error: DiskError): void {
+    const { clock, timers } = this.#parts;
     const nowMs = clock.monotonicMs();
-    const { state, failedMs = nowMs } = unopened;
+    const { failedMs = nowMs, ...rest } = before;
     // An I/O error gets no timer, because each attempt on a dying disk may block the process.
-    const isRetried = code !== "io";
-    const isLost = !isRetried || nowMs - failedMs >= LASTING_MS;
-    hosted.unopened.set(index, isRetried ? { state, failedMs, isLost } : { state, isLost });
-    const delayMs = isLost ? REOPEN_MS : FIRST_REOPEN_MS;
-    if (isRetried) this.#openAgain ??= timers.after(delayMs, () => this.#openFailed());
-    if (!isLost || unopened.isLost) return;
-    logger.error("could not open a partition", { topic: hosted.name, partition: index, reason: message });
+    if (error.code === "io") return this.#reportOffline(hosted, index, rest, error);
+    const hasLasted = before.error !== undefined || nowMs - failedMs >= LASTING_MS;
+    this.#openAgain ??= timers.after(hasLasted ? REOPEN_MS : FIRST_REOPEN_MS, () => this.#openFailed());
+    if (hasLasted) this.#reportOffline(hosted, index, { ...rest, failedMs }, error);
+    else hosted.unopened.set(index, { ...rest, failedMs });
+  }
+
+  /** Tells the operator once. The controller is told each time, because another replica may be able to lead by now. */
+  #reportOffline(hosted: HostedTopic, index: number, before: Unopened, error: DiskError): void {
+    const { logger, onAwaiting } = this.#parts;
+    hosted.unopened.set(index, { ...before, error });
+    if (before.error === undefined) {
+      logger.error("could not open a partition", {
+        topic: hosted.name,
+        partition: index,
+        reason: error.message,
+      });
+    }
     onAwaiting({ topicId: hosted.id, index });
   }
 

@@ -39,6 +39,9 @@ export class RoleDriver {
   /** The handover in progress: `ended` resolves when `end` is called. */
   #handover: { readonly ended: Promise<void>; readonly end: () => void } | null = null;
 
+  /** Since when the replica is elected but does not serve, on the monotonic clock; Infinity at any other time. */
+  #waitingSinceMs = Infinity;
+
   constructor(owner: RoleOwner, context: RoleContext) {
     this.#owner = owner;
     this.#context = context;
@@ -51,6 +54,11 @@ export class RoleDriver {
   /** Whether the replica is the partition's leader, even if it does not serve at the moment. */
   get isElected(): boolean {
     return isElected(steadyRoleOf(this.#role));
+  }
+
+  /** Whether the replica was elected, and has not served for longer than a handover may take. */
+  get isOverdue(): boolean {
+    return this.#context.clock.monotonicMs() - this.#waitingSinceMs > HANDOVER_MS;
   }
 
   /** Whether the log is being truncated, which blocks appends. */
@@ -185,6 +193,9 @@ export class RoleDriver {
   #step(event: RoleEvent): void {
     const { role, effects } = this.#next(event);
     this.#role = role;
+    this.#waitingSinceMs = this.isElected && role.name !== "leading"
+      ? Math.min(this.#waitingSinceMs, this.#context.clock.monotonicMs())
+      : Infinity;
     if (effects.includes("beginHandover")) {
       const { promise, resolve } = Promise.withResolvers<void>();
       const timer = this.#context.timers.after(HANDOVER_MS, () => this.endHandover());

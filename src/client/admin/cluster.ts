@@ -117,6 +117,8 @@ export interface LogDirDescription {
   readonly isCordoned: boolean;
   /** The folders with logs that no partition uses. Set only if the option `strays` was given. */
   readonly strays?: readonly string[];
+  /** Present if logs cannot be opened, and the option `storage` was given for all partitions. */
+  readonly unopened?: readonly (TopicPartition & { readonly reason: string })[];
   readonly replicas: readonly ReplicaSize[];
   /** Replicas that are being copied here from other directories of the broker (KIP-113). */
   readonly futures: readonly ReplicaSize[];
@@ -221,6 +223,7 @@ async function logDirsOf(
       isSlow,
       ...(result.isSaturated && { isSaturated: true }),
       isCordoned,
+      ...(result.unopened?.length ? { unopened: result.unopened } : {}),
       ...(request.strays && { strays: result.strays ?? [] }),
       replicas: found.filter(({ isFuture }) => !isFuture).map(({ replica }) => replica),
       futures: found.filter(({ isFuture }) => isFuture).map(({ replica }) => replica),

@@ -1,6 +1,9 @@
 /**
  * AssignReplicasToDirs (73), version 0: a broker reports the log directory of each replica (KIP-858). When a directory
  * fails, the controller then knows which partitions need a new leader. Replicas in an offline directory leave the ISR.
+ *
+ * A replica whose log cannot be opened is offline even if it is the last one in the ISR. It stays eligible, and the
+ * partition waits for it, unless it has never had a log: then nothing was committed, and any replica may lead.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -16,9 +19,12 @@ import { ClusterRight } from "../../security/acl/rights.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
 import type { ClusterView } from "../partitions/cluster_view.ts";
 import type { ControllerContext, PlanPoint } from "../context.ts";
-import { isDirectoryOnline, LOST_DIRECTORY } from "../../metadata/directories.ts";
+import { directoryOf, isDirectoryOnline, LOST_DIRECTORY } from "../../metadata/directories.ts";
 import { isRefusal, refuse } from "../outcome.ts";
 import { partitionChange } from "../partitions/partition_change.ts";
+
+type ReportedReplica =
+  AssignReplicasToDirsRequest["directories"][number]["topics"][number]["partitions"][number];
 
 export function assignReplicasToDirsHandler(controller: ControllerContext): Handler {
   return handler(assignReplicasToDirs, async (request) => {
@@ -42,9 +48,10 @@ function plan({ view, image }: PlanPoint, request: AssignReplicasToDirsRequest) 
     id,
     topics: topics.map(({ topicId, partitions }) => ({
       topicId,
-      partitions: partitions.map(({ partitionIndex }) => {
+      partitions: partitions.map((reported) => {
+        const { partitionIndex } = reported;
         const change = assign(view, image.topics.byId.get(topicId), {
-          partitionIndex,
+          ...reported,
           broker,
           directory: id,
         });
@@ -64,8 +71,7 @@ function plan({ view, image }: PlanPoint, request: AssignReplicasToDirsRequest) 
 function assign(
   view: ClusterView,
   topic: TopicImage | undefined,
-  { partitionIndex, broker, directory }: {
-    readonly partitionIndex: number;
+  { partitionIndex, isUnopened, emptyInEpoch, broker, directory }: ReportedReplica & {
     readonly broker: BrokerImage;
     readonly directory: Uuid;
   },
@@ -75,10 +81,23 @@ function assign(
   if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const at = partition.replicas.indexOf(broker.id);
   if (at < 0) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-  // The last in-sync replica may not be marked as lost. It stays in the ISR and repairs its own log. Without it, the
-  // partition would have no leader until an eligible leader replica (ELR) comes online, which may take a long time.
-  const isNeeded = (partition.isr.length > 0 ? partition.isr : partition.elr).every((id) => id === broker.id);
-  if (directory === LOST_DIRECTORY && isNeeded) return ErrorCode.INELIGIBLE_REPLICA;
+  const eligible = partition.isr.length > 0 ? partition.isr : partition.elr;
+  const isLost = directory === LOST_DIRECTORY;
+  // The epoch shows that the request is not an old one, from before the replica created its log and led.
+  if (
+    isLost && eligible.includes(broker.id) && partition.leader < 0 && emptyInEpoch === partition.leaderEpoch
+  ) {
+    const successor = partition.replicas.find((id) => id !== broker.id && view.isOnline(id, partition));
+    if (successor !== undefined) {
+      const target = { isr: [successor], uncleanShutdown: [broker.id] };
+      return partitionChange(partition, target, view.partition(topic, partitionIndex));
+    }
+  }
+  // The last in-sync replica may not be marked as lost while its log is open. It stays in the ISR and repairs its own
+  // log. Without it, the partition would have no leader until an eligible leader replica (ELR) comes online, which may
+  // take a long time.
+  const isNeeded = eligible.every((id) => id === broker.id);
+  if (isLost && isNeeded && !(isUnopened && eligible.length > 0)) return ErrorCode.INELIGIBLE_REPLICA;
   // Detects a replica that was recreated empty, because its former disk is lost or not mounted. Such a replica must not
   // become the leader of a leaderless partition.
   //
@@ -87,10 +106,12 @@ function assign(
   // when the broker registered without that disk.
   const isReplaced = !isDirectoryOnline(broker, partition.directories[at] ?? directory) &&
     !(view.isElrEnabled && [...partition.isr, ...partition.elr].includes(broker.id));
-  // A repaired replica comes back if it led last and nobody else is eligible, because the election waits for it.
+  // A repaired replica comes back if it led last and nobody else is eligible, because the election waits for it. While
+  // an eligible replica cannot open its log, any of them comes back, because it may have to take that one's place.
   const isAwaited = partition.directories[at] === LOST_DIRECTORY &&
-    partition.lastKnownElr.includes(broker.id) &&
-    partition.isr.length + partition.elr.length === 0;
+    (eligible.length === 0
+      ? partition.lastKnownElr.includes(broker.id)
+      : eligible.some((id) => directoryOf(partition, id) === LOST_DIRECTORY));
   if (isReplaced && partition.leader < 0 && !isAwaited) return ErrorCode.INELIGIBLE_REPLICA;
   const directories = partition.directories.with(at, directory);
   const isOnline = isDirectoryOnline(broker, directory);
@@ -102,7 +123,7 @@ function assign(
       directories,
       isr: isOnline ? partition.isr : partition.isr.filter((id) => id !== broker.id),
       // A lost log cannot be recovered, so the replica also stops being an eligible leader.
-      ...(directory === LOST_DIRECTORY ? { uncleanShutdown: [broker.id] } : {}),
+      ...(isLost && !isNeeded ? { uncleanShutdown: [broker.id] } : {}),
     },
     view.partition(topic, partitionIndex, mayLead),
   );

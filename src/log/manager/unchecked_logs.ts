@@ -31,6 +31,8 @@ interface Unchecked {
   readonly bytes: number;
   /** True while the log waits for a retry, after too many open files or a full disk. */
   isResting: boolean;
+  /** The last error, and how many attempts have failed. */
+  failure?: { readonly error: DiskError; readonly attempts: number };
   /** True if the log's partition has been deleted. */
   isDeleted: boolean;
 }
@@ -44,7 +46,7 @@ const PROGRESS_INTERVAL_MS = 10_000;
 export class UncheckedLogs {
   /**
    * Called when a log leaves the recovery queue, because it was opened or deleted, or because its disk failed. If the
-   * log was opened, this call follows its registration synchronously.
+   * log was opened, this call follows its registration synchronously. Also called when a retry has failed.
    */
   onSettled: (partition: TopicPartition) => void = () => {};
   /** Called when every log has either been opened or failed with a disk error. */
@@ -77,6 +79,12 @@ export class UncheckedLogs {
   /** Returns true if a log called `name` exists but is not open. No new log may be created with that name. */
   has(name: string): boolean {
     return this.#logs.has(name) || this.#lost.has(name);
+  }
+
+  /** Returns why a log cannot be recovered. A transient error counts only once a retry has failed too. */
+  failureOf(name: string): DiskError | undefined {
+    const failure = (this.#logs.get(name) ?? this.#lost.get(name))?.failure;
+    return failure?.error.isPassing && failure.attempts === 1 ? undefined : failure?.error;
   }
 
   /** Moves a log to the front of the recovery queue. Returns false if the log is not waiting for recovery. */
@@ -227,8 +235,10 @@ export class UncheckedLogs {
 
   #onFailed(one: Unchecked, error: DiskError): void {
     if (this.#isStopped) return;
+    one.failure = { error, attempts: (one.failure?.attempts ?? 0) + 1 };
     if (error.isPassing) {
       one.isResting = true;
+      if (one.failure.attempts > 1) this.onSettled(one.found);
       this.#parts.scheduler.after(RETRY_MS, () => {
         one.isResting = false;
         this.#checkNext();

@@ -5,17 +5,24 @@ import type { HealthCheck, HealthSource } from "../../http/health/source.ts";
 import { rangeText } from "../../log/offset_range.ts";
 import type { Clock } from "../../platform/platform.ts";
 import type { ShownBroker, ShownNode } from "./parts.ts";
+import type { Partition } from "../../broker/replica/partition.ts";
 
-/** The maximum number of damaged ranges that a health check lists. `sluice doctor` lists all of them. */
+/** The maximum number of problems that a health check lists. `sluice doctor` lists all of them. */
 const MAX_NAMED = 20;
 
+type CheckedBroker = Pick<ShownBroker, "broker">;
+
+interface CheckedNode extends Pick<ShownNode, "id" | "config" | "quorum" | "controller"> {
+  readonly serving: CheckedBroker | null;
+}
+
 export class NodeHealth implements HealthSource {
-  readonly #node: ShownNode;
+  readonly #node: CheckedNode;
   readonly #clock: Clock;
   /** Set when the node begins to stop. */
   isStopping = false;
 
-  constructor(node: ShownNode, clock: Clock) {
+  constructor(node: CheckedNode, clock: Clock) {
     this.#node = node;
     this.#clock = clock;
   }
@@ -31,6 +38,7 @@ export class NodeHealth implements HealthSource {
         logs(serving),
         replicas(serving),
         records(serving),
+        partitions(serving),
       ]),
       this.#quorum(),
     ];
@@ -55,7 +63,7 @@ export class NodeHealth implements HealthSource {
     return check("metadata", missing <= 0, detail);
   }
 
-  #registration({ broker }: ShownBroker): HealthCheck {
+  #registration({ broker }: CheckedBroker): HealthCheck {
     const { id, config } = this.#node;
     const name = "registration";
     if (broker.epoch < 0) return check(name, false, "The broker is not registered with the controller.");
@@ -109,7 +117,7 @@ export class NodeHealth implements HealthSource {
  * Checks the log directories and their free space. The node is unready only if all directories have failed or all are
  * full.
  */
-function storage({ broker }: ShownBroker): HealthCheck[] {
+function storage({ broker }: CheckedBroker): HealthCheck[] {
   const disks = broker.metrics.directories();
   const failed = disks.filter((disk) => !disk.isOnline).map((disk) => disk.path);
   const full = disks.filter((disk) => disk.isFull).map((disk) => disk.path);
@@ -137,7 +145,7 @@ function storage({ broker }: ShownBroker): HealthCheck[] {
  * In a cluster, a broker is not ready until this check passes, so a rolling restart waits for the recovery. A
  * standalone broker is ready at once, and serves each partition as soon as it is recovered.
  */
-function logs({ broker }: ShownBroker): HealthCheck {
+function logs({ broker }: CheckedBroker): HealthCheck {
   const unchecked = broker.metrics.directories().reduce((sum, disk) => sum + disk.uncheckedLogs, 0);
   const detail = unchecked === 0
     ? "No log waits for a check after an unclean shutdown."
@@ -149,7 +157,7 @@ function logs({ broker }: ShownBroker): HealthCheck {
  * Checks that the broker's replicas have caught up since its start. Until then a rolling restart must not stop another
  * broker. A replica that falls behind later does not make the broker unready.
  */
-function replicas({ broker }: ShownBroker): HealthCheck {
+function replicas({ broker }: CheckedBroker): HealthCheck {
   const behind = [...broker.partitions()].filter(({ isCatchingUp }) => isCatchingUp);
   const detail = behind.length === 0
     ? "No replica is catching up after the start."
@@ -158,18 +166,40 @@ function replicas({ broker }: ShownBroker): HealthCheck {
 }
 
 /** Checks for offline logs, and for damaged or lost records. The node stays ready, because it can serve the rest. */
-function records({ broker }: ShownBroker): HealthCheck {
+function records({ broker }: CheckedBroker): HealthCheck {
   const ranges = [...broker.partitions()].flatMap((partition) => [
     ...partition.log.offline === null ? [] : [`${partition.log.name} is offline`],
     ...reportedMissing(partition).map((range) =>
       `${partition.log.name} ${range.isLost ? "has lost" : "lacks"} ${rangeText(range)}`
     ),
   ]);
-  const more = ranges.length > MAX_NAMED ? `; and ${ranges.length - MAX_NAMED} more` : "";
-  const detail = ranges.length === 0
-    ? "No damage was found."
-    : `${ranges.slice(0, MAX_NAMED).join("; ")}${more}.`;
-  return { ...check("records", ranges.length === 0, detail), isNeededForReady: false };
+  const unopened = broker.unopenedReplicas().map(({ topic, partition }) =>
+    `${topic}-${partition} cannot be opened`
+  );
+  return listCheck("records", [...unopened, ...ranges], "No damage was found.");
+}
+
+/** Checks that the partitions of this broker accept writes. The node stays ready, because the cause may be elsewhere. */
+function partitions({ broker }: CheckedBroker): HealthCheck {
+  const problems = [...broker.partitions()].flatMap((partition) => {
+    const problem = writeProblem(partition);
+    return problem === null ? [] : `${partition.log.name} ${problem}`;
+  });
+  return listCheck("partitions", problems, "No partition lacks a leader or in-sync replicas for acks=all.");
+}
+
+function writeProblem({ state, role, isLeader, hasEnoughInSync, tier }: Partition): string | null {
+  if (state.leader < 0) return "has no leader";
+  if (role.isOverdue) return "is waiting for records of other replicas";
+  if (tier?.isEndUnknown && tier.sample.failure !== null) return "is waiting for remote storage";
+  return isLeader && !hasEnoughInSync ? "has too few in-sync replicas for acks=all" : null;
+}
+
+/** A check that is down while there are problems, and that readiness does not depend on. */
+function listCheck(name: string, problems: readonly string[], allClear: string): HealthCheck {
+  const more = problems.length > MAX_NAMED ? `; and ${problems.length - MAX_NAMED} more` : "";
+  const detail = problems.length === 0 ? allClear : `${problems.slice(0, MAX_NAMED).join("; ")}${more}.`;
+  return { ...check(name, problems.length === 0, detail), isNeededForReady: false };
 }
 
 function check(name: string, isUp: boolean, detail: string): HealthCheck {

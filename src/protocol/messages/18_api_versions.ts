@@ -15,6 +15,7 @@ import {
   int32,
   int64,
   message,
+  OWN_TAGS,
   string,
 } from "../schema.ts";
 
@@ -26,6 +27,8 @@ export const apiVersionsRequest = message("ApiVersionsRequest", {
     clientSoftwareVersion: string("3+", { default: "" }),
     clusterId: string("5+", { nullable: "5+", default: null }),
     nodeId: int32("5+", { default: -1 }),
+    /** Sluice extension: the client understands `unavailableReason`. */
+    acceptsReason: bool("3+", { tag: OWN_TAGS }),
   },
 });
 
@@ -52,6 +55,8 @@ export const apiVersionsResponse = message("ApiVersionsResponse", {
       minVersionLevel: int16("3+"),
     }, { optional: true, tag: 2 }),
     zkMigrationReady: bool("3+", { default: false, tag: 3 }),
+    /** Sluice extension: why the node does not serve clients yet; empty if it does. */
+    unavailableReason: string("3+", { default: "", tag: OWN_TAGS }),
   },
 });
 

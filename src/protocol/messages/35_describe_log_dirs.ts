@@ -85,6 +85,12 @@ export const describeLogDirsResponse = message("DescribeLogDirsResponse", {
       isSaturated: bool("2+", { tag: OWN_TAGS + 1 }),
       /** On request: the folders with logs that no partition uses. */
       strays: arrayOf(string, "2+", { optional: true, tag: OWN_TAGS + 9 }),
+      /** If the request sets `storage`: the replicas whose logs cannot be opened. */
+      unopened: array("2+", {
+        topic: string("2+"),
+        partition: int32("2+"),
+        reason: string("2+"),
+      }, { optional: true, tag: OWN_TAGS + 2 }),
     }),
     /** Sluice extension: the broker's time in Unix milliseconds if the request sets `storage`; otherwise 0. */
     clockMs: int64("2+", { tag: OWN_TAGS }),

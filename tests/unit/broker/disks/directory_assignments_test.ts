@@ -24,6 +24,7 @@ Deno.test("an upgrade that brings directories has all replicas reported, althoug
   };
   const assignments = new DirectoryAssignments({
     awaitedDirectory: () => undefined,
+    openFailure: () => undefined,
     onKnown: () => {},
     channel: channel as unknown as ControllerChannel,
     logger: silentLogger,

@@ -86,6 +86,7 @@ export class FakeNode {
       },
       metrics: { directories: () => self.disks, look() {} },
       partitions: () => [],
+      unopenedReplicas: () => [],
     };
     return {
       id: nodeId(1),
