@@ -192,7 +192,16 @@ export class Node {
       ? await BrokerPart.open(context, { config, directories, metas, listeners, joins }, quorum)
       : null;
     const gossip = startGossip(context, { id, config, listeners, peers, quorum });
-    options.onParts?.({ quorum: quorum.member.quorum, broker: broker?.broker ?? null, gossip });
+    const waitReason = () => quorum.watch.waitReason;
+    quorum.watch.onWaiting = () => listeners.explainUntilServed(waitReason);
+    if (http !== null) http.waitReason = waitReason;
+    options.onParts?.({
+      config,
+      controller: quorum.member.controller,
+      quorum: quorum.member.quorum,
+      broker: broker?.broker ?? null,
+      gossip,
+    });
     quorum.start();
     await broker?.start();
     await http?.serve({

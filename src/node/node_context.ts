@@ -27,6 +27,7 @@ import { listenerLogin } from "./login/listener_login.ts";
 import { OwnClients } from "./own_clients.ts";
 import { NodeSchemaRegistry } from "./schema_registry.ts";
 import type { RemoteStorage, RemoteStorageParts } from "./remote_storage.ts";
+import type { Controller } from "../controller/controller.ts";
 
 /** The options of a node. */
 export interface NodeOptions {
@@ -56,6 +57,9 @@ export interface NodeOptions {
 
 /** The parts of a node that a simulation observes. */
 export interface WatchedParts {
+  readonly config: BrokerConfig;
+  /** Null on a node that is only a broker. */
+  readonly controller: Controller | null;
   readonly quorum: MetadataQuorum;
   /** Null on a node that is only a controller. */
   readonly broker: Broker | null;

@@ -88,7 +88,7 @@ export class QuorumPart {
   readonly server: Server;
   readonly #listener: PeerListener;
   readonly #transport: PeerTransport;
-  readonly #watch: LeaderWatch;
+  readonly watch: LeaderWatch;
   readonly #unwatchRemoval: () => void;
 
   private constructor(parts: {
@@ -104,7 +104,7 @@ export class QuorumPart {
     this.server = parts.listener.server;
     this.#listener = parts.listener;
     this.#transport = parts.transport;
-    this.#watch = parts.watch;
+    this.watch = parts.watch;
     this.#unwatchRemoval = parts.unwatchRemoval;
   }
 
@@ -160,7 +160,7 @@ export class QuorumPart {
   /** Starts the raft replica before serving requests from peers, because those requests need a running replica. */
   start(): void {
     this.member.start();
-    this.#watch.start();
+    this.watch.start();
     this.#serve();
   }
 
@@ -169,7 +169,7 @@ export class QuorumPart {
    * handover.
    */
   async stop(): Promise<void> {
-    this.#watch.stop();
+    this.watch.stop();
     this.#unwatchRemoval();
     await this.member.shutdown(HANDOVER_MS);
     await this.#listener.server.stop(DRAIN_MS);

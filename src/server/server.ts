@@ -29,6 +29,7 @@ import type { HandlerTable } from "./handlers.ts";
 import { RequestMemory } from "./limits/request_memory.ts";
 import { ServerStats } from "./stats.ts";
 import { UnsentAnswers } from "./limits/unsent_answers.ts";
+import { isApiVersions, unavailableApis } from "./shared_apis/unavailable.ts";
 
 /** The limits on client connections and requests, from Kafka's configs. */
 export interface ServerLimits extends AdmissionLimits {
@@ -77,6 +78,9 @@ const NEWCOMERS_PER_TURN = 4;
  * The maximum number of failed logins and requests that a listener logs per second. Further failures are only counted.
  */
 const MAX_REFUSALS_PER_SECOND = 20;
+/** The limits of the connections to a node that is unavailable. Their clients have not authenticated. */
+const MAX_TURNED_AWAY = 100;
+const MAX_TURNED_AWAY_REQUEST_BYTES = 4096;
 const MAX_ACCEPT_BACKOFF_MS = 1000;
 const MAX_SWEEP_PERIOD_MS = 30_000;
 
@@ -99,6 +103,10 @@ export class Server {
   connectionQuota: ConnectionQuota | null = null;
   /** The number of open connections on each listener that has connection limits. */
   readonly #limited = new Map<string, number>();
+  /** The listeners that accept connections before {@link serve}, each with the function that begins its service. */
+  readonly #unserved = new Map<Listener, (shared: ConnectionShared | null) => void>();
+  /** The connections that were only accepted to be told why the node is unavailable. */
+  readonly #turnedAway = new Set<ServerConnection>();
   #nextId = 1;
   #stopping = false;
   #sweep: Timer | undefined;
@@ -127,8 +135,56 @@ export class Server {
   /** Begins to serve the connections of a listener. */
   serve(name: string, apis: HandlerTable, options: ServeOptions = {}): void {
     if (options.unlimited === true) this.#unlimited.add(name);
+    const shared = this.#sharedFor(apis, options);
+    const listener = this.#listeners.get(name);
+    assert(listener !== undefined, `listener ${name} must be bound before it is served`);
+    for (const connection of this.#turnedAway) connection.close();
+    const begin = this.#unserved.get(listener);
+    this.#unserved.delete(listener);
+    if (begin === undefined) void this.#acceptAll(name, listener, () => shared);
+    else begin(shared);
+  }
+
+  /**
+   * Until {@link serve} is called, tells the clients of a listener why the node is unavailable. Such a connection is never
+   * served, because the dynamic security configs are not known yet. While `reason` returns null, clients wait.
+   */
+  explainUntilServed(name: string, reason: () => string | null): void {
+    const listener = this.#listeners.get(name);
+    assert(listener !== undefined, `listener ${name} must be bound before it accepts connections`);
+    const served = new Promise<ConnectionShared | null>((resolve) => this.#unserved.set(listener, resolve));
+    const tools = {
+      ...this.#sharedFor(unavailableApis(""), {}),
+      maxRequestBytes: MAX_TURNED_AWAY_REQUEST_BYTES,
+    };
+    void this.#acceptAll(name, listener, async (stream) => {
+      const text = this.#unserved.has(listener) ? reason() : null;
+      if (text !== null) {
+        this.#turnAway(name, stream, { ...tools, apis: unavailableApis(text) });
+        return null;
+      }
+      const shared = await served;
+      if (shared === null) stream.close();
+      return shared;
+    });
+  }
+
+  #turnAway(listener: string, stream: Connection, shared: ConnectionShared): void {
+    const connections = this.#turnedAway;
+    if (connections.size >= MAX_TURNED_AWAY) connections.values().next().value!.close();
+    const connection = new ServerConnection(
+      stream,
+      { id: this.#nextId++, listener, mayStay: isApiVersions },
+      shared,
+    );
+    connections.add(connection);
+    connection.onClose(() => connections.delete(connection));
+    void connection.run();
+  }
+
+  #sharedFor(apis: HandlerTable, options: ServeOptions): ConnectionShared {
     const { clock, timers, logger, limits } = this.#options;
-    const shared: ConnectionShared = {
+    return {
       apis,
       login: options.login ?? null,
       name: options.name ?? null,
@@ -148,9 +204,6 @@ export class Server {
       isShared: options.unlimited === true,
       ...(options.principal === undefined ? {} : { principal: options.principal }),
     };
-    const listener = this.#listeners.get(name);
-    assert(listener !== undefined, `listener ${name} must be bound before it is served`);
-    void this.#acceptAll(name, listener, shared);
   }
 
   get connections(): ReadonlySet<ServerConnection> {
@@ -167,7 +220,9 @@ export class Server {
    * response.
    */
   unbind(name: string, { ends }: { readonly ends: boolean }): void {
-    this.#listeners.get(name)?.close();
+    const listener = this.#listeners.get(name);
+    listener?.close();
+    if (listener !== undefined) this.#unserved.get(listener)?.(null);
     this.#listeners.delete(name);
     if (!ends) return;
     for (const connection of this.#connections) if (connection.listener === name) connection.drain();
@@ -183,7 +238,8 @@ export class Server {
     this.#memory.close();
     this.#unsent?.close();
     for (const listener of this.#listeners.values()) listener.close();
-    for (const stream of this.#held) stream.close();
+    for (const stream of [...this.#held, ...this.#turnedAway]) stream.close();
+    for (const begin of this.#unserved.values()) begin(null);
     for (const connection of this.#connections) connection.drain();
     if (this.#connections.size === 0) return;
     const emptied = new Promise<void>((resolve) => this.#whenEmpty = resolve);
@@ -194,7 +250,12 @@ export class Server {
     timer.cancel();
   }
 
-  async #acceptAll(name: string, listener: Listener, shared: ConnectionShared): Promise<void> {
+  /** `serviceOf` returns how to serve a new connection, or null if it has dealt with the connection itself. */
+  async #acceptAll(
+    name: string,
+    listener: Listener,
+    serviceOf: (stream: Connection) => ConnectionShared | Promise<ConnectionShared | null>,
+  ): Promise<void> {
     let backoffMs = 1;
     while (!this.#stopping) {
       try {
@@ -204,6 +265,8 @@ export class Server {
         if (this.#stopping) return stream.close();
         backoffMs = 1;
         await this.#newcomers.pass();
+        const shared = await serviceOf(stream);
+        if (shared === null) continue;
         if (!await this.#waitForRate(name, stream)) return;
         this.#admit(name, stream, shared);
       } catch (error) {

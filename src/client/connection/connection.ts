@@ -7,6 +7,7 @@ import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
 import { MEMORY_HOST } from "../../platform/network/compose_networks.ts";
 import { type Address, type Connection, type Network, NetworkError } from "../../platform/network/network.ts";
+import { formatAddress } from "../../platform/network/address.ts";
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
 import { codecOf, isFlexible } from "../../protocol/codec.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -284,11 +285,21 @@ export class ClientConnection {
   }
 
   async #negotiate(timeoutMs: number): Promise<void> {
-    const request = { clientSoftwareName: "sluice", clientSoftwareVersion: this.#options.softwareVersion };
+    const request = {
+      clientSoftwareName: "sluice",
+      clientSoftwareVersion: this.#options.softwareVersion,
+      acceptsReason: true,
+    };
     let response = await this.#send(apiVersions, apiVersions.request.versions.max, request, { timeoutMs });
     if (response.errorCode === ErrorCode.UNSUPPORTED_VERSION) {
       const theirs = response.apiKeys.find((one) => one.apiKey === apiVersions.key);
       response = await this.#send(apiVersions, theirs?.maxVersion ?? 0, request, { timeoutMs });
+    }
+    if (response.unavailableReason) {
+      throw new NetworkError(
+        "unreachable",
+        `connect to ${formatAddress(this.address)}: ${response.unavailableReason}`,
+      );
     }
     for (const one of response.apiKeys) {
       this.#versions.set(one.apiKey, { min: one.minVersion, max: one.maxVersion });

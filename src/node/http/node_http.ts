@@ -53,13 +53,16 @@ const STOP_GRACE_MS = 1_000;
 const HISTORY_AFTER_MS = 2_000;
 
 /** The handler that is used during startup. It reports the node as alive, but not ready. */
-const starting: HttpHandler = ({ url }) => {
+function starting(url: string, reason: string | null): Response {
   const isProbe = pathOf(url) === "/health/live";
   const status = isProbe ? "up" : "down";
-  const response = jsonAnswer({ status, detail: "The node is starting." }, isProbe ? 200 : 503);
+  const response = jsonAnswer(
+    { status, detail: "The node is starting.", ...(reason !== null && { reason }) },
+    isProbe ? 200 : 503,
+  );
   response.headers.set("retry-after", "1");
   return response;
-};
+}
 
 /** The parts that exist once the node has started. */
 interface Serving {
@@ -76,10 +79,12 @@ export class NodeHttp {
   readonly #context: NodeContext;
   /** The main HTTP server; null if `http.listen` is off. */
   #server: HttpServer | null = null;
-  #handler: HttpHandler = starting;
+  /** Says what the starting node is waiting for, if that takes long. */
+  waitReason: () => string | null = () => null;
+  #handler: HttpHandler = ({ url }) => starting(url, this.waitReason());
   /** The listeners of the schema registry. */
   readonly #registries: HttpServer[] = [];
-  #registryHandler: HttpHandler = starting;
+  #registryHandler: HttpHandler = this.#handler;
   readonly #users: HttpUsers;
   readonly #room: ConnectionRoom;
   #serving: Serving | null = null;

@@ -54,6 +54,7 @@ export class ClientListeners {
   #unfollow: () => void = () => {};
   /** A promise chain that applies listener changes one after the other. */
   #settled: Promise<void> = Promise.resolve();
+  #isAccepting = false;
   #isStopped = false;
 
   /** Opens the listeners of a broker. Throws `NetworkError` when an address is not available. */
@@ -94,6 +95,7 @@ export class ClientListeners {
     apis: HandlerTable,
     onMoved: (endpoints: readonly EndpointImage[]) => void,
   ): Promise<void> {
+    this.#isAccepting = true;
     const settle = () => {
       this.#settled = this.#settled.then(async () => {
         if (await this.#settle(config)) onMoved(this.endpoints);
@@ -106,6 +108,13 @@ export class ClientListeners {
     this.#unfollow = config.onChange((changed) => {
       if (changed.some((name) => SETTINGS.includes(name))) void settle();
     });
+  }
+
+  /** Tells clients why the broker does not serve yet, whenever `reason` has a value. Does nothing once it serves. */
+  explainUntilServed(reason: () => string | null): void {
+    if (this.#isAccepting) return;
+    this.#isAccepting = true;
+    for (const name of this.#open.keys()) this.server.explainUntilServed(name, reason);
   }
 
   /** Stops applying changes of the listener configs. */

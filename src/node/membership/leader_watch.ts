@@ -29,6 +29,8 @@ export class LeaderWatch {
   #isStopped = false;
   /** The looks in a row that found no leader. The start counts as one. */
   #misses = 1;
+  /** Called when {@link waitReason} begins to have a value. */
+  onWaiting: () => void = () => {};
 
   constructor(
     watched: { readonly member: QuorumMember; readonly transport: PeerTransport },
@@ -54,10 +56,24 @@ export class LeaderWatch {
     this.#timer?.cancel();
   }
 
+  /** Says what the node is waiting for, once that has taken longer than an election; otherwise null. */
+  get waitReason(): string | null {
+    const { quorum } = this.#member;
+    if (this.#misses < FIRST_MISSES || quorum.isInTouch) return null;
+    const missing = quorum.voters.filter(({ endpoints }) => this.#transport.hasFailed(endpoints)).map((
+      { id },
+    ) => id);
+    const detail = missing.length === 0
+      ? "no controller is active"
+      : `it cannot reach ${missing.length === 1 ? "node" : "nodes"} ${missing.join(", ")}`;
+    return `the node is starting and is waiting for its quorum: ${detail}`;
+  }
+
   /** Polls, because a node that cannot be elected keeps the id of a dead leader, and so sees no change. */
   #look(): void {
     const { quorum, controller } = this.#member;
     const misses = this.#misses = quorum.isInTouch ? 0 : this.#misses + 1;
+    if (misses === FIRST_MISSES) this.onWaiting();
     if (misses === 0 || misses !== FIRST_MISSES && misses % WARNING_MISSES !== 0) return;
     this.#logger[misses === WARNING_MISSES ? "warn" : "info"]("this node cannot find an active controller", {
       voters: quorum.voters.map(({ id }) => id).join(),

@@ -53,6 +53,11 @@ export class PeerTransport implements QuorumTransport {
     return [...this.#troubles].map(([address, reason]) => `${address}: ${reason}`);
   }
 
+  /** Whether the last request to these endpoints has failed. */
+  hasFailed([endpoint]: readonly Endpoint[]): boolean {
+    return endpoint !== undefined && this.#troubles.has(`${endpoint.host}:${endpoint.port}`);
+  }
+
   #note(address: string, response: unknown): void {
     const { errorCode } = response as { readonly errorCode?: number };
     if (errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID) {

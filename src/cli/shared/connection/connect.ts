@@ -240,7 +240,9 @@ function nobodyThere(
   { hasCertificate }: Access,
 ): string[] {
   const places = bootstrap.map(formatAddress).join(", ");
-  const hint = /\bTLS\b/.test(message)
+  const hint = /\bwaiting for its quorum\b/.test(message)
+    ? 'Start the other controllers. If they are gone for good, see "sluice help troubleshooting".'
+    : /\bTLS\b/.test(message)
     ? `Use "--ca FILE" for the CA of the brokers' certificates, and "--cert FILE" for your own ` +
       "certificate and key."
     : hasCertificate &&
