@@ -64,7 +64,7 @@ export type LogEvent =
   | { readonly kind: "damaged"; readonly log: string; readonly message: string }
   /** A compacted log is being replaced with a copy of the leader's. */
   | { readonly kind: "stale"; readonly log: string; readonly message: string }
-  /** A new leader has copied records that another replica had beyond the end of its intact log. */
+  /** A new leader with an intact log has caught up with the appends or deletions of another replica. */
   | { readonly kind: "extended"; readonly log: string; readonly message: string }
   /** Damaged records were replaced with an intact copy of the same records. */
   | { readonly kind: "repaired"; readonly log: string; readonly message: string }

@@ -9,6 +9,8 @@ export class Life {
   alive = true;
   /** Until when the whole process is paused, in virtual microseconds. */
   pausedUntilUs = 0;
+  /** Whether it cannot create the directories of new partitions. */
+  lacksInodes = false;
   /** How many files it holds open. */
   openFiles = 0;
 

@@ -69,7 +69,8 @@ export class Machine {
 
   /** Whether the running process has had a disk error, or the disk is nearly full. */
   get hasDiskTrouble(): boolean {
-    return this.faults.errors > 0 || this.medium.capacityBytes < DISK_BYTES;
+    return this.faults.errors > 0 || this.medium.capacityBytes < DISK_BYTES ||
+      this.life?.lacksInodes === true;
   }
 
   /** Starts a process. The last one must have ended. */

@@ -13,6 +13,7 @@ import { checkLogs } from "./checks/check_logs.ts";
 import { ClusterWatch } from "./checks/cluster_watch.ts";
 import { unlevelReplicas, unlikeEpochs } from "./checks/replica_likeness.ts";
 import { unlikeTables } from "./checks/table_likeness.ts";
+import { HealthCheck } from "./checks/health_check.ts";
 import { damagedPartitions, orphansIn, uncopiedSegments } from "./checks/deletion/tier_check.ts";
 import { describePlan, drawCluster } from "./cluster/cluster_plan.ts";
 import { buildCluster } from "./cluster/build_cluster.ts";
@@ -23,6 +24,7 @@ import {
   damageKinds,
   type FaultKind,
   faultKinds,
+  logKinds,
   nodeKinds,
   objectKinds,
   storeKinds,
@@ -117,6 +119,7 @@ class Run {
   readonly #workload: Workload;
   readonly #watch: ClusterWatch;
   readonly #bounds: BoundsCheck;
+  readonly #health: HealthCheck;
   #hasLeft = () => true;
 
   constructor(world: World, options: RunOptions) {
@@ -129,6 +132,7 @@ class Run {
       ...nodeKinds,
       ...(nodes === 1 ? [] : [...clusterKinds, ...damageKinds]),
       ...(plan.isTiered ? [...storeKinds, ...objectKinds] : []),
+      ...logKinds,
     ];
     const shares = nodes === 1 ? [0.2, 0.4, 0.7] : [0.12, 0.25, 0.5];
     const drawn = drawKinds(world.prng.fork(), kinds ?? usual, shares);
@@ -139,6 +143,7 @@ class Run {
       clients: options.clients,
     });
     this.#watch = new ClusterWatch(world, this.cluster, this.#workload.context);
+    this.#health = new HealthCheck(world, this.cluster);
     this.#bounds = new BoundsCheck(world, this.cluster);
   }
 
@@ -193,6 +198,7 @@ class Run {
   async #setUp(): Promise<void> {
     this.#watch.begin();
     this.#bounds.begin();
+    this.#health.begin();
     for (const node of this.cluster.nodes) if (!node.plan.joinsLate) node.start();
     await this.#awaitStart();
     let done = false;
@@ -305,6 +311,7 @@ class Run {
       await this.#awaitNone("the store has only what somebody needs", () => orphansIn(this.cluster));
       await this.#awaitNone("the store is repaired", () => damagedPartitions(this.cluster));
     }
+    await this.#awaitNone("health reports no problem", () => this.#health.problems);
     this.#watch.checkConnections();
     await this.#awaitNone("nothing is left of what clients wanted", () => this.#bounds.leftOver);
   }

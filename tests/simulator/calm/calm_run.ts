@@ -1,9 +1,14 @@
-/** A run in which nothing fails: steady writers, workers, compaction, far links, many partitions, and planned operations. */
+/**
+ * A run in which nothing fails: steady writers, workers, compaction, retention, tiered storage, far links, many partitions
+ * and planned operations. It ends with paused processes or starved CPUs.
+ */
 
 import { BrokerConfig } from "../../../src/config/broker_config.ts";
 import type { Prng } from "../../../src/core/prng.ts";
 import { replicasByName, unlevelReplicas } from "../checks/replica_likeness.ts";
 import { tableOf } from "../checks/table_likeness.ts";
+import { HealthCheck } from "../checks/health_check.ts";
+import { checkThrottle } from "../checks/throttle_check.ts";
 import { ClientContext } from "../clients/client_context.ts";
 import { type ClusterPlan, clusterSettings, drawCluster } from "../cluster/cluster_plan.ts";
 import { SimCluster } from "../cluster/sim_cluster.ts";
@@ -11,9 +16,16 @@ import { SimNode } from "../cluster/sim_node.ts";
 import { soundLink } from "../network/link.ts";
 import type { World } from "../world.ts";
 import { CalmWatch } from "./calm_watch.ts";
-import { type OperationName, operationNames, PlannedOperations } from "./planned_operations.ts";
+import {
+  disturbanceNames,
+  type OperationName,
+  operationNames,
+  PlannedOperations,
+} from "./planned_operations.ts";
 import { JOBS_TOPIC, SteadyQueue } from "./steady_queue.ts";
 import { SteadyWriter } from "./steady_writer.ts";
+import { Bucket } from "../store/bucket.ts";
+import { uncopiedSegments } from "../checks/deletion/tier_check.ts";
 
 const MAX_LAG_MS = 4000;
 /** How long one operation may take. */
@@ -32,6 +44,20 @@ const COMPACTED = {
   ...{ "segment.index.bytes": "600", "index.interval.bytes": "0" },
 };
 
+const EXPIRING = { "retention.ms": "6000", "segment.index.bytes": "200", "index.interval.bytes": "0" };
+const TIERED = {
+  ...EXPIRING,
+  "retention.ms": "15000",
+  "remote.storage.enable": "true",
+  "local.retention.ms": "3000",
+};
+
+interface CalmOptions {
+  readonly nodes?: number;
+  readonly seconds: number;
+  readonly tiered?: boolean;
+}
+
 export class CalmRun {
   readonly cluster: SimCluster;
   readonly kinds = [];
@@ -43,7 +69,7 @@ export class CalmRun {
   readonly #operations: PlannedOperations;
   readonly #queue: SteadyQueue;
 
-  constructor(world: World, { nodes = 3, seconds }: { readonly nodes?: number; readonly seconds: number }) {
+  constructor(world: World, { nodes = 3, seconds, tiered = false }: CalmOptions) {
     const prng = this.#prng = world.prng.fork();
     this.#world = world;
     this.#roundTripUs = prng.pick([0, 3000, 20_000, 200_000]);
@@ -51,7 +77,8 @@ export class CalmRun {
       { length: seconds / SECONDS_PER_OPERATION + 1 },
       () => prng.pick(operationNames),
     );
-    this.cluster = buildCalmCluster(world, drawCalmPlan(prng.fork(), Math.max(3, nodes)), this.#roundTripUs);
+    const plan = { ...drawCalmPlan(prng.fork(), Math.max(3, nodes)), isTiered: prng.chance(0.6) || tiered };
+    this.cluster = buildCalmCluster(world, plan, this.#roundTripUs);
     const bytesPerSecond = prng.pick(DISK_RATES);
     for (const { machine } of this.cluster.nodes) machine.faults.bytesPerSecond = bytesPerSecond;
     this.#watch = new CalmWatch(world, this.cluster, { roundTripUs: this.#roundTripUs });
@@ -71,13 +98,43 @@ export class CalmRun {
     await this.#perform("workers start", () => this.#queue.start());
     await this.#world.runFor(1e6 + 10 * this.#roundTripUs);
     this.#watch.begin();
+    const health = new HealthCheck(this.#world, cluster);
+    health.begin();
+    for (const node of cluster.nodes) checkThrottle(this.#world, node);
     const writers = await this.#beginWriting();
-    for (const name of this.#names) await this.#perform(`a ${name} ends`, () => this.#operations.run(name));
+    const operate = async (name: OperationName) => {
+      await this.#perform(`a ${name} ends`, () => this.#operations.run(name));
+      await this.#awaitNone("health reports no problem", () => health.problems);
+    };
+    for (const name of this.#names) await operate(name);
+    await this.#settle(writers, (name) => writers.some(({ topic }) => name.startsWith(topic)));
+    this.#watch.allowFailovers();
+    this.#queue.mayRepeat = true;
+    for (const writer of writers) writer.resume();
+    await operate(this.#prng.pick(disturbanceNames));
     for (const writer of writers) writer.stop();
     await this.#perform("all jobs run", () => this.#queue.stop());
-    await this.#perform("replicas are level", () => this.#untilLevel());
-    this.#watch.end();
-    for (const writer of writers) this.#checkTable(writer);
+    await this.#settle(writers, () => true);
+    if (cluster.bucket !== null) {
+      await this.#awaitNone("closed segments are copied", () => uncopiedSegments(cluster));
+    }
+  }
+
+  /** Stops the writers, and checks that all replicas have their records. */
+  async #settle(writers: readonly SteadyWriter[], isIdle: (partition: string) => boolean): Promise<void> {
+    const { cluster } = this;
+    for (const writer of writers) writer.stop();
+    await this.#awaitNone(
+      "replicas are level",
+      () => cluster.isWhole ? unlevelReplicas(cluster).filter(isIdle) : cluster.lagging,
+    );
+    if (this.#watch.hadFailover) return;
+    for (const writer of writers) if (!this.#expiringTopics.has(writer.topic)) this.#checkTable(writer);
+  }
+
+  get #expiringTopics(): ReadonlyMap<string, Record<string, string>> {
+    const topics = new Map([["expiring", EXPIRING]]);
+    return this.cluster.plan.isTiered ? topics.set("tiered", TIERED) : topics;
   }
 
   async #createTopics(): Promise<void> {
@@ -85,6 +142,7 @@ export class CalmRun {
     await this.#operations.createTopic(JOBS_TOPIC, 3, {});
     await this.#operations.createTopic("table-default", 1, COMPACTED);
     await this.#operations.createTopic("table-short", 1, { ...COMPACTED, "delete.retention.ms": "300" });
+    for (const [name, configs] of this.#expiringTopics) await this.#operations.createTopic(name, 1, configs);
   }
 
   /** Begins with writes that follow each other within a round trip, for longer than a follower may lag. */
@@ -93,15 +151,24 @@ export class CalmRun {
     const writers = [
       { topic: "wide", intervalUs: Math.max(1500, this.#roundTripUs / 4) },
       ...["table-default", "table-short"].map((topic) => ({ topic, intervalUs: busyUs / FIRST_BATCHES })),
+      ...[...this.#expiringTopics.keys()].map((topic) => ({ topic, intervalUs: USUAL_INTERVAL_US })),
     ].map((options) => new SteadyWriter(this.#world, this.cluster, options));
     await this.#world.runFor(this.#roundTripUs === 0 ? busyUs / 4 : busyUs);
     for (const writer of writers) writer.intervalUs = USUAL_INTERVAL_US;
     return writers;
   }
 
-  async #untilLevel(): Promise<void> {
-    const { timers } = this.#world.addMachine("10.0.1.2").boot().platform;
-    do await timers.sleep(1000); while (!this.cluster.isWhole || unlevelReplicas(this.cluster).length > 0);
+  async #awaitNone(what: string, find: () => readonly string[]): Promise<void> {
+    const { findings, scheduler } = this.#world;
+    const untilUs = scheduler.nowUs + PATIENCE_US;
+    do {
+      await this.#world.runFor(500_000);
+      findings.require(
+        scheduler.nowUs < untilUs,
+        `without faults ${what}`,
+        () => find().slice(0, 5).join("; "),
+      );
+    } while (findings.first === null && find().length > 0);
   }
 
   #checkTable({ topic, table }: SteadyWriter): void {
@@ -138,11 +205,19 @@ function drawCalmPlan(prng: Prng, count: number): ClusterPlan {
   const { roles } = plan.nodes.at(-1)!;
   const late = { id, host: `10.0.0.${id}`, roles: plan.quorum === "joined" ? roles : ["broker" as const] };
   const nodes = [...plan.nodes.map((node) => ({ ...node, joinsLate: false })), { ...late, joinsLate: true }];
-  return { ...plan, nodes, flushes: false, hasRacks: false, hasLogins: false, isTiered: false };
+  return { ...plan, nodes, flushes: false, hasRacks: false, hasLogins: false };
 }
 
-/** The nodes keep their defaults, except that compaction and balancing come soon and moves take seconds. */
+/** The nodes keep their defaults, except that background work comes soon and moves take seconds. */
 function buildCalmCluster(world: World, plan: ClusterPlan, roundTripUs: number): SimCluster {
+  const prng = world.prng.fork();
+  const bucket = plan.isTiered ? new Bucket(world.scheduler, prng.fork()) : null;
+  const tiering = {
+    "remote.storage.url": prng.pick(["file:///store", "s3://store"]),
+    "remote.log.manager.task.interval.ms": prng.pick([200, 1000, 5000]),
+    "remote.storage.backup.interval.ms": 2000,
+  };
+  const fetchBytes = prng.pick([8000, 100_000]);
   const nodes = plan.nodes.map((node) => {
     const newConfig = () =>
       BrokerConfig.of({
@@ -153,15 +228,17 @@ function buildCalmCluster(world: World, plan: ClusterPlan, roundTripUs: number):
         "log.cleaner.backoff.ms": 500,
         "log.initial.task.delay.ms": 0,
         "rebalance.delay.ms": 2000,
-        "rebalance.throttle.bytes.per.second": 20_000,
-        "replica.fetch.max.bytes": 8000,
+        "rebalance.throttle.bytes.per.second": 40_000,
+        "replica.fetch.max.bytes": fetchBytes,
+        "log.retention.check.interval.ms": 2000,
+        ...(plan.isTiered && tiering),
       });
-    return new SimNode(world, world.addMachine(node.host), { plan: node, newConfig });
+    return new SimNode(world, world.addMachine(node.host), { plan: node, newConfig, bucket });
   });
   const [least, most] = soundLink.latencyUs;
   const conduct = { ...soundLink, latencyUs: [least + roundTripUs / 2, most + roundTripUs / 2] as const };
   for (const from of plan.nodes) {
     for (const to of plan.nodes) if (from !== to) world.fabric.link(from.host, to.host).conduct = conduct;
   }
-  return new SimCluster(world, plan, nodes, { losesDisks: false });
+  return new SimCluster(world, plan, nodes, { losesDisks: false, bucket });
 }

@@ -1,6 +1,7 @@
 /** Checks that a cluster in which nothing fails is left in peace. */
 
 import type { Partition } from "../../../src/broker/replica/partition.ts";
+import { isPlanned } from "../../../src/broker/replica/role.ts";
 import type { MetadataChange } from "../../../src/metadata/change.ts";
 import type { MetadataImage, PartitionImage } from "../../../src/metadata/image.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
@@ -13,10 +14,15 @@ const PAUSE_ROUND_TRIPS = 6;
 /** Simulated nodes speak no TLS, which earns them this warning. */
 const PLAINTEXT_WARNING = "a listener without TLS";
 
+/** The warnings that a node is unreachable, which a pause or a starved CPU may cause. */
+const UNREACHABLE = /a broker is gone|cannot find an active controller/;
+
 /** The observed state of one partition. */
 interface Seen {
   /** The last time at which a replica took writes. */
   writableUs: number;
+  /** The highest log start offset of a leader. A replica that ends before it starts again from there. */
+  startOffset: number;
   /** The log end offset of each replica, by broker. */
   readonly ends: Map<number, number>;
 }
@@ -24,20 +30,22 @@ interface Seen {
 export class CalmWatch {
   /** The nodes that an operator has stopped, until they are in sync again. */
   readonly restarting = new Set<number>();
+  /** Whether a leader was replaced without a handover, which may lose records with `acks=1`. */
+  hadFailover = false;
   readonly #world: World;
   readonly #cluster: SimCluster;
   readonly #maxPauseUs: number;
   readonly #seen = new Map<string, Seen>();
   /** The newest metadata that has been checked. */
   #image: MetadataImage | null = null;
-  #isWatching = false;
+  #isDisturbed = false;
 
   constructor(world: World, cluster: SimCluster, { roundTripUs }: { readonly roundTripUs: number }) {
     this.#world = world;
     this.#cluster = cluster;
     this.#maxPauseUs = PAUSE_US + PAUSE_ROUND_TRIPS * roundTripUs;
     world.onWarning = (text) => {
-      if (!text.includes(PLAINTEXT_WARNING)) {
+      if (!text.includes(PLAINTEXT_WARNING) && !(this.#isDisturbed && UNREACHABLE.test(text))) {
         world.findings.report("no node logs a warning on a calm day", text);
       }
     };
@@ -48,17 +56,17 @@ export class CalmWatch {
 
   /** Starts to look at the replicas. Call it when all partitions have a leader. */
   begin(): void {
-    this.#isWatching = true;
     this.#lookLater();
   }
 
-  end(): void {
-    this.#isWatching = false;
+  /** From now on, processes may be paused. Leaders may then move and writes may pause, but warnings still count. */
+  allowFailovers(): void {
+    this.#isDisturbed = true;
   }
 
   #lookLater(): void {
     this.#world.scheduler.after(INTERVAL_US, "watch", null, () => {
-      if (!this.#isWatching) return;
+      if (this.#isDisturbed) return;
       this.#look();
       this.#lookLater();
     });
@@ -72,6 +80,7 @@ export class CalmWatch {
     this.#cluster.onImage(image);
     for (const { name, id, after, partitions } of topics.values()) {
       for (const index of partitions) {
+        if (after === null) this.#seen.delete(`${name}-${index}`);
         const [old, next] = [before?.topics.byId.get(id)?.partitions[index], after?.partitions[index]];
         if (old !== undefined && next !== undefined) this.#checkChange(`${name}-${index}`, old, next);
       }
@@ -79,6 +88,10 @@ export class CalmWatch {
   }
 
   #checkChange(name: string, before: PartitionImage, after: PartitionImage): void {
+    if (this.#isDisturbed) {
+      this.hadFailover ||= after.leader !== before.leader && !isPlanned(before, after);
+      return;
+    }
     const isExcused = (id: PartitionImage["leader"]) =>
       this.restarting.has(id) || !after.replicas.includes(id);
     const { findings } = this.#world;
@@ -111,13 +124,19 @@ export class CalmWatch {
   #lookAt(replica: Partition): void {
     const { log, localId, topicId, index } = replica;
     const { findings, scheduler: { nowUs } } = this.#world;
+    const state = this.#image?.topics.byId.get(topicId)?.partitions[index];
+    if (state === undefined) return;
     let seen = this.#seen.get(log.name);
-    if (seen === undefined) this.#seen.set(log.name, seen = { writableUs: nowUs, ends: new Map() });
+    if (seen === undefined) {
+      this.#seen.set(log.name, seen = { writableUs: nowUs, startOffset: 0, ends: new Map() });
+    }
     if (replica.isLeader && replica.hasEnoughInSync) seen.writableUs = nowUs;
-    if (this.#cluster.partition(topicId, index)?.replicas.includes(localId) !== true) return;
+    if (!state.replicas.includes(localId)) return;
+    if (replica.isLeader) seen.startOffset = Math.max(seen.startOffset, log.logStartOffset);
     const had = seen.ends.get(localId) ?? 0;
     findings.require(
-      log.logEndOffset >= had && log.integrity.stale === null && log.integrity.repairs === 0,
+      (log.logEndOffset >= had || had <= seen.startOffset) && log.integrity.stale === null &&
+        log.integrity.repairs === 0,
       "no replica copies a batch that it has had",
       () => `${log.name} on broker ${localId} had reached ${had}, and is at ${log.logEndOffset}`,
     );

@@ -6,15 +6,31 @@ import { ErrorCode, errorInfo } from "../../../src/protocol/error_codes.ts";
 import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
 import { electLeaders } from "../../../src/protocol/messages/43_elect_leaders.ts";
 import { alterPartitionReassignments } from "../../../src/protocol/messages/45_alter_partition_reassignments.ts";
+import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
 import type { Api, Decoded, Encodable } from "../../../src/protocol/schema.ts";
 import type { ClientOptions } from "../clients/client_context.ts";
 import { Session } from "../clients/session.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import type { SimNode } from "../cluster/sim_node.ts";
 import type { CalmWatch } from "./calm_watch.ts";
+import { starve } from "./starvation.ts";
+import { readmitNode, removeNode } from "../../../src/client/admin/brokers.ts";
+import { clientCluster } from "../clients/streams/client_cluster.ts";
+import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
+import type { Boot } from "../machine.ts";
 
-export const operationNames = ["rolling restart", "move", "drain", "election", "new node"] as const;
-export type OperationName = (typeof operationNames)[number];
+export const operationNames = [
+  "rolling restart",
+  "move",
+  "drain",
+  "election",
+  "new node",
+  "readmission",
+  "deletion",
+] as const;
+/** These are ordinary too, but they may cause failovers. */
+export const disturbanceNames = ["pause", "starved restart"] as const;
+export type OperationName = (typeof operationNames | typeof disturbanceNames)[number];
 
 const POLL_MS = 100;
 const TIMEOUT_MS = 30_000;
@@ -28,6 +44,7 @@ export class PlannedOperations {
   readonly #prng: Prng;
   readonly #session: Session;
   readonly #watch: CalmWatch;
+  readonly #adminProcess: Boot;
 
   constructor(options: ClientOptions, watch: CalmWatch) {
     this.#options = options;
@@ -35,6 +52,7 @@ export class PlannedOperations {
     this.#prng = options.prng;
     this.#session = new Session(options);
     this.#watch = watch;
+    this.#adminProcess = options.context.world.addMachine("10.0.1.3").boot();
   }
 
   async createTopic(name: string, numPartitions: number, configs: Record<string, string>): Promise<void> {
@@ -50,13 +68,21 @@ export class PlannedOperations {
 
   async run(name: OperationName): Promise<void> {
     this.#options.context.note("operator", name);
-    if (name === "rolling restart") { for (const node of this.#running) await this.#restart(node); }
-    else if (name === "move") await this.#move();
-    else if (name === "drain") await this.#drain(this.#prng.pick(this.#brokers));
-    else if (name === "election") await this.#elect();
-    else await this.#addNode();
+    await this.#operations[name]();
     await this.#until(() => this.#cluster.isWhole);
   }
+
+  readonly #operations: Readonly<Record<OperationName, () => Promise<void>>> = {
+    "rolling restart": () => this.#restartAll(),
+    "move": () => this.#move(),
+    "drain": () => this.#drain(this.#prng.pick(this.#brokers)),
+    "election": () => this.#elect(),
+    "new node": () => this.#addNode(),
+    "readmission": () => this.#removeAndReadmit(),
+    "deletion": () => this.#deleteDuringRestart(),
+    "pause": () => this.#pause(),
+    "starved restart": () => this.#restartStarved(),
+  };
 
   get #running(): SimNode[] {
     return this.#cluster.nodes.filter(({ state }) => state === "up");
@@ -66,11 +92,69 @@ export class PlannedOperations {
     return this.#running.filter(({ plan }) => plan.roles.includes("broker")).map(({ plan }) => plan.id);
   }
 
-  async #restart(node: SimNode): Promise<void> {
+  async #restartAll(nodes = this.#running): Promise<void> {
+    for (const node of nodes) await this.#restart(node);
+  }
+
+  async #restartStarved(): Promise<void> {
+    const { scheduler } = this.#options.context.world;
+    const end = starve(this.#running.map(({ machine }) => machine), { scheduler, prng: this.#prng.fork() });
+    await this.#restartAll([this.#activeOrAny, this.#prng.pick(this.#running)]);
+    end();
+  }
+
+  get #activeOrAny(): SimNode {
+    return this.#cluster.activeController ?? this.#prng.pick(this.#running);
+  }
+
+  /** Freezes the active controller, and then any node. */
+  async #pause(): Promise<void> {
+    const { context: { world: { scheduler } }, platform: { timers } } = this.#options;
+    for (const { machine } of [this.#activeOrAny, this.#prng.pick(this.#running)]) {
+      const pauseMs = this.#prng.pick([1000, 3000, 5000, 5000]);
+      machine.life!.pauseUntil(scheduler.nowUs + 1000 * pauseMs);
+      await timers.sleep(pauseMs + 2000);
+      await this.#until(() => this.#cluster.isWhole);
+    }
+  }
+
+  async #deleteDuringRestart(): Promise<void> {
+    const name = "short-lived";
+    await this.createTopic(name, 3, {});
+    await this.#options.platform.timers.sleep(1000);
+    await this.#restart(this.#prng.pick(this.#running), async () => {
+      const request = { topics: [{ name, topicId: ZERO_UUID }], topicNames: [name], timeoutMs: TIMEOUT_MS };
+      this.#mustSucceed("delete", (await this.#send(deleteTopics, request)).responses[0]!.errorCode);
+    });
+  }
+
+  /** Removes the last node while it runs, readmits it, and restarts it so that it replays both. */
+  async #removeAndReadmit(): Promise<void> {
+    const { context, platform: { timers } } = this.#options;
+    const node = this.#cluster.nodes.at(-1)!;
+    const { id } = node.plan;
+    if (node.starts === 0) node.start();
+    await this.#until(() => node.state === "up");
+    const admin = clientCluster(context, "admin", this.#adminProcess);
+    // The rebalancer may still be giving it replicas.
+    while ((await removeNode(admin, id)).errorCode !== ErrorCode.NONE) {
+      await this.#until(() => this.#cluster.isWhole);
+      await this.#drain(id);
+      await this.#until(() => this.#cluster.isWhole);
+    }
+    await timers.sleep(this.#prng.pick([500, 5000]));
+    this.#mustSucceed("readmit", (await readmitNode(admin, id)).errorCode);
+    admin.close();
+    await this.#until(() => this.#cluster.isRegistered(node));
+    await this.#restart(node);
+  }
+
+  async #restart(node: SimNode, whileDown?: () => Promise<void>): Promise<void> {
     const { id } = node.plan;
     this.#watch.restarting.add(id);
     node.stop();
     await this.#until(() => node.state === "down");
+    await whileDown?.();
     await this.#options.platform.timers.sleep(this.#prng.pick([0, 1000, 8000]));
     node.start();
     await this.#until(() => node.state === "up" && this.#cluster.isRegistered(node) && this.#isInSync(id));

@@ -18,6 +18,8 @@ const DURATIONS_MS = [0, 0, 0, 0, 20, 20, 200, 200, 3000, 12_000];
 const LOST_WORK = /lock|acknowledge|session/;
 
 export class SteadyQueue {
+  /** Set once failovers are possible. They lose locks, so jobs may run again. */
+  mayRepeat = false;
   readonly #context: ClientContext;
   readonly #prng: Prng;
   readonly #workers: Client[] = [];
@@ -39,8 +41,16 @@ export class SteadyQueue {
       const { kafka, timers } = await this.#connect(`10.0.3.${index + 1}`);
       this.#workers.push(kafka);
       kafka.work<number>(JOBS_TOPIC, { parallel }, async ({ value, deliveryCount }) => {
-        findings.require(!this.#started.has(value), "no job runs twice", () => `job ${value}`);
-        findings.require(deliveryCount === 1, "no job loses an attempt", () => `job ${value}`);
+        findings.require(
+          this.mayRepeat || !this.#started.has(value),
+          "no job runs twice",
+          () => `job ${value}`,
+        );
+        findings.require(
+          this.mayRepeat || deliveryCount === 1,
+          "no job loses an attempt",
+          () => `job ${value}`,
+        );
         this.#started.add(value);
         first.resolve();
         await timers.sleep(this.#prng.pick(DURATIONS_MS));
@@ -72,7 +82,7 @@ export class SteadyQueue {
     const boot = world.addMachine(host).boot();
     const warn: typeof silentLogger.warn = (message, fields) =>
       world.findings.require(
-        !LOST_WORK.test(message),
+        this.mayRepeat || !LOST_WORK.test(message),
         "no worker loses a lock",
         () => `${host}: ${message}: ${fields?.["reason"]}`,
       );

@@ -5,6 +5,7 @@ import type { Prng } from "../../../src/core/prng.ts";
 import { batch } from "../../harness/batches.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import type { World } from "../world.ts";
+import type { ScheduledEvent } from "../scheduler.ts";
 
 const KEYS = 400;
 const TOMBSTONE_SHARE = 0.15;
@@ -20,7 +21,7 @@ export class SteadyWriter {
   readonly #cluster: SimCluster;
   readonly #prng: Prng;
   #leader: Partition | undefined;
-  #isStopped = false;
+  #next: ScheduledEvent | undefined;
 
   /** Writes to partition 0 of `topic`. */
   constructor(world: World, cluster: SimCluster, options: { topic: string; intervalUs: number }) {
@@ -33,25 +34,35 @@ export class SteadyWriter {
   }
 
   stop(): void {
-    this.#isStopped = true;
+    this.#next?.cancel();
   }
 
-  #writeLater(): void {
-    const diskUs = 1000 * (this.#leader?.producerDelayMs ?? 0);
-    this.#world.scheduler.after(Math.max(this.intervalUs, diskUs), "write", null, () => {
-      if (this.#isStopped) return;
+  resume(): void {
+    this.#writeLater();
+  }
+
+  #writeLater(delayUs = Math.max(this.intervalUs, 1000 * (this.#leader?.producerDelayMs ?? 0))): void {
+    this.#next = this.#world.scheduler.after(delayUs, "write", null, () => {
+      this.#findLeader();
+      // A paused process handles the write when it continues.
+      const life = this.#leader && this.#cluster.node(this.#leader.localId)!.machine.life;
+      const pausedUs = (life?.pausedUntilUs ?? 0) - this.#world.scheduler.nowUs;
+      if (pausedUs > 0) return this.#writeLater(pausedUs);
       this.#write();
       this.#writeLater();
     });
   }
 
-  #write(): void {
+  #findLeader(): void {
     if (this.#leader?.isLeader !== true) {
       this.#leader = this.#cluster.nodes.flatMap(({ partitions }) => partitions)
         .find(({ topic, index, isLeader }) => isLeader && topic === this.topic && index === 0);
     }
+  }
+
+  #write(): void {
     const leader = this.#leader;
-    if (leader === undefined) return;
+    if (leader === undefined || leader.tier?.isEndUnknown) return;
     const key = `k${this.#prng.below(KEYS)}`;
     const value = this.#prng.chance(TOMBSTONE_SHARE) ? null : VALUE;
     const result = leader.append(batch([{ key, value, timestamp: leader.log.context.clock.wallMs() }]));

@@ -22,6 +22,9 @@ export class SimDisk extends MediumDisk {
       if (!life.alive) halfWay?.();
     }
     if (!life.alive) throw new DiskError("io", path, `${verb} ${path}: the process has ended`);
+    if (life.lacksInodes && verb === "make directory" && /-\d+$/.test(path) && !this.exists(path)) {
+      throw new DiskError("no-space", path, `${verb} ${path}: no space left on device`);
+    }
     if (!faults.fails(action)) return;
     this.#scheduler.note(life.name, "disk error", verb, path);
     throw new DiskError("io", path, `${verb} ${path}: input/output error`);

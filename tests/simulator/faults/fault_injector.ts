@@ -107,6 +107,7 @@ export class FaultInjector {
     "slow-disk": (node, prng) => this.#slowDisk(node, prng),
     "disk-errors": (node, prng) => this.#diskErrors(node, prng),
     "disk-full": (node, prng) => this.#diskFull(node, prng),
+    "no-inodes": (node, prng) => this.#useUpInodes(prng.chance(0.5) ? [node] : this.#nodes, prng),
     "clock-jump": (node, prng) => node.machine.clock.jump(prng.below(20_000) - 10_000),
     "pause": (_, prng) => this.#pause(prng),
     "forgotten-sync": (node, prng) => this.#forgottenSync(node, prng),
@@ -342,6 +343,14 @@ export class FaultInjector {
     this.#endDiskErrors(node, prng);
   }
 
+  #useUpInodes(nodes: readonly SimNode[], prng: Prng): void {
+    for (const { state, machine: { life } } of nodes) {
+      if (state !== "up" || life === null || life.lacksInodes) continue;
+      life.lacksInodes = true;
+      this.later(prng.pick([500, 4000, 20_000]), () => life.lacksInodes = false);
+    }
+  }
+
   #diskFull(node: SimNode, prng: Prng): void {
     if (!this.#cluster.mayFail(node)) return;
     const { medium } = node.machine;
@@ -376,7 +385,8 @@ export class FaultInjector {
   }
 
   #healNode(node: SimNode): void {
-    const { faults, medium } = node.machine;
+    const { faults, medium, life } = node.machine;
+    if (life !== null) life.lacksInodes = false;
     faults.conduct = soundDisk;
     faults.onOperation = () => {};
     medium.capacityBytes = DISK_BYTES;

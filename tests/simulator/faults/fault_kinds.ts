@@ -61,7 +61,17 @@ const ofStores = {
 /** The faults of the objects in that store. */
 const ofObjects = { "missing-objects": 1500, "other-history": 6000, "restored-cluster": 7000 };
 
-export const meanIntervalMs = { ...ofNodes, ...ofClusters, ...ofFiles, ...ofStores, ...ofObjects } as const;
+/** The faults that keep a broker from creating logs. */
+const ofLogs = { "no-inodes": 8000 };
+
+export const meanIntervalMs = {
+  ...ofNodes,
+  ...ofClusters,
+  ...ofFiles,
+  ...ofStores,
+  ...ofObjects,
+  ...ofLogs,
+} as const;
 
 /** A kind of fault. */
 export type FaultKind = keyof typeof meanIntervalMs;
@@ -72,6 +82,7 @@ export const nodeKinds = Object.keys(ofNodes) as readonly FaultKind[];
 export const clusterKinds = Object.keys(ofClusters) as readonly FaultKind[];
 export const damageKinds = Object.keys(ofFiles) as readonly FaultKind[];
 export const storeKinds = Object.keys(ofStores) as readonly StoreKind[];
+export const logKinds = Object.keys(ofLogs) as readonly FaultKind[];
 export const objectKinds = Object.keys(ofObjects) as readonly FaultKind[];
 
 export function isFaultKind(text: string): text is FaultKind {

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { encodeUtf8, textOf } from "../../../../src/core/bytes/bytes.ts";
 import { session, sliding, stream, table, testStream, windowStore } from "../../../../src/stream/index.ts";
-import { LateRecords } from "../../../../src/stream/runtime/record_warnings.ts";
+import { RecordWarnings } from "../../../../src/stream/runtime/record_warnings.ts";
 import { silentLogger } from "../../../../src/core/logger.ts";
 import type { Clock } from "../../../../src/platform/platform.ts";
 import { LocalRun } from "../../../../src/stream/local_run.ts";
@@ -144,12 +144,12 @@ Deno.test("the warning of a late record names the time and the option of its sto
     let text = "";
     const warn = (message: string, fields?: object) => void (text = `${message} ${Object.values(fields!)}`);
     const clock = { monotonicMs: () => 0 } as Clock;
-    const late = new LateRecords({ clock, logger: { ...silentLogger, warn } }, null);
+    const late = new RecordWarnings({ clock, logger: { ...silentLogger, warn } });
     const local = new LocalRun(topologyOf(await declared(declare), "app"), {
       wallMs: 0,
       written: () => {},
       failed: ({ error }) => assert.fail(error as Error),
-      late: (record) => late.add(record, 0),
+      late: (record) => late.onLate(record, 0, null),
     });
     for (const [at, value] of ["86400000", "1"].entries()) {
       const record = { key: encodeUtf8("k"), value: encodeUtf8(value), headers: [] };

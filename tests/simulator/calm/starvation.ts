@@ -1,0 +1,27 @@
+/** Busy CPUs: each process runs for a moment, and then waits for the operating system to schedule it again. */
+
+import type { Prng } from "../../../src/core/prng.ts";
+import type { Machine } from "../machine.ts";
+import type { Scheduler } from "../scheduler.ts";
+
+const RUN_US = 4000;
+const MAX_WAIT_US = 150_000;
+/** Now and then one event-loop iteration needs many time slices. */
+const STALL_CHANCE = 0.02;
+const MAX_STALL_US = 2_500_000;
+
+/** Starves the processes of these machines. Returns a function that ends the starvation. */
+export function starve(
+  machines: readonly Machine[],
+  { scheduler, prng }: { readonly scheduler: Scheduler; readonly prng: Prng },
+): () => void {
+  let isOver = false;
+  const preempt = (machine: Machine) => {
+    if (isOver) return;
+    const waitUs = prng.below(prng.chance(STALL_CHANCE) ? MAX_STALL_US : MAX_WAIT_US);
+    machine.life?.pauseUntil(scheduler.nowUs + waitUs);
+    scheduler.after(waitUs + RUN_US, "preempt", null, () => preempt(machine));
+  };
+  machines.forEach(preempt);
+  return () => isOver = true;
+}
