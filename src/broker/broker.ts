@@ -54,6 +54,7 @@ import { untilUnneeded } from "./repair/moved_away.ts";
 import { OtherReplicas } from "./repair/other_replicas.ts";
 import { RestoredRecords } from "./repair/restored_records.ts";
 import { ReplicaManager, type UnopenedReplica } from "./replica/replica_manager.ts";
+import { HANDOVER_MS } from "./replica/role.ts";
 import { Replication } from "./replication/replication.ts";
 import { SchemaChecks } from "./produce/schema_checks.ts";
 import { type SharePeers, Shares } from "./shares/shares.ts";
@@ -595,6 +596,9 @@ export class Broker {
     // The controller's response can arrive before the metadata that names the new leaders.
     if (isDismissed && hasHeirs) {
       await metadata.waitFor((image) => !isAlive(image, nodeId), FENCING_TIMEOUT_MS);
+      // A broker that stopped while it still accepts writes would leave its successors without the last records.
+      const mustHandOver = ({ isLeader, state }: Partition) => isLeader && state.isr.length > 1;
+      await metadata.waitFor(() => ![...replicas.partitions()].some(mustHandOver), HANDOVER_MS);
     }
     await Promise.all([replicas.handedOver(), shares.handover.handedOver()]);
   }

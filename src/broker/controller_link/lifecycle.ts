@@ -317,6 +317,10 @@ export class BrokerLifecycle {
     this.#toldCordoned = cordoned.join();
     this.#toldFull = full.join();
     this.#told = metadata.image;
+    // A controller that is only slow may already be moving the leaderships, so a stopping broker waits for it.
+    const timeouts = isFarewell
+      ? { timeoutMs: SHUTDOWN_TIMEOUT_MS, leaderTimeoutMs: FAREWELL_TIMEOUT_MS }
+      : { timeoutMs: Math.max(heartbeatIntervalMs * 2, 1_000) };
     const sentMs = this.#options.clock.monotonicMs();
     try {
       const response = await channel.send(brokerHeartbeat, {
@@ -334,7 +338,7 @@ export class BrokerLifecycle {
         topicDefaults: this.#options.topicDefaults?.() ?? null,
         confirmsChanges: true,
         storeTerms: this.#options.storeTerms?.() ?? null,
-      }, { timeoutMs: isFarewell ? FAREWELL_TIMEOUT_MS : Math.max(heartbeatIntervalMs * 2, 1_000) });
+      }, timeouts);
       if (response.errorCode === ErrorCode.STALE_BROKER_EPOCH && !isFarewell) {
         if (await this.#wasRemoved() && !this.#mayReturn()) {
           this.#complain(
