@@ -26,7 +26,11 @@ export class DemoProcess implements AsyncDisposable {
   /** Starts `sluice demo WORDS...`; resolves when the cluster serves. */
   static async start(words: readonly string[] = []): Promise<DemoProcess> {
     const directory = Deno.makeTempDirSync({ prefix: "sluice-demo-test-" });
-    const child = spawnCommand(["demo", "--http", "127.0.0.1:0", ...words], { TMPDIR: directory });
+    const child = spawnCommand(["demo", "--http", "127.0.0.1:0", ...words], {
+      TMPDIR: directory,
+      XDG_STATE_HOME: directory,
+      SLUICE_STATE_DIR: "",
+    });
     const said = new Response(child.stderr).text();
     const reader = child.stdout.pipeThrough(new TextDecoderStream()).getReader();
     const timer = setTimeout(() => child.kill("SIGTERM"), START_MS);

@@ -35,3 +35,17 @@ Deno.test("a leader that loses its power during the handover causes the warning"
   await staged.reach(() => staged.replica(2, "t")!.isLeader);
   assert.match(staged.transcript.lines().join("\n"), WARNING);
 });
+
+Deno.test("a stopping leader hands over although the controller is slow to respond", async () => {
+  const staged = new StagedCluster([["broker"], ["broker"], ["controller"]], {
+    "broker.session.timeout.ms": 9000,
+  });
+  await staged.start();
+  await staged.createTopic("t", [1, 2]);
+  await staged.write("t", [{ key: "k", value: "v" }]);
+  const warnings = staged.collectWarnings();
+  staged.pause(3, 2500);
+  await staged.stop(1);
+  await staged.wait(10);
+  assert.deepEqual([staged.replica(2, "t")!.isLeader, warnings], [true, []]);
+});

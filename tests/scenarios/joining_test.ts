@@ -105,3 +105,24 @@ Deno.test("an empty node that joins without an id warns of the node that had its
   assert(isWarned());
   assert.deepEqual([...founder.parts!.quorum.image.brokers.keys()], [1, 2, 3]);
 });
+
+Deno.test("a voter with a new disk gets its place back, although a spare controller is waiting", async () => {
+  const join = { "cluster.join": "10.0.0.2:9092" };
+  const listed = { "controller.quorum.voters": [2, 3, 4].map((id) => `${id}@10.0.0.${id}:9093`).join() };
+  for (const [founder, others] of [[listed, listed], [{}, join]] as const) {
+    const world = new World(realHost, 1, new Transcript());
+    const voters = [addNode(world, 2, founder), addNode(world, 3, others), addNode(world, 4, others)];
+    for (const node of [...voters, addNode(world, 1, join)]) {
+      node.start();
+      await world.runFor(3e6);
+    }
+    for (const node of voters.slice(1)) {
+      node.crash("process");
+      node.wipe();
+      node.start();
+      await world.runFor(12e6);
+      assert.deepEqual(voters[0]!.parts!.quorum.voters.map(({ id }) => id).sort(), [2, 3, 4]);
+      assert.notEqual(node.parts!.quorum.role, "observer");
+    }
+  }
+});

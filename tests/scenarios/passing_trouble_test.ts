@@ -16,8 +16,8 @@ async function busyCluster() {
     "replica.lag.time.max.ms": 30_000,
     "offsets.topic.num.partitions": 1,
   });
-  const [ofNodes, ofClients]: [string[], string[]] = [[], []];
-  staged.world.onWarning = (text) => void (text.includes("without TLS") || ofNodes.push(text));
+  const ofNodes = staged.collectWarnings();
+  const ofClients: string[] = [];
   staged.node(1).start();
   await staged.wait(8000);
   await staged.start();

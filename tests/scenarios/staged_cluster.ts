@@ -22,6 +22,9 @@ import { copyOf } from "../simulator/disk/copies.ts";
 import type { Directory } from "../simulator/disk/directory.ts";
 import { Transcript } from "../simulator/transcript.ts";
 import { World } from "../simulator/world.ts";
+import { Bucket } from "../simulator/store/bucket.ts";
+import { Cluster } from "../../src/client/cluster.ts";
+import { silentLogger } from "../../src/core/logger.ts";
 
 const TIMEOUT_US = 60e6;
 const AGAIN_MS = 200;
@@ -57,6 +60,9 @@ export class StagedCluster {
       ...{ flushes: false, losesTogether: false, hasRacks: false, hasLogins: false, isTiered: false },
       ...{ replicationFactor: roles.length, minInSync: 1 },
     };
+    const bucket = "remote.storage.url" in settings
+      ? new Bucket(this.world.scheduler, this.world.prng.fork())
+      : null;
     const nodes = plan.nodes.map((each) => {
       const newConfig = () =>
         BrokerConfig.of({
@@ -72,14 +78,40 @@ export class StagedCluster {
           "log.initial.task.delay.ms": 0,
           ...settings,
         });
-      return new SimNode(this.world, this.world.addMachine(each.host), { plan: each, newConfig });
+      return new SimNode(this.world, this.world.addMachine(each.host), { plan: each, newConfig, bucket });
     });
-    this.cluster = new SimCluster(this.world, plan, nodes, { losesDisks: true });
+    this.cluster = new SimCluster(this.world, plan, nodes, { losesDisks: true, bucket });
     this.#client = this.world.addMachine("10.0.1.1").boot().platform;
   }
 
   node(id: number): SimNode {
     return this.cluster.node(id)!;
+  }
+
+  /** Returns a list that collects the warnings of all nodes from now on, except the one about missing TLS. */
+  collectWarnings(): string[] {
+    const warnings: string[] = [];
+    this.world.onWarning = (text) => void (text.includes("without TLS") || warnings.push(text));
+    return warnings;
+  }
+
+  /** Freezes the process of a node. */
+  pause(id: number, ms: number): void {
+    this.node(id).machine.life!.pauseUntil(this.world.scheduler.nowUs + 1000 * ms);
+  }
+
+  /** Runs `task` with the production client. */
+  withClient<T>(task: (cluster: Cluster) => Promise<T>): Promise<T> {
+    const cluster = new Cluster({
+      ...this.#client,
+      logger: silentLogger,
+      bootstrap: this.cluster.addresses,
+      clientId: "test",
+      softwareVersion: "1",
+      requestTimeoutMs: 30_000,
+      connectTimeoutMs: 3000,
+    });
+    return this.#until(task(cluster).finally(() => cluster.close()));
   }
 
   /** The replica of a topic's only partition on a running node. */

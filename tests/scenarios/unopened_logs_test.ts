@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { DiskError, type DiskErrorCode } from "../../src/platform/disk.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";
+import { failedChecks } from "../simulator/checks/health_check.ts";
+import { checkCluster } from "../../src/admin/health/operations.ts";
 
 const RECORD = [{ key: "k", value: "v" }];
 
@@ -75,14 +77,48 @@ Deno.test("a failure that passes at once moves no leader", async () => {
   assert.deepEqual([stateOf("t").leader, stateOf("t").partitionEpoch], [1, 0]);
 });
 
-Deno.test("the only replica keeps the lead, and serves when its log opens", async () => {
+Deno.test("the only replica is reported as offline everywhere, and serves when its log opens", async () => {
   const { staged, failing, stateOf } = await withFailingFiles();
   failing.set("t", "denied");
   await staged.createTopic("t", [1]);
   await staged.wait(3000);
+  assert.equal(stateOf("t").leader, -1);
+  assert.deepEqual(failedChecks(staged.node(1)).map(({ detail }) => detail), ["t-0 cannot be opened."]);
+  const { findings } = await staged.withClient((cluster) => checkCluster.run(cluster, { report: false }));
+  const finding = findings.find(({ check }) => check === "records of t-0");
+  assert.match(`${finding?.status} ${finding?.detail}`, /^wrong broker 1 could not open its log: .*denied/);
   failing.clear();
   await staged.write("t", RECORD);
-  assert.equal(stateOf("t").leaderEpoch, 0);
+  assert.deepEqual(failedChecks(staged.node(1)), []);
+});
+
+Deno.test("a replica that works takes over from a last in-sync replica that has never had a log", async () => {
+  const staged = new StagedCluster([BOTH, BOTH, BOTH]);
+  await staged.start();
+  for (const { machine } of staged.cluster.nodes) machine.life!.lacksInodes = true;
+  await staged.createTopic("t", [1, 2, 3], { "min.insync.replicas": "2" });
+  await staged.wait(4000);
+  const { isr, elr } = staged.cluster.newestImage!.topics.byName.get("t")!.partitions[0]!;
+  const [last] = [...isr, ...elr];
+  for (const { machine, plan } of staged.cluster.nodes) machine.life!.lacksInodes = plan.id === last;
+  await staged.write("t", RECORD);
+  staged.node(last!).machine.life!.lacksInodes = false;
+  await staged.reach(() => staged.cluster.isWhole);
+});
+
+Deno.test("a partition waits for the only replica with its records while that log cannot be recovered", async () => {
+  const { staged, failing, stateOf } = await withFailingFiles();
+  await staged.createTopic("t", [1, 2], { "flush.messages": "1" });
+  await staged.stop(2);
+  await staged.write("t", RECORD);
+  staged.node(1).crash("power");
+  failing.set("t", "too-many-files");
+  await staged.start();
+  await staged.wait(15_000);
+  assert.equal(stateOf("t").leader, -1);
+  assert.deepEqual(failedChecks(staged.node(2)).map(({ detail }) => detail), ["t-0 has no leader."]);
+  failing.clear();
+  assert.equal((await staged.read("t")).size, 1);
 });
 
 Deno.test("a partition whose logs all fail to open serves when they open", async () => {

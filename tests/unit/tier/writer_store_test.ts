@@ -116,3 +116,14 @@ Deno.test("writer: a history keeps the terms that its metadata have forgotten, a
   assert.equal(history.terms.length, MAX_TERMS);
   assert.deepEqual([history.has(FIRST[0]!), history.has(next(terms).at(-1)!)], [true, false]);
 });
+
+Deno.test("writer: a lease from an unknown term stops writes at once, but means another cluster only if it persists", async () => {
+  const { start, run } = world();
+  const [paused, other] = [start(FIRST), start(FIRST)];
+  await run(2, paused, other);
+  other.use(next(FIRST));
+  await run(5, other);
+  await assert.rejects(paused.confirm(), { isLocal: true });
+  await run(4, other, paused);
+  await assert.rejects(paused.confirm(), { isLocal: false, message: /another cluster/ });
+});

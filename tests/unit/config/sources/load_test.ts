@@ -304,3 +304,29 @@ Deno.test("a file of Kafka's time with ZooKeeper is refused with the way out", a
     /zookeeper\.connect.*Kafka 3\.9/,
   );
 });
+
+Deno.test("the variables that the manual names, and those of Kafka's scripts, are no unknown configs", async () => {
+  const manual = new URL("../../../../src/manual/", import.meta.url);
+  const named = [...Deno.readDirSync(manual)].filter(({ name }) => name.endsWith(".md"))
+    .flatMap(({ name }) => Deno.readTextFileSync(new URL(name, manual)).match(/\bSLUICE_\w+/g) ?? []);
+  const configs = new Set(Object.keys(brokerTable).map(environmentName));
+  const ofScripts = [
+    "HEAP_OPTS",
+    "JVM_PERFORMANCE_OPTS",
+    "GC_LOG_OPTS",
+    "LOG4J_OPTS",
+    "JMX_OPTS",
+    "DEBUG",
+    "HOME",
+    "CONF_DIR",
+  ];
+  const names = [
+    "SLUICE_STATE_DIR",
+    ...named.filter((name) => !configs.has(name)),
+    ...ofScripts.map((name) => `KAFKA_${name}`),
+  ];
+  const { warnings } = await loadConfig({
+    environment: Object.fromEntries(names.map((name) => [name, "x"])),
+  });
+  assert.deepEqual(warnings, []);
+});

@@ -6,6 +6,8 @@ import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import { brokerHeartbeat } from "../../../../src/protocol/messages/63_broker_heartbeat.ts";
 import { assignReplicasToDirs } from "../../../../src/protocol/messages/73_assign_replicas_to_dirs.ts";
 import { NODE, World } from "../world.ts";
+import { Brokers } from "../brokers.ts";
+import { LOST_DIRECTORY } from "../../../../src/metadata/directories.ts";
 
 /** Two brokers with two directories each, and a topic on both; the first one leads. */
 async function twoDisks() {
@@ -96,5 +98,21 @@ Deno.test("a broker whose directories are all cordoned gets no new replicas (KIP
   await cordon(directories.slice(1));
   await world.createTopic("newer", { partitions: 6 });
   assert.equal(brokersOf("newer").size, 2);
+  await world.controller.shutdown();
+});
+
+Deno.test("the last in-sync replica is passed over only if it has no log in the current leader epoch", async () => {
+  const brokers = await Brokers.start(2);
+  const { world } = brokers;
+  const topicId = await world.createTopic("t", { assignments: [[1, 2]] });
+  await brokers.setIsr("t", 0, [1]);
+  const leaders = [];
+  for (const emptyInEpoch of [0, 0, -1, 1]) {
+    const partitions = [{ partitionIndex: 0, isUnopened: true, emptyInEpoch }];
+    const directories = [{ id: LOST_DIRECTORY, topics: [{ topicId, partitions }] }];
+    await world.ask(assignReplicasToDirs, { brokerId: 1, brokerEpoch: brokers.epochs.get(1)!, directories });
+    leaders.push(world.partition("t").leader);
+  }
+  assert.deepEqual(leaders, [-1, -1, -1, 2]);
   await world.controller.shutdown();
 });

@@ -1,0 +1,128 @@
+/** Ordinary events cause no warning, and a message names the real cause. */
+
+import assert from "node:assert/strict";
+import { alterConfigs, ResourceType } from "../../src/client/admin/configs.ts";
+import { readmitNode, removeNode } from "../../src/client/admin/brokers.ts";
+import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
+import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
+import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";
+import { soundStore } from "../simulator/store/store_conduct.ts";
+import { BOTH, SMALL_SEGMENTS, StagedCluster } from "./staged_cluster.ts";
+import { fill, twoReplicas } from "./two_replicas.ts";
+
+const STORE = { "remote.storage.url": "file:///store", "remote.log.manager.task.interval.ms": 1000 };
+const TIERED = { ...SMALL_SEGMENTS, "remote.storage.enable": "true" };
+
+Deno.test("a paused controller reports neither another cluster nor failing storage", async () => {
+  const staged = new StagedCluster([BOTH, BOTH, BOTH], STORE);
+  const warnings = staged.collectWarnings();
+  await staged.start();
+  await staged.createTopic("t", [1, 2, 3], TIERED);
+  for (let round = 0; round < 3; round++) {
+    await fill(staged, 10);
+    staged.pause(staged.cluster.activeController!.plan.id, 5000);
+    await staged.wait(10_000);
+  }
+  assert.deepEqual(warnings, []);
+});
+
+Deno.test("a stop during an upload is no failure of the storage, but a refusal is", async () => {
+  const staged = new StagedCluster([BOTH], STORE);
+  const bucket = staged.cluster.bucket!;
+  const warnings = staged.collectWarnings();
+  await staged.start();
+  await staged.createTopic("t", [1], TIERED);
+  await fill(staged, 200);
+  await staged.reach(() => staged.replica(1, "t")!.log.copiedTo > 0);
+  await staged.stop(1);
+  assert.equal(warnings.join(), "");
+  await staged.start();
+  bucket.conduct = { ...soundStore, writeRefusal: "403 AccessDenied" };
+  await staged.reach(() => warnings.some((text) => /remote storage is failing.*403/.test(text)));
+});
+
+Deno.test("retention that a replica has missed is no repair", async () => {
+  const staged = new StagedCluster([["broker"], ["broker"], ["controller"]], {
+    "log.retention.check.interval.ms": 500,
+  });
+  const setRetention = (value: string | null) =>
+    staged.withClient((cluster) =>
+      alterConfigs(cluster, { type: ResourceType.TOPIC, name: "t" }, [{ name: "retention.ms", value }])
+    );
+  await staged.start();
+  await staged.createTopic("t", [1, 2], { "min.insync.replicas": "2" });
+  await fill(staged, 3);
+  await staged.stop(2);
+  await setRetention("1");
+  await staged.wait(4000);
+  await setRetention(null);
+  await staged.stop(1);
+  const warnings = staged.collectWarnings();
+  await staged.start(2);
+  assert.equal((await staged.leaderOf("t")).startOffset, 3);
+  assert.doesNotMatch(warnings.join(), /repaired/);
+});
+
+Deno.test("a topic that was deleted while a broker was down is deleted there, also if its name is used again", async () => {
+  for (const isCreatedAgain of [false, true]) {
+    const staged = await twoReplicas();
+    const warnings = staged.collectWarnings();
+    await fill(staged, 3);
+    await staged.stop(2);
+    await staged.send(1, deleteTopics, { topics: [{ name: "t", topicId: ZERO_UUID }], timeoutMs: 5000 });
+    if (isCreatedAgain) await staged.createTopic("t", [1, 2]);
+    await staged.start();
+    await staged.wait(2000);
+    const kept = [...staged.node(2).machine.medium.root.files("")]
+      .filter(([path, { size }]) => /\/t-0.*\.log$/.test(path) && !path.includes("-delete/") && size > 0);
+    assert.deepEqual([kept.length, warnings, staged.cluster.isWhole], [0, [], true]);
+  }
+});
+
+Deno.test("a removed node warns only if it is left running, and not when it replays its removal", async () => {
+  const staged = new StagedCluster([BOTH, ["broker"]]);
+  const warnings = staged.collectWarnings();
+  await staged.start();
+  await staged.withClient((cluster) => removeNode(cluster, 2));
+  await staged.wait(50_000);
+  assert.equal(warnings.join(), "");
+  await staged.reach(() => warnings.length > 0);
+  await staged.withClient((cluster) => readmitNode(cluster, 2));
+  await staged.stop(2);
+  await staged.start();
+  assert.match(warnings.join("\n"), /^.*this node was removed.*$/);
+});
+
+Deno.test("a validation that times out does not say that it may be committed", async () => {
+  const staged = new StagedCluster([BOTH, BOTH, BOTH]);
+  await staged.start();
+  const { id } = staged.cluster.activeController!.plan;
+  for (const other of [1, 2, 3]) if (other !== id) staged.pause(other, 1000);
+  for (
+    const [validateOnly, expected] of [[false, /may still be committed/], [
+      true,
+      /nothing was changed/,
+    ]] as const
+  ) {
+    const topic = {
+      name: `t-${validateOnly}`,
+      numPartitions: 1,
+      replicationFactor: 1,
+      assignments: [],
+      configs: [],
+    };
+    const { topics } = await staged.send(id, createTopics, { topics: [topic], timeoutMs: 50, validateOnly });
+    assert.match(topics[0]!.errorMessage!, expected);
+  }
+});
+
+Deno.test("a node that waits for its quorum names the missing nodes to clients, and serves when they return", async () => {
+  const staged = new StagedCluster([BOTH, BOTH, BOTH]);
+  await staged.start();
+  await staged.stop(1, 2, 3);
+  staged.node(1).start();
+  await staged.wait(6000);
+  await assert.rejects(staged.createTopic("t", [1]), /waiting for its quorum: it cannot reach nodes 2, 3/);
+  await staged.start();
+  await staged.createTopic("t", [1]);
+});
