@@ -600,6 +600,7 @@ export class Broker {
       const mustHandOver = ({ isLeader, state }: Partition) => isLeader && state.isr.length > 1;
       await metadata.waitFor(() => ![...replicas.partitions()].some(mustHandOver), HANDOVER_MS);
     }
+    if (metadata.isBehind) await metadata.whenCaughtUp();
     await Promise.all([replicas.handedOver(), shares.handover.handedOver()]);
   }
 

@@ -235,10 +235,16 @@ export class MetadataQuorum {
 
   /**
    * Whether this node has had recent contact with the quorum. If false, its metadata may be outdated: for example,
-   * partitions that it led may have new leaders.
+   * partitions that it led may have new leaders. This is a safety guard, which any short pause trips, so it is no
+   * reason for a warning.
    */
   get isInTouch(): boolean {
     return this.#driver.raft.isInTouch(this.#options.platform.clock.monotonicMs());
+  }
+
+  /** When this node last heard from the quorum, on the monotonic clock. */
+  get lastContactMs(): number {
+    return this.#driver.raft.lastContactMs;
   }
 
   /** Sets the nodes that most other nodes currently cannot reach: this node uses shorter timeouts for them. */

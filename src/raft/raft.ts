@@ -193,6 +193,14 @@ export class Raft {
     return nowMs < heardMs + this.#touchMs && nowMs >= replica.resumedMs + this.#touchMs;
   }
 
+  /** When this replica last heard from a leader or, as the leader, from a majority. Unlike `isInTouch`, it proves nothing. */
+  get lastContactMs(): number {
+    const replica = this.#replica;
+    return replica.state.role === "leader"
+      ? majorityHeardMs(replica, replica.state)
+      : replica.leaderRespondedMs;
+  }
+
   get #touchMs(): number {
     return this.#replica.config.fetchMaxWaitMs * MAX_SILENCE_FACTOR;
   }

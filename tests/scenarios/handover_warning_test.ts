@@ -1,4 +1,4 @@
-/** A new leader warns of missing records only if it has not heard from its predecessor. */
+/** A new leader logs that it may lack records only if it has not heard from its predecessor. */
 
 import assert from "node:assert/strict";
 import { StagedCluster } from "./staged_cluster.ts";
@@ -27,7 +27,7 @@ Deno.test("an orderly stop causes no warning, although the leader is fenced whil
   }
 });
 
-Deno.test("a leader that loses its power during the handover causes the warning", async () => {
+Deno.test("a leader that loses its power during the handover is reported", async () => {
   const staged = await slowLeader(300);
   staged.node(1).stop();
   await staged.reach(() => staged.replica(2, "t")!.role.predecessor !== null);
@@ -48,4 +48,14 @@ Deno.test("a stopping leader hands over although the controller is slow to respo
   await staged.stop(1);
   await staged.wait(10);
   assert.deepEqual([staged.replica(2, "t")!.isLeader, warnings], [true, []]);
+});
+
+Deno.test("a successor that was paused uses the response of a predecessor that has exited since", async () => {
+  const staged = await slowLeader(50);
+  staged.node(1).stop();
+  await staged.reach(() => staged.replica(2, "t")!.role.predecessor !== null);
+  await staged.reach(() => (staged.replica(1, "t")?.role.name ?? "following") === "following");
+  staged.pause(2, 2500);
+  await staged.wait(10_000);
+  assert(!WARNING.test(staged.transcript.lines().join("\n")));
 });

@@ -26,6 +26,7 @@ export class SimLogger implements Logger {
 
   info(message: string, fields?: LogFields): void {
     this.#say("info", message, fields);
+    if (this.#life.alive) this.#world.onInfo(message);
   }
 
   warn(message: string, fields?: LogFields): void {

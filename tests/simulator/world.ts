@@ -33,6 +33,8 @@ export class World {
   onTold: (what: Promised) => void = () => {};
   /** Called with each warning that a node logs; null if nobody listens. */
   onWarning: ((text: string) => void) | null = null;
+  /** Called with the message of each info line that a node logs. */
+  onInfo: (message: string) => void = () => {};
   /** In which event a process was last crashed. */
   #crashedAt = -1;
 

@@ -353,7 +353,11 @@ export class BrokerLifecycle {
         return 0;
       }
       if (response.errorCode !== ErrorCode.NONE) {
-        this.#complain("the controller rejected a heartbeat", errorInfo(response.errorCode).name);
+        this.#complain(
+          "the controller rejected a heartbeat",
+          errorInfo(response.errorCode).name,
+          isFarewell ? "info" : "warn",
+        );
         if (isFarewell) this.#leave?.(false);
         return RETRY_MS;
       }

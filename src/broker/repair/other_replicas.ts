@@ -17,6 +17,7 @@ import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { fetch } from "../../protocol/messages/01_fetch.ts";
 import { BatchCursor, type BatchView, verifyBatch } from "../../records/batch.ts";
 import type { Partition } from "../replica/partition.ts";
+import { HANDOVER_MS } from "../replica/role.ts";
 import type { Peers } from "../peers.ts";
 
 /**
@@ -101,7 +102,8 @@ export class OtherReplicas {
   ): Promise<ReplicaAnswer | null> {
     const { peers, timers, logger, isAlive } = this.#parts;
     // A stopping leader is fenced as soon as the others know its successor, but stays until it has handed over.
-    if (!isAlive(id) && id !== partition.role.predecessor?.id) return null;
+    const isPredecessor = id === partition.role.predecessor?.id;
+    if (!isAlive(id) && !isPredecessor) return null;
     const currentLeaderEpoch = partition.role.awaitsEndCheck ? partition.leaderEpoch : -1;
     const wanted = {
       partition: partition.index,
@@ -119,7 +121,8 @@ export class OtherReplicas {
       topics: [{ topic: partition.topic, topicId: partition.topicId, partitions: [wanted] }],
     };
     try {
-      const timeoutMs = maxBytes === 0 ? PROBE_TIMEOUT_MS : COPY_TIMEOUT_MS;
+      // A predecessor may exit once it has responded, so a late response is the only one.
+      const timeoutMs = maxBytes > 0 ? COPY_TIMEOUT_MS : isPredecessor ? HANDOVER_MS : PROBE_TIMEOUT_MS;
       const response = await within(timers, timeoutMs, peers.send(id, fetch, request));
       if (response === null) throw new Error(`no response in ${timeoutMs} ms`);
       const data = response.responses[0]?.partitions[0];

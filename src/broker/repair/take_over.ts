@@ -29,7 +29,8 @@ export async function takeOver(
   }
   if (partition.role.predecessor !== predecessor) return;
   if (compared.length === 0) {
-    logger.warn("began to lead without the last records of the previous leader, if it had any", {
+    // As after a failover, only the predecessor knows whether it had any. After a clean stop, it warns and keeps them.
+    logger.info("began to lead without the last records of the previous leader, if it had any", {
       partition: log.name,
       previous: id,
       offset: log.logEndOffset,

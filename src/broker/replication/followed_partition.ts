@@ -12,6 +12,7 @@ import { BatchView } from "../../records/batch.ts";
 import { hasUnprovenStart } from "../replica/unproven_start.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { ReplicationQuotas } from "./replication_quota.ts";
+import type { WarningLimiter } from "../../core/warning_limiter.ts";
 
 /** A partition in a Fetch response. */
 export type FetchedData = Decoded<typeof fetch["response"]>["responses"][number]["partitions"][number];
@@ -52,6 +53,8 @@ export class FollowedPartition {
   isBehind: boolean;
   /** How many more fetches must bring records before the partition is forwarded. A single one is not worth a flow. */
   fetchesToWait = 1;
+  /** Created at the first error of a request for this partition. */
+  warnings: WarningLimiter | null = null;
   /** Failures since the last success. */
   failures = 0;
   /** The reason why the log rejected the last fetched records; empty if it accepted them. */
@@ -117,6 +120,7 @@ export class FollowedPartition {
     const { partition } = this;
     const { log } = partition;
     this.isCompared = true;
+    this.warnings?.clear();
     if (records !== null && records.length > 0) {
       let result = log.appendAsFollower(records, { highWatermark, leaderEpoch: this.leaderEpoch, bounds });
       if (result.error === "unexpected-offset") result = this.#appendRestOfLoss(records) ?? result;

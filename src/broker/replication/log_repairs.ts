@@ -11,6 +11,7 @@ import type { ClientConnection } from "../../client/connection/connection.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { Logger } from "../../core/logger.ts";
+import { NODE_GRACE_MS, WarningLimiter } from "../../core/warning_limiter.ts";
 import { cutOffset } from "../../log/divergence.ts";
 import { keepRecords } from "../../log/recovery/cut_records.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
@@ -98,9 +99,16 @@ export class LogRepairs {
         logger.debug("the leader is not ready to serve a partition", fields);
         return resume(followed, backoffAfter(followed.failures++, backoffMs));
       default:
-        if (followed.failures++ === 0) logger.warn("could not fetch a partition", fields);
+        followed.failures++;
+        this.#warningsOf(followed).warn("could not fetch a partition", fields);
         return resume(followed, backoffMs);
     }
+  }
+
+  /** A change of leader causes errors too, so only those that last are worth a warning. */
+  #warningsOf(followed: FollowedPartition): WarningLimiter {
+    const parts = { clock: followed.partition.log.context.clock, logger: this.#parts.logger };
+    return followed.warnings ??= new WarningLimiter(parts, { afterMs: NODE_GRACE_MS });
   }
 
   /** Handles a response in which the leader reports where the logs diverge (KIP-595). */
@@ -329,7 +337,7 @@ export class LogRepairs {
       return followed.isActive ? answer : null;
     } catch (error) {
       const fields = { partition: followed.name, reason: messageOf(error) };
-      this.#parts.logger.warn("failed to get the offsets or the producer state of a leader", fields);
+      this.#warningsOf(followed).warn("failed to get the offsets or the producer state of a leader", fields);
       return null;
     }
   }

@@ -438,7 +438,8 @@ export class LedShare {
     if (isStored) this.#storedStartOffset = write.startOffset;
     else if (this.error === null) {
       const reason = response.errorMessage ?? errorInfo(response.errorCode).name;
-      this.warn("failed to store the state of a share group", { reason });
+      const hasSuccessor = response.errorCode === ErrorCode.FENCED_LEADER_EPOCH || !this.partition.isLeader;
+      if (!hasSuccessor) this.warn("failed to store the state of a share group", { reason });
       if (!isUnavailable(response.errorCode)) this.close(error);
     }
     this.flush();

@@ -29,6 +29,7 @@ export class LeaderWatch {
   #isStopped = false;
   /** The looks in a row that found no leader. The start counts as one. */
   #misses = 1;
+  #contactMs = -Infinity;
   /** Called when {@link waitReason} begins to have a value. */
   onWaiting: () => void = () => {};
 
@@ -72,7 +73,13 @@ export class LeaderWatch {
   /** Polls, because a node that cannot be elected keeps the id of a dead leader, and so sees no change. */
   #look(): void {
     const { quorum, controller } = this.#member;
-    const misses = this.#misses = quorum.isInTouch ? 0 : this.#misses + 1;
+    // On a busy machine a node is often out of touch for a moment. Any contact since the last look starts the count again.
+    const hadContact = quorum.lastContactMs > this.#contactMs;
+    this.#contactMs = quorum.lastContactMs;
+    if ((hadContact || quorum.isInTouch) && this.#misses >= WARNING_MISSES) {
+      this.#logger.info("this node has found an active controller again");
+    }
+    const misses = this.#misses = quorum.isInTouch ? 0 : hadContact ? 1 : this.#misses + 1;
     if (misses === FIRST_MISSES) this.onWaiting();
     if (misses === 0 || misses !== FIRST_MISSES && misses % WARNING_MISSES !== 0) return;
     this.#logger[misses === WARNING_MISSES ? "warn" : "info"]("this node cannot find an active controller", {

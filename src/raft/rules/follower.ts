@@ -213,7 +213,7 @@ export function handleFetchSnapshotResponse(
 }
 
 function heardFromLeader(replica: Replica, state: FollowerState): void {
-  replica.leaderHeardMs = replica.nowMs;
+  replica.leaderHeardMs = replica.leaderRespondedMs = replica.nowMs;
   state.hasFetched = true;
   replica.lostLeaders = 0;
   state.fetchDeadlineMs = replica.fetchDeadlineMs();

@@ -59,6 +59,8 @@ export class Replica {
    * is the time at which this replica learned of that leader.
    */
   leaderHeardMs = 0;
+  /** When a leader last responded. Unlike `leaderHeardMs`, hearing of a leader from another node does not count. */
+  leaderRespondedMs = -Infinity;
   heardEpoch: LeaderEpoch = NO_EPOCH;
   /** The time at which this process last resumed after a pause. */
   resumedMs = -Infinity;

@@ -17,6 +17,9 @@ const PLAINTEXT_WARNING = "a listener without TLS";
 /** The warnings that a node is unreachable, which a pause or a starved CPU may cause. */
 const UNREACHABLE = /a broker is gone|cannot find an active controller/;
 
+/** Names the records that a failover has lost. The steady writers do not wait for replicas. */
+const ACKS_1_WARNING = "may have been acknowledged with acks=1";
+
 /** The observed state of one partition. */
 interface Seen {
   /** The last time at which a replica took writes. */
@@ -45,9 +48,14 @@ export class CalmWatch {
     this.#cluster = cluster;
     this.#maxPauseUs = PAUSE_US + PAUSE_ROUND_TRIPS * roundTripUs;
     world.onWarning = (text) => {
-      if (!text.includes(PLAINTEXT_WARNING) && !(this.#isDisturbed && UNREACHABLE.test(text))) {
-        world.findings.report("no node logs a warning on a calm day", text);
-      }
+      const isTrue = text.includes(PLAINTEXT_WARNING) || this.#isDisturbed && UNREACHABLE.test(text) ||
+        this.hadFailover && text.includes(ACKS_1_WARNING);
+      world.findings.require(isTrue, "no node logs a warning on a calm day", () => text);
+    };
+    world.onInfo = (message) => {
+      if (!message.startsWith("began to lead without")) return;
+      world.findings.require(this.#isDisturbed, "every handover completes", () => message);
+      this.hadFailover = true;
     };
     for (const node of cluster.nodes) {
       node.onParts = ({ quorum }) => quorum.onImage((image, change) => this.#onImage(image, change));

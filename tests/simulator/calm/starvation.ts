@@ -4,24 +4,27 @@ import type { Prng } from "../../../src/core/prng.ts";
 import type { Machine } from "../machine.ts";
 import type { Scheduler } from "../scheduler.ts";
 
-const RUN_US = 4000;
+/** A process gets about a ninth of a CPU. */
+const RUN_US = 12_000;
 const MAX_WAIT_US = 150_000;
 /** Now and then one event-loop iteration needs many time slices. */
 const STALL_CHANCE = 0.02;
 const MAX_STALL_US = 2_500_000;
+/** A starved replica may never catch up with a topic whose retention is a few seconds, so the starvation ends. */
+const MAX_US = 40e6;
 
 /** Starves the processes of these machines. Returns a function that ends the starvation. */
 export function starve(
   machines: readonly Machine[],
   { scheduler, prng }: { readonly scheduler: Scheduler; readonly prng: Prng },
 ): () => void {
-  let isOver = false;
+  let untilUs = scheduler.nowUs + MAX_US;
   const preempt = (machine: Machine) => {
-    if (isOver) return;
+    if (scheduler.nowUs >= untilUs) return;
     const waitUs = prng.below(prng.chance(STALL_CHANCE) ? MAX_STALL_US : MAX_WAIT_US);
     machine.life?.pauseUntil(scheduler.nowUs + waitUs);
     scheduler.after(waitUs + RUN_US, "preempt", null, () => preempt(machine));
   };
   machines.forEach(preempt);
-  return () => isOver = true;
+  return () => untilUs = 0;
 }

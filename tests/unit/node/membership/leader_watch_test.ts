@@ -6,7 +6,7 @@ import type { Timers } from "../../../../src/platform/platform.ts";
 Deno.test("a node misses a controller only after it has checked its logs and joined the quorum", () => {
   const due: (() => void)[] = [];
   const warnings: string[] = [];
-  const quorum = { isInTouch: false, leadership: { leaderId: -1 }, voters: [{ id: 1 }] };
+  const quorum = { isInTouch: false, lastContactMs: 0, leadership: { leaderId: -1 }, voters: [{ id: 1 }] };
   const watch = new LeaderWatch({ member: { quorum }, transport: { troubles: [] } } as never, {
     timers: { after: (_: number, task: () => void) => (due.push(task), { cancel() {} }) } as Timers,
     logger: { ...silentLogger, warn: (message: string) => void warnings.push(message) },
@@ -14,6 +14,11 @@ Deno.test("a node misses a controller only after it has checked its logs and joi
   });
   assert.equal(due.length, 0);
   watch.start();
+  // Contact between the looks counts, although the node is out of touch at each of them.
+  for (let look = 0; look < 10; look++) {
+    quorum.lastContactMs++;
+    due.shift()!();
+  }
   for (let look = 0; look < 2; look++) due.shift()!();
   assert.deepEqual(warnings, []);
   for (let look = 0; look < 30; look++) due.shift()!();
