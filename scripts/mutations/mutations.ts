@@ -11,6 +11,7 @@ import { groupMutations } from "./group_mutations.ts";
 import { streamMutations } from "./stream_mutations.ts";
 import { tierMutations } from "./tier_mutations.ts";
 import { transactionMutations } from "./transaction_mutations.ts";
+import { alertMutations } from "./alert_mutations.ts";
 
 /** A change of one place in the sources. */
 export interface Edit {
@@ -454,4 +455,5 @@ export const mutations: readonly Mutation[] = [
   ...clientMutations,
   ...queueMutations,
   ...tierMutations,
+  ...alertMutations,
 ];
