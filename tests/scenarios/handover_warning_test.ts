@@ -59,3 +59,16 @@ Deno.test("a successor that was paused uses the response of a predecessor that h
   await staged.wait(10_000);
   assert(!WARNING.test(staged.transcript.lines().join("\n")));
 });
+
+Deno.test("a successor knows the last commit of its predecessor, although too few replicas remain in sync", async () => {
+  const staged = new StagedCluster([["broker"], ["broker"], ["controller"]]);
+  await staged.start();
+  await staged.createTopic("t", [1, 2], { "min.insync.replicas": "2" });
+  await staged.write("t", [{ key: "k", value: "v" }]);
+  const { log } = staged.replica(2, "t")!;
+  staged.node(1).stop();
+  await staged.reach(() => staged.replica(2, "t")!.role.predecessor !== null);
+  // A follower hears of a commit only with a later response.
+  log.highWatermark = 0;
+  assert.equal((await staged.leaderOf("t")).highWatermark, 1);
+});

@@ -6,6 +6,7 @@
 import type { Partition } from "../replica/partition.ts";
 import type { DamagedReplicasParts } from "./damaged_replicas.ts";
 import { copyEnds } from "./end_check.ts";
+import { commonEnd, historyOf } from "./other_replicas.ts";
 
 /**
  * Makes one attempt to copy the end of the predecessor's log. The partition begins to lead when that has succeeded, when
@@ -38,6 +39,15 @@ export async function takeOver(
   } else if (log.logEndOffset !== endBefore) {
     // Tells the predecessor that it may stop, or delete its log.
     void others.ask(partition, id, { offset: log.logEndOffset, maxBytes: 0 });
+  }
+  if (answer !== undefined && !log.isBusy) {
+    // If the predecessor stops, too few replicas may remain in sync to commit its last records again.
+    const committed = Math.min(
+      answer.highWatermark,
+      commonEnd(historyOf(partition), answer),
+      partition.localEndOffset,
+    );
+    partition.onLeaderHighWatermark(committed);
   }
   partition.role.onTookOver();
 }
