@@ -37,17 +37,18 @@ export const alertMutations: readonly Mutation[] = [
   },
   {
     name: "alerts: keep a topic that was deleted during a restart as a stray",
-    ...CALM,
+    calm: true,
+    seconds: 7,
     in: "ReplicaManager.#discard",
     find: "this.deletedTopics.has(log.topicId)",
     replace: "false",
   },
   {
-    name: "throttle: fetch after a second, whatever the quota says",
+    name: "throttle: fetch whatever the quota says",
     ...CALM,
     nodes: "4",
-    in: "LeaderFetcher.#resume",
-    find: "throttleMs > 0",
+    in: "FollowedPartition.throttleMs",
+    find: "this.isBehind",
     replace: "false",
   },
 ];

@@ -217,7 +217,7 @@ function buildCalmCluster(world: World, plan: ClusterPlan, roundTripUs: number):
     "remote.log.manager.task.interval.ms": prng.pick([200, 1000, 5000]),
     "remote.storage.backup.interval.ms": 2000,
   };
-  const fetchBytes = prng.pick([8000, 100_000]);
+  const fetchBytes = prng.pick([8000, 50_000]);
   const nodes = plan.nodes.map((node) => {
     const newConfig = () =>
       BrokerConfig.of({

@@ -5,13 +5,15 @@ import { sum } from "../../../src/core/collections/lists.ts";
 import type { SimNode } from "../cluster/sim_node.ts";
 import type { World } from "../world.ts";
 
-const INTERVAL_S = 0.25;
+const INTERVAL_S = 0.1;
 
 /** Watches a node from now on. It may be ahead of its rate by two seconds, and by one fetch of each partition. */
 export function checkThrottle({ scheduler, findings }: World, node: SimNode): void {
   const received = new WeakMap<Partition, number>();
   /** What each partition has copied since the broker was last within its rate. */
   const copied = new Map<Partition, number>();
+  /** The replicas that were copying at the last check. */
+  const copying = new WeakSet<Partition>();
   let excessBytes = 0;
   const check = () => {
     scheduler.after(INTERVAL_S * 1e6, "watch", null, check);
@@ -26,9 +28,11 @@ export function checkThrottle({ scheduler, findings }: World, node: SimNode): vo
     for (const partition of node.partitions) {
       const { traffic, state, localId } = partition;
       const bytes = traffic.replicationBytesIn - (received.get(partition) ?? 0);
+      const wasCopying = copying.delete(partition);
+      if (state.addingReplicas.includes(localId) && !state.isr.includes(localId)) copying.add(partition);
       if (bytes === 0) continue;
       received.set(partition, traffic.replicationBytesIn);
-      if (!state.addingReplicas.includes(localId) || state.isr.includes(localId)) continue;
+      if (!wasCopying && !copying.has(partition)) continue;
       excessBytes += bytes;
       copied.set(partition, (copied.get(partition) ?? 0) + bytes);
     }
