@@ -228,7 +228,7 @@ function buildCalmCluster(world: World, plan: ClusterPlan, roundTripUs: number):
         "log.cleaner.backoff.ms": 500,
         "log.initial.task.delay.ms": 0,
         "rebalance.delay.ms": 2000,
-        "rebalance.throttle.bytes.per.second": 40_000,
+        "rebalance.throttle.bytes.per.second": 20_000,
         "replica.fetch.max.bytes": fetchBytes,
         "log.retention.check.interval.ms": 2000,
         ...(plan.isTiered && tiering),

@@ -7,7 +7,7 @@ import type { World } from "../world.ts";
 
 const INTERVAL_S = 0.1;
 
-/** Watches a node from now on. It may be ahead of its rate by two seconds, and by one fetch of each partition. */
+/** Watches a node from now on. It may be ahead of its rate by 1.5 seconds, and by one fetch of each partition. */
 export function checkThrottle({ scheduler, findings }: World, node: SimNode): void {
   const received = new WeakMap<Partition, number>();
   /** What each partition has copied since the broker was last within its rate. */
@@ -40,7 +40,7 @@ export function checkThrottle({ scheduler, findings }: World, node: SimNode): vo
       [...copied.values()].map((bytes) => Math.min(bytes, config.get("replica.fetch.max.bytes"))),
     );
     findings.require(
-      excessBytes <= 2 * rate + fetchBytes,
+      excessBytes <= 1.5 * rate + fetchBytes,
       "a broker keeps to its throttle",
       () => `${node.machine.host} is ${excessBytes} bytes ahead of ${rate} bytes a second`,
     );
