@@ -61,7 +61,7 @@ export class HealthCheck {
         .filter(({ isLeader, hasEnoughInSync, log, tier }) =>
           isLeader && hasEnoughInSync && log.offline === null && !tier?.isEndUnknown
         )
-        .map(({ topicId, index }) => `${topicId}-${index}`),
+        .map(({ topicId, index, localId }) => `${topicId}-${index} ${localId}`),
     );
     // A node with old metadata cannot know the state of a partition.
     const informed = new Set(
@@ -69,7 +69,8 @@ export class HealthCheck {
     );
     for (const { id, name, partitions } of image?.topics.byId.values() ?? []) {
       for (const [index, { replicas, leader }] of partitions.entries()) {
-        if (!writable.has(`${id}-${index}`)) {
+        // A former leader that is cut off may still believe that it leads, but it can commit nothing.
+        if (!writable.has(`${id}-${index} ${leader}`)) {
           if (replicas.some((one) => failed.get(one)?.length !== 0)) continue;
           yield ["health reports a partition that refuses writes", `${name}-${index}`];
           continue;
