@@ -40,7 +40,7 @@ export async function sendRecords(
   records: readonly InputRecord[],
 ): Promise<SendResult[]> {
   mustBeSendable(topic);
-  const results = await Promise.all(records.map((record) => send(producer, { topic, record })));
+  const results = await sendAll(producer, records.map((record) => ({ topic, record })));
   if (results.some(({ outcome }) => outcome === "done")) return results;
   throw (results.find(({ outcome }) => outcome === "unknown") ?? results[0]!).error;
 }
@@ -63,7 +63,7 @@ export async function sendAtomically(
   const deliveryTimeoutMs = transaction.timeoutMs / 2;
   const producer = new Producer(cluster, { ...options, transaction, lingerMs: 0, deliveryTimeoutMs });
   try {
-    const results = await Promise.all(records.map((one) => send(producer, one)));
+    const results = await sendAll(producer, records);
     const failed = results.find(({ error }) => error !== null);
     if (failed?.error) throw failed.error;
     await transaction.commit();
@@ -74,6 +74,12 @@ export async function sendAtomically(
   } finally {
     producer.abort();
   }
+}
+
+/** Superseded records go first, so that compaction keeps the newer ones. The results are in the order of `records`. */
+function sendAll(producer: Pick<Producer, "send">, records: readonly Addressed[]): Promise<SendResult[]> {
+  const early = records.map((one) => one.record.isSuperseded ? send(producer, one) : null);
+  return Promise.all(records.map((one, index) => early[index] ?? send(producer, one)));
 }
 
 /** The result is that of the record's own partition, unless another one fails. */

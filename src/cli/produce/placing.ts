@@ -14,7 +14,7 @@ import { OPTION_NAMES } from "../shared/records/json_record.ts";
 import type { Interrupts } from "../shared/terminal/interrupt.ts";
 import { hasKeys } from "./check_options.ts";
 import type { ProduceOptions } from "./command.ts";
-import { NewestCopies } from "./newest_copies.ts";
+import { NewestCopies } from "../../admin/records/input/newest_copies.ts";
 import { KeptPartitions } from "../../admin/records/input/kept_partitions.ts";
 
 interface Parts {

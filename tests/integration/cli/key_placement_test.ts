@@ -562,3 +562,16 @@ Deno.test("--partition overrides the partition of a line", async () => {
   await sluice("produce flagged --format json -p 2", asLines([{ key: "a", value: "v", partition: 1 }]));
   await assertPlaced("flagged", () => 2, 1);
 });
+
+Deno.test("an import over REST does not revive a key that another partition has deleted", async () => {
+  await sluice("topic create joined joined-atomically -p 1 -c cleanup.policy=compact");
+  const records = [null, "old"].map((value, partition) => (
+    { topic: "gone", partition, offset: 0, timestamp: 2_000 - partition, key: "a", value }
+  ));
+  const stored = await rest().done("POST", "/topics/joined/produce", { records });
+  assert.deepEqual(stored.records.map(({ offset }: { offset: number }) => offset), [1, 0]);
+  await rest().done("POST", "/transactions", { topics: { "joined-atomically": records } });
+  for (const topic of ["joined", "joined-atomically"]) {
+    assert.deepEqual((await recordsOf(topic)).map(({ value }) => value), ["old", null]);
+  }
+});

@@ -54,6 +54,7 @@ export class Target {
   readonly #names: OptionNames;
   #partitioning: Partitioning = NO_KEYS;
   #hasSchemas = false;
+  #isCompacted = false;
   /** For a compacted topic, the partitions of each sampled key. Empty if the partitioner finds them all. */
   readonly #keyPartitions = new Map<string, Set<number>>();
   /** Whether the topic is compacted, and no single partitioner finds its keys. */
@@ -70,7 +71,8 @@ export class Target {
     const [cluster, topic] = [this.#cluster, this.#topic];
     const onRecord = (record: FetchedRecord) => void (this.#hasSchemas ||= hasSchema(record));
     const newest = this.#partitioning = await partitioningOf(cluster, topic, { needsSample: true, onRecord });
-    if (!isCompacted(configs) || this.count === 1 || newest.keys.length === 0) return;
+    this.#isCompacted = isCompacted(configs);
+    if (!this.#isCompacted || this.count === 1 || newest.keys.length === 0) return;
     const oldest = await partitioningOf(cluster, topic, { part: "oldest", needsSample: true });
     this.#isMixed = placementOf(newest) === "other" || !oldest.hashes.includes(this.partitionerOf({}));
     const keys = [...newest.keys, ...oldest.keys];
@@ -85,6 +87,10 @@ export class Target {
   /** The number of partitions; infinite while the topic does not exist. */
   get count(): number {
     return this.#cluster.known(this.#topic)?.partitions.length ?? Infinity;
+  }
+
+  get isCompacted(): boolean {
+    return this.#isCompacted;
   }
 
   /** The partitioners that the topic may use. */

@@ -2,6 +2,7 @@
 
 import { readableTopicConfigs } from "../../../../admin/configs/operations.ts";
 import { ExportSources } from "../../../../admin/records/input/export_sources.ts";
+import { NewestCopies } from "../../../../admin/records/input/newest_copies.ts";
 import { isPlainJson, Target } from "../../../../admin/records/input/target.ts";
 import { type KeyHasher, keyHasherOf } from "../../../../admin/records/key_hash.ts";
 import { type InputRecord, withWarning } from "../../../../admin/records/originals.ts";
@@ -100,10 +101,15 @@ function placedIn<T extends InputRecord>(
   given: readonly T[],
   chosen: PartitionerChoice | undefined,
 ): Placed<T> {
+  const newest = target.isCompacted ? new NewestCopies() : null;
   const records = given.map((one) => {
     // The producer refuses a new record that names a missing partition, so the sender learns of the mistake.
     const isMistake = !isExported(one) && (one.partition ?? 0) >= target.count;
-    return target.checked(isMistake ? one : target.placed(one, chosen));
+    const record = target.checked(isMistake ? one : target.placed(one, chosen));
+    if (newest === null || record.origin === undefined || record.key === null) return record;
+    return newest.isSuperseded(record, target.partitionOf(record))
+      ? { ...record, isSuperseded: true }
+      : record;
   });
   const followed = records.find(({ hash = "java" }) => hash !== "java" && hash !== chosen)?.hash ?? null;
   return { records, followed };

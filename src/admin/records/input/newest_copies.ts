@@ -3,8 +3,8 @@
  * it has grown, or had several kinds of clients. The copy joins these, but its input has them in any order.
  */
 
-import type { InputRecord } from "../../admin/records/originals.ts";
-import { latin1Of } from "../../core/text/text_file.ts";
+import type { InputRecord } from "../originals.ts";
+import { latin1Of } from "../../../core/text/text_file.ts";
 
 /** The memory for about a million keys. Further keys keep the order of the input. */
 const MAX_BYTES = 128 * 1024 * 1024;
