@@ -1,6 +1,7 @@
 /**
  * The resources of the REST routes for one user. A route reaches brokers only through the Kafka clients here, which all
- * have that user's identity. There are several clients, so that slow requests do not block others.
+ * have that user's identity. There are several clients, so that slow requests do not block others. The one exception is
+ * `TargetLookup`, which finds the partitioner of a topic with the node's identity.
  */
 
 import { Cluster } from "../../client/cluster.ts";
@@ -36,7 +37,7 @@ export class RestContext {
   readonly transactionalIds: TransactionalIds;
   readonly bodies: BodyReader;
   readonly readable: ReadableRecords;
-  readonly partitioners = new Partitioners(() => this.reading);
+  readonly partitioners: Partitioners;
   readonly seats: Seats;
   /** The pool of idle Kafka clients, for requests that need exclusive use of a client. */
   readonly #idle: Cluster[] = [];
@@ -56,6 +57,7 @@ export class RestContext {
     this.bodies = shared.bodies;
     this.readable = shared.readable;
     this.seats = shared.seats;
+    this.partitioners = new Partitioners(() => this.reading, shared.targets);
     this.#stopTasks = shared.stopTasks;
     this.#client = client;
     this.producers = new Producers(

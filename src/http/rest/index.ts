@@ -3,7 +3,7 @@
 import { VERSION } from "../../core/version.ts";
 import { lazily } from "../../core/work/lazily.ts";
 import type { App } from "../app.ts";
-import type { RouteContext } from "../context.ts";
+import type { ConsoleContext } from "../context.ts";
 import { jsonText } from "../json.ts";
 import { openApiOf } from "./openapi.ts";
 import { quickProduce } from "./records/write/quick_produce.ts";
@@ -31,7 +31,7 @@ export const restEndpoints: readonly Endpoint<UserContexts>[] = [
 
 /** Creates the endpoints of the REST interface, and a fast path for produce requests, which are the most frequent. */
 export function openRest(
-  context: RouteContext,
+  context: ConsoleContext,
 ): { endpoints: Endpoint[]; quick: NonNullable<App["quick"]> } {
   const contexts = new UserContexts(context);
   return { endpoints: withContext(restEndpoints, contexts), quick: quickProduce(contexts) };

@@ -2,11 +2,12 @@
 
 import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import { REST_TRANSACTION_PREFIX } from "../../security/acl/rights.ts";
-import type { RouteContext } from "../context.ts";
+import type { ConsoleContext, RouteContext } from "../context.ts";
 import { BodyReader } from "./body/body.ts";
 import { Seats } from "./groups/seats.ts";
 import { Limiter } from "./limiter.ts";
 import { readableRecords } from "./records/record_view.ts";
+import { TargetLookup } from "./records/write/target_lookup.ts";
 import { TransactionalIds } from "./records/write/transactional_ids.ts";
 
 /**
@@ -19,7 +20,8 @@ const MAX_STREAMS = 64;
 const MAX_WAITING = 64;
 const MAX_CONTROLLING = 32;
 
-export function sharedResources(http: RouteContext) {
+export function sharedResources(context: ConsoleContext) {
+  const http: RouteContext = context;
   return {
     http,
     streams: new Limiter(MAX_STREAMS, "streams"),
@@ -27,6 +29,7 @@ export function sharedResources(http: RouteContext) {
     controlling: new Limiter(MAX_CONTROLLING, "requests to the controller"),
     bodies: new BodyReader(http),
     readable: readableRecords(http),
+    targets: new TargetLookup(() => context.cluster().options),
     seats: new Seats(),
     transactionalIds: new TransactionalIds(
       REST_TRANSACTION_PREFIX + uuidFromRandom((length) => http.random.bytes(length)),

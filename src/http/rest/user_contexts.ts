@@ -2,7 +2,7 @@
 
 import type { Client } from "../../security/acl/authorizer.ts";
 import { ANONYMOUS } from "../../security/principal.ts";
-import type { RouteContext } from "../context.ts";
+import type { ConsoleContext } from "../context.ts";
 import type { Sender } from "../sender.ts";
 import { RestContext } from "./context.ts";
 import { type SharedResources, sharedResources } from "./shared.ts";
@@ -32,7 +32,7 @@ export class UserContexts {
   readonly #users = new Map<string, Map<string, Entry>>();
   #uses = 0;
 
-  constructor(http: RouteContext) {
+  constructor(http: ConsoleContext) {
     this.#shared = sharedResources(http);
     http.stopping.addEventListener("abort", () => void this.#close());
   }
@@ -83,6 +83,7 @@ export class UserContexts {
   async #close(): Promise<void> {
     for (const task of [...this.#shared.stopTasks]) task();
     await Promise.all(this.#entries.map(({ rest }) => rest.close()));
+    this.#shared.targets.close();
     this.#shared.bodies.close();
   }
 }

@@ -8,6 +8,7 @@ import { UnreachableError } from "../../../src/client/errors.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { Partitioners } from "../../../src/http/rest/records/write/partitioners.ts";
+import { TargetLookup } from "../../../src/http/rest/records/write/target_lookup.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { type CommandOptions, runCommand } from "../../harness/command.ts";
@@ -220,7 +221,9 @@ Deno.test("REST looks at the source of a copy only for a sender who may read it"
   const copy = { key: encodeUtf8(guess), value: null, partition: 0, origin };
   for (const [mayRead, partition] of [[true, undefined], [false, 0]] as const) {
     const by = { chosen: undefined, sender: { has: () => mayRead } };
-    const { records } = await new Partitioners(() => cluster).place("open", [copy], by);
+    const lookup = new TargetLookup(() => cluster.options);
+    const { records } = await new Partitioners(() => cluster, lookup).place("open", [copy], by);
+    lookup.close();
     assert.equal(records[0]!.partition, partition);
   }
 });

@@ -94,3 +94,25 @@ Deno.test("a connection stays that of the user when its node authenticates again
   const { connections } = await wire.send(listConnections, 0, {});
   assert.deepEqual(connections.map(({ user, host }) => [user, host]), [["alice", "192.0.2.1"]]);
 });
+
+Deno.test("a user who may only write gets the topic's partitioner, and no warning about its keys", async () => {
+  await using nodes = await startSecuredNodes();
+  const { admin, user } = nodes;
+  await nodes.setAcls([[TopicRight.WRITE, "stated"], [TopicRight.WRITE, "sampled"]]);
+  await admin.done("POST", "/topics/stated", { partitions: 3, configs: { "key.partitioner": "librdkafka" } });
+  await admin.done("POST", "/topics/sampled", { partitions: 3, configs: { "cleanup.policy": "compact" } });
+  const records = Array.from({ length: 30 }, (_, n) => ({ key: `k${n}`, value: "v" }));
+  const send = async (rest: typeof user, path: string): Promise<{ partition: number; warning?: string }[]> =>
+    (await rest.done("POST", `/topics/${path}`, { records })).records;
+  const expected = (await send(admin, "stated/produce")).map(({ partition }) => partition);
+  // The first key is in the wrong partition. A user who may read would get a warning.
+  await admin.done("POST", "/topics/sampled/produce", {
+    records: records.map((one, n) => ({ ...one, partition: (expected[n]! + (n === 0 ? 1 : 0)) % 3 })),
+  });
+  for (const topic of ["stated", "sampled"]) {
+    const stored = await send(user, `${topic}/produce`);
+    assert.deepEqual(stored.map(({ partition }) => partition), expected);
+    assert.deepEqual(stored.filter(({ warning }) => warning), []);
+  }
+  await user.refused(403, "POST", `/topics/${SECRET}/produce`, { body: records[0] });
+});

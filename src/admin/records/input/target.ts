@@ -66,14 +66,14 @@ export class Target {
     this.#names = names;
   }
 
-  /** Reads the partitioner and a sample of the topic. The cluster must have its metadata. */
-  async examine(configs: ReadonlyMap<string, string | null>): Promise<void> {
-    const [cluster, topic] = [this.#cluster, this.#topic];
+  /** Reads the partitioner and a sample of the topic. `client` sends the requests, and must have its metadata. */
+  async examine(configs: ReadonlyMap<string, string | null>, { client = this.#cluster } = {}): Promise<void> {
+    const topic = this.#topic;
     const onRecord = (record: FetchedRecord) => void (this.#hasSchemas ||= hasSchema(record));
-    const newest = this.#partitioning = await partitioningOf(cluster, topic, { needsSample: true, onRecord });
+    const newest = this.#partitioning = await partitioningOf(client, topic, { needsSample: true, onRecord });
     this.#isCompacted = isCompacted(configs);
     if (!this.#isCompacted || this.count === 1 || newest.keys.length === 0) return;
-    const oldest = await partitioningOf(cluster, topic, { part: "oldest", needsSample: true });
+    const oldest = await partitioningOf(client, topic, { part: "oldest", needsSample: true });
     this.#isMixed = placementOf(newest) === "other" || !oldest.hashes.includes(this.partitionerOf({}));
     const keys = [...newest.keys, ...oldest.keys];
     const isFound = ({ key, partition }: PlacedKey) =>
@@ -116,8 +116,11 @@ export class Target {
     return hashes.includes(own) ? own : hashes[0] ?? own;
   }
 
-  /** Returns the record for the producer: with a partition, or without one if its key selects it. */
-  placed<T extends InputRecord>(record: T, chosen: PartitionerChoice | undefined): T {
+  /**
+   * Returns the record for the producer: with a partition, or without one if its key selects it. Unless the writer
+   * `mayRead` the topic, no warning depends on whether the topic has the key.
+   */
+  placed<T extends InputRecord>(record: T, chosen: PartitionerChoice | undefined, mayRead = true): T {
     const { key, partition, keyHash } = record;
     const exists = partition !== undefined && partition < this.count;
     if (key === null) return exists || partition === undefined ? record : { ...record, partition: undefined };
@@ -127,11 +130,11 @@ export class Target {
     const byKey = partition === undefined && hash === "java"
       ? record
       : { ...record, partition: undefined, hash };
-    return this.#keyPartitions.size > 0 ? this.#inCompacted(byKey, hash) : byKey;
+    return this.#keyPartitions.size > 0 ? this.#inCompacted(byKey, hash, mayRead) : byKey;
   }
 
   /** A record replaces or deletes its key only in the partitions that it reaches. */
-  #inCompacted<T extends InputRecord>(record: T, hash: PartitionerName): T {
+  #inCompacted<T extends InputRecord>(record: T, hash: PartitionerName, mayRead: boolean): T {
     const own = this.partitionOf(record);
     const known = this.#keyPartitions.get(latin1Of(record.key!));
     if (record.value !== null) {
@@ -143,17 +146,17 @@ export class Target {
             `config key.partitioner, or pass ${this.#names.partitioner}NAME`,
         );
       }
-      if (known === undefined || known.has(own)) return record;
+      if (!mayRead || known === undefined || known.has(own)) return record;
       return withWarning(
         record,
         "the key has an older record in another partition, which this one does not replace; to delete it, send a " +
           "tombstone and then the value again",
       );
     }
-    if (known !== undefined) return { ...record, alsoIn: [...known].filter((one) => one !== own) };
-    if (!this.#isMixed) return record;
+    const tombstone = known ? { ...record, alsoIn: [...known].filter((one) => one !== own) } : record;
+    if (!this.#isMixed || (mayRead && known !== undefined)) return tombstone;
     return withWarning(
-      record,
+      tombstone,
       `the tombstone may miss its key, because no single partitioner fits the keys of "${this.#topic}"; ` +
         '"sluice help scripting" shows how to delete it wherever it is',
     );

@@ -1,6 +1,5 @@
 /** Partitions the records of REST requests, and caches what that needs to know about each topic. */
 
-import { readableTopicConfigs } from "../../../../admin/configs/operations.ts";
 import { ExportSources } from "../../../../admin/records/input/export_sources.ts";
 import { NewestCopies } from "../../../../admin/records/input/newest_copies.ts";
 import { isPlainJson, Target } from "../../../../admin/records/input/target.ts";
@@ -12,6 +11,7 @@ import { TopicRight } from "../../../../security/acl/rights.ts";
 import type { Sender } from "../../../sender.ts";
 import { OPTION_NAMES } from "../record_json.ts";
 import { TopicCache } from "../topic_cache.ts";
+import type { TargetLookup } from "./target_lookup.ts";
 import { KeptPartitions } from "../../../../admin/records/input/kept_partitions.ts";
 
 /** Records that are ready for the producer, and their partitioner if it is neither Java's nor the chosen one. */
@@ -20,14 +20,22 @@ interface Placed<T> {
   readonly followed: PartitionerName | null;
 }
 
+interface Writer {
+  readonly chosen: PartitionerChoice | undefined;
+  /** Whether the sender may read the target topic. */
+  readonly mayRead: boolean;
+}
+
 export class Partitioners {
   readonly #cluster: () => Cluster;
-  readonly #targets = new TopicCache(examine);
+  readonly #lookup: TargetLookup;
+  readonly #targets = new TopicCache((cluster, topic) => this.#lookup.examine(cluster, topic));
   /** For requests that need no partitioner. These may fill the topic, so their sample must not choose one later. */
-  readonly #schemaTargets = new TopicCache(examine);
+  readonly #schemaTargets = new TopicCache((cluster, topic) => this.#lookup.examine(cluster, topic));
   readonly #keyHashers = new TopicCache(keyHasherOf);
 
-  constructor(cluster: () => Cluster) {
+  constructor(cluster: () => Cluster, lookup: TargetLookup) {
+    this.#lookup = lookup;
     this.#cluster = cluster;
   }
 
@@ -43,13 +51,14 @@ export class Partitioners {
       readonly sender: Pick<Sender, "has">;
     },
   ): Placed<T> | Promise<Placed<T>> {
+    const writer = { chosen, mayRead: sender.has(TopicRight.READ, topic) };
     if (records.some(isExported)) {
-      return this.#placeExport(topic, withoutHiddenSources(records, sender), chosen);
+      return this.#placeExport(topic, withoutHiddenSources(records, sender), writer);
     }
     const target = this.#targetFor(topic, records, chosen);
     return target instanceof Promise
-      ? target.then((found) => placedIn(found, records, chosen))
-      : placedIn(target, records, chosen);
+      ? target.then((found) => placedIn(found, records, writer))
+      : placedIn(target, records, writer);
   }
 
   #targetFor(topic: string, records: readonly InputRecord[], chosen: PartitionerChoice = "keep") {
@@ -66,14 +75,14 @@ export class Partitioners {
   async #placeExport<T extends InputRecord>(
     topic: string,
     given: readonly T[],
-    chosen: PartitionerChoice | undefined,
+    writer: Writer,
   ): Promise<Placed<T>> {
     const cluster = this.#cluster();
-    const target = await examine(cluster, topic);
-    if (chosen !== undefined || target.count === 1) return placedIn(target, given, chosen);
+    const target = await this.#lookup.examine(cluster, topic);
+    if (writer.chosen !== undefined || target.count === 1) return placedIn(target, given, writer);
     const sources = new ExportSources(cluster, topic);
     for (const record of given) if (sources.needsLookUp(record)) await sources.lookUp(record);
-    const { records, followed } = placedIn(target, given.map((one) => sources.withKeyHash(one)), chosen);
+    const { records, followed } = placedIn(target, given.map((one) => sources.withKeyHash(one)), writer);
     if (target.count === Infinity) return { records, followed };
     const kept = new KeptPartitions(target, sources);
     records.forEach((record, index) => kept.add(given[index]!, record));
@@ -99,13 +108,13 @@ function withoutHiddenSources<T extends InputRecord>(
 function placedIn<T extends InputRecord>(
   target: Target,
   given: readonly T[],
-  chosen: PartitionerChoice | undefined,
+  { chosen, mayRead }: Writer,
 ): Placed<T> {
   const newest = target.isCompacted ? new NewestCopies() : null;
   const records = given.map((one) => {
     // The producer refuses a new record that names a missing partition, so the sender learns of the mistake.
     const isMistake = !isExported(one) && (one.partition ?? 0) >= target.count;
-    const record = target.checked(isMistake ? one : target.placed(one, chosen));
+    const record = target.checked(isMistake ? one : target.placed(one, chosen, mayRead));
     if (newest === null || record.origin === undefined || record.key === null) return record;
     return newest.isSuperseded(record, target.partitionOf(record))
       ? { ...record, isSuperseded: true }
@@ -113,11 +122,4 @@ function placedIn<T extends InputRecord>(
   });
   const followed = records.find(({ hash = "java" }) => hash !== "java" && hash !== chosen)?.hash ?? null;
   return { records, followed };
-}
-
-async function examine(cluster: Cluster, topic: string): Promise<Target> {
-  const [configs] = await Promise.all([readableTopicConfigs(cluster, topic), cluster.refresh([topic])]);
-  const target = new Target(cluster, topic, OPTION_NAMES);
-  if (cluster.known(topic) !== undefined) await target.examine(configs);
-  return target;
 }
