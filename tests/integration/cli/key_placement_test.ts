@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { main } from "../../../src/cli/main.ts";
 import { Placing } from "../../../src/cli/produce/placing.ts";
 import { UnreachableError } from "../../../src/client/errors.ts";
+import { partitioningOf, showsPartitioner } from "../../../src/client/key_placement.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { Partitioners } from "../../../src/http/rest/records/write/partitioners.ts";
@@ -577,4 +578,17 @@ Deno.test("an import over REST does not revive a key that another partition has 
   for (const topic of ["joined", "joined-atomically"]) {
     assert.deepEqual((await recordsOf(topic)).map(({ value }) => value), ["old", null]);
   }
+});
+
+Deno.test("a sample that shows the partitioner does not wait for a frozen leader", async () => {
+  await fill("frozen", (key) => home("librdkafka", key, 3));
+  using cluster = clientOf([shared.address]);
+  const topic = await cluster.topic("frozen");
+  const frozenId = 99;
+  const partitions = topic.partitions.map((one) => one.index === 0 ? { ...one, leaderId: frozenId } : one);
+  const connectionTo = cluster.connectionTo.bind(cluster);
+  cluster.known = () => ({ ...topic, partitions });
+  cluster.connectionTo = (id) => id === frozenId ? new Promise(() => {}) : connectionTo(id);
+  const { hashes } = await partitioningOf(cluster, "frozen", { suffices: showsPartitioner });
+  assert.deepEqual(hashes, ["librdkafka"]);
 });

@@ -8,6 +8,7 @@ import {
   partitioningOf,
   type PlacedKey,
   placementOf,
+  type Sampling,
 } from "../../../client/key_placement.ts";
 import {
   PARTITIONER_CHOICES,
@@ -67,13 +68,25 @@ export class Target {
   }
 
   /** Reads the partitioner and a sample of the topic. `client` sends the requests, and must have its metadata. */
-  async examine(configs: ReadonlyMap<string, string | null>, { client = this.#cluster } = {}): Promise<void> {
+  async examine(
+    configs: ReadonlyMap<string, string | null>,
+    { client = this.#cluster, suffices }: Pick<Sampling, "suffices"> & { readonly client?: Cluster } = {},
+  ): Promise<void> {
     const topic = this.#topic;
     const onRecord = (record: FetchedRecord) => void (this.#hasSchemas ||= hasSchema(record));
-    const newest = this.#partitioning = await partitioningOf(client, topic, { needsSample: true, onRecord });
+    const newest = this.#partitioning = await partitioningOf(client, topic, {
+      needsSample: true,
+      onRecord,
+      suffices,
+    });
     this.#isCompacted = isCompacted(configs);
     if (!this.#isCompacted || this.count === 1 || newest.keys.length === 0) return;
-    const oldest = await partitioningOf(client, topic, { part: "oldest", needsSample: true });
+    // The oldest keys do not select the partitioner.
+    const oldest = await partitioningOf(client, topic, {
+      part: "oldest",
+      needsSample: true,
+      suffices: suffices && (() => true),
+    });
     this.#isMixed = placementOf(newest) === "other" || !oldest.hashes.includes(this.partitionerOf({}));
     const keys = [...newest.keys, ...oldest.keys];
     const isFound = ({ key, partition }: PlacedKey) =>

@@ -99,11 +99,18 @@ export class RecordView {
     work: { readonly loop: Loop; readonly what: string },
   ): Promise<void> {
     const { format, readable, keyAs, valueAs, keyHasherOf } = this.#options;
-    if (!fetched.isEmpty && !this.#keyHashers.has(fetched.topic)) {
-      this.#keyHashers.set(fetched.topic, await keyHasherOf(fetched.topic));
-    }
+    const { topic } = fetched;
+    // Only a record with a key waits for the partitioner of its topic.
+    const walk = (visitEach: Parameters<FetchedRecords["forEachInSlices"]>[0]) =>
+      fetched.forEachInSlices((record) => {
+        if (record.key === null || this.#keyHashers.has(topic)) return visitEach(record);
+        return Promise.resolve(keyHasherOf(topic)).then((hasher) => {
+          this.#keyHashers.set(topic, hasher);
+          return visitEach(record);
+        });
+      }, work);
     if (format === "base64" && (keyAs ?? valueAs) === undefined) {
-      return await fetched.forEachInSlices(visit, work);
+      return await walk(visit);
     }
     await readable.forEach(fetched, (record) => {
       const goesOn = visit(record);
@@ -112,7 +119,7 @@ export class RecordView {
       if (record.decodedKey?.isAtLimit || record.decodedValue?.isAtLimit) this.#decodedLength = Infinity;
       return goesOn;
     }, {
-      walk: (visitEach) => fetched.forEachInSlices(visitEach, work),
+      walk,
       maySee: (schema) => maySeeSchema(this.#options.sender, schema),
       namesMessages: true,
       readAs: { key: keyAs, value: valueAs },
