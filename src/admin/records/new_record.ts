@@ -195,6 +195,13 @@ function bytesOf(
   }
   if (value === undefined || value === null) return null;
   const text = typeof value === "string" ? value : printExact(value);
+  if (text.includes(BINARY_PLACEHOLDERS[name])) {
+    onWarning?.(
+      `the ${name} contains the placeholder "${
+        BINARY_PLACEHOLDERS[name]
+      }" as text; to change binary data, edit "${name}Base64"`,
+    );
+  }
   // Different keys would become one, and compaction would delete all but its last record.
   if (name === "key" && !text.isWellFormed()) {
     throw new InvalidValue("contains an unpaired surrogate").inside(name);

@@ -592,3 +592,13 @@ Deno.test("a sample that shows the partitioner does not wait for a frozen leader
   const { hashes } = await partitioningOf(cluster, "frozen", { suffices: showsPartitioner });
   assert.deepEqual(hashes, ["librdkafka"]);
 });
+
+Deno.test("an edit of a placeholder gets a warning, and one beside kcat's payload is refused", async () => {
+  const edited = asLines([{ key: "eu-<binary: see keyBase64>", value: "v" }]);
+  assert.match((await sluice("produce edits --format json", edited)).stderr, /key contains the placeholder/);
+  const body = { tstype: "create", payload: "old", value: "new" };
+  assert.match(
+    (await rest().refused(422, "POST", "/topics/edits/produce", { body })).detail,
+    /edit "payload"/,
+  );
+});

@@ -13,6 +13,11 @@ export function fromOtherTools(given: unknown): unknown {
   if (!isFields(given)) return given;
   const { key, value, payload } = given;
   if (value === undefined && payload !== undefined) return fromKcat(given);
+  if (payload !== undefined && "tstype" in given) {
+    throw new InvalidValue(
+      'conflicts with "payload", which holds the value in an export of kcat; edit "payload" instead',
+    ).inside("value");
+  }
   const lossy = hasReplacement(value) ? "value" : hasReplacement(key) ? "key" : null;
   if ((value !== undefined && lossy === null) || !RPK_FIELDS.test(Object.keys(given).join())) return given;
   // rpk omits the value of a tombstone.
