@@ -19,6 +19,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   log: ["core", "platform", "records"],
   tier: ["core", "platform", "records", "log"],
   client: ["core", "platform", "protocol", "security", "records", "placement"],
+  "client/msk": [...foundation, "tier", "tier/cluster"],
   server: foundation,
   placement: ["core"],
   schemas: ["core"],
@@ -51,6 +52,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "admin",
     "manual",
   ],
+  mirror: [...foundation, ...storage, "platform/adapters", "client/msk", "broker", "admin"],
   data_dir: [...foundation, ...storage, "raft", "quorum", "broker"],
   "tier/cluster": [
     ...foundation,
@@ -79,6 +81,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "schemas",
     "registry",
     "admin",
+    "mirror",
   ],
   cli: [
     ...foundation,
@@ -90,6 +93,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "tier",
     "tier/cluster",
     "client",
+    "client/msk",
     "placement",
     "schemas",
     "registry",

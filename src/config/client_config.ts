@@ -130,3 +130,12 @@ export class ClientConfig {
     return (parsed?.ok ? parsed.value : definition.fallback) as ClientValues[Name];
   }
 }
+
+/** Replaces each config with its version for the registry, such as `schema.registry.basic.auth.user.info`. */
+export function forRegistry(settings: ReadonlyMap<string, string>): (readonly [string, string])[] {
+  const own = [...settings].flatMap(([name, text]) => {
+    const plain = registryConfigOf(name);
+    return plain === null ? [] : [[plain, text] as const];
+  });
+  return [...[...settings].filter(([name]) => registryConfigOf(name) === null), ...own];
+}

@@ -1,6 +1,7 @@
 /** Durations (`5s`, `7d`) and sizes (`10MiB`, `1GB`) as people write them. Strict: a number, a unit, nothing else. */
 
 import type { Unit } from "./definition.ts";
+import { UsageError } from "../core/errors.ts";
 
 const msPer: Readonly<Record<string, number>> = {
   ms: 1,
@@ -73,4 +74,11 @@ export function parseWithUnit(text: string, unit: Unit): number | null {
 /** Converts `value` from the time unit `unit` to milliseconds. */
 export function toMs(value: number, unit: Unit): number {
   return value * (unitMs[unit] ?? 1);
+}
+
+/** Parses a rate in bytes per second: `50MiB`, `1GB`, or a plain number. */
+export function parseRate(text: string): number {
+  const bytes = /^\d{1,15}$/.test(text) ? Number(text) : parseSize(text.replace(/\/s$/, ""));
+  if (bytes !== null && bytes > 0) return bytes;
+  throw new UsageError(`invalid rate "${text}"; expected bytes per second, such as 50MiB`);
 }

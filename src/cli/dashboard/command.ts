@@ -12,7 +12,7 @@ import {
   toggle,
   valueOf,
 } from "../shared/values/options.ts";
-import { parseUrl } from "../shared/schemas/registry_url.ts";
+import { parseUrl } from "../../admin/schemas/registry_url.ts";
 
 const flags = {
   http: optional(option("--http", address, {

@@ -24,7 +24,7 @@ import type {
 import { topologyOf } from "../../stream/graph/subtopologies.ts";
 import { storedText, valueOfStored } from "../../stream/serdes/values.ts";
 import { type CliContext, sayLine } from "../context.ts";
-import { parseUrl } from "../shared/schemas/registry_url.ts";
+import { parseUrl } from "../../admin/schemas/registry_url.ts";
 import { checkedApplicationId, type InstanceOptions, withInstance, withStreamConfig } from "./instance.ts";
 import { warningLogger } from "../shared/connection/connect.ts";
 

@@ -91,7 +91,7 @@ export async function clientAccess(
     bootstrap: parseAddresses(String(brokers)),
     timeout: timeoutMsOf(timeout, "connect: timeout"),
     set: await configsOf(options),
-    registry: registry && (await import("../../cli/shared/schemas/registry_url.ts")).parseUrl(registry),
+    registry: registry && (await import("../../admin/schemas/registry_url.ts")).parseUrl(registry),
     context: undefined,
     ...{ clientConfig: undefined, ca: undefined, cert: undefined, user: undefined, passwordFile: undefined },
   };

@@ -1,7 +1,7 @@
 /** Commands log in with the token of Amazon MSK, and with that of a script, at a mock that notes the tokens. */
 
 import assert from "node:assert/strict";
-import { mskLogin, mskToken } from "../../../src/cli/shared/connection/msk_login.ts";
+import { mskLogin, mskToken, settingsOfEnvironment } from "../../../src/client/msk/msk_login.ts";
 import { ClientConfig } from "../../../src/config/client_config.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
 import { connect } from "../../../src/package/client/client.ts";
@@ -126,7 +126,10 @@ Deno.test("both forms of Java's configs log in to MSK, with keys or with a profi
 
 Deno.test("the region in the name of a broker comes first", async () => {
   const process = new FakeProcess({ args: [], environment: { ...KEYS, ...NO_INSTANCE } });
-  const login = mskLogin(new ClientConfig([]), { process, platform: denoPlatform(), command: "sluice" });
+  const login = mskLogin(new ClientConfig([]), {
+    platform: denoPlatform(),
+    settings: settingsOfEnvironment(process),
+  });
   const said = await login.begin({ host: "b-1.a.b.c2.kafka.ap-south-1.amazonaws.com", port: 9098 }).step(
     null,
   );

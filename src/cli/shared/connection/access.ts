@@ -3,24 +3,18 @@
  * the command line, and short flags for the most common configs.
  */
 
-import {
-  ClientConfig,
-  type ClientConfigName,
-  isSecretConfig,
-  registryConfigOf,
-} from "../../../config/client_config.ts";
+import { ClientConfig, isSecretConfig, registryConfigOf } from "../../../config/client_config.ts";
 import { parseProperties, withoutQuotes } from "../../../config/sources/properties_file.ts";
 import { messageOf, UsageError } from "../../../core/errors.ts";
 import type { Network } from "../../../platform/network/network.ts";
-import { secureNetwork } from "../../../platform/network/secure_network.ts";
-import { type SslConfigs, tlsMaterial } from "../../../security/ssl_configs.ts";
 import { pemContent } from "../../../security/certificates/key_store.ts";
 import type { AccessOptions } from "./access_flags.ts";
 import type { ClientLogin } from "../../../security/sasl/client_login.ts";
 import { unusedOptions } from "../../../security/sasl/login_choice.ts";
-import { jaasOf, jaasOfUser, loginOf } from "./login.ts";
+import { jaasOfUser, loginOf } from "./login.ts";
 import { type CliContext, sayLine } from "../../context.ts";
 import { readTextFile } from "../terminal/files.ts";
+import { clientNetwork, jaasOf, protocolOf } from "../../../security/client_security.ts";
 
 /** The connection settings of a client: network, login and bootstrap addresses. */
 export interface Access {
@@ -54,21 +48,7 @@ export async function accessOf(
   if (unused.length > 0) {
     await warn(`sasl.jaas.config: the login ignores these options: ${unused.join(", ")}`);
   }
-  if (!isEncrypted) {
-    return { network: platform.network, login, bootstrap, hasCertificate: false };
-  }
-  if (platform.tls === undefined) {
-    throw new UsageError("security.protocol: TLS is not supported on this platform");
-  }
-  const configs: SslConfigs = {
-    get: (name) => config.get(name as ClientConfigName) as never,
-    readFile: (path) => platform.disk.readFile(path),
-  };
-  const material = await tlsMaterial(configs);
-  const tls = await platform.tls.context(material);
-  const side = { context: tls, checksHost: config.get("ssl.endpoint.identification.algorithm") !== "" };
-  const network = secureNetwork(platform.network, () => side);
-  return { network, login, bootstrap, hasCertificate: material.chain !== null };
+  return { ...await clientNetwork(config, platform), login, bootstrap };
 }
 
 async function clientConfig(options: AccessOptions, context: CliContext): Promise<ClientConfig> {
@@ -118,17 +98,4 @@ function fileSettings(path: string, { platform }: CliContext) {
   } catch (error) {
     throw new UsageError(`the client configs of ${path} cannot be read: ${messageOf(error)}`);
   }
-}
-
-/**
- * Returns `security.protocol`, or infers it if it is not set: a keystore or truststore implies TLS, and credentials
- * imply SASL.
- */
-function protocolOf(config: ClientConfig): string {
-  if (config.has("security.protocol")) return config.get("security.protocol").toUpperCase();
-  const stores = ["ssl.truststore.location", "ssl.truststore.certificates", "ssl.keystore.location"] as const;
-  const hasTls = config.isMskIam || stores.some((name) => config.has(name));
-  const logins = ["sasl.jaas.config", "sasl.oauthbearer.token.command", "sasl.password.command"] as const;
-  if (!config.isMskIam && !logins.some((name) => config.has(name))) return hasTls ? "SSL" : "PLAINTEXT";
-  return hasTls ? "SASL_SSL" : "SASL_PLAINTEXT";
 }

@@ -6,14 +6,12 @@
 import type { ClientConfig } from "../../../config/client_config.ts";
 import { UsageError } from "../../../core/errors.ts";
 import type { ClientLogin } from "../../../security/sasl/client_login.ts";
-import { type JaasEntry, parseJaas } from "../../../security/sasl/jaas.ts";
-import { configuredLogin, passwordOf } from "../../../security/sasl/login_choice.ts";
-import { isSaslMechanism, SASL_MECHANISMS } from "../../../security/sasl/mechanisms.ts";
+import { type JaasEntry } from "../../../security/sasl/jaas.ts";
 import { bearerLogin, extensionsOf } from "../../../security/sasl/oauth/oauth_login.ts";
-import { OfferedLogin } from "../../../security/sasl/offered_login.ts";
 import type { AccessOptions } from "./access_flags.ts";
 import type { CliContext } from "../../context.ts";
 import { passwordFromCommand, type PasswordPlace, readPassword } from "./password.ts";
+import { credentialsLogin, jaasOf } from "../../../security/client_security.ts";
 
 /**
  * Builds the `sasl.jaas.config` value for a user. If `password` is omitted, {@link loginOf} reads or prompts for it
@@ -44,7 +42,10 @@ export async function loginOf(
   isEncrypted: boolean,
 ): Promise<ClientLogin> {
   const { platform } = context;
-  if (config.isMskIam) return (await import("./msk_login.ts")).mskLogin(config, context);
+  if (config.isMskIam) {
+    const { mskLogin, settingsOfEnvironment } = await import("../../../client/msk/msk_login.ts");
+    return mskLogin(config, { platform, settings: settingsOfEnvironment(context.process) });
+  }
   const mechanism = config.has("sasl.mechanism") ? config.get("sasl.mechanism") : null;
   const command = config.get("sasl.oauthbearer.token.command");
   if (command !== null) {
@@ -57,21 +58,8 @@ export async function loginOf(
     return bearerLogin(() => shellOutput(command), platform, extensionsOf(jaasOf(config)));
   }
   const jaas = await jaasWithPassword(config, options, context);
-  const who = passwordOf(jaas);
-  if (mechanism === null && who !== null) return new OfferedLogin(who, { platform, isEncrypted });
-  const tokens = {
-    url: config.get("sasl.oauthbearer.token.endpoint.url"),
-    clientId: config.get("sasl.oauthbearer.client.credentials.client.id"),
-    clientSecret: config.get("sasl.oauthbearer.client.credentials.client.secret"),
-    scope: config.get("sasl.oauthbearer.scope"),
-  };
-  const login = mechanism === null ? null : configuredLogin(mechanism, jaas, { tokens, platform });
+  const login = credentialsLogin(config, jaas, { platform, isEncrypted });
   if (login !== null) return login;
-  if (mechanism !== null && !isSaslMechanism(mechanism)) {
-    throw new UsageError(
-      `sasl.mechanism: unsupported mechanism "${mechanism}"; expected one of ${SASL_MECHANISMS.join(", ")}`,
-    );
-  }
   throw new UsageError(
     "the cluster requires authentication; pass --user NAME, or set sasl.jaas.config to the credentials " +
       `for ${mechanism ?? "its mechanism"}`,
@@ -83,12 +71,6 @@ export async function loginOf(
  * different passwords for the two logins, so the cache key includes `sasl.password.command` as well as the user name.
  */
 const knownPasswords = new WeakMap<CliContext["process"], Map<string, string>>();
-
-/** Parses `sasl.jaas.config`; null if it is not set. */
-export function jaasOf(config: ClientConfig): JaasEntry | null {
-  const text = config.get("sasl.jaas.config");
-  return text === null ? null : parseJaas(text, "sasl.jaas.config");
-}
 
 /** Parses `sasl.jaas.config`, and adds the password if it is missing. The user is prompted at most once per command. */
 export async function jaasWithPassword(

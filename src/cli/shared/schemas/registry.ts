@@ -3,8 +3,7 @@
 import { describeBrokerConfigs } from "../../../admin/configs/operations.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
-import { ClientConfig, type ClientConfigName, registryConfigOf } from "../../../config/client_config.ts";
-import { UsageError } from "../../../core/errors.ts";
+import { ClientConfig, forRegistry } from "../../../config/client_config.ts";
 import { formatAddress, isLoopback, isWildcard, parseAddress } from "../../../platform/network/address.ts";
 import type { Address } from "../../../platform/network/network.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
@@ -21,8 +20,11 @@ import { type CliContext, sayLine } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
 import { jaasWithPassword } from "../connection/login.ts";
 import { noteConflict } from "../connection/variables.ts";
-import { type RegistryAccess, RegistryClient, RegistryRefusal } from "./registry_client.ts";
-import { parseUrl, registryFlag } from "./registry_url.ts";
+import { RegistryClient, RegistryRefusal } from "./registry_client.ts";
+import { registryFlag } from "./registry_url.ts";
+import { basicAuthOf, type RegistryAccess } from "../../../admin/schemas/http_registry.ts";
+import { sslConfigsOf } from "../../../security/client_security.ts";
+import { parseUrl } from "../../../admin/schemas/registry_url.ts";
 
 export const registryFlags = { registry: registryFlag, ...connectionFlags };
 
@@ -41,10 +43,7 @@ export async function openRegistry(given: RegistryOptions, context: CliContext):
   if (ignored.length > 0 && !given.isVisitor) {
     await sayLine(context, `the schema registry is asked without these configs: ${ignored.join(", ")}`);
   }
-  const credentials = await tlsStores({
-    get: (name) => config.get(name as ClientConfigName) as never,
-    readFile: (path) => context.platform.disk.readFile(path),
-  });
+  const credentials = await tlsStores(sslConfigsOf(config, context.platform));
   const access = {
     url: named ?? await registryOfCluster(given, context),
     ...await loginOf(settings, context),
@@ -82,15 +81,6 @@ async function settingsOf(given: RegistryOptions, context: CliContext) {
   };
 }
 
-/** Replaces each config with its version for the registry, such as `schema.registry.basic.auth.user.info`. */
-function forRegistry(settings: ReadonlyMap<string, string>): (readonly [string, string])[] {
-  const own = [...settings].flatMap(([name, text]) => {
-    const plain = registryConfigOf(name);
-    return plain === null ? [] : [[plain, text] as const];
-  });
-  return [...[...settings].filter(([name]) => registryConfigOf(name) === null), ...own];
-}
-
 /**
  * Chooses the login for a registry. The password for the brokers goes to the cluster's own registry, and to another one
  * with SASL_INHERIT. Otherwise it is sent only to a registry that asks for a login, with a warning unless that is a
@@ -100,7 +90,7 @@ async function loginOf(
   { config, options, named, isVisitor }: Awaited<ReturnType<typeof settingsOf>>,
   context: CliContext,
 ): Promise<Pick<RegistryAccess, "login" | "loginOnRequest">> {
-  const own = ownLogin(config);
+  const own = basicAuthOf(config);
   if (own !== null && (named !== null || !isVisitor)) return { login: own };
   const login = passwordOf(await jaasWithPassword(config, options, context));
   // A schema command that names a registry and no broker has its --user for the registry.
@@ -125,15 +115,6 @@ async function loginOf(
       return login;
     },
   };
-}
-
-/** Returns the registry credentials from `basic.auth.user.info`; null if the login for the brokers should be used. */
-function ownLogin(config: ClientConfig): { readonly user: string; readonly password: string } | null {
-  const text = config.get("basic.auth.user.info");
-  if (text === null || config.get("basic.auth.credentials.source") === "SASL_INHERIT") return null;
-  const at = text.indexOf(":");
-  if (at < 1) throw new UsageError("basic.auth.user.info: invalid value; expected NAME:PASSWORD");
-  return { user: text.slice(0, at), password: text.slice(at + 1) };
 }
 
 /** Thrown when the user is not authorized to read the broker config that contains the registry's address. */

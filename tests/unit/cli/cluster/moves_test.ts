@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { UsageError } from "../../../../src/core/errors.ts";
-import { parseRate } from "../../../../src/cli/shared/moves/flags.ts";
+import { parseRate } from "../../../../src/config/units.ts";
 import { parsePlan, parseReplicasWanted, summaryOfMoves } from "../../../../src/cli/shared/moves/moves.ts";
 import { parsePartition } from "../../../../src/cli/cluster/elect.ts";
 

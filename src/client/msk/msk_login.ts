@@ -3,20 +3,21 @@
  * request to that URL.
  */
 
-import { toBase64 } from "../../../core/bytes/base64.ts";
-import { awsSettings } from "../../../config/sources/aws_variables.ts";
-import { BrokerConfig } from "../../../config/broker_config.ts";
-import type { ClientConfig } from "../../../config/client_config.ts";
-import { UsageError } from "../../../core/errors.ts";
-import { encodeUtf8 } from "../../../core/bytes/utf8.ts";
-import { VERSION } from "../../../core/version.ts";
-import { credentialSources } from "../../../tier/cluster/store_settings.ts";
-import type { ClientLogin } from "../../../security/sasl/client_login.ts";
-import { parseJaas } from "../../../security/sasl/jaas.ts";
-import { bearerLogin } from "../../../security/sasl/oauth/oauth_login.ts";
-import { CredentialFinder } from "../../../tier/s3/credentials.ts";
-import { encodeQuery, presignedUrl, type SigningOptions } from "../../../tier/s3/signature.ts";
-import type { CliContext } from "../../context.ts";
+import { toBase64 } from "../../core/bytes/base64.ts";
+import { awsSettings } from "../../config/sources/aws_variables.ts";
+import { BrokerConfig } from "../../config/broker_config.ts";
+import type { ClientConfig } from "../../config/client_config.ts";
+import { UsageError } from "../../core/errors.ts";
+import { encodeUtf8 } from "../../core/bytes/utf8.ts";
+import { VERSION } from "../../core/version.ts";
+import { credentialSources } from "../../tier/cluster/store_settings.ts";
+import type { ClientLogin } from "../../security/sasl/client_login.ts";
+import { parseJaas } from "../../security/sasl/jaas.ts";
+import { bearerLogin } from "../../security/sasl/oauth/oauth_login.ts";
+import { CredentialFinder } from "../../tier/s3/credentials.ts";
+import { encodeQuery, presignedUrl, type SigningOptions } from "../../tier/s3/signature.ts";
+import type { Platform } from "../../platform/platform.ts";
+import type { Process } from "../../platform/process.ts";
 
 /** The lifetime of a login token: the longest that MSK accepts. */
 const LIFETIME_SECONDS = 900;
@@ -30,14 +31,21 @@ export function mskToken(options: SigningOptions): string {
   return token.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 }
 
+/** The AWS settings of a process without a broker config. */
+export function settingsOfEnvironment(process: Pick<Process, "environment">): BrokerConfig {
+  return BrokerConfig.of(Object.fromEntries(awsSettings(process.environment())));
+}
+
 /**
  * Creates the IAM login for MSK. It finds credentials in the same places as the AWS tools do. Throws {@link UsageError}
  * for unsupported JAAS options.
  */
-export function mskLogin(config: ClientConfig, { platform, process }: CliContext): ClientLogin {
+export function mskLogin(
+  config: ClientConfig,
+  { platform, settings }: { readonly platform: Platform; readonly settings: BrokerConfig },
+): ClientLogin {
   const { aws } = platform;
   if (aws === undefined) throw new UsageError("MSK IAM login is not supported on this platform");
-  const settings = BrokerConfig.of(Object.fromEntries(awsSettings(process.environment())));
   const profile = profileOf(config);
   const sources = {
     ...credentialSources(settings),

@@ -1,0 +1,124 @@
+/** A client for schema registries over HTTP: Sluice's, or any other with Confluent's routes. */
+
+import { toBase64 } from "../../core/bytes/base64.ts";
+import { DecodeError, messageOf, UsageError } from "../../core/errors.ts";
+import { isFields, parseExact, printExact } from "../../core/text/exact_json.ts";
+import { encodeUtf8 } from "../../core/bytes/utf8.ts";
+import type { HttpCredentials } from "../../platform/http.ts";
+import { bodyOf } from "../../platform/http_body.ts";
+import type { Platform } from "../../platform/platform.ts";
+import type { ClientConfig } from "../../config/client_config.ts";
+import type { RegistryApi } from "./registry_api.ts";
+
+const ANSWER_MS = 30_000;
+/** The maximum response size. One response may contain all schemas of a registry. */
+const MAX_ANSWER_BYTES = 256 * 1024 * 1024;
+const JSON_TYPE = "application/vnd.schemaregistry.v1+json";
+
+/** Creates the errors that the client throws. */
+export interface RegistryErrors {
+  /** For an error response. The error must have the field `code`. */
+  refused(message: string, code: number): Error;
+  unusable(message: string): Error;
+  unreachable(message: string): Error;
+  /** Says how to provide credentials. */
+  readonly loginAdvice: string;
+}
+
+type Login = { readonly user: string; readonly password: string };
+
+export interface RegistryAccess {
+  /** The registry's base URL, without a trailing slash. */
+  readonly url: string;
+  readonly login: Login | null;
+  /** Returns the login for a registry that has asked for one. `challenge` is its WWW-Authenticate header. */
+  loginOnRequest?(challenge: string): Promise<Login>;
+  readonly credentials: HttpCredentials | null;
+  /** The user's `--timeout`. It can only lengthen the wait for a response, since its default is for connecting. */
+  readonly timeoutMs?: number | undefined;
+}
+
+export class HttpRegistry implements RegistryApi {
+  readonly #access: RegistryAccess;
+  readonly #platform: Platform;
+  readonly #errors: RegistryErrors;
+  #requestedLogin: Promise<Login> | null = null;
+
+  constructor(access: RegistryAccess, platform: Platform, errors: RegistryErrors) {
+    this.#errors = errors;
+    this.#access = access;
+    this.#platform = platform;
+  }
+
+  async ask(method: string, path: string, body?: unknown): Promise<unknown> {
+    const { url, credentials, loginOnRequest } = this.#access;
+    const login = this.#access.login ?? await this.#requestedLogin;
+    const headers = new Headers({ accept: JSON_TYPE });
+    if (body !== undefined) headers.set("content-type", JSON_TYPE);
+    if (login !== null) {
+      headers.set("authorization", `Basic ${toBase64(encodeUtf8(`${login.user}:${login.password}`))}`);
+    }
+    const content = body === undefined ? {} : { body: printExact(body) };
+    const { status, text, challenge } = await this.#send(
+      url + path,
+      { method, headers, ...content },
+      credentials,
+    );
+    if (status === 401 && login === null && loginOnRequest !== undefined) {
+      await (this.#requestedLogin ??= loginOnRequest(challenge));
+      return await this.ask(method, path, body);
+    }
+    const answer = jsonOf(text);
+    if (status < 300 && answer !== undefined) return answer;
+    const { message, error_code: code } = isFields(answer) ? answer : {};
+    if (typeof message === "string") throw this.#errors.refused(message, Number(code ?? status));
+    const hint = status === 401 ? `; ${this.#errors.loginAdvice}` : "";
+    throw this.#errors.refused(
+      `${url} responded with status ${status} and does not look like a schema registry${hint}`,
+      status,
+    );
+  }
+
+  async #send(url: string, init: RequestInit, credentials: HttpCredentials | null) {
+    const { http, timers } = this.#platform;
+    if (http === undefined) throw this.#errors.unusable("HTTP is not supported on this platform");
+    const abort = new AbortController();
+    const waitMs = Math.max(ANSWER_MS, this.#access.timeoutMs ?? 0);
+    const timer = timers.after(waitMs, () => abort.abort(new Error(`no response within ${waitMs} ms`)));
+    try {
+      const request = new Request(url, { ...init, signal: abort.signal, redirect: "error" });
+      const response = await http.fetch(request, credentials);
+      const body = await bodyOf(response, MAX_ANSWER_BYTES);
+      return {
+        status: response.status,
+        challenge: response.headers.get("www-authenticate") ?? "",
+        text: new TextDecoder().decode(body),
+      };
+    } catch (error) {
+      if (error instanceof DecodeError) throw this.#errors.unusable(`${this.#access.url}: ${error.message}`);
+      throw this.#errors.unreachable(
+        `no schema registry can be reached at ${this.#access.url} (${messageOf(error)})`,
+      );
+    } finally {
+      timer.cancel();
+    }
+  }
+}
+
+/** Parses JSON. Returns undefined for invalid JSON. */
+function jsonOf(text: string): unknown {
+  try {
+    return parseExact(text);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns the registry credentials from `basic.auth.user.info`; null if the login for the brokers should be used. */
+export function basicAuthOf(config: ClientConfig): Login | null {
+  const text = config.get("basic.auth.user.info");
+  if (text === null || config.get("basic.auth.credentials.source") === "SASL_INHERIT") return null;
+  const at = text.indexOf(":");
+  if (at < 1) throw new UsageError("basic.auth.user.info: invalid value; expected NAME:PASSWORD");
+  return { user: text.slice(0, at), password: text.slice(at + 1) };
+}

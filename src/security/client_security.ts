@@ -1,0 +1,78 @@
+/** Builds the TLS and SASL settings of a client from Kafka's client configs. */
+
+import type { ClientConfig, ClientConfigName } from "../config/client_config.ts";
+import { UsageError } from "../core/errors.ts";
+import type { Network } from "../platform/network/network.ts";
+import { secureNetwork } from "../platform/network/secure_network.ts";
+import type { Platform } from "../platform/platform.ts";
+import type { ClientLogin } from "./sasl/client_login.ts";
+import { type JaasEntry, parseJaas } from "./sasl/jaas.ts";
+import { configuredLogin, passwordOf } from "./sasl/login_choice.ts";
+import { isSaslMechanism, SASL_MECHANISMS } from "./sasl/mechanisms.ts";
+import { OfferedLogin } from "./sasl/offered_login.ts";
+import { type SslConfigs, tlsMaterial } from "./ssl_configs.ts";
+
+/**
+ * Returns `security.protocol`, or infers it if it is not set: a keystore or truststore implies TLS, and credentials
+ * imply SASL.
+ */
+export function protocolOf(config: ClientConfig): string {
+  if (config.has("security.protocol")) return config.get("security.protocol").toUpperCase();
+  const stores = ["ssl.truststore.location", "ssl.truststore.certificates", "ssl.keystore.location"] as const;
+  const hasTls = config.isMskIam || stores.some((name) => config.has(name));
+  const logins = ["sasl.jaas.config", "sasl.oauthbearer.token.command", "sasl.password.command"] as const;
+  if (!config.isMskIam && !logins.some((name) => config.has(name))) return hasTls ? "SSL" : "PLAINTEXT";
+  return hasTls ? "SASL_SSL" : "SASL_PLAINTEXT";
+}
+
+export function sslConfigsOf(config: ClientConfig, { disk }: Pick<Platform, "disk">): SslConfigs {
+  return {
+    get: (name) => config.get(name as ClientConfigName) as never,
+    readFile: (path) => disk.readFile(path),
+  };
+}
+
+/** Returns the platform's network, with TLS if the protocol requires it. Throws {@link UsageError}. */
+export async function clientNetwork(
+  config: ClientConfig,
+  platform: Platform,
+): Promise<{ readonly network: Network; readonly hasCertificate: boolean }> {
+  if (!protocolOf(config).endsWith("SSL")) return { network: platform.network, hasCertificate: false };
+  if (platform.tls === undefined) {
+    throw new UsageError("security.protocol: TLS is not supported on this platform");
+  }
+  const material = await tlsMaterial(sslConfigsOf(config, platform));
+  const context = await platform.tls.context(material);
+  const side = { context, checksHost: config.get("ssl.endpoint.identification.algorithm") !== "" };
+  return { network: secureNetwork(platform.network, () => side), hasCertificate: material.chain !== null };
+}
+
+/** Parses `sasl.jaas.config`; null if it is not set. */
+export function jaasOf(config: ClientConfig): JaasEntry | null {
+  const text = config.get("sasl.jaas.config");
+  return text === null ? null : parseJaas(text, "sasl.jaas.config");
+}
+
+/** Creates the login for a password or an OAuth provider. Returns null if the credentials are missing. */
+export function credentialsLogin(
+  config: ClientConfig,
+  jaas: JaasEntry | null,
+  { platform, isEncrypted }: { readonly platform: Platform; readonly isEncrypted: boolean },
+): ClientLogin | null {
+  if (!config.has("sasl.mechanism")) {
+    const who = passwordOf(jaas);
+    return who === null ? null : new OfferedLogin(who, { platform, isEncrypted });
+  }
+  const mechanism = config.get("sasl.mechanism");
+  const tokens = {
+    url: config.get("sasl.oauthbearer.token.endpoint.url"),
+    clientId: config.get("sasl.oauthbearer.client.credentials.client.id"),
+    clientSecret: config.get("sasl.oauthbearer.client.credentials.client.secret"),
+    scope: config.get("sasl.oauthbearer.scope"),
+  };
+  const login = configuredLogin(mechanism, jaas, { tokens, platform });
+  if (login !== null || isSaslMechanism(mechanism)) return login;
+  throw new UsageError(
+    `sasl.mechanism: unsupported mechanism "${mechanism}"; expected one of ${SASL_MECHANISMS.join(", ")}`,
+  );
+}
