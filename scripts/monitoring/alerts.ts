@@ -206,6 +206,16 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
       description: "max.connections or max.connections.per.ip is reached.",
     },
   ],
+  "sluice-mirrors": [
+    {
+      name: "SluiceMirrorStalled",
+      expr: "sum by (job, mirror) (sluice_mirror_stalled_partitions + sluice_mirror_failed_tasks) > 0",
+      lasts: "5m",
+      severity: "warning",
+      summary: "Mirror {{ $labels.mirror }} cannot copy from its source",
+      description: 'The copy is falling behind. "sluice mirror status" shows the cause.',
+    },
+  ],
   "sluice-process": [
     {
       name: "SluiceEventLoopLate",

@@ -202,6 +202,14 @@ async function coresWithTlsAndLogin({ session }: Bench): Promise<void> {
   await broker.stop();
 }
 
+async function mirror({ session, run, bootstrap }: Bench): Promise<void> {
+  await run("produce mirrored", "copied\n");
+  const broker = await session.startBroker(`--http off --data-dir ./mirror --mirror ${bootstrap}`);
+  const consume = `consume mirrored --from start --exit -b ${broker.bootstrap} --timeout ${TIMEOUT}`;
+  await eventually(async () => assert.equal(await session.run(consume), "copied\n"));
+  await broker.stop();
+}
+
 /** Windows has rules of its own for open files, and every stop there is a kill. */
 async function killAndDeletion({ session }: Bench): Promise<void> {
   const flags = "--http off --data-dir ./killed --set log.segment.delete.delay.ms=0";
@@ -232,6 +240,7 @@ export const FEATURES: Readonly<Record<string, (bench: Bench) => Promise<void>>>
   "a group and a transaction": groupAndTransaction,
   "a worker with a command": queue,
   "Avro, JSON Schema and Protobuf": registry,
+  "a mirror": mirror,
   "a folder as store": folderAsStore,
   "credentials for S3": bucketCredentials,
   "the dashboard and the manual": dashboardAndManual,

@@ -25,6 +25,10 @@ import * as jobs from "./groups/jobs.ts";
 import * as redrive from "./groups/redrive.ts";
 import * as groupTransfers from "./groups/transfer.ts";
 import * as health from "./health/operations.ts";
+import * as mirrorChanges from "./mirrors/change.ts";
+import * as mirrorPromotions from "./mirrors/promote.ts";
+import * as mirrors from "./mirrors/status.ts";
+import * as mirrorVerification from "./mirrors/verify.ts";
 import * as programs from "./programs.ts";
 import * as topicChanges from "./topics/change.ts";
 import * as topicDeletions from "./topics/delete.ts";
@@ -63,6 +67,10 @@ const files: readonly object[] = [
   connections,
   transactions,
   programs,
+  mirrors,
+  mirrorChanges,
+  mirrorPromotions,
+  mirrorVerification,
 ];
 
 export const operations: readonly AnyOperation[] = files.flatMap((file) => Object.values(file))

@@ -83,6 +83,7 @@ const byError: Readonly<Partial<Record<ErrorName, ProblemStatus>>> = {
   ]),
   ...statuses(409, [
     "TOPIC_ALREADY_EXISTS",
+    "DUPLICATE_RESOURCE",
     "NON_EMPTY_GROUP",
     "GROUP_SUBSCRIBED_TO_TOPIC",
     "REASSIGNMENT_IN_PROGRESS",

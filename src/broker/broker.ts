@@ -62,6 +62,7 @@ import type { Tiering, TieringServices } from "./tiering/tiering.ts";
 import { TopicDescriptions } from "./metadata/topic_descriptions.ts";
 import { TransactionCoordinator } from "./transactions/transaction_coordinator.ts";
 import { Telemetry } from "./telemetry/telemetry.ts";
+import { type LoadMirroring, MirrorHost } from "./mirror_host.ts";
 
 export interface BrokerOptions {
   readonly nodeId: NodeId;
@@ -96,6 +97,7 @@ export interface BrokerOptions {
   /** The schema registry, for topics that validate the schemas of their records. */
   readonly schemas: () => Promise<RegisteredSchemas>;
   readonly connections: BrokerContext["connections"];
+  readonly loadMirroring: LoadMirroring;
 }
 
 /**
@@ -280,6 +282,7 @@ export class Broker {
       },
       this.#restored,
       tiering ?? {},
+      this.#context.mirrors,
       // Some logs are opened only after startup. Such a log may have an unfinished move to another log directory, so
       // the moves are restarted whenever one of these logs is opened.
       { onLate: () => logMoves.start(), stop: () => logMoves.stop() },
@@ -335,6 +338,10 @@ export class Broker {
       diskGuard,
       groups: new GroupCoordinator({ config, logger, ...platform, metadata, replicas, autoTopics }),
       telemetry: new Telemetry({ config, logger, metadata, clock, random: platform.random }),
+      mirrors: new MirrorHost(
+        { nodeId, platform, config, logger, metadata, replicas, diskGuard, channel },
+        options.loadMirroring,
+      ),
       get shares() {
         return shares;
       },

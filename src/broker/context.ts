@@ -29,6 +29,7 @@ import type { Shares } from "./shares/shares.ts";
 import type { TopicDescriptions } from "./metadata/topic_descriptions.ts";
 import type { TransactionCoordinator } from "./transactions/transaction_coordinator.ts";
 import type { Telemetry } from "./telemetry/telemetry.ts";
+import type { MirrorHost } from "./mirror_host.ts";
 
 export interface BrokerContext {
   readonly nodeId: NodeId;
@@ -52,6 +53,7 @@ export interface BrokerContext {
   readonly groups: GroupCoordinator;
   readonly shares: Shares;
   readonly telemetry: Telemetry;
+  readonly mirrors: MirrorHost;
   readonly diskGuard: DiskGuard;
   readonly producerIds: ProducerIds;
   readonly transactions: TransactionCoordinator;

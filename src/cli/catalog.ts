@@ -127,6 +127,26 @@ export const catalog: Group = {
       command("export", "Print the committed offsets of groups", () => import("./group/transfer.ts")),
       command("import", "Import exported offsets", () => import("./group/transfer.ts")),
     ]),
+    group("mirror", "Copy topics from another cluster, with the same offsets", [
+      command("create", "Start mirroring a Kafka or Sluice cluster", () => import("./mirror/create.ts")),
+      command("status", "Show state, lag and what is not mirrored", () => import("./mirror/status.ts")),
+      command("verify", "Compare a mirror with its source", () => import("./mirror/status.ts")),
+      command("alter", "Change patterns, rate limit or credentials", () => import("./mirror/create.ts")),
+      operation(
+        "pause",
+        "Stop copying for now",
+        async () => (await import("../admin/mirrors/change.ts")).pauseMirror,
+        [["sluice mirror pause production", "The topics stay readable"]],
+      ),
+      operation(
+        "resume",
+        "Continue a paused mirror",
+        async () => (await import("../admin/mirrors/change.ts")).resumeMirror,
+        [["sluice mirror resume production", "From where it was paused"]],
+      ),
+      command("promote", "Stop mirroring and make the topics writable", () => import("./mirror/promote.ts")),
+      command("delete", "Delete a mirror and keep its topics", () => import("./mirror/promote.ts")),
+    ]),
     group("schema", "Show, register, check and move the schemas of a registry", [
       command("list", "List subjects with their versions and ids", () => import("./schema/list.ts")),
       command("show", "Print the text of a schema", () => import("./schema/show.ts")),

@@ -173,6 +173,11 @@ const operating: readonly ManualPage[] = [
     load: () => import("./troubleshooting.md", { with: { type: "text" } }),
   },
   {
+    name: "mirroring",
+    brief: "Copy topics from another cluster with the same offsets, and fail over",
+    load: () => import("./mirroring.md", { with: { type: "text" } }),
+  },
+  {
     name: "migrating",
     brief: "Move from Apache Kafka, and back",
     load: () => import("./migrating.md", { with: { type: "text" } }),

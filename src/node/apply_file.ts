@@ -84,5 +84,6 @@ function mayPass(error: unknown, { isSingleNode }: BrokerConfig): boolean {
   if (code === ErrorCode.INVALID_REPLICATION_FACTOR || code === ErrorCode.INVALID_PARTITIONS) {
     return !isSingleNode;
   }
-  return code === ErrorCode.TOPIC_ALREADY_EXISTS || (!isSingleNode && isRetriable(cause));
+  return code === ErrorCode.TOPIC_ALREADY_EXISTS || code === ErrorCode.DUPLICATE_RESOURCE ||
+    (!isSingleNode && isRetriable(cause));
 }

@@ -16,6 +16,7 @@ import { DRAIN_MS, type NodeContext, supportedFeatures } from "./node_context.ts
 import type { QuorumPart } from "./quorum_part.ts";
 import type { RemoteStorage } from "./remote_storage.ts";
 import { storeSettings } from "../tier/cluster/store_settings.ts";
+import type { MirrorBroker, Mirroring } from "../broker/mirror_host.ts";
 
 /** What a broker needs in order to start: its configuration, directories and listeners. */
 export interface BrokerPlace {
@@ -50,6 +51,21 @@ async function remoteStorageOf(
   const isReadOnly = config.get("remote.storage.read.only");
   const store = await openStore({ url, ...storeSettings(config) }, platform, isReadOnly ? null : logger);
   return new RemoteStorage({ store, url, note });
+}
+
+/** Loads the code for mirrors lazily, only in a cluster that uses them. */
+async function loadMirroring(
+  { options, clients, schemas }: NodeContext,
+  broker: MirrorBroker,
+): Promise<Mirroring> {
+  const Service = options.mirrorService ?? (await import("../mirror/mirror_service.ts")).MirrorService;
+  return new Service(broker, {
+    openClient: (clientId) => clients.open(clientId),
+    async openRegistry() {
+      const { localRegistryApi } = await import("../http/registry/local_api.ts");
+      return localRegistryApi(await schemas.open(), broker.metadata.image.clusterId);
+    },
+  });
 }
 
 export class BrokerPart {
@@ -111,6 +127,7 @@ export class BrokerPart {
       advertised: listeners.advertised,
       schemas: () => context.schemas.forRecords(),
       connections: () => listeners.server.clientConnections,
+      loadMirroring: (parts) => loadMirroring(context, parts),
       ...(remote && { tiering: (parts) => remote.tieringFor(parts), storeTerms: () => remote.reportedTerms }),
     });
     context.onFailure(() => broker.stop());

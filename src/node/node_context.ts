@@ -28,6 +28,7 @@ import { OwnClients } from "./own_clients.ts";
 import { NodeSchemaRegistry } from "./schema_registry.ts";
 import type { RemoteStorage, RemoteStorageParts } from "./remote_storage.ts";
 import type { Controller } from "../controller/controller.ts";
+import type { MirrorService } from "../mirror/mirror_service.ts";
 
 /** The options of a node. */
 export interface NodeOptions {
@@ -51,6 +52,8 @@ export interface NodeOptions {
    * because they cannot wait for an import.
    */
   readonly remoteStorage?: (parts: Pick<RemoteStorageParts, "url" | "note">) => RemoteStorage;
+  /** The class that runs mirrors, which simulations pass for the same reason. */
+  readonly mirrorService?: typeof MirrorService;
   /** A hook for simulations. It is called with the node's parts right before the node joins its cluster. */
   readonly onParts?: (parts: WatchedParts) => void;
 }

@@ -268,6 +268,19 @@ async function programs(ask: Operator): Promise<void> {
   await ask.refused(404, "DELETE", "/programs/none");
 }
 
+/** Neither cluster has a source; the tests in integration/mirror use these operations with one. */
+async function mirrors(ask: Operator): Promise<void> {
+  assert.deepEqual(await ask.done("GET", "/mirrors"), { mirrors: [] });
+  await ask.refused(422, "POST", "/mirrors", { mirror: "none", source: "127.0.0.1:1", topics: ["a|b"] });
+  await ask.refused(404, "GET", "/mirrors/none");
+  await ask.refused(404, "GET", "/mirrors/none/verify");
+  await ask.refused(404, "PATCH", "/mirrors/none", { rate: 1 });
+  for (const action of ["pause", "resume", "promote"]) {
+    await ask.refused(404, "POST", `/mirrors/none/${action}`, {});
+  }
+  await ask.refused(404, "DELETE", "/mirrors/none");
+}
+
 /** Fails for an operation that no step uses, too. */
 export async function checkOperations(t: Deno.TestContext, rest: Rest): Promise<void> {
   const ask = new Operator(rest);
@@ -285,6 +298,7 @@ export async function checkOperations(t: Deno.TestContext, rest: Rest): Promise<
       connections,
       telemetry,
       programs,
+      mirrors,
     ]
   ) {
     await t.step(step.name, () => step(ask));

@@ -74,6 +74,13 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
     replace: [[/broker --apply/g, `broker ${AUTHORIZER} --apply`]],
   },
   retention: { setup: BROKER },
+  mirroring: {
+    env: ONE_BROKER,
+    setup: `${BROKER}; serve 'sluice broker --listen 127.0.0.1:9192 --data-dir source --http off'
+      echo one | sluice produce orders -b 127.0.0.1:9192`,
+    before: [[/mirror status/, "eventually sh -c 'sluice consume orders --from start --exit | grep one'"]],
+    replace: [[/kafka\.example:9092/g, "127.0.0.1:9192"]],
+  },
   testing: {
     setup:
       `mkdir node_modules; ln -s ${root} node_modules/sluice; ln -s ${root}node_modules/kafkajs node_modules`,

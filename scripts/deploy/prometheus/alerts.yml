@@ -184,6 +184,16 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects connections"
           description: "max.connections or max.connections.per.ip is reached."
+  - name: sluice-mirrors
+    rules:
+      - alert: SluiceMirrorStalled
+        expr: "sum by (job, mirror) (sluice_mirror_stalled_partitions + sluice_mirror_failed_tasks) > 0"
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} cannot copy from its source"
+          description: "The copy is falling behind. \"sluice mirror status\" shows the cause."
   - name: sluice-process
     rules:
       - alert: SluiceEventLoopLate

@@ -16,6 +16,7 @@ import { aclsSection } from "./acls.ts";
 import { configsSection } from "./configs.ts";
 import { Field } from "./field.ts";
 import { groupsSection } from "./groups.ts";
+import { mirrorsSection } from "./mirrors.ts";
 import { defaultsStep, inSafeOrder } from "./order.ts";
 import { quotasSection } from "./quotas.ts";
 import { schemasSection } from "./schemas.ts";
@@ -34,6 +35,7 @@ const sections = {
   topics: topicsSection,
   groups: groupsSection,
   schemas: schemasSection,
+  mirrors: mirrorsSection,
   quotas: quotasSection,
   acls: aclsSection,
   users: usersSection,

@@ -21,7 +21,7 @@ export interface Target {
 
 /** Something that the cluster has, and that its section of the file does not. */
 export interface Extra {
-  readonly kind: "topic" | "config" | "subject" | "quota" | "acl" | "user";
+  readonly kind: "topic" | "config" | "subject" | "quota" | "acl" | "user" | "mirror";
   readonly name: string;
   /** Whether it is a right to a resource to which the file gives this user other rights, and so was probably revoked. */
   readonly isRevoked?: boolean;

@@ -17,6 +17,7 @@ import { mustBeAccepted, type Step } from "../plan.ts";
 import { planDeletion } from "../topics/delete.ts";
 import { holdsOwnState } from "../topics/own_state.ts";
 import { usesOf } from "../topics/readers.ts";
+import { unpromotedTopics } from "../mirrors/requests.ts";
 
 type WantedTopic = ReturnType<typeof readTopic>;
 
@@ -118,8 +119,9 @@ export const topicsSection: Section = {
         }
         return await wanted.field.requested(planChange(wanted, now, options));
       });
+      const mirrored = await unpromotedTopics(cluster);
       const unnamed = usersTopics([...existing.values()]).map(({ name }) => name)
-        .filter((name) => !entries.has(name) && !isReserved(name));
+        .filter((name) => !entries.has(name) && !isReserved(name) && !mirrored.has(name));
       tellBeyond(options, "topic", unnamed);
       const others = unnamed.filter((name) => isPruned(options, name));
       if (others.length === 0) return steps.flat();
@@ -133,7 +135,9 @@ export const topicsSection: Section = {
   },
   async export(target, variables) {
     const { cluster } = target;
-    const all = usersTopics(await listTopics(cluster));
+    // A mirror creates its own topics, and would skip those that a file has created.
+    const mirrored = await unpromotedTopics(cluster);
+    const all = usersTopics(await listTopics(cluster)).filter(({ name }) => !mirrored.has(name));
     const topics = all.filter(({ name }) => !isReserved(name));
     for (const { name } of all.filter(({ name }) => isReserved(name))) {
       target.note(`topic "${name}" is not exported, because its name begins with "__"`);

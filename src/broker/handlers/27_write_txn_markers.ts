@@ -19,20 +19,27 @@ import { appendErrorCode } from "../produce/append_errors.ts";
 import type { BrokerContext } from "../context.ts";
 import { within } from "../../platform/time/within.ts";
 import type { Partition } from "../replica/partition.ts";
+import { isBrokerClientId } from "../../server/limits/admission.ts";
 
 type Marker = WriteTxnMarkersRequest["markers"][number];
 
 export function writeTxnMarkersHandler(broker: BrokerContext): Handler {
-  return handler(api, (request) => writeTxnMarkers(broker, request), {
-    overlap: "same",
-    needs: broker.access.onCluster(ClusterRight.CLUSTER_ACTION, ClusterRight.ALTER),
-  });
+  return handler(
+    api,
+    (request, { clientId }) =>
+      writeTxnMarkers(broker, request, { isCoordinator: isBrokerClientId(clientId) }),
+    {
+      overlap: "same",
+      needs: broker.access.onCluster(ClusterRight.CLUSTER_ACTION, ClusterRight.ALTER),
+    },
+  );
 }
 
 /** Writes markers to partitions of this broker; a coordinator on the same broker calls it directly. */
 export function* writeTxnMarkers(
   broker: BrokerContext,
   request: WriteTxnMarkersRequest,
+  { isCoordinator = true } = {},
 ): Steps<Promise<WriteTxnMarkersResponse>> {
   const places = request.markers.flatMap((marker) =>
     marker.topics.flatMap(({ name, partitionIndexes }) =>
@@ -41,8 +48,14 @@ export function* writeTxnMarkers(
   );
   const written = yield* begin(
     places,
-    ({ marker, name, partitionIndex }) =>
-      writeOne(broker, broker.replicas.leaderOf(name, partitionIndex), marker),
+    ({ marker, name, partitionIndex }) => {
+      const partition = broker.replicas.leaderOf(name, partitionIndex);
+      if (typeof partition === "number" || partition.settings.mirror === undefined) {
+        return writeOne(broker, partition, marker);
+      }
+      // A marker would take an offset of the source. A local transaction has no records here, so it needs none.
+      return Promise.resolve(isCoordinator ? ErrorCode.NONE : ErrorCode.POLICY_VIOLATION);
+    },
   );
   return written.then((errorCodes) => {
     let at = 0;

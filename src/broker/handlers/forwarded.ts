@@ -36,7 +36,7 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
       const configs = configsRequest(api, request);
       if (configs !== null) {
         const answer = await checkedConfigs(broker, { request: configs, context }, async (checked) => {
-          return await ask(broker, api, checked as never, context) as never;
+          return await askController(broker, api, checked as never, context) as never;
         });
         await broker.metadata.whenCaughtUp();
         return answer as never;
@@ -52,7 +52,7 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
           // otherwise run in one iteration and block other work.
           await broker.platform.timers.yield();
         }
-        answers.push(await ask(broker, api, part, context));
+        answers.push(await askController(broker, api, part, context));
       }
       if (beyond !== null) answers.push(refusalOf(api, beyond, TOO_MANY) as Encodable<A["response"]>);
       // Waits until this broker has applied the change, because the client's next request may ask this broker for the
@@ -63,7 +63,7 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
   return forwardedApis.map(forward);
 }
 
-async function ask<A extends Api>(
+export async function askController<A extends Api>(
   broker: BrokerContext,
   api: A,
   request: Decoded<A["request"]>,

@@ -60,6 +60,9 @@ import { shareJobsHandler } from "./1002_share_jobs.ts";
 import { forwardHandler } from "./1003_forward.ts";
 import { shareLocksHandler } from "./1004_share_locks.ts";
 import { impersonateHandler } from "./1010_impersonate.ts";
+import { alterMirrorHandler } from "./1011_alter_mirror.ts";
+import { describeMirrorsHandler } from "./1013_describe_mirrors.ts";
+import { fetchMirrorSourceHandler } from "./1014_fetch_mirror_source.ts";
 import { forwardedHandlers } from "./forwarded.ts";
 
 export function brokerHandlers(broker: BrokerContext): Handler[] {
@@ -121,8 +124,14 @@ export function brokerHandlers(broker: BrokerContext): Handler[] {
     shareJobsHandler(broker),
     shareLocksHandler(broker),
     impersonateHandler(broker),
+    describeMirrorsHandler(broker),
+    fetchMirrorSourceHandler(broker),
     ...broker.config.get("replica.forwarding.enable") ? [forwardHandler(broker)] : [],
   ];
   // The controller logs the changes of forwarded requests.
-  return [...local.map((one) => broker.audit.watched(one)), ...forwardedHandlers(broker)];
+  return [
+    ...local.map((one) => broker.audit.watched(one)),
+    ...forwardedHandlers(broker),
+    alterMirrorHandler(broker),
+  ];
 }

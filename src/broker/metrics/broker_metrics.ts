@@ -26,6 +26,7 @@ import type { BrokerCounters } from "../../metrics/traffic.ts";
 import type { FetchSessions } from "../fetch/session.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { Telemetry } from "../telemetry/telemetry.ts";
+import type { MirrorHost } from "../mirror_host.ts";
 
 export interface MeasuredParts {
   readonly nodeId: NodeId;
@@ -39,6 +40,7 @@ export interface MeasuredParts {
   readonly groups: GroupCoordinator;
   readonly shares: Shares;
   readonly telemetry: Telemetry;
+  readonly mirrors: MirrorHost;
   readonly transactions: TransactionCoordinator;
 }
 

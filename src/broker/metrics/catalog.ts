@@ -5,6 +5,8 @@ import { counter, gauge, type Metrics } from "../../metrics/catalog.ts";
 import type { PartitionTotals } from "../../metrics/partition_totals.ts";
 import type { BrokerMetrics, MeasuredParts } from "./broker_metrics.ts";
 import { shareMetrics } from "./share_catalog.ts";
+import type { MirrorSample } from "../mirror_host.ts";
+import { mirrorMetrics } from "./mirror_catalog.ts";
 
 /** The input from which the broker-wide metrics are computed. */
 export interface BrokerView {
@@ -14,6 +16,7 @@ export interface BrokerView {
   /** The totals over all partitions of the broker. */
   readonly totals: PartitionTotals;
   readonly transactions: ReturnType<typeof countTransactions>;
+  readonly mirrors: readonly MirrorSample[];
 }
 
 export const replicationMetrics: Metrics<BrokerView> = [
@@ -180,12 +183,19 @@ export const brokerMetrics = [
   ...shareMetrics,
   ...transactionMetrics,
   ...programMetrics,
+  ...mirrorMetrics,
 ];
 
 /** Builds the {@link BrokerView} from which the metrics read their current values. */
 export function viewOf(metrics: BrokerMetrics | null, totals: PartitionTotals): BrokerView {
   const broker = metrics?.broker ?? null;
-  return { broker, metrics, totals, transactions: countTransactions(broker) };
+  return {
+    broker,
+    metrics,
+    totals,
+    transactions: countTransactions(broker),
+    mirrors: broker?.mirrors.samples() ?? [],
+  };
 }
 
 function groupsByState({ groups }: MeasuredParts): ReadonlyMap<string, number> {

@@ -101,6 +101,18 @@ export function admissionOf(topic: string, config: TopicConfig): Admission {
   return { steps, rechecks };
 }
 
+/** The admission of a mirrored topic. Clients know this error code, and do not retry it. */
+export const READ_ONLY_MIRROR: Admission = {
+  steps: [
+    ({ partition: { topic } }) =>
+      refuse(
+        ErrorCode.POLICY_VIOLATION,
+        `"${topic}" is a read-only mirror until "sluice mirror promote" has finished`,
+      ),
+  ],
+  rechecks: [],
+};
+
 /** Decompresses and validates a batch in small time slices, so that other requests are served in between. */
 export function prepare({ broker, attempt, partition, records }: Offer): Promise<Prepared> {
   const topic = broker.replicas.configOf(partition.topic);

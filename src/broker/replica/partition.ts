@@ -17,6 +17,7 @@ import type { PartitionLog } from "../../log/partition_log.ts";
 import type { MarkerOptions } from "../../log/producers/producer_state.ts";
 import type { PartitionImage } from "../../metadata/image.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
+import { BatchCursor, setPartitionLeaderEpoch } from "../../records/batch.ts";
 import type { PartitionTier } from "../../tier/partition_tier.ts";
 import { WaitingFetches } from "../fetch/waiting_fetches.ts";
 import { Traffic } from "../../metrics/traffic.ts";
@@ -261,13 +262,35 @@ export class Partition {
     return this.#append(batch, { leaderEpoch: this.leaderEpoch, origin: "coordinator", marker });
   }
 
+  /**
+   * Appends batches of a mirror's source with their own offsets, as a follower does. They get this leader's epoch in
+   * place, which their checksums do not cover.
+   */
+  appendMirrored(records: Uint8Array): AppendResult {
+    assert(this.#settings.mirror !== undefined, "a promoted topic takes nothing from its mirror");
+    this.#beforeAppend();
+    const batch = new BatchCursor(records);
+    while (batch.next()) setPartitionLeaderEpoch(records, batch.at, this.leaderEpoch);
+    // All local replicas get the same gaps, so the source's compaction is no reason for one to copy the log again.
+    const source = { highWatermark: 0, leaderEpoch: -1, bounds: this.log.compaction };
+    return this.#afterAppend(records, this.log.appendAsFollower(records, source));
+  }
+
   #append(records: Uint8Array, options: AppendOptions): AppendResult {
+    assert(this.#settings.mirror === undefined, "only its mirror appends to a mirrored topic");
+    this.#beforeAppend();
+    return this.#afterAppend(records, this.log.append(records, options));
+  }
+
+  #beforeAppend(): void {
     assert(
       this.isLeader,
       () => `cannot append to ${this.topic}-${this.index}: this broker is not the leader`,
     );
     this.#leading?.onAppend(this.log.logEndOffset);
-    const result = this.log.append(records, options);
+  }
+
+  #afterAppend(records: Uint8Array, result: AppendResult): AppendResult {
     if (result.error !== null || result.duplicate) return result;
     // Marks the local log as complete, so that this broker stops looking for lost records on other replicas. Lost
     // records could not be restored any more, because the new records now use their offsets.

@@ -8,6 +8,7 @@ import type { Partition } from "./partition.ts";
 import type { Admission } from "../produce/admission.ts";
 import type { IsrMember, LeaderContext } from "../replication/leader_state.ts";
 import type { ThrottledSides } from "../replication/replication_quota.ts";
+import type { MirroredTopicImage } from "../../metadata/mirrors.ts";
 
 /** The identity of the partition, which never changes. */
 export interface PartitionIdentity {
@@ -26,6 +27,8 @@ export interface PartitionSettings {
    * separate flags.
    */
   readonly throttled: ThrottledSides;
+  /** Set until a mirrored topic is promoted. Only its mirror may append to it. */
+  readonly mirror?: MirroredTopicImage | undefined;
 }
 
 /** The services that all partitions of a broker share. */

@@ -22,6 +22,7 @@ import {
   type TopicImage,
 } from "../../metadata/image.ts";
 import { directoryOf, isDirectoryOnline } from "../../metadata/directories.ts";
+import { type MirroredTopicImage, readOnlyTopic } from "../../metadata/mirrors.ts";
 import { DiskError } from "../../platform/disk.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Logger } from "../../core/logger.ts";
@@ -30,7 +31,7 @@ import { logConfigOf } from "./log_configs.ts";
 import { BrokerCounters } from "../../metrics/traffic.ts";
 import { Partition } from "./partition.ts";
 import type { PartitionContext, PartitionSettings } from "./partition_context.ts";
-import { type Admission, admissionOf } from "../produce/admission.ts";
+import { type Admission, admissionOf, READ_ONLY_MIRROR } from "../produce/admission.ts";
 import { type ReplicationQuotas, throttledSides } from "../replication/replication_quota.ts";
 import type { Platform, Timer } from "../../platform/platform.ts";
 
@@ -82,6 +83,7 @@ interface HostedTopic {
   readonly name: string;
   config: TopicConfig;
   admission: Admission;
+  mirror: MirroredTopicImage | undefined;
   /** The topic's partitions by index. An entry is undefined if this broker has no replica of that partition. */
   readonly partitions: (Partition | undefined)[];
   /** The topic's partitions whose logs are not open, keyed by partition number. */
@@ -306,6 +308,8 @@ export class ReplicaManager {
   *apply(image: MetadataImage, change: MetadataChange): Generator<void> {
     // One change may delete a topic and create it again under the same name, so old logs are removed first.
     for (const topic of change.topics.values()) if (topic.after === null) yield* this.#drop(topic);
+    // A replica must know of a promotion before a later change makes it the leader.
+    if (change.configs.some(({ type }) => type === ConfigResourceType.BROKER)) this.#refreshMirrors(image);
     for (const topic of change.topics.values()) {
       if (topic.after !== null) yield* this.#update(image, topic.after, topic.partitions);
     }
@@ -595,7 +599,10 @@ export class ReplicaManager {
         name: topic.name,
         config,
         admission,
-        ...{ partitions: [], unopened: new Map(), leaving: new Map() },
+        mirror: readOnlyTopic(image, topic.name) ?? undefined,
+        partitions: [],
+        unopened: new Map(),
+        leaving: new Map(),
       };
       this.#byId.set(topic.id, hosted);
       this.#byName.set(topic.name, hosted);
@@ -639,6 +646,15 @@ export class ReplicaManager {
     }
   }
 
+  #refreshMirrors(image: MetadataImage): void {
+    for (const hosted of this.#byName.values()) {
+      const mirror = readOnlyTopic(image, hosted.name) ?? undefined;
+      if (mirror?.state === hosted.mirror?.state) continue;
+      hosted.mirror = mirror;
+      this.#refreshTopic(image, hosted.name);
+    }
+  }
+
   #refreshTopic(image: MetadataImage, name: string): void {
     const hosted = this.#byName.get(name);
     if (hosted === undefined) return;
@@ -660,10 +676,11 @@ export class ReplicaManager {
     }
   }
 
-  #settingsOf({ config, admission }: HostedTopic, index: number): PartitionSettings {
+  #settingsOf({ config, admission, mirror }: HostedTopic, index: number): PartitionSettings {
     return {
       minInSyncReplicas: config["min.insync.replicas"],
-      admission,
+      admission: mirror === undefined ? admission : READ_ONLY_MIRROR,
+      mirror,
       throttled: throttledSides(config, index, this.#parts.nodeId),
     };
   }

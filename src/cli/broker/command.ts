@@ -22,11 +22,20 @@ async function run(options: NodeOptions, context: CliContext): Promise<number> {
     }
     return loaded;
   };
-  if (options.apply === undefined) return await runBroker(load, context);
+  const { apply, mirror } = options;
+  if (apply === undefined && mirror === undefined) return await runBroker(load, context);
   // Reads the cluster file first, so that an invalid file fails before the node starts.
   const { readClusterFile } = await import("../../admin/cluster_file/cluster_file.ts");
   const access = { disk: context.platform.disk, env: (name: string) => context.process.env(name) };
-  return await runBroker(load, context, { clusterFile: readClusterFile(options.apply, access) });
+  const planners = apply === undefined ? [] : [readClusterFile(apply, access)];
+  if (mirror !== undefined) {
+    planners.push(
+      readClusterFile("--mirror", { ...access, content: { mirrors: { default: { source: mirror } } } }),
+    );
+  }
+  return await runBroker(load, context, {
+    clusterFile: async (target) => (await Promise.all(planners.map((plan) => plan(target)))).flat(),
+  });
 }
 
 export const brokerCommand = defineCommand({
@@ -44,6 +53,7 @@ export const brokerCommand = defineCommand({
       "A server",
     ],
     ["sluice broker --apply cluster.yaml", "With the topics and users of a file"],
+    ["sluice broker --mirror kafka:9092", "With a live, read-only copy of another cluster"],
     ["sluice broker --cores all", "The same on all cores; clients can bootstrap from any of its ports"],
     [
       "sluice broker --listen 127.0.0.1:9094 --data-dir node-2 --join 127.0.0.1:9092",

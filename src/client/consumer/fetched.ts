@@ -116,6 +116,11 @@ export class FetchedRecords implements TopicPartition {
     return this.#batches.at(-1)?.partitionLeaderEpoch ?? -1;
   }
 
+  /** All batches, including markers and aborted ones. */
+  get storedBatches(): readonly BatchView[] {
+    return this.#batches;
+  }
+
   /** The batches that are visible to applications, in their stored form. */
   get batches(): readonly BatchView[] {
     return this.#visibleBatches();

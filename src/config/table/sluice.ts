@@ -147,6 +147,17 @@ export const sluiceConfigs = {
     -1,
     { min: 0, max: 100, orElse: -1, update: "cluster-wide", own: true, acts: true },
   ),
+  "mirror.credential.sources": list(
+    "What the client configs of a mirror may use on this broker: files (key stores and token files), " +
+      "commands (a token command) and aws (the broker's AWS credentials, for MSK IAM).",
+    [],
+    { choices: ["files", "commands", "aws"], acts: true, own: true },
+  ),
+  "mirror.sync.interval.ms": int(
+    "How often a mirror copies new topics, configs, committed offsets and schemas from its source.",
+    5_000,
+    { min: 100, acts: true, own: true },
+  ),
   "stream.deploy.enable": boolean(
     "Whether this broker runs the stream programs deployed to its cluster. They execute user code on this " +
       "machine.",

@@ -12,6 +12,7 @@ import type { ControllerContext, PlanPoint } from "../context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import { TopicCreations } from "../partitions/topic_creation.ts";
+import type { ClusterView } from "../partitions/cluster_view.ts";
 
 export function createTopicsHandler(controller: ControllerContext): Handler {
   return handler(createTopics, async (request, context) => {
@@ -20,13 +21,7 @@ export function createTopicsHandler(controller: ControllerContext): Handler {
     const byName = Map.groupBy(request.topics, ({ name }) => name);
     const plan = function* (at: PlanPoint) {
       const mayCreateAll = access.has(context, ClusterRight.CREATE);
-      const creations = new TopicCreations({
-        view: at.view,
-        ignoresCase: controller.ignoresCase,
-        config: controller.config,
-        random: controller.random,
-        randomBytes: (length) => controller.platform.random.bytes(length),
-      });
+      const creations = topicCreations(controller, at.view);
       const records: MetadataRecordDraft[] = [];
       const topics: TopicResult[] = [];
       for (const [name, requests] of byName) {
@@ -61,6 +56,16 @@ export function createTopicsHandler(controller: ControllerContext): Handler {
       };
     }
     return { throttleTimeMs: quota.throttleTimeMs, topics: outcome.result };
+  });
+}
+
+export function topicCreations(controller: ControllerContext, view: ClusterView): TopicCreations {
+  return new TopicCreations({
+    view,
+    ignoresCase: controller.ignoresCase,
+    config: controller.config,
+    random: controller.random,
+    randomBytes: (length) => controller.platform.random.bytes(length),
   });
 }
 

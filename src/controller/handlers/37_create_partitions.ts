@@ -19,6 +19,7 @@ import type { ControllerContext, PlanPoint } from "../context.ts";
 import { assignmentProblem, newPartitions, place } from "../partitions/new_partitions.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
 import { MAX_PARTITIONS_PER_REQUEST } from "../partitions/topic_creation.ts";
+import { readOnlyTopic } from "../../metadata/mirrors.ts";
 
 /** The first version whose clients know THROTTLING_QUOTA_EXCEEDED (KIP-599). */
 const STRICT_QUOTA_SINCE = 3;
@@ -39,6 +40,8 @@ export function createPartitionsHandler(controller: ControllerContext): Handler 
           ? refuse(ErrorCode.INVALID_REQUEST, "Duplicate topic name.")
           : !controller.access.allows(context, TopicRight.ALTER, name)
           ? UNAUTHORIZED
+          : readOnlyTopic(view.image, name) !== null
+          ? MIRRORED
           : yield* planPartitions(view, requests[0]!, controller.random);
         const refusal = isRefusal(added) ? added : quota.take(added.length);
         if (!isRefusal(added) && refusal === null) records.push(...added);
@@ -61,10 +64,11 @@ export function createPartitionsHandler(controller: ControllerContext): Handler 
   });
 }
 
+const MIRRORED = refuse(ErrorCode.POLICY_VIOLATION, "The topic is mirrored; add partitions at its source.");
 const UNAUTHORIZED = refuse(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "Topic authorization failed.");
 
 /** Validates the request for one topic and builds the records of its new partitions. Yields after each partition. */
-function* planPartitions(
+export function* planPartitions(
   view: ClusterView,
   request: TopicRequest,
   random: (bound: number) => number,

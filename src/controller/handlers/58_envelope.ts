@@ -16,12 +16,15 @@ import { dispatch, encodeLongResponse, encodeResponse } from "../../server/dispa
 import { ForwardedConnection } from "../../server/access/forwarded_client.ts";
 import { type Handler, handler, HandlerTable, NO_RESPONSE } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
+import { alterMirror } from "../../protocol/own/mirrors.ts";
 
 const NOT_ACTIVE = { errorCode: ErrorCode.NOT_CONTROLLER };
 
 /** Creates the Envelope handler, which dispatches each forwarded request to one of the controller's `handlers`. */
 export function envelopeHandler(controller: ControllerContext, handlers: readonly Handler[]): Handler {
-  const apis = new HandlerTable(handlers.filter(({ api }) => forwardedApis.includes(api)));
+  const apis = new HandlerTable(
+    handlers.filter(({ api }) => forwardedApis.includes(api) || api === alterMirror),
+  );
   return handler(envelope, function* (request, context) {
     const { receivedMs } = context;
     try {

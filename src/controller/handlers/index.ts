@@ -42,6 +42,8 @@ import { removeRaftVoterHandler } from "./81_remove_raft_voter.ts";
 import { updateRaftVoterHandler } from "./82_update_raft_voter.ts";
 import { unregisterControllerHandler } from "./94_unregister_controller.ts";
 import { lookupsOf } from "../../metadata/lookups.ts";
+import { alterMirrorHandler } from "./1011_alter_mirror.ts";
+import { updateMirrorHandler } from "./1012_update_mirror.ts";
 
 export function controllerHandlers(controller: ControllerContext): readonly Handler[] {
   const audit = new AuditLog(controller.access, {
@@ -86,6 +88,8 @@ export function controllerHandlers(controller: ControllerContext): readonly Hand
     removeRaftVoterHandler,
     updateRaftVoterHandler,
     unregisterControllerHandler,
+    alterMirrorHandler,
+    updateMirrorHandler,
   ].map((make) => audit.watched(make(controller)));
   return [...handlers, envelopeHandler(controller, handlers)];
 }

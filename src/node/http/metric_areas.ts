@@ -10,6 +10,7 @@ import { groupMetrics, partitionMetrics } from "../../broker/metrics/partition_c
 import { shareMetrics } from "../../broker/metrics/share_catalog.ts";
 import * as catalog from "../../metrics/catalog.ts";
 import type { Metric } from "../../metrics/catalog.ts";
+import { mirrorMetrics } from "../../broker/metrics/mirror_catalog.ts";
 
 const [groupsByState, ...groupCounts] = groupTotalMetrics;
 
@@ -28,6 +29,7 @@ export const metricAreas: readonly (readonly [string, readonly Metric[]])[] = [
   ["Groups", [groupsByState!, ...groupMetrics, ...catalog.groupPartitionMetrics, ...groupCounts]],
   ["Share groups", shareMetrics],
   ["Transactions", transactionMetrics],
+  ["Mirrors", mirrorMetrics],
   ["Stream programs", programMetrics],
   ["Metadata quorum", catalog.quorumMetrics],
   ["Gossip between nodes", catalog.gossipMetrics],

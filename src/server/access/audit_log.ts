@@ -16,11 +16,15 @@ import type { ConnectionInfo, Handler, RequestContext } from "../handlers.ts";
 import { isBrokerClientId } from "../limits/admission.ts";
 import type { Access, Asker } from "./access.ts";
 import { type AuditMetadata, CHANGED_RESOURCES, changedValues, IS_CHANGE } from "./audited_changes.ts";
+import { alterShareGroupOffsets } from "../../protocol/messages/91_alter_share_group_offsets.ts";
 
 /** A request with more resources continues on further lines. */
 const NAMES_PER_LINE = 100;
 const MAX_NAME_LENGTH = 600;
 const MAX_VALUES_LENGTH = 8_000;
+
+/** Brokers send these requests to end transactions, and to copy the offsets of mirrored groups. */
+const BROKER_APIS: ReadonlySet<Api> = new Set<Api>([writeTxnMarkers, offsetCommit, alterShareGroupOffsets]);
 
 interface AuditParts {
   readonly logger: Logger;
@@ -103,9 +107,10 @@ export class AuditLog {
     request: { readonly groupId?: string },
     { connection, clientId }: RequestContext,
   ): boolean {
-    if (api === writeTxnMarkers) {
-      return isBrokerClientId(clientId) && this.#access.has({ connection }, ClusterRight.CLUSTER_ACTION);
-    }
+    if (
+      BROKER_APIS.has(api) && isBrokerClientId(clientId) &&
+      this.#access.has({ connection }, ClusterRight.CLUSTER_ACTION)
+    ) return true;
     // Some stream processors start a new transactional producer for each checkpoint.
     if (api === initProducerId) return !isSluiceClient(connection);
     return api === offsetCommit && this.#committedGroups.get(connection) === request.groupId;

@@ -112,6 +112,11 @@ export const CHANGED_RESOURCES: Readonly<Record<number, Changed>> = {
   94: ({ controllerId }, response) => done([response], () => `controller ${controllerId}`),
   1002: ({ groupId, topicId, partition, offset, action }, response, metadata) =>
     done([response], () => `${action} ${metadata.topicName(topicId)}-${partition}@${offset} of ${groupId}`),
+  1011: ({ action, name, source, topics }, response) =>
+    done(
+      [response],
+      () => [action, "mirror", name, source && `from ${source}`, topics?.join("+")].filter(Boolean).join(" "),
+    ),
 };
 
 /** The APIs that also carry the routine work of clients, with the test that a request is an administrative change. */

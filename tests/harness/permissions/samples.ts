@@ -70,6 +70,12 @@ const existingUser = (sample: Sample): Prepare => async (name, { admin }) => {
   return sample;
 };
 
+/** The mirror skips the source's only topic, whose name therefore appears in its status. */
+const existingMirror = (sample: Sample = {}): Prepare => async (name, { admin, source }) => {
+  await admin.done("POST", "/mirrors", { mirror: name, source });
+  return sample;
+};
+
 const transaction: Prepare = async (name, { wire }) => {
   await openTransaction(wire, name, { transactionalId: name });
   return {};
@@ -196,6 +202,16 @@ export const SAMPLES: Readonly<Record<string, Prepare>> = {
     needs: [[TopicRight.DESCRIBE, `${name}-sluice-queries`]],
     status: 404,
   }),
+
+  "POST /mirrors": (name, { source }) => ({ body: { mirror: name, source } }),
+  "GET /mirrors": existingMirror(),
+  "GET /mirrors/{mirror}": existingMirror(),
+  "GET /mirrors/{mirror}/verify": existingMirror(),
+  "PATCH /mirrors/{mirror}": existingMirror({ body: { rate: 1_000 } }),
+  "POST /mirrors/{mirror}/pause": existingMirror(),
+  "POST /mirrors/{mirror}/resume": existingMirror(),
+  "POST /mirrors/{mirror}/promote": existingMirror({ body: { force: true }, lines: 2 }),
+  "DELETE /mirrors/{mirror}": existingMirror({ lines: 3 }),
 
   "GET /assets/{file}": () => ({ status: 404 }),
   "GET /dashboard/manual/{page}": () => ({ params: { page: "security" } }),

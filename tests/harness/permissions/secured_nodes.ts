@@ -81,9 +81,13 @@ export async function startSecuredNodes() {
   const second = stack.use(
     await startNode({ ...CONFIGS, "node.id": 2, "cluster.join": bootstrapOf(first.address) }),
   );
+  const source = stack.use(await startNode());
+  await stack.use(clientOf([source.address])).topic(SECRET, { allowAutoCreate: true });
   const resources = stack.move();
   return {
     address: first.address,
+    /** Another cluster with the secret topic, for mirrors. */
+    source: bootstrapOf(source.address),
     admin,
     cluster,
     wire,

@@ -66,6 +66,9 @@ const CHANGES: readonly Row[] = [
 
 /** The changes that need more brokers, a registry, a share group, a transaction or a program, with their tests. */
 const TESTED_ELSEWHERE = {
+  "mirror/mirror_commands_test.ts": ["create", "alter", "pause", "resume", "promote", "delete"].map((name) =>
+    `mirror ${name}`
+  ),
   "cluster_commands_test.ts": ["quorum", "elect", "balance", "upgrade"].map((name) => `cluster ${name}`),
   "log_directories_test.ts": ["cluster disks"],
   "client_telemetry_test.ts": ["telemetry unsubscribe"],
@@ -82,6 +85,7 @@ const TESTED_ELSEWHERE = {
 const WITHOUT_PLAN = new RegExp(
   "^(broker|controller|produce|consume|work|export|certificate|dashboard|bench|doctor|demo|help|completions|" +
     "(log|context) .*|.* (list|describe|export)|topic (producers|analyze)|group jobs|schema (show|check)|config get|" +
+    "mirror (status|verify)|" +
     "acl explain|cluster (status|connections|features|recover|handover)|stream (run|test|query|logs))$",
 );
 
@@ -122,7 +126,7 @@ Deno.test("every route that changes something is an operation with a plan, sends
   );
   const readers = operations.filter((one) => !("plan" in one)).map(({ name }) => name);
   assert.deepEqual(
-    readers.filter((name) => !/^(list|describe|explain|export|check)|(Status|Plan|Logs)$/.test(name)),
+    readers.filter((name) => !/^(list|describe|explain|export|check|verify)|(Status|Plan|Logs)$/.test(name)),
     [],
   );
 });

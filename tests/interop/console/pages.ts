@@ -51,6 +51,7 @@ const visits = ({ isKafka }: Target): readonly Visit[] => [
   ],
   ["#/topics/pages/clients", /onerror.*120.*Producer id/, /onerror.*120.*Producer id/],
   ["#/topics/pages/configs?find=retention.ms", /retention.ms/, REFUSED],
+  ["#/mirrors", /No mirrors/, isKafka ? /No mirrors/ : REFUSED],
   ["#/groups", /onerror.*120.*failing.*onerror/, /onerror.*120/],
   [hrefOf(["groups", HOSTILE]), /onerror.*Lag\s*120/, /onerror.*Lag\s*120/],
   [hrefOf(["groups", BUSY_GROUP]), /Member id.*onerror/, /Member id.*onerror/],

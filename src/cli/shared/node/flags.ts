@@ -89,6 +89,10 @@ export const brokerFlags = {
     description:
       message`Make topics, users, ACLs and more match a cluster file, before the broker reports that it is ready. Nothing is deleted.`,
   })),
+  mirror: optional(option("--mirror", string({ metavar: "HOST:PORT" }), {
+    description:
+      message`Mirror all topics of another cluster, as the mirror "default". For TLS, SASL or only some topics, use "sluice mirror create".`,
+  })),
   readOnlyFrom: optional(option("--read-only-from", string({ metavar: "URL" }), {
     description:
       message`Serve the remote storage of another running cluster, read-only: s3://BUCKET/PREFIX or file:///FOLDER. Without --data-dir the local data is deleted on exit.`,

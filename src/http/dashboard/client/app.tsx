@@ -5,6 +5,7 @@ import { render, type VNode } from "preact";
 import { Frame } from "./frame.tsx";
 import { Access } from "./manage/access.tsx";
 import { Broker } from "./manage/broker.tsx";
+import { Mirrors } from "./manage/mirrors.tsx";
 import { Connections } from "./manage/connections.tsx";
 import { ProgramList, ProgramPage } from "./manage/programs.tsx";
 import { Schemas, Subject } from "./manage/schemas.tsx";
@@ -45,6 +46,7 @@ function Nowhere() {
 const screens: Readonly<Record<PageName, (name: string) => VNode>> = {
   "": () => <Overview />,
   "brokers": () => <Brokers />,
+  "mirrors": () => <Mirrors />,
   "brokers/connections": () => <Connections />,
   "brokers/*": (id) => <Broker id={id} />,
   "topics": () => <Topics />,

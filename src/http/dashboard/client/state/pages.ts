@@ -12,6 +12,7 @@ export const PAGES = [
   "topics/*/partitions",
   "topics/*/clients",
   "topics/*/configs",
+  "mirrors",
   "groups",
   "groups/*",
   "schemas",

@@ -1,0 +1,100 @@
+/** The section `mirrors` of a cluster file: the fields of the operation `createMirror`, by mirror name. */
+
+import { parseRate } from "../../config/units.ts";
+import { isSameList } from "../../core/collections/lists.ts";
+import type { MirrorDescription } from "../../protocol/own/mirrors.ts";
+import { alterMirror, createMirror, topicPattern } from "../mirrors/change.ts";
+import { deleteMirror } from "../mirrors/promote.ts";
+import { mirrorName, queryMirrors } from "../mirrors/requests.ts";
+import { mustBeAccepted, type Step } from "../plan.ts";
+import type { Field } from "./field.ts";
+import { overwritesSecret, Secret, type Sources } from "./secrets.ts";
+import { isPruned, type PlanOptions, type Section, tellBeyond } from "./section.ts";
+
+function readMirror(name: string, field: Field, sources: Sources) {
+  const { source, clientConfigs, topics, groups, from, rate } = field
+    .fields(["source", "clientConfigs", "topics", "groups", "from", "rate"]);
+  const rateText = rate?.text();
+  return {
+    field,
+    mirror: field.parsed(() => mirrorName.read(name)),
+    source: (source ?? field.missing("source")).read(createMirror.input.source),
+    secrets: new Map(
+      [...clientConfigs?.entries() ?? []].map(([name, value]) => [name, new Secret(value, sources)]),
+    ),
+    topics: topics?.oneOrMore().map((one) => one.read(topicPattern)),
+    groups: groups?.list().map((one) => one.text()),
+    from: from?.read(createMirror.input.from),
+    rate: rate?.parsed(() => rateText === "0" ? 0 : parseRate(rateText!)),
+  };
+}
+
+/** Settings that the file omits stay as they are. `from` applies only to a new mirror. */
+async function planMirror(
+  { field, mirror, source, secrets, topics, groups, from, rate }: ReturnType<typeof readMirror>,
+  now: MirrorDescription | undefined,
+  options: PlanOptions,
+): Promise<readonly Step[]> {
+  const { cluster } = options;
+  for (const secret of secrets.values()) secret.warn(options);
+  const connection = () => ({
+    source,
+    clientConfigs: Object.fromEntries([...secrets].map(([name, secret]) => [name, secret.need()])),
+  });
+  if (now === undefined) {
+    return (await createMirror.plan(cluster, { mirror, ...connection(), topics, groups, from, rate })).steps;
+  }
+  const reconnects = source !== now.source ||
+    !isSameList([...secrets.keys()].sort(), now.clientConfigs.toSorted()) ||
+    (secrets.size > 0 && overwritesSecret(field, options));
+  const changes = {
+    ...reconnects && connection(),
+    ...topics !== undefined && !isSameList(topics, now.topicPatterns) && { topics },
+    ...groups !== undefined && !isSameList(groups, now.groupPatterns) && { groups },
+    ...rate !== undefined && rate !== now.bytesPerSecond && { rate },
+  };
+  if (Object.keys(changes).length === 0) return [];
+  const { steps } = await alterMirror.plan(cluster, { mirror, ...changes });
+  await mustBeAccepted(cluster, steps);
+  return steps;
+}
+
+export const mirrorsSection: Section = {
+  read(section, sources) {
+    const wanted = [...section.entries()].map(([name, field]) => readMirror(name, field, sources));
+    return async (options) => {
+      const { mirrors } = await section.requested(queryMirrors(options.cluster));
+      const steps: Step[] = [];
+      for (const one of wanted) {
+        const now = mirrors.find(({ name }) => name === one.mirror);
+        steps.push(...await one.field.requested(planMirror(one, now, options)));
+      }
+      const others = mirrors.map(({ name }) => name).filter((name) =>
+        !wanted.some(({ mirror }) => mirror === name)
+      );
+      tellBeyond(options, "mirror", others);
+      for (const mirror of others.filter((name) => isPruned(options, name))) {
+        steps.push(...(await section.requested(deleteMirror.plan(options.cluster, { mirror }))).steps);
+      }
+      return steps;
+    };
+  },
+  async export({ cluster }, variables) {
+    const { mirrors } = await queryMirrors(cluster);
+    return new Map(
+      mirrors.filter(({ state }) => state !== "promoted").map(({ name, clientConfigs, ...mirror }) => [name, {
+        source: mirror.source,
+        ...clientConfigs.length > 0 &&
+          {
+            clientConfigs: new Map(
+              clientConfigs.map((config) => [config, variables.for(`${name}_${config}`)]),
+            ),
+          },
+        topics: mirror.topicPatterns,
+        groups: mirror.groupPatterns,
+        ...mirror.fromMs >= 0 && { from: new Date(mirror.fromMs).toISOString() },
+        ...mirror.bytesPerSecond > 0 && { rate: mirror.bytesPerSecond },
+      }]),
+    );
+  },
+};

@@ -1,0 +1,114 @@
+/** The operations that end a mirror. */
+
+import { counted, firstOf } from "../../core/text/amounts.ts";
+import type { MirrorDescription } from "../../protocol/own/mirrors.ts";
+import { ClusterRight } from "../../security/acl/rights.ts";
+import type { Change } from "../change.ts";
+import { topicNames, warnings, warningsOf } from "../fields.ts";
+import { changeOperation } from "../operation.ts";
+import { step } from "../plan.ts";
+import { boolean, integer, list, optional, string, struct, withDefault } from "../schema.ts";
+import { FORCED_SOURCE_TIMEOUT_MS, lossesOf, mustBePromotable, Promotion } from "./promotion.ts";
+import { checkPermission, chosenTopics, mirrorName, queryMirror, sendChange } from "./requests.ts";
+
+const MAX_NAMED = 10;
+const MAX_WAIT_MS = 86_400_000;
+
+const output = struct({
+  topics: list(string(), { description: "The topics that became writable." }),
+  warnings,
+});
+
+function outputOf(promotion: Promotion) {
+  return { topics: promotion.promoted, ...warningsOf(promotion.warnings) };
+}
+
+function writableText({ topics }: MirrorDescription): string {
+  const names = firstOf(topics.map(({ name }) => name), MAX_NAMED);
+  return topics.length === 0
+    ? "no read-only topics"
+    : `makes ${counted(topics.length, "topic")} writable: ${names}`;
+}
+
+export const promoteMirror = changeOperation({
+  name: "promoteMirror",
+  route: "POST /mirrors/{mirror}/promote",
+  tag: "Mirrors",
+  summary: "Stops mirroring topics, and makes them writable",
+  description:
+    "It waits until the source is quiet and everything is copied. It can be repeated, but not undone.",
+  needs: [ClusterRight.ALTER],
+  isBodyOptional: true,
+  input: {
+    mirror: mirrorName,
+    topics: optional(topicNames),
+    force: withDefault(
+      boolean({ description: "Do not wait for the source, and report what may be missing." }),
+      false,
+    ),
+    quietMs: withDefault(
+      integer({
+        description: "How long the source must have had no writes.",
+        minimum: 0,
+        maximum: MAX_WAIT_MS,
+      }),
+      2_000,
+    ),
+    waitMs: withDefault(
+      integer({
+        description: "How long to wait for that before giving up.",
+        minimum: 0,
+        maximum: MAX_WAIT_MS,
+      }),
+      30_000,
+    ),
+  },
+  output,
+  async plan(cluster, { mirror: name, topics, ...options }) {
+    chosenTopics(await queryMirror(cluster, name), topics);
+    await checkPermission(cluster, name);
+    const promotion = new Promotion(cluster, name, { ...options, topics: topics ?? null });
+    const mirror = await promotion.query({ sourceTimeoutMs: options.force ? FORCED_SOURCE_TIMEOUT_MS : 0 });
+    if (!options.force) mustBePromotable(mirror);
+    const losses = options.force ? lossesOf(mirror) : [];
+    const change: Change = { action: "change", kind: "mirror", name, details: [writableText(mirror)] };
+    const risk = losses.length > 0 && { risk: "data", warning: firstOf(losses, MAX_NAMED) } as const;
+    return {
+      // The offsets in the warning keep changing while the source is written to.
+      steps: [{
+        ...step({ ...change, ...risk }, () => promotion.run()),
+        pinnedChanges: [change],
+        ground: options,
+      }],
+      facts: promotion,
+      output: () => outputOf(promotion),
+    };
+  },
+});
+
+export const deleteMirror = changeOperation({
+  name: "deleteMirror",
+  route: "DELETE /mirrors/{mirror}",
+  tag: "Mirrors",
+  summary: "Deletes a mirror and its credentials, and keeps its topics",
+  description: "Topics that are still read-only become writable at once, as after a forced promotion.",
+  needs: [ClusterRight.ALTER],
+  input: { mirror: mirrorName },
+  output,
+  async plan(cluster, { mirror: name }) {
+    const promotion = new Promotion(cluster, name, { topics: null, force: true, quietMs: 0, waitMs: 0 });
+    const mirror = await promotion.query();
+    await checkPermission(cluster, name);
+    const warning = mirror.topics.length > 0 &&
+      { warning: "its topics keep their records, but cannot continue from the source later" };
+    const change: Change = {
+      action: "delete",
+      kind: "mirror",
+      name,
+      details: [writableText(mirror)],
+      ...warning,
+    };
+    const remove = () => sendChange(cluster, { name, action: "delete" });
+    return { steps: [step(change, [() => promotion.run(), remove])], output: () => outputOf(promotion) };
+  },
+});

@@ -1,0 +1,181 @@
+/**
+ * Makes mirrored topics writable, in steps that the controller records. An interrupted promotion can be repeated.
+ *
+ * 1. Wait until the source is quiet, and records, committed offsets and schemas are copied. This changes nothing.
+ * 2. Seal the topics. The leaders stop copying, and end the source's open transactions.
+ * 3. When all partitions are sealed, promote the topics.
+ */
+
+import type { Cluster } from "../../client/cluster.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import { firstOf } from "../../core/text/amounts.ts";
+import { Retries } from "../../platform/time/retries.ts";
+import type { MirrorDescription, PartitionProgress } from "../../protocol/own/mirrors.ts";
+import { offsetsText } from "../change.ts";
+import { OperationError } from "../errors.ts";
+import { noticeText, queryMirror, sendChange } from "./requests.ts";
+import { missedTexts, partitionReasons } from "./status.ts";
+
+const POLL_MS = 200;
+/** How long one query waits for the source. A forced promotion expects no response. */
+const SOURCE_TIMEOUT_MS = 30_000;
+export const FORCED_SOURCE_TIMEOUT_MS = 3_000;
+const SEAL_TIMEOUT_MS = 60_000;
+const MAX_NAMED = 5;
+
+export interface PromotionOptions {
+  /** Null for the whole mirror, including topics that appear during the wait. */
+  readonly topics: readonly string[] | null;
+  readonly force: boolean;
+  readonly quietMs: number;
+  readonly waitMs: number;
+}
+
+export class Promotion {
+  /** Called with the reasons for which the promotion is waiting. */
+  onWaiting: (reasons: readonly string[]) => Promise<void> | void = () => {};
+  /** The topics that this run has promoted. */
+  promoted: readonly string[] = [];
+  readonly warnings: string[] = [];
+  readonly #cluster: Cluster;
+  readonly #name: string;
+  readonly #options: PromotionOptions;
+
+  constructor(cluster: Cluster, name: string, options: PromotionOptions) {
+    this.#cluster = cluster;
+    this.#name = name;
+    this.#options = options;
+  }
+
+  /** Describes the part of the mirror that is to be promoted. */
+  async query(query: Parameters<typeof queryMirror>[2] = {}): Promise<MirrorDescription> {
+    const mirror = await queryMirror(this.#cluster, this.#name, query);
+    const isChosen = (topic: string | null) =>
+      topic === null || (this.#options.topics?.includes(topic) ?? true);
+    return {
+      ...mirror,
+      topics: mirror.topics.filter(({ name, state }) => state !== "promoted" && isChosen(name)),
+      partitions: mirror.partitions.filter(({ topic }) => isChosen(topic)),
+      notices: mirror.notices.filter(({ topic }) => isChosen(topic)),
+    };
+  }
+
+  async run(): Promise<void> {
+    const { force, topics: chosen } = this.#options;
+    const name = this.#name;
+    const before = force
+      ? await this.query({ sourceTimeoutMs: FORCED_SOURCE_TIMEOUT_MS, synchronize: true })
+      : await this.#untilQuiet();
+    const topics = before.topics.map((topic) => topic.name);
+    await sendChange(this.#cluster, { name, action: "seal", topics, isFinal: chosen === null });
+    const sealed = force ? before : await this.query({ sourceTimeoutMs: FORCED_SOURCE_TIMEOUT_MS });
+    this.warnings.push(
+      ...lossesOf(before, sealed),
+      ...missedTexts(before.partitions),
+      ...before.notices.map(noticeText),
+    );
+    if (!before.isSynchronized && before.topics.some(({ state }) => state === "mirroring")) {
+      this.warnings.push(
+        "the last committed offsets were not copied, so consumers may read some records again",
+      );
+    }
+    await this.#untilAll(({ state }) => state === "sealed");
+    await sendChange(this.#cluster, { name, action: "promote", topics });
+    this.promoted = topics;
+    // A leader stops reporting a partition when it accepts records for it.
+    await this.#untilAll(() => false);
+  }
+
+  /** Resolves when nothing has stood in the way, and no end offset has changed, for the quiet period. */
+  async #untilQuiet(): Promise<MirrorDescription> {
+    const { clock, timers } = this.#cluster.options;
+    const { quietMs, waitMs } = this.#options;
+    const deadlineMs = clock.monotonicMs() + waitMs;
+    let quietEnds: ReadonlyMap<string, number> | null = null;
+    while (true) {
+      // Offsets are copied only up to the local end, so they are final only if that was reached before this query.
+      const mirror = await this.query({
+        sourceTimeoutMs: SOURCE_TIMEOUT_MS,
+        synchronize: quietEnds !== null,
+      });
+      const isSealed = mirror.topics.every(({ state }) => state === "promoting");
+      if (isSealed && (this.#options.topics !== null || mirror.state === "promoted")) return mirror;
+      mustBePromotable(mirror);
+      const reasons = obstaclesOf(mirror, quietEnds);
+      if (reasons.length === 0 && quietEnds !== null) return mirror;
+      quietEnds = reasons.length > 0
+        ? null
+        : new Map(mirror.partitions.map((one) => [keyOf(one), one.endOffset]));
+      if (reasons.length > 0) {
+        if (clock.monotonicMs() >= deadlineMs) throw notPromoted(mirror, reasons);
+        await this.onWaiting(reasons);
+      }
+      await timers.sleep(reasons.length > 0 ? POLL_MS : quietMs);
+    }
+  }
+
+  async #untilAll(isDone: (partition: PartitionProgress) => boolean): Promise<void> {
+    const retries = new Retries(this.#cluster.options, { timeoutMs: SEAL_TIMEOUT_MS, maxBackoffMs: POLL_MS });
+    while (true) {
+      const pending = (await this.query()).partitions.filter((partition) => !isDone(partition));
+      if (pending.length === 0) return;
+      if (await retries.next()) continue;
+      const reasons = partitionReasons(pending, ({ problem }) => problem ?? "its replicas are behind");
+      throw new OperationError(
+        "conflict",
+        `the promotion of mirror "${this.#name}" is incomplete: ${firstOf(reasons, MAX_NAMED)}`,
+        "The topics are no longer copied. Repeat the command when their partitions are healthy.",
+      );
+    }
+  }
+}
+
+function notPromoted({ name }: MirrorDescription, reasons: readonly string[]): OperationError {
+  return new OperationError(
+    "conflict",
+    `cannot promote mirror "${name}": ${firstOf(reasons, MAX_NAMED)}`,
+    "Nothing was changed. To promote what has been copied, pass --force to the command, or force=true to the operation.",
+  );
+}
+
+/** Throws if waiting cannot help. */
+export function mustBePromotable(mirror: MirrorDescription): void {
+  const reasons = partitionReasons(
+    mirror.partitions,
+    ({ state, problem }) => state === "stopped" ? problem : null,
+  );
+  if (mirror.state === "paused") reasons.push("the mirror is paused");
+  if (reasons.length > 0) throw notPromoted(mirror, reasons);
+}
+
+function obstaclesOf(mirror: MirrorDescription, quietEnds: ReadonlyMap<string, number> | null): string[] {
+  const reasons = partitionReasons(mirror.partitions, (partition) => {
+    if (partition.state === "promoting" || partition.state === "sealed") return null;
+    if (partition.problem !== null) return partition.problem;
+    if (quietEnds !== null && quietEnds.get(keyOf(partition)) !== partition.sourceEndOffset) {
+      return "producers still write to the source";
+    }
+    if (!partition.isCaughtUp) return "the source has records that are not copied yet";
+    return partition.openTransactions > 0 ? "a transaction is open at the source" : null;
+  });
+  if (quietEnds === null) return reasons;
+  if (!mirror.isSynchronized) return [...reasons, "the committed offsets were not copied in time"];
+  return [...reasons, ...mirror.notices.filter(({ blocksPromotion }) => blocksPromotion).map(noticeText)];
+}
+
+/** Says which records a promotion leaves behind. `later` may have newer end offsets of the source. */
+export function lossesOf({ partitions }: MirrorDescription, later?: MirrorDescription): string[] {
+  const laterEnds = new Map(later?.partitions.map((one) => [keyOf(one), one.sourceEndOffset]));
+  const missing = partitionReasons(partitions, (partition) => {
+    const { endOffset, state } = partition;
+    const sourceEnd = Math.max(partition.sourceEndOffset, laterEnds.get(keyOf(partition)) ?? -1);
+    if (state === "stopped") return `it has stopped at offset ${endOffset}, because ${partition.problem}`;
+    if (endOffset < 0) return "its last records may be missing";
+    if (sourceEnd < 0) {
+      return `records from offset ${endOffset} on may be missing; the source's end is unknown`;
+    }
+    return sourceEnd > endOffset ? `${offsetsText(endOffset, sourceEnd)} of the source may be missing` : null;
+  });
+  const aborted = "open transactions are aborted, although other partitions may have committed them";
+  return [...missing, ...partitionReasons(partitions, (one) => one.openTransactions > 0 ? aborted : null)];
+}

@@ -1,0 +1,148 @@
+/** The requests that the mirror operations share. */
+
+import { callController } from "../../client/admin/call.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { BrokerError, isConnectionError, mustSucceed, NotServedError } from "../../client/errors.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import { compareTexts } from "../../core/collections/lists.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import {
+  alterMirror,
+  describeMirrors,
+  type MirrorAction,
+  type MirrorDescription,
+  type MirrorNotice,
+  type PartitionProgress,
+} from "../../protocol/own/mirrors.ts";
+import type { Encodable } from "../../protocol/schema.ts";
+import { OperationError } from "../errors.ts";
+import { string } from "../schema.ts";
+
+export const mirrorName = string({
+  description: "The name of a mirror.",
+  minLength: 1,
+  maxLength: 249,
+  pattern: /^[a-zA-Z0-9._-]+$/,
+  examples: ["production"],
+});
+
+export type MirrorChange = Partial<Encodable<typeof alterMirror.request>> & {
+  readonly name: string;
+  readonly action: MirrorAction;
+};
+
+export async function sendChange(cluster: Cluster, change: MirrorChange) {
+  const response = await callController(cluster, alterMirror, { clientConfigs: [], ...change });
+  mustSucceed(
+    `cannot ${change.action === "seal" ? "promote" : change.action} mirror "${change.name}"`,
+    response,
+  );
+  return response;
+}
+
+/** Has the brokers check the permission to change a mirror, before an operation waits or reads for long. */
+export async function checkPermission(cluster: Cluster, name: string): Promise<void> {
+  await sendChange(cluster, { name, action: "alter", validateOnly: true });
+}
+
+type Query = Encodable<typeof describeMirrors.request>;
+
+/** The state of a partition whose leader did not report it. */
+export const UNREPORTED = "unknown";
+
+/**
+ * Queries all brokers, and merges their responses. Each unpromoted partition appears once. `unsupported` lists the
+ * brokers of Kafka or of an earlier release.
+ */
+export async function queryMirrors(cluster: Cluster, query: Query = {}) {
+  await cluster.refresh([]);
+  const unsupported: number[] = [];
+  const failures: unknown[] = [];
+  const timeoutMs = cluster.options.requestTimeoutMs + (query.sourceTimeoutMs ?? 0);
+  const responses = (await Promise.all([...cluster.brokers.keys()].map(async (id) => {
+    try {
+      const response = await cluster.send(id, describeMirrors, query, { timeoutMs });
+      mustSucceed("cannot describe mirrors", response);
+      return [response];
+    } catch (error) {
+      if (error instanceof NotServedError) unsupported.push(id);
+      else if (isConnectionError(error)) failures.push(error);
+      else throw error;
+      return [];
+    }
+  }))).flat().sort((a, b) => a.metadataOffset - b.metadataOffset);
+  if (responses.length === 0 && failures.length > 0) throw failures[0];
+  const views = Map.groupBy(responses.flatMap(({ mirrors }) => mirrors), ({ name }) => name);
+  const names = (responses.at(-1)?.mirrors ?? []).map(({ name }) => name).sort(compareTexts);
+  return { mirrors: names.map((name) => merged(views.get(name)!)), unsupported };
+}
+
+/** `views` come from different brokers, the one with the newest metadata last. */
+function merged(views: readonly MirrorDescription[]): MirrorDescription {
+  const newest = views.at(-1)!;
+  const reported = new Map(views.flatMap(({ partitions }) => partitions).map((one) => [keyOf(one), one]));
+  const topics = newest.topics.toSorted((a, b) => compareTexts(a.name, b.name));
+  return {
+    ...newest,
+    topics,
+    isSynchronized: views.some(({ isSynchronized }) => isSynchronized),
+    notices: views.flatMap(({ notices }) => notices),
+    partitions: topics.flatMap(({ name: topic, state, partitionCount }) =>
+      Array.from({ length: partitionCount }, (_, partition) => ({ topic, partition }))
+        .flatMap((place) => reported.get(keyOf(place)) ?? (state === "promoted" ? [] : unreported(place)))
+    ),
+  };
+}
+
+function unreported(place: Pick<PartitionProgress, "topic" | "partition">): PartitionProgress {
+  return {
+    ...place,
+    state: UNREPORTED,
+    endOffset: -1,
+    sourceEndOffset: -1,
+    lag: -1,
+    lagMs: -1,
+    isCaughtUp: false,
+    openTransactions: 0,
+    problem: "no local leader has responded",
+    missed: [],
+  };
+}
+
+/** Like {@link queryMirrors} for one mirror, which must exist. */
+export async function queryMirror(
+  cluster: Cluster,
+  name: string,
+  query: Query = {},
+): Promise<MirrorDescription> {
+  const { mirrors: [mirror] } = await queryMirrors(cluster, { ...query, name });
+  if (mirror === undefined) throw new OperationError("missing", `there is no mirror "${name}"`);
+  return mirror;
+}
+
+/** Returns the given topics, or all of the mirror if none are given. Throws if the mirror lacks one. */
+export function chosenTopics({ name, topics }: MirrorDescription, given: readonly string[] = []) {
+  const unknown = given.find((topic) => !topics.some((one) => one.name === topic));
+  if (unknown !== undefined) {
+    throw new OperationError("missing", `mirror "${name}" has no topic "${unknown}"`);
+  }
+  return topics.filter((topic) => given.length === 0 || given.includes(topic.name));
+}
+
+/** The topics that mirrors manage; none for a user who may not describe mirrors. */
+export async function unpromotedTopics(cluster: Cluster): Promise<ReadonlySet<string>> {
+  try {
+    const { mirrors } = await queryMirrors(cluster);
+    return new Set(mirrors.flatMap(({ partitions }) => partitions.map(({ topic }) => topic)));
+  } catch (error) {
+    if (error instanceof BrokerError && error.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) {
+      return new Set();
+    }
+    throw error;
+  }
+}
+
+export function noticeText({ kind, name, topic, reason }: MirrorNotice): string {
+  if (name === "") return `cannot copy ${kind === "schemas" ? kind : `${kind}s`}: ${reason}`;
+  return `${kind} "${name}"${kind === "group" && topic !== null ? ` on topic "${topic}"` : ""}: ${reason}`;
+}

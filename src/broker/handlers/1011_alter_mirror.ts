@@ -1,0 +1,28 @@
+/** AlterMirror (1011, Sluice's own): checks that this broker can read a new source, and forwards the request. */
+
+import { messageOf } from "../../core/errors.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { alterMirror } from "../../protocol/own/mirrors.ts";
+import { refusalOf } from "../../protocol/refusals.ts";
+import { ClusterRight } from "../../security/acl/rights.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import type { BrokerContext } from "../context.ts";
+import { askController } from "./forwarded.ts";
+
+export function alterMirrorHandler(broker: BrokerContext): Handler {
+  return handler(alterMirror, async (request, context) => {
+    let probe = null;
+    try {
+      if (request.source !== null) probe = await (await broker.mirrors.load()).probe(request);
+    } catch (error) {
+      const errorMessage = `broker ${broker.nodeId} cannot use the source ${request.source}: ${
+        messageOf(error)
+      }`;
+      return refusalOf(alterMirror, request, { errorCode: ErrorCode.INVALID_CONFIG, errorMessage });
+    }
+    const sourceClusterId = probe?.sourceClusterId ?? null;
+    const response = await askController(broker, alterMirror, { ...request, sourceClusterId }, context);
+    await broker.metadata.whenCaughtUp();
+    return { ...response, topics: probe?.topics ?? [], notices: probe?.notices ?? [] };
+  }, { isOwn: true, needs: broker.access.onCluster(ClusterRight.ALTER) });
+}

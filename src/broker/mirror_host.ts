@@ -1,0 +1,106 @@
+/** Connects a broker to the code that runs mirrors, which is loaded only when a cluster has or creates a mirror. */
+
+import type { BrokerConfig } from "../config/broker_config.ts";
+import type { NodeId } from "../core/ids.ts";
+import type { Logger } from "../core/logger.ts";
+import { mirrorsOf } from "../metadata/mirrors.ts";
+import type { Platform } from "../platform/platform.ts";
+import type {
+  AlterMirrorRequest,
+  DescribeMirrorsRequest,
+  FetchMirrorSourceRequest,
+  FetchMirrorSourceResponse,
+  MirrorDescription,
+  MirrorNotice,
+} from "../protocol/own/mirrors.ts";
+import type { ControllerChannel } from "./controller_link/controller_channel.ts";
+import type { DiskGuard } from "./disks/disk_guard.ts";
+import type { MetadataCache } from "./metadata/metadata_cache.ts";
+import type { Partition } from "./replica/partition.ts";
+import type { ReplicaManager } from "./replica/replica_manager.ts";
+
+/** The parts of a broker that mirrors use. */
+export interface MirrorBroker {
+  readonly nodeId: NodeId;
+  readonly platform: Platform;
+  readonly config: BrokerConfig;
+  readonly logger: Logger;
+  readonly metadata: MetadataCache;
+  readonly replicas: ReplicaManager;
+  readonly diskGuard: DiskGuard;
+  readonly channel: ControllerChannel;
+}
+
+/** The metrics of one mirror on one broker. */
+export interface MirrorSample {
+  readonly name: string;
+  readonly lag: number;
+  readonly lagMs: number;
+  readonly stalledPartitions: number;
+  readonly missedOffsets: number;
+  readonly failedTasks: number;
+  readonly copiedBytes: number;
+}
+
+export interface SourceProbe {
+  readonly sourceClusterId: string;
+  readonly topics: readonly string[];
+  readonly notices: readonly MirrorNotice[];
+}
+
+export interface Mirroring {
+  /** Called when the metadata or the role of a mirrored replica has changed. */
+  onChange(): void;
+  /** Connects to the source in a request, and finds the topics to mirror. Throws if that fails. */
+  probe(request: AlterMirrorRequest): Promise<SourceProbe>;
+  describe(request: DescribeMirrorsRequest): Promise<MirrorDescription[]>;
+  fetchSource(request: FetchMirrorSourceRequest): Promise<FetchMirrorSourceResponse>;
+  samples(): MirrorSample[];
+  stop(): void;
+}
+
+export type LoadMirroring = (broker: MirrorBroker) => Promise<Mirroring>;
+
+export class MirrorHost {
+  readonly #broker: MirrorBroker;
+  readonly #load: LoadMirroring;
+  #loading: Promise<Mirroring> | null = null;
+  #loaded: Mirroring | null = null;
+  #isStopped = false;
+
+  constructor(broker: MirrorBroker, load: LoadMirroring) {
+    this.#broker = broker;
+    this.#load = load;
+  }
+
+  get hasMirrors(): boolean {
+    return mirrorsOf(this.#broker.metadata.image).mirror.size > 0;
+  }
+
+  load(): Promise<Mirroring> {
+    return this.#loading ??= this.#load(this.#broker).then((loaded) => {
+      this.#loaded = loaded;
+      if (this.#isStopped) loaded.stop();
+      else loaded.onChange();
+      return loaded;
+    });
+  }
+
+  samples(): MirrorSample[] {
+    return this.#loaded?.samples() ?? [];
+  }
+
+  onMetadata(): void {
+    if (this.#loaded !== null) this.#loaded.onChange();
+    else if (this.hasMirrors) void this.load();
+  }
+
+  readonly onLateRole = ({ settings }: Partition): void => {
+    if (settings.mirror !== undefined) this.#loaded?.onChange();
+  };
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#loaded?.stop();
+  }
+}

@@ -1,0 +1,86 @@
+/** `sluice mirror promote` and `sluice mirror delete`. */
+
+import type { Change } from "../../admin/change.ts";
+import { deleteMirror, promoteMirror } from "../../admin/mirrors/promote.ts";
+import type { OutputOf } from "../../admin/operation.ts";
+import { defineCommand } from "../command.ts";
+import { type CliContext, sayLine, tell, warn } from "../context.ts";
+import { confirmedPlan, dryRunFlag, runChange, runPlan, sayWarnings } from "../shared/change.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
+import { printJson } from "../shared/terminal/output.ts";
+import { anyTopicNames } from "../shared/topic_names.ts";
+import { argument, duration, message, option, optional, string, toggle } from "../shared/values/options.ts";
+
+const PROGRESS_INTERVAL_MS = 5_000;
+const name = argument(string({ metavar: "MIRROR" }));
+
+async function showPromoted(output: OutputOf<typeof promoteMirror>, context: CliContext): Promise<void> {
+  if (context.isJson) await printJson(context, output);
+  await warn(context, output.warnings);
+  await tell(context, ...output.topics.map((topic) => `Topic ${topic} is now writable.`));
+}
+
+export const promoteCommand = defineCommand({
+  options: {
+    name,
+    topics: anyTopicNames,
+    yes: toggle(["-y", "--yes"], message`Promote without asking.`),
+    force: toggle("--force", message`Do not wait for the source, and report which records may be missing.`),
+    quietMs: optional(option("--quiet-period", duration, {
+      description: message`How long the source must have had no writes. Default: 2s.`,
+    })),
+    waitMs: optional(option("--wait", duration, {
+      description: message`How long to wait for that before giving up without a change. Default: 30s.`,
+    })),
+    dryRun: dryRunFlag,
+  },
+  sharedOptions: resultFlags,
+  description:
+    message`Stops mirroring the given topics, or all, and makes them writable. Stop the source's producers and consumers first. The command waits until all records and committed offsets are copied. It can be interrupted and repeated, but not undone.`,
+  examples: [
+    ["sluice mirror promote production", "Finish a migration"],
+    ["sluice mirror promote production orders --yes", "One topic, without asking"],
+    ["sluice mirror promote production --force", "Fail over, because the source is gone"],
+  ],
+  run(options, context) {
+    const { name: mirror, topics, force, quietMs, waitMs, yes, dryRun } = options;
+    const input = { mirror, topics: topics.length === 0 ? undefined : topics, force, quietMs, waitMs };
+    const ask = async (changes: readonly Change[]) => {
+      if (yes || dryRun) return null;
+      await sayLine(context, `mirror ${mirror}: ${changes[0]!.details.join(", ")}`);
+      await sayWarnings(changes, context);
+      return `promote mirror "${mirror}"`;
+    };
+    return withCluster(options, context, async (cluster) => {
+      const plan = await confirmedPlan(() => promoteMirror.plan(cluster, input), ask, context);
+      let printedMs = -Infinity;
+      plan.facts.onWaiting = async ([reason]) => {
+        const nowMs = context.platform.clock.monotonicMs();
+        if (nowMs - printedMs < PROGRESS_INTERVAL_MS) return;
+        printedMs = nowMs;
+        await sayLine(context, `waiting: ${reason}`);
+      };
+      return await runPlan(plan, {
+        cluster,
+        context,
+        dryRun,
+        show: (output) => showPromoted(output, context),
+      });
+    });
+  },
+});
+
+export const deleteCommand = defineCommand({
+  options: { name, dryRun: dryRunFlag },
+  sharedOptions: resultFlags,
+  description:
+    message`Deletes a mirror and its credentials. Its topics keep their records. Topics that are still read-only become writable at once, as after a forced promotion.`,
+  examples: [["sluice mirror delete production", "After a migration"]],
+  run: (options, context) =>
+    runChange(deleteMirror, { mirror: options.name }, {
+      options,
+      context,
+      show: (output) => showPromoted(output, context),
+      said: ({ name }) => `Deleted mirror ${name}.`,
+    }),
+});

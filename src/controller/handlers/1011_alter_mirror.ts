@@ -1,0 +1,19 @@
+/** AlterMirror (1011, Sluice's own): creates, changes, promotes or deletes a mirror. */
+
+import { alterMirror } from "../../protocol/own/mirrors.ts";
+import { ClusterRight } from "../../security/acl/rights.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import type { ControllerContext } from "../context.ts";
+import { changeMirror } from "../mirrors/mirror_changes.ts";
+import { errorOf, isRefusal } from "../outcome.ts";
+
+export function alterMirrorHandler(controller: ControllerContext): Handler {
+  return handler(alterMirror, async (request) => {
+    const { validateOnly } = request;
+    const outcome = await controller.write(({ image }) => {
+      const records = changeMirror(image, request);
+      return isRefusal(records) ? records : { records: validateOnly ? [] : records, result: null };
+    }, { what: alterMirror.name, awaitsBrokers: true });
+    return { ...errorOf(outcome), topics: [], notices: [] };
+  }, { isOwn: true, needs: controller.access.onCluster(ClusterRight.ALTER) });
+}

@@ -1,0 +1,43 @@
+/** UpdateMirror (1012, Sluice's own): follows the source's topics, and records the incidents of mirrored partitions. */
+
+import { mirrorsOf } from "../../metadata/mirrors.ts";
+import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { updateMirror } from "../../protocol/own/mirrors.ts";
+import { ClusterRight } from "../../security/acl/rights.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import type { ControllerContext, PlanPoint } from "../context.ts";
+import { followTopic, recordIncident } from "../mirrors/mirrored_topics.ts";
+import { errorOf, isRefusal, refuse } from "../outcome.ts";
+import { topicCreations } from "./19_create_topics.ts";
+
+export function updateMirrorHandler(controller: ControllerContext): Handler {
+  return handler(updateMirror, async ({ name: mirror, topics, partitions }) => {
+    const plan = function* ({ image, view }: PlanPoint) {
+      if (mirrorsOf(image).mirror.get(mirror)?.state !== "running") {
+        return refuse(ErrorCode.INVALID_REQUEST, "the mirror is not running");
+      }
+      const planning = {
+        mirror,
+        view,
+        creations: topicCreations(controller, view),
+        random: controller.random,
+      };
+      const records: MetadataRecordDraft[] = [];
+      const refusedTopics: { name: string; reason: string }[] = [];
+      for (const topic of topics) {
+        const decision = yield* followTopic(topic, planning);
+        if (isRefusal(decision)) refusedTopics.push({ name: topic.name, reason: decision.message });
+        else records.push(...decision);
+      }
+      for (const partition of partitions) {
+        const decision = recordIncident(image, partition);
+        if (isRefusal(decision)) return decision;
+        records.push(...decision);
+      }
+      return { records, result: refusedTopics };
+    };
+    const outcome = await controller.write(plan, { what: updateMirror.name, awaitsBrokers: true });
+    return { ...errorOf(outcome), refusedTopics: isRefusal(outcome) ? [] : outcome.result };
+  }, { isOwn: true, needs: controller.access.onCluster(ClusterRight.CLUSTER_ACTION) });
+}

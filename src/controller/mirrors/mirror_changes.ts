@@ -1,0 +1,146 @@
+/** Decides the metadata records for a user's change of a mirror. */
+
+import { fitsString, MAX_STRING_BYTES } from "../../core/bytes/bytes.ts";
+import { firstOf } from "../../core/text/amounts.ts";
+import { isValidTopicName } from "../../core/topic_names.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import {
+  type MirrorImage,
+  mirrorRecord,
+  mirrorsOf,
+  PRODUCER_IDS,
+  topicsOfMirror,
+} from "../../metadata/mirrors.ts";
+import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { AlterMirrorRequest } from "../../protocol/own/mirrors.ts";
+import { isRefusal, type Refusal, refuse } from "../outcome.ts";
+
+const MAX_MIRRORS = 100;
+/** Clusters assign producer ids upwards from 0, and only a cluster with a mirror ever reaches this one. */
+const FIRST_UNRESERVED_PRODUCER_ID = 2 ** 48;
+
+type Decision = MetadataRecordDraft[] | Refusal;
+
+export function changeMirror(image: MetadataImage, request: AlterMirrorRequest): Decision {
+  const { name, action } = request;
+  if (action === "create") return create(image, request);
+  const mirror = mirrorsOf(image).mirror.get(name);
+  if (mirror === undefined) return refuse(ErrorCode.RESOURCE_NOT_FOUND, "there is no such mirror");
+  switch (action) {
+    case "alter":
+      return settingsRecords(mirror, request);
+    case "pause":
+    case "resume":
+      if (mirror.state === "promoted") return invalid("the mirror has been promoted");
+      return [mirrorRecord("mirror", name, { ...mirror, state: action === "pause" ? "paused" : "running" })];
+    case "seal":
+    case "promote":
+      return advancePromotion(image, mirror, request);
+    case "delete":
+      return remove(image, name);
+    default:
+      return invalid(`unknown action "${action}"`);
+  }
+}
+
+function invalid(message: string): Refusal {
+  return refuse(ErrorCode.INVALID_REQUEST, message);
+}
+
+function create(image: MetadataImage, request: AlterMirrorRequest): Decision {
+  const { name, source, sourceClusterId, fromMs } = request;
+  const existing = mirrorsOf(image).mirror;
+  if (!isValidTopicName(name)) return invalid("invalid name; expected letters, digits, '.', '_' and '-'");
+  if (existing.has(name)) return refuse(ErrorCode.DUPLICATE_RESOURCE, "the mirror already exists");
+  if (existing.size >= MAX_MIRRORS) return invalid(`a cluster can have at most ${MAX_MIRRORS} mirrors`);
+  if (source === null || sourceClusterId === null) return invalid("a mirror needs a source");
+  if (sourceClusterId === image.clusterId) {
+    return invalid(
+      `${source} has the id of this cluster, ${sourceClusterId}; a cluster cannot mirror itself`,
+    );
+  }
+  const records = settingsRecords(
+    { state: "running", source, sourceClusterId, topics: ["*"], groups: ["*"], fromMs, bytesPerSecond: 0 },
+    request,
+  );
+  return isRefusal(records) ? records : [...reserveProducerIds(image), ...records];
+}
+
+function settingsRecords(before: MirrorImage, request: AlterMirrorRequest): Decision {
+  const { name, source, sourceClusterId } = request;
+  if (source !== null && sourceClusterId !== before.sourceClusterId) {
+    return invalid(`${source} belongs to cluster ${sourceClusterId}; expected ${before.sourceClusterId}`);
+  }
+  const mirror = {
+    ...before,
+    source: source ?? before.source,
+    topics: request.topics ?? before.topics,
+    groups: request.groups ?? before.groups,
+    bytesPerSecond: request.bytesPerSecond < 0 ? before.bytesPerSecond : request.bytesPerSecond,
+  };
+  const client = Object.fromEntries(request.clientConfigs.map(({ name, value }) => [name, value]));
+  if (!fitsString(JSON.stringify(mirror))) return invalid(`the patterns exceed ${MAX_STRING_BYTES} bytes`);
+  if (!fitsString(JSON.stringify(client))) {
+    return invalid(`the client configs exceed ${MAX_STRING_BYTES} bytes`);
+  }
+  const record = mirrorRecord("mirror", name, mirror);
+  return source === null ? [record] : [mirrorRecord("client", name, client), record];
+}
+
+/**
+ * Mirrored batches keep their producer ids. A local producer with one of those ids could be fenced, or have its batches
+ * dropped as duplicates. The first mirror therefore makes the cluster skip the ids that sources use.
+ */
+function reserveProducerIds({ nextProducerId: from }: MetadataImage): MetadataRecordDraft[] {
+  const to = FIRST_UNRESERVED_PRODUCER_ID;
+  if (from >= to) return [];
+  return [
+    { type: "ProducerIdsRecord", data: { brokerId: -1, brokerEpoch: -1, nextProducerId: to } },
+    mirrorRecord("reserved", PRODUCER_IDS, { from, to }),
+  ];
+}
+
+/** Moves topics one state forward. A topic that is already there stays, so that a request can be repeated. */
+function advancePromotion(image: MetadataImage, mirror: MirrorImage, request: AlterMirrorRequest): Decision {
+  const { name, action, isFinal } = request;
+  const topics = topicsOfMirror(image, name);
+  const listed = new Set(request.topics);
+  const records: MetadataRecordDraft[] = [];
+  for (const topic of listed) {
+    const entry = topics.get(topic);
+    if (entry === undefined) return invalid(`the mirror has no topic "${topic}"`);
+    if (action === "promote" && entry.state === "mirroring") return invalid(`topic "${topic}" is not sealed`);
+    const state = action === "seal" ? "promoting" : "promoted";
+    if (entry.state !== "promoted") records.push(mirrorRecord("topic", topic, { ...entry, state }));
+  }
+  if (!isFinal) return records;
+  if ([...topics].some(([topic, { state }]) => state === "mirroring" && !listed.has(topic))) {
+    return invalid("the mirror has a topic that is new, or that this user is not authorized to describe");
+  }
+  return [mirrorRecord("mirror", name, { ...mirror, state: "promoted" }), ...records];
+}
+
+function remove(image: MetadataImage, name: string): Decision {
+  const readOnly = [...topicsOfMirror(image, name)].filter(([, { state }]) => state !== "promoted");
+  if (readOnly.length > 0) {
+    return invalid(`these topics are not promoted: ${firstOf(readOnly.map(([topic]) => topic), 5)}`);
+  }
+  const topics = [...mirrorsOf(image).topic].filter(([, { mirror }]) => mirror === name);
+  return [
+    ...partitionRemovals(image, new Set(topics.map(([, { topicId }]) => topicId))),
+    ...topics.map(([topic]) => mirrorRecord("topic", topic, null)),
+    mirrorRecord("mirror", name, null),
+    mirrorRecord("client", name, null),
+  ];
+}
+
+/** The records that remove the partition entries of these topics. */
+export function partitionRemovals(
+  image: MetadataImage,
+  topicIds: ReadonlySet<string>,
+): MetadataRecordDraft[] {
+  return [...mirrorsOf(image).partition.keys()]
+    .filter((key) => topicIds.has(key.slice(0, key.lastIndexOf("/"))))
+    .map((key) => mirrorRecord("partition", key, null));
+}

@@ -1,0 +1,138 @@
+/** Decides the metadata records for what a broker has found at the source of a mirror. */
+
+import { validateTopicSettings } from "../../config/changes/alter.ts";
+import type { Uuid } from "../../core/ids.ts";
+import type { PlainSteps } from "../../core/work/steps.ts";
+import { ConfigResourceType, type MetadataImage, topicConfigs } from "../../metadata/image.ts";
+import {
+  mirroredPartition,
+  mirroredTopic,
+  type MirroredTopicImage,
+  mirrorRecord,
+  mirrorsOf,
+  partitionKey,
+  type Range,
+} from "../../metadata/mirrors.ts";
+import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { UpdateMirrorRequest } from "../../protocol/own/mirrors.ts";
+import { settingRecords } from "../config_changes.ts";
+import { planPartitions } from "../handlers/37_create_partitions.ts";
+import { isRefusal, type Refusal, refuse } from "../outcome.ts";
+import type { ClusterView } from "../partitions/cluster_view.ts";
+import type { TopicCreations } from "../partitions/topic_creation.ts";
+import { partitionRemovals } from "./mirror_changes.ts";
+
+/** Beyond this number, the last range of a partition grows to include the next one. */
+const MAX_MISSED_RANGES = 20;
+
+type SourceTopic = UpdateMirrorRequest["topics"][number];
+type Decision = MetadataRecordDraft[] | Refusal;
+
+export interface TopicPlanning {
+  readonly mirror: string;
+  readonly view: ClusterView;
+  readonly creations: TopicCreations;
+  readonly random: (bound: number) => number;
+}
+
+/** Creates the local topic, or gives it the source's new partitions and changed configs. */
+export function* followTopic(topic: SourceTopic, planning: TopicPlanning): PlainSteps<Decision> {
+  const { view, mirror, random } = planning;
+  const { name, startOffsets } = topic;
+  const entry = mirroredTopic(view.image, name);
+  if (entry?.mirror !== mirror) return yield* createTopic(topic, planning);
+  if (entry.state !== "mirroring") return [];
+  const changes = configRecords(view, topic, entry);
+  const first = view.image.topics.byName.get(name)!.partitions.length;
+  if (isRefusal(changes) || startOffsets.length <= first) return changes;
+  const added = yield* planPartitions(view, { name, count: startOffsets.length, assignments: null }, random);
+  return isRefusal(added)
+    ? added
+    : [...changes, ...startRecords(entry.topicId, startOffsets, first), ...added];
+}
+
+function* createTopic(topic: SourceTopic, { view, mirror, creations }: TopicPlanning): PlainSteps<Decision> {
+  const { name, sourceTopicId, startOffsets, configs } = topic;
+  const numPartitions = startOffsets.length;
+  const created = yield* creations.plan({
+    name,
+    numPartitions,
+    replicationFactor: -1,
+    assignments: [],
+    configs,
+  });
+  if (isRefusal(created)) return created;
+  const topicId = created.result.topicId!;
+  const deleted = mirrorsOf(view.image).topic.get(name);
+  // The entry comes before the topic, so that no broker ever sees the topic as writable.
+  return [
+    ...deleted === undefined ? [] : partitionRemovals(view.image, new Set([deleted.topicId])),
+    mirrorRecord("topic", name, {
+      mirror,
+      topicId,
+      sourceTopicId,
+      state: "mirroring",
+      configs: configsOf(topic),
+    }),
+    ...startRecords(topicId, startOffsets, 0),
+    ...created.records,
+  ];
+}
+
+function configsOf({ configs }: SourceTopic): Record<string, string> {
+  return Object.fromEntries(configs.map(({ name, value }) => [name, value]));
+}
+
+function startRecords(
+  topicId: string,
+  startOffsets: readonly number[],
+  first: number,
+): MetadataRecordDraft[] {
+  return startOffsets.flatMap((startOffset, index) =>
+    index < first || startOffset === 0
+      ? []
+      : mirrorRecord("partition", partitionKey(topicId, index), { startOffset })
+  );
+}
+
+/** Applies the configs that the source has changed since they were last copied. */
+function configRecords(view: ClusterView, topic: SourceTopic, entry: MirroredTopicImage): Decision {
+  const configs = configsOf(topic);
+  const before = topicConfigs(view.image, topic.name);
+  const after = new Map(before);
+  for (const name of Object.keys({ ...entry.configs, ...configs })) {
+    const value = configs[name];
+    if (value === undefined) after.delete(name);
+    else if (value !== entry.configs[name]) after.set(name, value);
+  }
+  const problem = validateTopicSettings(after) ?? view.tieringProblem(after, before);
+  if (problem !== null) return refuse(ErrorCode.INVALID_CONFIG, problem);
+  return [
+    ...settingRecords({ type: ConfigResourceType.TOPIC, name: topic.name }, before, after, view),
+    mirrorRecord("topic", topic.name, { ...entry, configs }),
+  ];
+}
+
+/** Records that a partition has stopped, or has missed records. Only its current leader may report that. */
+export function recordIncident(
+  image: MetadataImage,
+  report: UpdateMirrorRequest["partitions"][number],
+): Decision {
+  const { topicId, partition, leaderEpoch, stopReason, missedFrom, missedTo } = report;
+  if (image.topics.byId.get(topicId as Uuid)?.partitions[partition]?.leaderEpoch !== leaderEpoch) {
+    return refuse(ErrorCode.FENCED_LEADER_EPOCH, "the partition has another leader");
+  }
+  const before = mirroredPartition(image, topicId, partition);
+  const after = stopReason === null
+    ? { ...before, missed: withRange(before.missed ?? [], { from: missedFrom, to: missedTo }) }
+    : { ...before, stopReason };
+  return [mirrorRecord("partition", partitionKey(topicId, partition), after)];
+}
+
+function withRange(ranges: readonly Range[], added: Range): Range[] {
+  const kept = ranges.filter(({ to }) => to < added.from).slice(0, MAX_MISSED_RANGES - 1);
+  const merged = [...ranges.slice(kept.length), added];
+  const from = Math.min(...merged.map(({ from }) => from));
+  return [...kept, { from, to: Math.max(...merged.map(({ to }) => to)) }];
+}

@@ -1,0 +1,30 @@
+/** Calls the routes of the schema registry without HTTP, with the node's own permissions. */
+
+import type { RegistryApi } from "../../admin/schemas/registry_api.ts";
+import { printExact } from "../../core/text/exact_json.ts";
+import { RegistryError } from "../../registry/errors.ts";
+import type { Registry } from "../../registry/registry.ts";
+import { anybody } from "../sender.ts";
+import { matchRegistryRoute } from "./routes/routes.ts";
+
+export function localRegistryApi(registry: Registry, clusterId: string): RegistryApi {
+  const asJson = (value: unknown) => JSON.parse(printExact(value ?? null));
+  return {
+    async ask(method, target, body) {
+      const [path = "", query] = target.split("?");
+      const found = matchRegistryRoute(method, path);
+      if (!found?.entry) throw new RegistryError(404, "HTTP 404 Not Found");
+      const result = await found.entry.answer({
+        clusterId,
+        registry,
+        sender: anybody,
+        change: (decide) => registry.change(decide),
+        params: found.params,
+        query: new URLSearchParams(query),
+        body: asJson(body),
+        isTolerant: false,
+      });
+      return result instanceof Response ? await result.json() : asJson(result);
+    },
+  };
+}

@@ -1,0 +1,59 @@
+/** Has the controller create the source's new topics and partitions, and apply its changed configs. */
+
+import type { Cluster } from "../../client/cluster.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import { EARLIEST, LATEST, reachableOffsets } from "../../client/offsets.ts";
+import { mirroredTopic } from "../../metadata/mirrors.ts";
+import type { MirrorNotice } from "../../protocol/own/mirrors.ts";
+import type { MirrorContext } from "../context.ts";
+import { findTopics, type SourceTopic, topicNotice } from "./source_topics.ts";
+
+const TOPICS_PER_UPDATE = 50;
+
+export async function syncTopics(mirror: MirrorContext): Promise<MirrorNotice[]> {
+  const { source, metadata } = await mirror.refreshedSource("metadata", null);
+  const names = metadata.topics.flatMap(({ name }) => name ?? []);
+  const { topics, notices } = await findTopics(source, mirror.settings, { names, broker: mirror.broker });
+  const changed = topics.filter((topic) => isChanged(topic, mirror));
+  const onFailure = (name: string, reason: string) =>
+    notices.push(topicNotice(name, reason, { blocksPromotion: true }));
+  for (let at = 0; at < changed.length; at += TOPICS_PER_UPDATE) {
+    const some = changed.slice(at, at + TOPICS_PER_UPDATE);
+    const starts = await startOffsetsOf(source, some, mirror.settings.fromMs);
+    const updates = some.map(({ name, topicId, partitions, configs }) => ({
+      name,
+      sourceTopicId: topicId,
+      startOffsets: partitions.map(({ index }) => starts.get(keyOf({ topic: name, partition: index })) ?? -1),
+      configs: Object.entries(configs).map(([name, value]) => ({ name, value })),
+    }));
+    const { ready = [], unknown = [] } = Object.groupBy(
+      updates,
+      ({ startOffsets }) => startOffsets.includes(-1) ? "unknown" : "ready",
+    );
+    for (const { name } of unknown) onFailure(name, "a partition has no reachable leader at the source");
+    for (const { name, reason } of await mirror.update({ topics: ready })) onFailure(name, reason);
+  }
+  return notices;
+}
+
+function isChanged({ name, partitions, configs }: SourceTopic, { image }: MirrorContext): boolean {
+  const entry = mirroredTopic(image, name);
+  return entry === null || partitions.length > image.topics.byName.get(name)!.partitions.length ||
+    Object.keys({ ...configs, ...entry.configs }).some((config) => configs[config] !== entry.configs[config]);
+}
+
+/** The first offset to copy from each partition whose leader responds. */
+async function startOffsetsOf(
+  source: Cluster,
+  topics: readonly SourceTopic[],
+  fromMs: number,
+): Promise<ReadonlyMap<string, number>> {
+  const places = topics.flatMap(({ name, partitions }) =>
+    partitions.map(({ index }) => ({ topic: name, partition: index }))
+  );
+  if (fromMs < 0) return await reachableOffsets(source, places, EARLIEST);
+  // The ends come first, so that a record that arrives between the two requests is not skipped.
+  const ends = await reachableOffsets(source, places, LATEST);
+  const found = await reachableOffsets(source, places, fromMs);
+  return new Map([...found].map(([key, offset]) => [key, offset >= 0 ? offset : ends.get(key) ?? -1]));
+}

@@ -1,0 +1,113 @@
+/** Runs all mirrors of a cluster on one broker. README.md explains the design. */
+
+import type { MirrorBroker, Mirroring, MirrorSample, SourceProbe } from "../broker/mirror_host.ts";
+import { mirroredTopic, mirrorsOf } from "../metadata/mirrors.ts";
+import { Alarm } from "../platform/time/alarm.ts";
+import { within } from "../platform/time/within.ts";
+import { ErrorCode } from "../protocol/error_codes.ts";
+import type {
+  AlterMirrorRequest,
+  DescribeMirrorsRequest,
+  FetchMirrorSourceRequest,
+  FetchMirrorSourceResponse,
+  MirrorDescription,
+} from "../protocol/own/mirrors.ts";
+import { MirrorContext, type MirrorNode } from "./context.ts";
+import { findTopics } from "./metadata/source_topics.ts";
+import { RunningMirror } from "./running_mirror.ts";
+import { openSource, openSourceRegistry } from "./source_client.ts";
+
+/** Shorter than a client's request timeout, so that the user learns the reason. */
+const PROBE_TIMEOUT_MS = 20_000;
+
+export class MirrorService implements Mirroring {
+  readonly #broker: MirrorBroker;
+  readonly #node: MirrorNode;
+  readonly #mirrors = new Map<string, RunningMirror>();
+  /** Combines the many role changes of one event into one update. */
+  readonly #alarm: Alarm;
+  #isStopped = false;
+
+  constructor(broker: MirrorBroker, node: MirrorNode) {
+    this.#broker = broker;
+    this.#node = node;
+    this.#alarm = new Alarm(broker.platform, () => this.#update());
+  }
+
+  onChange(): void {
+    if (!this.#isStopped) this.#alarm.set(0);
+  }
+
+  async probe({ name, source: address, clientConfigs, topics }: AlterMirrorRequest): Promise<SourceProbe> {
+    const broker = this.#broker;
+    const settings = {
+      name,
+      source: address!,
+      clientConfigs: Object.fromEntries(clientConfigs.map((one) => [one.name, one.value])),
+      topics: topics ?? mirrorsOf(broker.metadata.image).mirror.get(name)?.topics ?? ["*"],
+    };
+    const source = await openSource(settings, broker);
+    const probe = async () => {
+      const metadata = await source.refresh(null);
+      const names = metadata.topics.flatMap((topic) => topic.name ?? []);
+      const { topics, notices } = await findTopics(source, settings, { names, broker });
+      await (await openSourceRegistry(settings, broker))?.ask("GET", "/subjects");
+      return {
+        sourceClusterId: metadata.clusterId ?? "",
+        topics: topics.map((topic) => topic.name),
+        notices,
+      };
+    };
+    const result = await within(broker.platform.timers, PROBE_TIMEOUT_MS, probe()).finally(() =>
+      source.close()
+    );
+    if (result === null) throw new Error(`no response within ${PROBE_TIMEOUT_MS} ms`);
+    return result;
+  }
+
+  describe(request: DescribeMirrorsRequest): Promise<MirrorDescription[]> {
+    this.#update();
+    const wanted = [...this.#mirrors].filter(([name]) => request.name === null || name === request.name);
+    return Promise.all(wanted.map(([, mirror]) => mirror.describe(request)));
+  }
+
+  async fetchSource(request: FetchMirrorSourceRequest): Promise<FetchMirrorSourceResponse> {
+    const mirror = this.#mirrors.get(mirroredTopic(this.#broker.metadata.image, request.topic)?.mirror ?? "");
+    return await mirror?.fetchSource(request) ??
+      { errorCode: ErrorCode.RESOURCE_NOT_FOUND, errorMessage: "the topic is not mirrored" };
+  }
+
+  samples(): MirrorSample[] {
+    return [...this.#mirrors.values()].map((mirror) => mirror.sample());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#alarm.cancel();
+    for (const mirror of this.#mirrors.values()) mirror.close();
+  }
+
+  /** Starts and stops mirrors to match the metadata. A mirror whose settings have changed is restarted. */
+  #update(): void {
+    if (this.#isStopped) return;
+    const stored = mirrorsOf(this.#broker.metadata.image);
+    const settingsOf = (name: string) => ({
+      ...stored.mirror.get(name)!,
+      name,
+      clientConfigs: stored.client.get(name)!,
+    });
+    for (const [name, mirror] of this.#mirrors) {
+      if (JSON.stringify(mirror.context.settings) === JSON.stringify(settingsOf(name))) continue;
+      mirror.close();
+      this.#mirrors.delete(name);
+    }
+    for (const name of stored.mirror.keys()) {
+      if (this.#mirrors.has(name)) continue;
+      this.#mirrors.set(
+        name,
+        new RunningMirror(new MirrorContext(this.#broker, settingsOf(name)), this.#node),
+      );
+    }
+    for (const mirror of this.#mirrors.values()) mirror.update();
+  }
+}

@@ -1,0 +1,182 @@
+/** Tracks the partitions of one mirror that this broker leads: starts them, and checks their source regularly. */
+
+import type { Cluster } from "../../client/cluster.ts";
+import { BrokerError } from "../../client/errors.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import { LATEST, reachableOffsets } from "../../client/offsets.ts";
+import { messageOf } from "../../core/errors.ts";
+import { NODE_GRACE_MS, WarningLimiter } from "../../core/warning_limiter.ts";
+import { SharedRuns } from "../../core/work/shared_runs.ts";
+import { topicsOfMirror } from "../../metadata/mirrors.ts";
+import type { Timer } from "../../platform/platform.ts";
+import { Alarm } from "../../platform/time/alarm.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { PartitionProgress } from "../../protocol/own/mirrors.ts";
+import { isRecreated, type MirrorContext } from "../context.ts";
+import { repeat } from "../repeat.ts";
+import { MirroredPartition } from "./mirrored_partition.ts";
+import { RecordCopier } from "./record_copier.ts";
+
+const CHECK_INTERVAL_MS = 5_000;
+const PROBES_PER_CHECK = 10;
+
+export class LedPartitions {
+  copiedBytes = 0;
+  readonly #mirror: MirrorContext;
+  readonly #copier: RecordCopier;
+  readonly #warnings: WarningLimiter;
+  readonly #starts = new SharedRuns(() => this.#startIdle());
+  readonly #checks = new SharedRuns(() => this.#readSourceEnds());
+  readonly #startAlarm: Alarm;
+  readonly #checkTimer: Timer;
+  #partitions = new Map<string, MirroredPartition>();
+  /** This broker's fraction of the mirror's partitions. */
+  #share = 1;
+
+  constructor(mirror: MirrorContext) {
+    const { broker: { platform }, logger, settings } = mirror;
+    this.#mirror = mirror;
+    this.#warnings = new WarningLimiter({ clock: platform.clock, logger }, { afterMs: NODE_GRACE_MS });
+    this.#copier = new RecordCopier(mirror, {
+      rate: () => settings.bytesPerSecond === 0 ? Infinity : settings.bytesPerSecond * this.#share,
+      onIdle: (delayMs) => this.#startAfter(delayMs),
+      onCopied: (bytes) => this.copiedBytes += bytes,
+    });
+    this.#startAlarm = new Alarm(platform, () => void this.#starts.run());
+    this.#checkTimer = repeat(platform.timers, CHECK_INTERVAL_MS, () => this.#monitor());
+  }
+
+  /** Follows a change of the local metadata or leadership. */
+  update(): void {
+    const { image, settings, broker: { replicas } } = this.#mirror;
+    const led = new Map<string, MirroredPartition>();
+    let total = 0;
+    for (const [topic, { state }] of topicsOfMirror(image, settings.name)) {
+      if (state === "promoted") continue;
+      for (const partition of image.topics.byName.get(topic)!.partitions.keys()) {
+        total++;
+        const replica = replicas.find(topic, partition);
+        if (replica?.role.isElected !== true) continue;
+        const key = keyOf({ topic, partition });
+        const known = this.#partitions.get(key);
+        const isSame = known?.log.replica === replica && known.log.leaderEpoch === replica.leaderEpoch;
+        led.set(key, isSame ? known : new MirroredPartition(replica, this.#mirror));
+      }
+    }
+    for (const [key, partition] of this.#partitions) {
+      if (led.get(key) !== partition || !partition.isMirroring) this.#copier.remove(partition);
+    }
+    this.#partitions = led;
+    this.#share = Math.max(1, led.size) / Math.max(1, total);
+    if ([...led.values()].some((one) => one.isMirroring && one.phase === "idle")) this.#startAfter(0);
+  }
+
+  /** Resolves when each partition has a current end offset of the source, or a reason why not. */
+  checkSource(): Promise<void> {
+    return this.#checks.run();
+  }
+
+  describe({ isCurrent = false } = {}): PartitionProgress[] {
+    const nowMs = this.#mirror.broker.platform.clock.wallMs();
+    return [...this.#partitions.values()].map((partition) => partition.describe({ nowMs, isCurrent }));
+  }
+
+  close(): void {
+    this.#startAlarm.cancel();
+    this.#checkTimer.cancel();
+    this.#copier.close();
+    this.#partitions.clear();
+  }
+
+  #startAfter(delayMs: number): void {
+    if (this.#mirror.isRunning) {
+      this.#startAlarm.set(this.#mirror.broker.platform.clock.monotonicMs() + delayMs);
+    }
+  }
+
+  async #startIdle(): Promise<void> {
+    await this.#locate(
+      [...this.#partitions.values()].filter((one) => one.phase === "idle" && one.isMirroring),
+    );
+  }
+
+  /** Looks partitions up at the source, starts the idle ones, and returns those that the source has. */
+  async #locate(partitions: readonly MirroredPartition[]): Promise<MirroredPartition[]> {
+    if (partitions.length === 0) return [];
+    try {
+      const names = [...new Set(partitions.map(({ topic }) => topic))];
+      const { source, metadata } = await this.#mirror.refreshedSource("progress", names);
+      const errorCodes = new Map(metadata.topics.map(({ name, errorCode }) => [name, errorCode]));
+      return partitions.filter((partition) =>
+        this.#onLocated(partition, source, errorCodes.get(partition.topic))
+      );
+    } catch (error) {
+      for (const partition of partitions) {
+        partition.sourceProblem = `cannot reach the source: ${messageOf(error)}`;
+      }
+      return [];
+    }
+  }
+
+  #onLocated(partition: MirroredPartition, source: Cluster, errorCode: number | undefined): boolean {
+    const topic = source.known(partition.topic);
+    const entry = partition.log.replica.settings.mirror;
+    if (entry === undefined || this.#partitions.get(keyOf(partition)) !== partition) return false;
+    const mayChange = this.#mirror.isRunning && partition.isMirroring && partition.phase !== "busy";
+    if (topic !== undefined && isRecreated(entry, topic.topicId)) {
+      partition.sourceProblem = "the topic was deleted and recreated at the source";
+      if (mayChange) void this.#copier.stop(partition, partition.sourceProblem);
+      return false;
+    }
+    const found = topic?.partitions[partition.partition];
+    if (found === undefined) {
+      const code = errorCode || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+      partition.sourceProblem = new BrokerError("cannot find the topic at the source", code).message;
+      return false;
+    }
+    if (mayChange && partition.phase === "idle") void this.#copier.start(partition, found.leaderEpoch);
+    return true;
+  }
+
+  async #readSourceEnds(): Promise<void> {
+    const partitions = await this.#locate([...this.#partitions.values()]);
+    if (partitions.length === 0) return;
+    const askedMs = this.#mirror.broker.platform.clock.wallMs();
+    const endsBefore = partitions.map(({ log }) => log.endOffset);
+    try {
+      const ends = await reachableOffsets(await this.#mirror.source("progress"), partitions, LATEST);
+      for (const [index, partition] of partitions.entries()) {
+        const end = ends.get(keyOf(partition));
+        if (end === undefined) {
+          partition.sourceProblem = "the partition has no reachable leader at the source";
+        } else if (end < endsBefore[index]! && partition.isMirroring) {
+          partition.sourceProblem = `the source ends at offset ${end}, before the mirror's end`;
+        } else {
+          partition.sourceProblem = null;
+          partition.onSourceEnd(end, askedMs);
+        }
+      }
+    } catch (error) {
+      for (const partition of partitions) partition.sourceProblem = messageOf(error);
+    }
+  }
+
+  async #monitor(): Promise<void> {
+    if (!this.#mirror.isRunning) return;
+    await this.checkSource();
+    await this.#probeWaiting();
+    const stalled = this.describe().filter(({ state, problem }) => state === "mirroring" && problem !== null);
+    if (stalled.length === 0) return this.#warnings.clear();
+    const fields = { partitions: stalled.length, first: keyOf(stalled[0]!), reason: stalled[0]!.problem! };
+    this.#warnings.warn("a mirror cannot copy some partitions; retrying", fields);
+  }
+
+  /** Probes some of the partitions that have got nothing since the last check, although the source had more. */
+  async #probeWaiting(): Promise<void> {
+    const waiting = [...this.#partitions.values()].filter((partition) => partition.hasWaited());
+    for (const partition of waiting.sort((a, b) => a.probedMs - b.probedMs).slice(0, PROBES_PER_CHECK)) {
+      partition.probedMs = this.#mirror.broker.platform.clock.monotonicMs();
+      await this.#copier.probe(partition, await this.#mirror.source("progress"));
+    }
+  }
+}

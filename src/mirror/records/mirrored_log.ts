@@ -1,0 +1,205 @@
+/** Writes to the log of one mirrored partition, for as long as this broker leads it in one leader epoch. */
+
+import type { Partition } from "../../broker/replica/partition.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import { mirroredPartition, mirrorsOf, PRODUCER_IDS } from "../../metadata/mirrors.ts";
+import { within } from "../../platform/time/within.ts";
+import { BatchView } from "../../records/batch.ts";
+import type { MirrorContext } from "../context.ts";
+import { type Abort, abortsOf, gapBatch, markerBatches, resetsOf } from "./local_batches.ts";
+import { appendableRanges, firstDifference } from "./source_batches.ts";
+
+/** How long all partitions of a mirror wait for the followers of one. After that, only this one backs off. */
+const FOLLOWER_WAIT_MS = 2_000;
+/** A partition waits for its followers after it has appended this many bytes. */
+const MAX_UNREPLICATED_BYTES = 4 * 1024 * 1024;
+
+/** Thrown when the local log can no longer be continued from the source. */
+export class DivergenceError extends Error {}
+
+export class MirroredLog {
+  readonly replica: Partition;
+  readonly leaderEpoch: number;
+  /** The source has been read up to this offset. It is below the log end offset until the last batch is compared. */
+  position = -1;
+  /** The timestamp of the last copied batch; -1 if it is unknown. */
+  lastTimestampMs = -1;
+  readonly #mirror: MirrorContext;
+  /** The last local batch, until it has been compared with the source. */
+  #uncompared: BatchView | null = null;
+  #unreplicatedBytes = 0;
+
+  constructor(replica: Partition, mirror: MirrorContext) {
+    this.replica = replica;
+    this.leaderEpoch = replica.leaderEpoch;
+    this.#mirror = mirror;
+  }
+
+  get entry() {
+    return mirroredPartition(this.#mirror.image, this.replica.topicId, this.replica.index);
+  }
+
+  get endOffset(): number {
+    return this.replica.log.logEndOffset;
+  }
+
+  /** Sets {@link position} to the last local batch, so that the source must show that it still has the same one. */
+  async rewind(): Promise<void> {
+    this.position = -1;
+    await this.#moveToStart();
+    await this.#untilReplicated();
+    const last = this.#uncompared = await this.#readLastBatch();
+    if (last !== null) this.lastTimestampMs = Number(last.maxTimestamp);
+    this.position = last?.baseOffset ?? this.endOffset;
+  }
+
+  async #moveToStart(): Promise<void> {
+    const { replica, entry: { startOffset } } = this;
+    if (this.endOffset > 0 || startOffset === 0) return;
+    this.#mustBeWritable("mirroring");
+    await replica.role.pause(() => replica.log.truncateFullyAndStartAt(startOffset));
+    replica.fetches.finish();
+  }
+
+  async #readLastBatch(): Promise<BatchView | null> {
+    const { log } = this.replica;
+    if (log.logEndOffset === log.logStartOffset) return null;
+    const begun = log.read(log.logEndOffset - 1, 1, { upTo: log.logEndOffset, minOneBatch: true });
+    const read = begun.kind === "cold" ? await begun.load() : begun;
+    if (read.kind !== "records") throw new Error(`cannot read the last local batch: ${read.kind}`);
+    const bytes = new Uint8Array(read.records.byteLength);
+    read.records.writeTo(bytes);
+    return bytes.length === 0 ? null : new BatchView(bytes);
+  }
+
+  /** Appends the batches that the source has from {@link position} on. Resolves with the number of appended bytes. */
+  async copy(batches: readonly BatchView[]): Promise<number> {
+    const { platform } = this.#mirror.broker;
+    const work = { loop: platform, what: "mirror" };
+    if (this.#uncompared !== null) {
+      const offset = await runSteps(firstDifference(this.#uncompared, batches, work), work);
+      if (offset !== null) throw new DivergenceError(`the source has a different record at offset ${offset}`);
+    }
+    if (this.#unreplicatedBytes >= MAX_UNREPLICATED_BYTES) await this.#untilReplicated();
+    const delayMs = this.replica.producerDelayMs;
+    if (delayMs > 0) await platform.timers.sleep(delayMs);
+    const ranges = await runSteps(appendableRanges(batches, this.endOffset, work), work);
+    let bytes = 0;
+    this.#mustBeContinuous();
+    for (const range of ranges) {
+      this.#append(range, "mirroring");
+      bytes += range.length;
+    }
+    this.lastTimestampMs = Number(batches.at(-1)!.maxTimestamp);
+    this.#moveTo(batches.at(-1)!.nextOffset);
+    return bytes;
+  }
+
+  /** Continues at `to`, because compaction has left no record before it at the source. */
+  skipCompacted(to: number): void {
+    this.#mustBeContinuous();
+    if (to > this.endOffset) this.#append(gapBatch({ from: this.endOffset, to }, this.#nowMs), "mirroring");
+    this.#moveTo(to);
+  }
+
+  /**
+   * Continues at `to`, the source's log start offset, and records which offsets were missed. The markers of open
+   * transactions may be among them, so those transactions are aborted. A later commit marker of the same producer would
+   * otherwise expose records that the source had aborted.
+   */
+  async skipDeleted(to: number): Promise<void> {
+    if (to <= this.endOffset) return this.#moveTo(to);
+    const { producers } = this.replica.log;
+    const aborts = abortsOf(producers.entries());
+    if (this.endOffset + aborts.length > to) {
+      throw new DivergenceError(
+        `the source has deleted offset ${this.endOffset}, inside an open transaction`,
+      );
+    }
+    const from = producers.firstUndecided?.currentTxnFirstOffset ?? this.endOffset;
+    await this.#report({ missedFrom: from, missedTo: to });
+    this.#mustBeContinuous();
+    this.#appendMarkers(aborts, "mirroring");
+    this.skipCompacted(to);
+    const fields = { partition: this.replica.log.name, firstOffset: from, lastOffset: to - 1 };
+    this.#mirror.logger.warn("the source of a mirror deleted records before they were copied", fields);
+  }
+
+  /** Stops the partition permanently, also for later leaders. */
+  async stop(stopReason: string): Promise<void> {
+    await this.#report({ stopReason });
+    const fields = { partition: this.replica.log.name, reason: stopReason };
+    this.#mirror.logger.warn("a mirrored partition has stopped, and keeps its records", fields);
+  }
+
+  /** Prepares the log for local producers. Returns true once all in-sync replicas have the result. */
+  seal(): boolean {
+    const { log } = this.replica;
+    const reserved = mirrorsOf(this.#mirror.image).reserved.get(PRODUCER_IDS);
+    this.#appendMarkers(abortsOf(log.producers.entries()), "promoting");
+    this.#appendMarkers(resetsOf(log.producers.entries(), reserved), "promoting");
+    if (log.flushedOffset < log.logEndOffset) void log.flush();
+    return this.replica.isLeader && Math.min(log.highWatermark, log.flushedOffset) >= log.logEndOffset;
+  }
+
+  get #nowMs(): number {
+    return this.#mirror.broker.platform.clock.wallMs();
+  }
+
+  #moveTo(position: number): void {
+    this.position = position;
+    if (position >= this.endOffset) this.#uncompared = null;
+  }
+
+  async #report(incident: { stopReason: string } | { missedFrom: number; missedTo: number }): Promise<void> {
+    const { leaderEpoch, replica: { topicId, index: partition } } = this;
+    await this.#mirror.update({ partitions: [{ topicId, partition, leaderEpoch, ...incident }] });
+  }
+
+  async #untilReplicated(): Promise<void> {
+    this.#mustBeWritable("mirroring");
+    const replicated = this.replica.replicated(this.endOffset);
+    if (
+      replicated !== true && !await within(this.#mirror.broker.platform.timers, FOLLOWER_WAIT_MS, replicated)
+    ) {
+      throw new Error("the local followers are behind");
+    }
+    this.#unreplicatedBytes = 0;
+  }
+
+  #appendMarkers(aborts: readonly Abort[], state: "mirroring" | "promoting"): void {
+    if (aborts.length > 0) this.#append(markerBatches(aborts, this.endOffset, this.#nowMs), state);
+  }
+
+  #append(batches: Uint8Array, state: "mirroring" | "promoting"): void {
+    const { diskGuard, replicas } = this.#mirror.broker;
+    this.#mustBeWritable(state);
+    if (!diskGuard.admits(replicas.directoryOf(this.replica), batches.length)) {
+      throw new Error("the local disk is nearly full");
+    }
+    const result = this.replica.appendMirrored(batches);
+    if (result.error !== null) throw new Error(result.message);
+    this.#unreplicatedBytes += batches.length;
+  }
+
+  /** A log that was reopened after a disk error may be shorter. Appending then would leave a gap. */
+  #mustBeContinuous(): void {
+    if (this.position > this.endOffset) throw new Error("the local log has lost its last records");
+  }
+
+  #mustBeWritable(state: "mirroring" | "promoting"): void {
+    const { replica } = this;
+    const isWanted = replica.settings.mirror?.state === state &&
+      (state === "promoting" || this.#mirror.isRunning);
+    if (!isWanted) throw new Error("the state of the mirror has changed");
+    if (!replica.isLeader || replica.leaderEpoch !== this.leaderEpoch) {
+      throw new Error("the local leader is changing");
+    }
+    if (replica.log.isBusy || replica.tier?.isEndUnknown === true) {
+      throw new Error("the local log is not available");
+    }
+    if (!replica.hasEnoughInSync) {
+      throw new Error("fewer local replicas than min.insync.replicas are in sync");
+    }
+  }
+}

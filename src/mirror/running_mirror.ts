@@ -1,0 +1,132 @@
+/** One mirror on one broker. */
+
+import type { MirrorSample } from "../broker/mirror_host.ts";
+import { fetchOnce } from "../client/consumer/fetch_once.ts";
+import { startingPoints } from "../client/consumer/positions.ts";
+import { BrokerError } from "../client/errors.ts";
+import { concatenate } from "../core/bytes/bytes.ts";
+import { sum } from "../core/collections/lists.ts";
+import { messageOf } from "../core/errors.ts";
+import { mirroredTopic, topicsOfMirror } from "../metadata/mirrors.ts";
+import { within } from "../platform/time/within.ts";
+import { ErrorCode } from "../protocol/error_codes.ts";
+import type {
+  DescribeMirrorsRequest,
+  FetchMirrorSourceRequest,
+  FetchMirrorSourceResponse,
+  MirrorDescription,
+} from "../protocol/own/mirrors.ts";
+import { isRecreated, type MirrorContext, type MirrorNode } from "./context.ts";
+import { MirrorCoordinator } from "./metadata/coordinator.ts";
+import { LedPartitions } from "./records/led_partitions.ts";
+
+const VERIFICATION_FETCH_BYTES = 2 * 1024 * 1024;
+
+export class RunningMirror {
+  readonly context: MirrorContext;
+  readonly #node: MirrorNode;
+  readonly #partitions: LedPartitions;
+  #coordinator: MirrorCoordinator | null = null;
+
+  constructor(context: MirrorContext, node: MirrorNode) {
+    this.context = context;
+    this.#node = node;
+    this.#partitions = new LedPartitions(context);
+  }
+
+  /** Follows a change of the local metadata. The live broker with the lowest id is the coordinator. */
+  update(): void {
+    const { isRunning, broker: { nodeId, metadata } } = this.context;
+    this.#partitions.update();
+    if (isRunning && Math.min(...metadata.aliveBrokers()) === nodeId) {
+      this.#coordinator ??= new MirrorCoordinator(this.context, this.#node);
+    } else {
+      this.#coordinator?.close();
+      this.#coordinator = null;
+    }
+  }
+
+  async describe({ sourceTimeoutMs, synchronize }: DescribeMirrorsRequest): Promise<MirrorDescription> {
+    const inTime = <T>(task: Promise<T>) =>
+      within(this.context.broker.platform.timers, sourceTimeoutMs, task);
+    const [isCurrent, notices] = await Promise.all([
+      sourceTimeoutMs > 0 ? inTime(this.#partitions.checkSource().then(() => true)) : false,
+      synchronize && this.#coordinator !== null ? inTime(this.#coordinator.synchronize()) : null,
+    ]);
+    const { image, settings } = this.context;
+    const partitions = this.#partitions.describe({ isCurrent: isCurrent === true });
+    const silence = `the source has not responded within ${sourceTimeoutMs} ms`;
+    return {
+      name: settings.name,
+      state: settings.state,
+      source: settings.source,
+      registry: settings.clientConfigs["schema.registry.url"] ?? null,
+      clientConfigs: Object.keys(settings.clientConfigs),
+      topicPatterns: [...settings.topics],
+      groupPatterns: [...settings.groups],
+      fromMs: settings.fromMs,
+      bytesPerSecond: settings.bytesPerSecond,
+      isSynchronized: notices !== null,
+      notices: notices ?? this.#coordinator?.notices ?? [],
+      topics: [...topicsOfMirror(image, settings.name)].map(([name, { state }]) => (
+        { name, state, partitionCount: image.topics.byName.get(name)!.partitions.length }
+      )),
+      partitions: isCurrent !== null ? partitions : partitions.map((one) => ({
+        ...one,
+        sourceEndOffset: -1,
+        lag: -1,
+        problem: one.problem ?? silence,
+      })),
+    };
+  }
+
+  async fetchSource({ offset, ...place }: FetchMirrorSourceRequest): Promise<FetchMirrorSourceResponse> {
+    const isolation = "read_committed";
+    try {
+      const { source } = await this.context.refreshedSource("verification", [place.topic]);
+      const { topicId } = await source.topic(place.topic);
+      const entry = mirroredTopic(this.context.image, place.topic);
+      if (entry === null || isRecreated(entry, topicId)) {
+        throw new Error("the topic was deleted and recreated");
+      }
+      if (offset < 0) {
+        const [point] = await startingPoints(source, [place], { at: "start" }, isolation);
+        return { errorCode: ErrorCode.NONE, startOffset: point!.startOffset, nextOffset: point!.endOffset };
+      }
+      const records = await fetchOnce(source, place, {
+        offset,
+        maxBytes: VERIFICATION_FETCH_BYTES,
+        isolation,
+      });
+      const batches = concatenate(records.batches.map(({ view }) => view));
+      return { errorCode: ErrorCode.NONE, nextOffset: records.nextOffset, batches };
+    } catch (error) {
+      const isDeleted = error instanceof BrokerError && error.code === ErrorCode.OFFSET_OUT_OF_RANGE;
+      return {
+        errorCode: isDeleted ? error.code : ErrorCode.BROKER_NOT_AVAILABLE,
+        errorMessage: messageOf(error),
+      };
+    }
+  }
+
+  sample(): MirrorSample {
+    const partitions = this.#partitions.describe();
+    return {
+      name: this.context.settings.name,
+      lag: sum(partitions.map(({ lag }) => Math.max(0, lag))),
+      lagMs: partitions.reduce((most, { lagMs }) => Math.max(most, lagMs), 0),
+      stalledPartitions: this.context.isRunning
+        ? partitions.filter(({ problem }) => problem !== null).length
+        : 0,
+      missedOffsets: sum(partitions.flatMap(({ missed }) => missed.map(({ from, to }) => to - from))),
+      failedTasks: this.#coordinator?.failedTasks ?? 0,
+      copiedBytes: this.#partitions.copiedBytes,
+    };
+  }
+
+  close(): void {
+    this.context.close();
+    this.#partitions.close();
+    this.#coordinator?.close();
+  }
+}

@@ -1,0 +1,127 @@
+/** The mirror commands between two real nodes: credentials, schemas, previews, the cluster file and metrics. */
+
+import assert from "node:assert/strict";
+import { bootstrapOf } from "../../harness/broker.ts";
+import { runCommand } from "../../harness/command.ts";
+import { becomes, eventually } from "../../harness/eventually.ts";
+import { startNode, type TestNode } from "../../harness/node.ts";
+import { Rest } from "../../harness/rest.ts";
+
+const PASSWORD = "source-password";
+const CONFIGS = {
+  "http.listen": "127.0.0.1:0",
+  "offsets.topic.num.partitions": 1,
+  "mirror.sync.interval.ms": 200,
+};
+
+function commandsFor({ address }: TestNode) {
+  const run = (line: string, input = "") =>
+    runCommand([...line.split(" "), "-b", bootstrapOf(address)], {
+      input,
+      env: { SLUICE_SOURCE_PASSWORD: PASSWORD },
+    });
+  const done = async (line: string, input = "") => {
+    const { code, stdout, stderr } = await run(line, input);
+    assert.equal(code, 0, `${line}: ${stderr}`);
+    return stdout;
+  };
+  return { run, done };
+}
+
+Deno.test("a mirror copies records, offsets and schemas over SASL, and never shows its password", async () => {
+  await using source = await startNode({
+    ...CONFIGS,
+    "listeners": "PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0",
+    "sasl.enabled.mechanisms": "SCRAM-SHA-512",
+    "cluster.first.users": `reader:${PASSWORD}`,
+    "http.login": false,
+  });
+  await using target = await startNode(CONFIGS);
+  const { run, done } = commandsFor(target);
+  const sourceRest = new Rest(source.node.httpAddress!);
+  const targetRest = new Rest(target.node.httpAddress!);
+  await commandsFor(source).done("produce orders", "a\nb\nc\n");
+  await commandsFor(source).done("group reset billing --topic orders --to 2");
+  await sourceRest.done("POST", "/subjects/orders-value/versions", { schema: '"int"' });
+
+  const create =
+    `mirror create production --source ${bootstrapOf(source.node.addresses.get("SASL_PLAINTEXT")!)} ` +
+    `--source-registry http://${bootstrapOf(source.node.httpAddress!)} --source-user`;
+  assert.match((await run(`${create} stranger`)).stderr, /SASL_AUTHENTICATION_FAILED/);
+  const preview = await done(`${create} reader --dry-run`);
+  assert.match(preview, /1 topic: orders/);
+  assert.equal(await done("mirror status"), "");
+  await done(`${create} reader`);
+  await eventually(async () => assert.match(await done("mirror status"), /orders\tmirroring\t1\t0\t0/));
+  assert.equal(await done("mirror verify production"), "orders\t0\tequal\t3\t0\n");
+  const metrics = await (await targetRest.request("GET", "/metrics")).text();
+  assert.match(metrics, /sluice_mirror_copied_bytes_total\{mirror="production"\} [1-9]/);
+
+  const status = await done("mirror status -o json");
+  for (const action of ["pause", "resume", "promote", "delete", "alter --rate 1MiB"]) {
+    assert.equal(
+      JSON.parse(await done(`mirror ${action} production --dry-run -o json`))[0].outcome,
+      "planned",
+    );
+  }
+  assert.equal(await done("mirror status -o json"), status);
+  const shown = [
+    preview,
+    status,
+    metrics,
+    await done("export"),
+    await done("config list --broker 1"),
+    ...target.log,
+  ];
+  assert(!shown.join().includes(PASSWORD));
+
+  const { id } = await sourceRest.done("POST", "/subjects/orders-value/versions", { schema: '"long"' });
+  assert.match((await run("mirror promote production")).stderr, /add --yes/);
+  await done("mirror promote production --yes --quiet-period 0");
+  assert.equal((await targetRest.done("GET", `/schemas/ids/${id}`)).schema, '"long"');
+  await done("produce orders", "d\n");
+  assert.equal(await done("consume orders --group billing --exit"), "c\nd\n");
+});
+
+Deno.test("a cluster file creates and changes a mirror, and leaves its topics to it", async () => {
+  await using source = await startNode(CONFIGS);
+  await using target = await startNode(CONFIGS);
+  const { done } = commandsFor(target);
+  await commandsFor(source).done("produce orders", "a\n");
+  const file = (rate: string) =>
+    `topics:\nmirrors:\n  copy: { source: "${bootstrapOf(source.address)}", rate: ${rate} }\n`;
+  await done("apply -", file("1MiB"));
+  await becomes(() => done("consume orders --from start --exit"), "a\n");
+  assert.equal(await done("apply - --prune --yes", file("1MiB")), "");
+  await done("apply -", file("2MiB"));
+  const exported = await done("export");
+  assert.match(exported, /rate: 2097152/);
+  assert.doesNotMatch(exported, /orders/);
+  assert.equal(await done("apply -", exported), "");
+});
+
+Deno.test("a mirror cannot use the broker's files, commands or AWS credentials, or copy its own cluster", async () => {
+  await using source = await startNode({
+    "listeners": "PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0",
+    "sasl.enabled.mechanisms": "OAUTHBEARER",
+    "sasl.jaas.config": "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;",
+  });
+  await using target = await startNode(CONFIGS);
+  const refusalOf = async (clientConfigs: object, address = source.node.addresses.get("SASL_PLAINTEXT")!) => {
+    const body = { mirror: "copy", source: bootstrapOf(address), clientConfigs };
+    return await (await new Rest(target.node.httpAddress!).request("POST", "/mirrors", { body })).text();
+  };
+  const oauth = { "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "OAUTHBEARER" };
+  assert.match(await refusalOf({ "ssl.truststore.location": import.meta.filename }), /may not read a file/);
+  assert.match(
+    await refusalOf({ ...oauth, "sasl.oauthbearer.token.endpoint.url": import.meta.url }),
+    /may not read a file/,
+  );
+  assert.match(await refusalOf({ "sasl.oauthbearer.token.command": "echo token" }), /may not run a command/);
+  assert.match(await refusalOf({ "sasl.password.command": "echo secret" }), /unsupported client configs/);
+  assert.match(
+    await refusalOf({ "sasl.mechanism": "AWS_MSK_IAM" }),
+    /may not use the broker's AWS credentials/,
+  );
+  assert.match(await refusalOf({}, target.address), /cannot mirror itself/);
+});
