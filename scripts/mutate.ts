@@ -59,7 +59,7 @@ function copySources(): string {
 }
 
 function runOf(
-  { nodes = "1", kinds, exactly, clients, tiered, calm, generated, ...mutation }: Mutation,
+  { nodes = "1", kinds, exactly, clients, tiered, calm, generated, mirrored, ...mutation }: Mutation,
   settings: Settings,
 ): MutantRun {
   const [least, most = least] = nodes.split("..").map(Number);
@@ -74,6 +74,7 @@ function runOf(
     ...(tiered ? { tiered } : {}),
     ...(calm ? { calm } : {}),
     ...(generated ? { generated } : {}),
+    ...(mirrored ? { mirrored } : {}),
   };
 }
 

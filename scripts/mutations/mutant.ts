@@ -7,6 +7,7 @@ import process from "node:process";
 import { Prng } from "../../src/core/prng.ts";
 import type { FaultKind } from "../../tests/simulator/faults/fault_kinds.ts";
 import type { ClientChoice } from "../../tests/simulator/workload.ts";
+import { runMirrorSeed } from "../../tests/simulator/mirror/mirror_run.ts";
 import { simulate } from "../../tests/simulator/simulation.ts";
 import { judgeInCluster } from "../../tests/simulator/streams/cluster_trial.ts";
 import { generateTrial } from "../../tests/simulator/streams/trial.ts";
@@ -25,6 +26,7 @@ export interface MutantRun {
   readonly tiered?: boolean;
   readonly calm?: boolean;
   readonly generated?: boolean;
+  readonly mirrored?: boolean;
 }
 
 /** How a seed went; the first report, of seed -1, says that the simulator could be loaded. */
@@ -47,15 +49,27 @@ async function judgeProgram(seed: number): Promise<Pick<SeedReport, "finding"> &
   };
 }
 
+async function checkMirror(seed: number): ReturnType<typeof judgeProgram> {
+  const detail = await runMirrorSeed(realHost, seed);
+  return {
+    finding: detail === null ? null : { rule: "a mirror is a prefix of its source", detail },
+    virtualUs: 0,
+  };
+}
+
 async function main(): Promise<void> {
-  const { from, seeds, seconds, nodes: [least, most], generated, ...rest } = JSON.parse(
+  const { from, seeds, seconds, nodes: [least, most], generated, mirrored, ...rest } = JSON.parse(
     process.argv[2] ?? "",
   ) as MutantRun;
   report({ seed: -1, virtualSeconds: 0, finding: null });
   for (let seed = from; seed < from + seeds; seed++) {
     const nodes = least + new Prng(seed).below(most - least + 1);
     const options = { seed, seconds, nodes, ...rest };
-    const { finding, virtualUs } = generated ? await judgeProgram(seed) : await simulate(realHost, options);
+    const { finding, virtualUs } = generated
+      ? await judgeProgram(seed)
+      : mirrored
+      ? await checkMirror(seed)
+      : await simulate(realHost, options);
     report({ seed, virtualSeconds: virtualUs / 1e6, finding });
     if (finding !== null) break;
   }

@@ -8,6 +8,7 @@ import { damageMutations } from "./damage_mutations.ts";
 import { queueMutations } from "./queue_mutations.ts";
 import { forwardMutations } from "./forward_mutations.ts";
 import { groupMutations } from "./group_mutations.ts";
+import { mirrorMutations } from "./mirror_mutations.ts";
 import { streamMutations } from "./stream_mutations.ts";
 import { tierMutations } from "./tier_mutations.ts";
 import { transactionMutations } from "./transaction_mutations.ts";
@@ -37,6 +38,8 @@ export interface Mutation extends Edit {
   readonly clients?: ClientChoice;
   /** Whether the seeds are those of generated stream programs, which the reference model judges. */
   readonly generated?: boolean;
+  /** Whether the seeds are migrations between two clusters. */
+  readonly mirrored?: boolean;
   /** Whether the nodes share an object store in any case; some do unless set. */
   readonly tiered?: boolean;
   /** Whether the seeds are calm days, on which nothing fails. */
@@ -456,4 +459,5 @@ export const mutations: readonly Mutation[] = [
   ...queueMutations,
   ...tierMutations,
   ...alertMutations,
+  ...mirrorMutations,
 ];

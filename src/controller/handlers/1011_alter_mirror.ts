@@ -13,7 +13,7 @@ export function alterMirrorHandler(controller: ControllerContext): Handler {
     const outcome = await controller.write(({ image }) => {
       const records = changeMirror(image, request);
       return isRefusal(records) ? records : { records: validateOnly ? [] : records, result: null };
-    }, { what: alterMirror.name, awaitsBrokers: true });
+    }, { validateOnly, what: alterMirror.name, awaitsBrokers: true });
     return { ...errorOf(outcome), topics: [], notices: [] };
   }, { isOwn: true, needs: controller.access.onCluster(ClusterRight.ALTER) });
 }

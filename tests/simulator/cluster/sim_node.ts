@@ -7,6 +7,7 @@ import { messageOf } from "../../../src/core/errors.ts";
 import type { LogFields } from "../../../src/core/logger.ts";
 import { parsePartitionDirectoryName } from "../../../src/log/files/file_names.ts";
 import { type MetadataImage, topicConfigs } from "../../../src/metadata/image.ts";
+import { MirrorService } from "../../../src/mirror/mirror_service.ts";
 import { Node, type NodeOptions, type WatchedParts } from "../../../src/node/node.ts";
 import { RemoteStorage } from "../../../src/node/remote_storage.ts";
 import { DiskError } from "../../../src/platform/disk.ts";
@@ -115,6 +116,7 @@ export class SimNode {
       logger,
       hostName: this.machine.host,
       ...this.#storage(life),
+      mirrorService: MirrorService,
       onFailure: (error) => this.#onFailure(error, life),
       onParts: (parts) => this.#onParts(parts, life),
     }).then(

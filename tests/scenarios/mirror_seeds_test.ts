@@ -1,0 +1,12 @@
+/** Migrations between two simulated clusters with faults. Four consecutive seeds cover all steps of the promotion. */
+
+import assert from "node:assert/strict";
+import { realHost } from "../../scripts/simulation/simulation_host.ts";
+import { seeds } from "../harness/sample.ts";
+import { runMirrorSeed } from "../simulator/mirror/mirror_run.ts";
+
+for (const seed of seeds({ gate: 4, long: 300 })) {
+  Deno.test(`a mirror stays a prefix of its source, and its promotion survives a kill (seed ${seed})`, async () => {
+    assert.equal(await runMirrorSeed(realHost, seed), null);
+  });
+}

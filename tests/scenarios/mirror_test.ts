@@ -1,0 +1,231 @@
+/** What a mirror does when its source changes, loses records or disappears. */
+
+import assert from "node:assert/strict";
+import { realHost } from "../../scripts/simulation/simulation_host.ts";
+import { pauseMirror, resumeMirror } from "../../src/admin/mirrors/change.ts";
+import { deleteMirror, promoteMirror } from "../../src/admin/mirrors/promote.ts";
+import { verifyMirror } from "../../src/admin/mirrors/verify.ts";
+import { alterConfigs, ResourceType, topicConfigValue } from "../../src/client/admin/configs.ts";
+import { deleteTopics, growTopic, trimPartitions } from "../../src/client/admin/topics.ts";
+import { TransactionalProducer } from "../../src/client/transactions/transactional_producer.ts";
+import { ErrorCode } from "../../src/protocol/error_codes.ts";
+import {
+  MIRROR as mirror,
+  MirrorLab,
+  recordOf,
+  type Side,
+  TRANSACTIONS,
+} from "../simulator/mirror/mirror_lab.ts";
+
+const ORDERS = { topic: "orders", partition: 0 };
+
+/** Runs a test with a topic "orders" whose two records are mirrored. */
+function mirrorTest(name: string, act: (lab: MirrorLab) => Promise<void>, options = {}): void {
+  Deno.test(`mirror: ${name}`, () => {
+    const lab = new MirrorLab(realHost, options);
+    return lab.run(async () => {
+      await lab.source.createTopic("orders");
+      await lab.source.produce("orders", ["a", "b"]);
+      await lab.createMirror({ topics: ["ord*"] });
+      await lab.untilValues("orders", ["0:a", "1:b"]);
+      await act(lab);
+    });
+  });
+}
+
+function untilProblem(lab: MirrorLab, pattern: RegExp): Promise<void> {
+  return lab.eventually(async () => assert.match((await lab.status()).problems.join("\n"), pattern));
+}
+
+async function openTransaction(
+  lab: MirrorLab,
+  { client }: Side,
+  value: string,
+): Promise<TransactionalProducer> {
+  const producer = await TransactionalProducer.init(client, TRANSACTIONS);
+  producer.begin();
+  await producer.send("orders", recordOf(value));
+  await lab.sleep(1_000);
+  return producer;
+}
+
+mirrorTest("new topics, partitions and configs follow, and a local config stays", async (lab) => {
+  const { source, target } = lab;
+  const resource = { type: ResourceType.TOPIC, name: "orders" };
+  const valueOf = (name: string) => topicConfigValue(target.client, "orders", name);
+  await alterConfigs(source.client, resource, [{ name: "retention.ms", value: "-1" }]);
+  await lab.eventually(async () => assert.equal(await valueOf("retention.ms"), "-1"));
+  await alterConfigs(target.client, resource, [{ name: "retention.ms", value: "86400000" }]);
+  await alterConfigs(source.client, { type: ResourceType.BROKER, name: "" }, [{
+    name: "message.max.bytes",
+    value: "5000000",
+  }]);
+  await growTopic(source.client, "orders", 3);
+  await target.createTopic("orders-local");
+  for (const name of ["orders-eu", "orders-local", "private"]) await source.createTopic(name);
+  await lab.sleep(5_000);
+  const { topics, problems } = await lab.status();
+  assert.deepEqual(topics.map((one) => [one.name, one.partitionCount]), [["orders", 3], ["orders-eu", 1]]);
+  assert.match(problems.join(), /"orders-local": not mirrored, because this cluster already has/);
+  assert.deepEqual([await valueOf("retention.ms"), await valueOf("max.message.bytes")], [
+    "86400000",
+    "5000000",
+  ]);
+  assert.deepEqual(lab.warnings.filter((text) => text.includes("mirror")), []);
+});
+
+mirrorTest("local records, markers and partitions are refused", async (lab) => {
+  await assert.rejects(lab.target.produce("orders", ["local"]), { code: ErrorCode.POLICY_VIOLATION });
+  await (await openTransaction(lab, lab.target, "local")).abort();
+  assert.equal((await growTopic(lab.target.client, "orders", 2)).errorCode, ErrorCode.POLICY_VIOLATION);
+  await lab.source.produce("orders", ["c"]);
+  await lab.untilValues("orders", ["0:a", "1:b", "2:c"]);
+});
+
+for (const written of [[], ["x"], ["x", "y", "z"]]) {
+  for (const isPaused of [false, true]) {
+    const name = `a source that loses 2 records and gets ${written.length} stops it${
+      isPaused ? " after a pause" : ""
+    }`;
+    mirrorTest(name, async (lab) => {
+      for (const value of ["c", "d"]) await lab.source.produce("orders", [value]);
+      await lab.untilValues("orders", ["0:a", "1:b", "2:c", "3:d"]);
+      if (isPaused) await pauseMirror.run(lab.target.client, { mirror });
+      lab.setCut(true);
+      const node = lab.source.cluster.nodes[0]!;
+      const replica = node.partitions.find(({ topic }) => topic === "orders")!;
+      await replica.role.pause(() => replica.log.truncateTo(2));
+      await lab.restart(node, "stop");
+      for (const value of written) await lab.source.produce("orders", [value]);
+      lab.setCut(false);
+      await resumeMirror.run(lab.target.client, { mirror });
+      await untilProblem(
+        lab,
+        /orders-0: the source (has lost records|has a different record|ends at offset 3)/,
+      );
+      await lab.source.produce("orders", ["1", "2", "3"]);
+      await lab.restart(lab.target.cluster.nodes[0]!, "process");
+      await lab.sleep(10_000);
+      assert.equal((await lab.status()).topics[0]!.state, "stopped");
+      assert.deepEqual(await lab.target.values("orders"), ["0:a", "1:b", "2:c", "3:d"]);
+      assert.equal((await verifyMirror.run(lab.target.client, { mirror })).isEqual, false);
+      await assert.rejects(promoteMirror.run(lab.target.client, { mirror }), /orders-0: the source has/);
+    });
+  }
+}
+
+mirrorTest("a recreated topic stops it, until the local topic is deleted", async (lab) => {
+  await deleteTopics(lab.source.client, ["orders"]);
+  await untilProblem(lab, /cannot find the topic at the source/);
+  await lab.source.createTopic("orders");
+  await lab.source.produce("orders", ["x", "y", "z"]);
+  await lab.source.commit("billing", "orders", 1);
+  await lab.sleep(10_000);
+  await untilProblem(lab, /deleted and recreated/);
+  assert.deepEqual(await lab.target.values("orders"), ["0:a", "1:b"]);
+  assert.deepEqual(await lab.target.committed("billing"), []);
+  await deleteTopics(lab.target.client, ["orders"]);
+  await lab.untilValues("orders", ["0:x", "1:y", "2:z"]);
+});
+
+mirrorTest("deleted records are reported, and a missed abort marker exposes nothing", async (lab) => {
+  const aborted = await openTransaction(lab, lab.source, "aborted");
+  await pauseMirror.run(lab.target.client, { mirror });
+  await aborted.abort();
+  await (await openTransaction(lab, lab.source, "committed")).commit();
+  await trimPartitions(lab.source.client, [{ ...ORDERS, offset: 4 }]);
+  await resumeMirror.run(lab.target.client, { mirror });
+  await lab.untilValues("orders", ["0:a", "1:b", "4:committed"]);
+  await untilProblem(lab, /orders-0: missed offsets 2 to 3/);
+});
+
+mirrorTest(
+  "a topic starts at the source's start offset, also above 32 bits and inside a batch",
+  async (lab) => {
+    const start = 2 ** 40;
+    await pauseMirror.run(lab.target.client, { mirror });
+    await lab.source.createTopic("orders-old");
+    const replica = lab.source.cluster.nodes[0]!.partitions.find(({ topic }) => topic === "orders-old")!;
+    await replica.role.pause(() => replica.log.truncateFullyAndStartAt(start));
+    await lab.source.produce("orders-old", ["deleted", "kept"]);
+    await trimPartitions(lab.source.client, [{ topic: "orders-old", partition: 0, offset: start + 1 }]);
+    await resumeMirror.run(lab.target.client, { mirror });
+    for (const node of lab.target.cluster.nodes) {
+      await lab.untilValues("orders-old", [`${start + 1}:kept`]);
+      await lab.restart(node, "process", 5_000);
+    }
+    assert.deepEqual((await lab.status()).problems, []);
+    assert.equal((await verifyMirror.run(lab.target.client, { mirror })).isEqual, true);
+  },
+  { targetNodes: 3 },
+);
+
+mirrorTest("offsets follow a reset at the source, and never undo local progress", async (lab) => {
+  const untilCommitted = (offset: number) =>
+    lab.eventually(async () => assert.deepEqual(await lab.target.committed("billing"), [offset]));
+  await lab.source.commit("billing", "orders", 100);
+  await untilCommitted(2);
+  await lab.source.commit("billing", "orders", 0);
+  await untilCommitted(0);
+  await lab.target.commit("billing", "orders", 1);
+  await untilProblem(lab, /"billing" on topic "orders": its offsets in this cluster are ahead/);
+  await untilCommitted(1);
+});
+
+mirrorTest("a promotion waits for producers and open transactions, and takes no offset", async (lab) => {
+  const promote = () => promoteMirror.run(lab.target.client, { mirror, waitMs: 1_000 });
+  const late = lab.sleep(1_000).then(() => lab.source.produce("orders", ["c"]));
+  await assert.rejects(promote(), /producers still write to the source/);
+  await late;
+  const transaction = await openTransaction(lab, lab.source, "d");
+  await assert.rejects(promote(), /a transaction is open/);
+  await transaction.commit();
+  assert.deepEqual(await promote(), { topics: ["orders"] });
+  await lab.source.produce("orders", ["too late"]);
+  await lab.target.produce("orders", ["e"]);
+  await lab.untilValues("orders", ["0:a", "1:b", "2:c", "3:d", "5:e"]);
+  assert.deepEqual(await promote(), { topics: [] });
+});
+
+mirrorTest("a forced promotion aborts open transactions, and says what may be missing", async (lab) => {
+  await openTransaction(lab, lab.source, "open");
+  lab.source.cluster.nodes[0]!.crash("power");
+  await assert.rejects(
+    promoteMirror.run(lab.target.client, { mirror }),
+    /cannot reach the source|not responded/,
+  );
+  assert.equal((await lab.status()).state, "stalled");
+  const { warnings } = await promoteMirror.run(lab.target.client, { mirror, force: true });
+  assert.match(warnings!.join("\n"), /from offset 3 on may be missing[^]*open transactions are aborted/);
+  await lab.target.produce("orders", ["c"]);
+  await lab.untilValues("orders", ["0:a", "1:b", "4:c"]);
+});
+
+mirrorTest("a promoted topic is not mirrored again, while the others continue", async (lab) => {
+  await lab.source.createTopic("orders-eu");
+  await promoteMirror.run(lab.target.client, { mirror, topics: ["orders"] });
+  await deleteTopics(lab.target.client, ["orders"]);
+  await lab.source.produce("orders-eu", ["a"]);
+  await lab.sleep(5_000);
+  assert.deepEqual((await lab.status()).topics.map(({ name }) => name), ["orders-eu"]);
+  await deleteMirror.run(lab.target.client, { mirror });
+  await assert.rejects(lab.status(), /there is no mirror/);
+  await lab.target.produce("orders-eu", ["b"]);
+  await lab.untilValues("orders-eu", ["0:a", "1:b"]);
+});
+
+Deno.test("mirror: it starts at a time, and keeps to its rate", () => {
+  const lab = new MirrorLab(realHost);
+  return lab.run(async () => {
+    await lab.source.createTopic("orders");
+    await lab.source.produce("orders", ["old"]);
+    await lab.sleep(20_000);
+    for (let count = 0; count < 100; count++) await lab.source.produce("orders", ["x".repeat(930)]);
+    await lab.createMirror({ from: { at: "ago", ms: 10_000 }, rate: 5_000 });
+    await lab.sleep(10_000);
+    const records = await lab.target.read(ORDERS);
+    assert.equal(records[0]!.offset, 1);
+    assert(records.length >= 40 && records.length <= 60, `${records.length} records of 1,000 bytes in 10 s`);
+    assert.equal((await lab.status()).state, "running");
+  });
+});
