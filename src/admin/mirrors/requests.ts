@@ -47,9 +47,6 @@ export async function checkPermission(cluster: Cluster, name: string): Promise<v
 
 type Query = Encodable<typeof describeMirrors.request>;
 
-/** The state of a partition whose leader did not report it. */
-export const UNREPORTED = "unknown";
-
 /**
  * Queries all brokers, and merges their responses. Each unpromoted partition appears once. `unsupported` lists the
  * brokers of Kafka or of an earlier release.
@@ -97,7 +94,7 @@ function merged(views: readonly MirrorDescription[]): MirrorDescription {
 function unreported(place: Pick<PartitionProgress, "topic" | "partition">): PartitionProgress {
   return {
     ...place,
-    state: UNREPORTED,
+    state: "unknown",
     endOffset: -1,
     sourceEndOffset: -1,
     lag: -1,

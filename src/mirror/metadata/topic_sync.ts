@@ -26,10 +26,8 @@ export async function syncTopics(mirror: MirrorContext): Promise<MirrorNotice[]>
       startOffsets: partitions.map(({ index }) => starts.get(keyOf({ topic: name, partition: index })) ?? -1),
       configs: Object.entries(configs).map(([name, value]) => ({ name, value })),
     }));
-    const { ready = [], unknown = [] } = Object.groupBy(
-      updates,
-      ({ startOffsets }) => startOffsets.includes(-1) ? "unknown" : "ready",
-    );
+    const unknown = updates.filter(({ startOffsets }) => startOffsets.includes(-1));
+    const ready = updates.filter((update) => !unknown.includes(update));
     for (const { name } of unknown) onFailure(name, "a partition has no reachable leader at the source");
     for (const { name, reason } of await mirror.update({ topics: ready })) onFailure(name, reason);
   }

@@ -125,3 +125,11 @@ Deno.test("a mirror cannot use the broker's files, commands or AWS credentials, 
   );
   assert.match(await refusalOf({}, target.address), /cannot mirror itself/);
 });
+
+Deno.test("a broker reads a file for a mirror if its config allows that", async () => {
+  await using target = await startNode({ ...CONFIGS, "mirror.credential.sources": "files" });
+  const clientConfigs = { "ssl.truststore.location": import.meta.filename, "ssl.truststore.type": "PEM" };
+  const body = { mirror: "copy", source: bootstrapOf(target.address), clientConfigs };
+  const response = await new Rest(target.node.httpAddress!).request("POST", "/mirrors", { body });
+  assert.match(await response.text(), /the file is not a PEM file/);
+});

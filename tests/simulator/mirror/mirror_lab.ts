@@ -127,8 +127,8 @@ export class Side {
         records.push({
           offset,
           timestamp: Number(timestamp),
-          key: textOf(key),
-          value: textOf(value),
+          key: key === null ? null : textOf(key),
+          value: value === null ? null : textOf(value),
         });
       }
       next = fetched.nextOffset;
