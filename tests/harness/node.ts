@@ -11,6 +11,7 @@ import type { Voter } from "../../src/raft/types.ts";
 import { temporaryDirectory } from "./broker.ts";
 import { testPlatform } from "./platform.ts";
 import { runningTime } from "./running_time.ts";
+import type { Partition } from "../../src/broker/replica/partition.ts";
 
 type Settings = Parameters<typeof BrokerConfig.of>[0];
 
@@ -48,6 +49,7 @@ export interface TestNode extends AsyncDisposable {
   readonly log: readonly string[];
   /** The newest metadata that it has. */
   readonly image: () => MetadataImage;
+  readonly replicas: () => Partition[];
   /** The voters of the metadata quorum, as far as it knows. */
   readonly voters: () => readonly Voter[];
   /** What it has said to other nodes and heard of them over UDP; null where that is off. */
@@ -83,10 +85,12 @@ function steadyPlatform(): Platform {
 export async function startNodeOf(config: BrokerConfig): Promise<TestNode> {
   const logger = new RecordingLogger();
   let image = () => emptyImage("");
+  let replicas: TestNode["replicas"] = () => [];
   let voters: TestNode["voters"] = () => [];
   let gossip: TestNode["gossip"] = () => null;
   const onParts = (parts: WatchedParts) => {
     image = () => parts.quorum.image;
+    replicas = () => [...parts.broker?.partitions() ?? []];
     voters = () => parts.quorum.voters;
     gossip = () => parts.gossip?.sample ?? null;
   };
@@ -97,6 +101,7 @@ export async function startNodeOf(config: BrokerConfig): Promise<TestNode> {
     address: address!,
     log: logger.lines,
     image: () => image(),
+    replicas: () => replicas(),
     voters: () => voters(),
     gossip: () => gossip(),
     [Symbol.asyncDispose]: () => node.stop(),

@@ -11,7 +11,10 @@ export interface HealthCheck {
   readonly isNeededForReady: boolean;
 }
 
+/** Whether the details of a check may name a topic. */
+export type TopicFilter = (topic: string) => boolean;
+
 export interface HealthSource {
   /** Runs all checks. It is cheap enough to be called once a second. */
-  checks(): readonly HealthCheck[];
+  checks(isVisible?: TopicFilter): readonly HealthCheck[];
 }

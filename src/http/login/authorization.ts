@@ -45,6 +45,14 @@ export interface AuthorizationParts {
   onSchemaChange(client: Client, method: string, path: string): void;
 }
 
+/** The sender of a health probe without valid credentials. It gets the status, but no topic names. */
+const UNAUTHENTICATED: Sender = {
+  has: () => false,
+  demand() {
+    throw new Problem(401, "Authentication is required.");
+  },
+};
+
 export class Authorization {
   readonly #parts: AuthorizationParts;
 
@@ -57,12 +65,15 @@ export class Authorization {
     return async (request, info) => {
       const pathname = pathOf(request.url);
       const part = /^\/(health|metrics)(\/|$)/.exec(pathname)?.[1];
-      if (part !== undefined && this.#parts.open.includes(part)) return await handler(request, info);
+      const isOpen = part !== undefined && this.#parts.open.includes(part);
+      if (isOpen && part === "metrics") return await handler(request, info);
       // Lets CORS preflight requests pass, because browsers never send credentials with them.
       if (request.method === "OPTIONS") return await handler(request, info);
       const isDeleted = this.#parts.watchDeletions();
       const principal = await identify(request, info);
-      if (principal instanceof Response) return principal;
+      if (principal instanceof Response) {
+        return isOpen ? await handler(request, { remote: info.remote, sender: UNAUTHENTICATED }) : principal;
+      }
       const client = { principal, remote: info.remote };
       const isRoute = Boolean(matchRoute(request.method, pathname)?.entry);
       const needs = isRoute ? [] : needsOf(request.method, pathname);

@@ -1,7 +1,7 @@
 /** The health checks of a node, run on request. */
 
 import { reportedMissing } from "../../broker/repair/damaged_replicas.ts";
-import type { HealthCheck, HealthSource } from "../../http/health/source.ts";
+import type { HealthCheck, HealthSource, TopicFilter } from "../../http/health/source.ts";
 import { rangeText } from "../../log/offset_range.ts";
 import type { Clock } from "../../platform/platform.ts";
 import type { ShownBroker, ShownNode } from "./parts.ts";
@@ -11,6 +11,9 @@ import type { Partition } from "../../broker/replica/partition.ts";
 const MAX_NAMED = 20;
 
 type CheckedBroker = Pick<ShownBroker, "broker">;
+
+/** Names a partition for the user who has requested the checks. */
+type NameOf = (partition: Pick<Partition, "topic" | "index">) => string;
 
 interface CheckedNode extends Pick<ShownNode, "id" | "config" | "quorum" | "controller"> {
   readonly serving: CheckedBroker | null;
@@ -27,8 +30,9 @@ export class NodeHealth implements HealthSource {
     this.#clock = clock;
   }
 
-  checks(): readonly HealthCheck[] {
+  checks(isVisible: TopicFilter = () => true): readonly HealthCheck[] {
     const { serving } = this.#node;
+    const nameOf: NameOf = ({ topic, index }) => isVisible(topic) ? `${topic}-${index}` : "a partition";
     return [
       this.#running(),
       this.#metadata(),
@@ -36,9 +40,9 @@ export class NodeHealth implements HealthSource {
         this.#registration(serving),
         ...storage(serving),
         logs(serving),
-        replicas(serving),
-        records(serving),
-        partitions(serving),
+        replicas(serving, nameOf),
+        records(serving, nameOf),
+        partitions(serving, nameOf),
       ]),
       this.#quorum(),
     ];
@@ -157,33 +161,33 @@ function logs({ broker }: CheckedBroker): HealthCheck {
  * Checks that the broker's replicas have caught up since its start. Until then a rolling restart must not stop another
  * broker. A replica that falls behind later does not make the broker unready.
  */
-function replicas({ broker }: CheckedBroker): HealthCheck {
+function replicas({ broker }: CheckedBroker, nameOf: NameOf): HealthCheck {
   const behind = [...broker.partitions()].filter(({ isCatchingUp }) => isCatchingUp);
   const detail = behind.length === 0
     ? "No replica is catching up after the start."
-    : `${behind.length} replicas have not caught up since the start, such as ${behind[0]!.log.name}.`;
+    : `${behind.length} replicas have not caught up since the start, such as ${nameOf(behind[0]!)}.`;
   return check("replicas", behind.length === 0, detail);
 }
 
 /** Checks for offline logs, and for damaged or lost records. The node stays ready, because it can serve the rest. */
-function records({ broker }: CheckedBroker): HealthCheck {
+function records({ broker }: CheckedBroker, nameOf: NameOf): HealthCheck {
   const ranges = [...broker.partitions()].flatMap((partition) => [
-    ...partition.log.offline === null ? [] : [`${partition.log.name} is offline`],
+    ...partition.log.offline === null ? [] : [`${nameOf(partition)} is offline`],
     ...reportedMissing(partition).map((range) =>
-      `${partition.log.name} ${range.isLost ? "has lost" : "lacks"} ${rangeText(range)}`
+      `${nameOf(partition)} ${range.isLost ? "has lost" : "lacks"} ${rangeText(range)}`
     ),
   ]);
   const unopened = broker.unopenedReplicas().map(({ topic, partition }) =>
-    `${topic}-${partition} cannot be opened`
+    `${nameOf({ topic, index: partition })} cannot be opened`
   );
   return listCheck("records", [...unopened, ...ranges], "No damage was found.");
 }
 
 /** Checks that the partitions of this broker accept writes. The node stays ready, because the cause may be elsewhere. */
-function partitions({ broker }: CheckedBroker): HealthCheck {
+function partitions({ broker }: CheckedBroker, nameOf: NameOf): HealthCheck {
   const problems = [...broker.partitions()].flatMap((partition) => {
     const problem = writeProblem(partition);
-    return problem === null ? [] : `${partition.log.name} ${problem}`;
+    return problem === null ? [] : `${nameOf(partition)} ${problem}`;
   });
   return listCheck("partitions", problems, "No partition lacks a leader or in-sync replicas for acks=all.");
 }

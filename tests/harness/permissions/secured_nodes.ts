@@ -17,6 +17,7 @@ import { openTransaction } from "../open_transaction.ts";
 import { check } from "../requests.ts";
 import { Rest } from "../rest.ts";
 import { WireClient } from "../wire.ts";
+import { DiskError } from "../../../src/platform/disk.ts";
 
 /** A permission on one resource; without a name, on the cluster or on all resources of its type. */
 export type Grant = readonly [right: Right, name?: string];
@@ -93,6 +94,12 @@ export async function startSecuredNodes() {
     wire,
     user: new Rest(second.node.httpAddress!, `${USER}:${USER}`),
     createResources,
+    httpAddress: first.node.httpAddress!,
+    /** Makes the log of a topic on the first node fail. */
+    takeOffline(name: string): void {
+      const { log } = first.replicas().find(({ topic }) => topic === name)!;
+      log.takeOffline(new DiskError("io", log.directory, "the disk has failed"));
+    },
     /** Replaces the ACLs of the user, and waits until both nodes have all metadata. */
     async setAcls(allowed: readonly Grant[], denied: readonly Grant[] = []): Promise<void> {
       await removeAcls(cluster, [{ ...ANY_ACL, principal: `User:${USER}` }]);

@@ -23,6 +23,7 @@ import {
   startSecuredNodes,
   USER,
 } from "../../harness/permissions/secured_nodes.ts";
+import { Rest } from "../../harness/rest.ts";
 
 const NAMED_TYPES = [ResourceType.TOPIC, ResourceType.GROUP, ResourceType.TRANSACTIONAL_ID];
 const EVERYTHING = [...NAMED_TYPES, ResourceType.CLUSTER].map((
@@ -190,5 +191,15 @@ Deno.test("an operation without a route changes nothing for a user who lacks one
       const denied = (lines: readonly string[]) => lines.filter((line) => !isAllowed(line));
       assert.deepEqual(denied(nodes.auditLines()), denied(before), what);
     }
+  }
+});
+
+Deno.test("a failing health check names a topic only to a user who may describe it", async () => {
+  await using nodes = await startSecuredNodes();
+  nodes.takeOffline(SECRET);
+  for (const login of [undefined, `${USER}:wrong`, `${USER}:${USER}`, "admin:admin"]) {
+    const response = await new Rest(nodes.httpAddress, login).request("GET", "/health");
+    const isNamed = (await response.text()).includes(SECRET);
+    assert.deepEqual([response.status, isNamed], [503, login === "admin:admin"], login);
   }
 });
