@@ -130,10 +130,8 @@ export interface Process {
   makeTemporaryDirectory(prefix: string): string;
   memory(): MemoryUse;
   cpu(): CpuUse;
-  /**
-   * Returns a function that releases the memory occupied by unused program code. Returns null if that is unsupported.
-   */
-  codeRelease?(): (() => void) | null;
+  /** Keeps the used code of the executable from being evicted, where the system allows that. */
+  keepCodeResident?(): void;
   /** Ends the start-up phase, in which the executable delays just-in-time compilation (see scripts/compile.ts). */
   endStartUp?(): void;
 }

@@ -7,12 +7,14 @@ import { root } from "../../checks/check.ts";
 import { BUNDLE_ENTRY, bundleForDeno } from "../../build/deno_bundle.ts";
 import { denoPath } from "../../runtimes.ts";
 import { type Program, Session } from "../../trial/session.ts";
+import { anonymousBytes, residentBytes } from "../peers/process.ts";
 
 const ROUNDS = 3;
 const RECORDS = 300_000;
 const RECORD_BYTES = 1_000;
-/** An idle node gives back the memory of its start within this time, in milliseconds. */
+/** An idle node collects the garbage of its start within this time, in milliseconds. */
 const IDLE_MS = 12_000;
+const MIB = 2 ** 20;
 const EXECUTABLE = `${root}dist/sluice`;
 
 /** The processor time of all threads of a process, in seconds. */
@@ -22,16 +24,12 @@ function processorSeconds(pid: number): number {
   return (user! + system!) / 100;
 }
 
-function residentMiB(pid: number): number {
-  return Number(/^VmRSS:\s+(\d+)/m.exec(Deno.readTextFileSync(`/proc/${pid}/status`))![1]) / 1024;
-}
-
 async function measure(program: Program, records: string): Promise<Record<string, number>> {
   await using session = new Session(program, {});
   const { pid, bootstrap, stop } = await session.startBroker("--ephemeral --http 127.0.0.1:0");
   const start = processorSeconds(pid);
   await new Promise((resolve) => setTimeout(resolve, IDLE_MS));
-  const idle = residentMiB(pid);
+  const idle = residentBytes([pid]) / MIB;
   const secondsPerGb = async (...words: string[]) => {
     const before = processorSeconds(pid);
     const args = [...words, "-b", bootstrap];
@@ -43,9 +41,10 @@ async function measure(program: Program, records: string): Promise<Record<string
   const figures = {
     "processor time of a start, s": start,
     "memory when idle, MiB": idle,
+    "of that anonymous, MiB": anonymousBytes([pid]) / MIB,
     "producing, s a GB": await secondsPerGb("produce", "load", "--file", records),
     "consuming, s a GB": await secondsPerGb("consume", "load", "--exit"),
-    "memory after that, MiB": residentMiB(pid),
+    "memory after that, MiB": residentBytes([pid]) / MIB,
   };
   await stop();
   return figures;

@@ -38,6 +38,7 @@ export const figureKinds = {
   brokerCpuShare: less("broker CPU", "% of a core"),
   peakRssMiB: less("peak RSS", "MiB"),
   idleRssMiB: less("idle RSS", "MiB"),
+  idleAnonymousMiB: less("idle anonymous memory", "MiB"),
   idleCpuShare: less("idle CPU", "% of a core"),
   startMs: less("cold start to first produce", "ms"),
   recoveryMs: less("kill -9 to first produce", "ms"),

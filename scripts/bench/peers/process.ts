@@ -50,6 +50,11 @@ export function residentBytes(pids: readonly number[]): number {
   return statusBytes(pids, "VmRSS");
 }
 
+/** The part of {@link residentBytes} that no file backs, and that the system therefore cannot evict or share. */
+export function anonymousBytes(pids: readonly number[]): number {
+  return statusBytes(pids, "RssAnon");
+}
+
 /** The most they have used since {@link resetPeak}, in bytes. */
 export function peakBytes(pids: readonly number[]): number {
   return statusBytes(pids, "VmHWM");

@@ -4,7 +4,7 @@ import { produceFrame, run } from "../../shared/load.ts";
 import type { Figures } from "../figures.ts";
 import type { Peer } from "../peer.ts";
 import { untilProduced } from "../probe.ts";
-import { cpuSeconds, residentBytes, sleep } from "../process.ts";
+import { anonymousBytes, cpuSeconds, residentBytes, sleep } from "../process.ts";
 import { withTopic } from "../topics.ts";
 import type { Bench, Workload } from "../workload.ts";
 
@@ -42,6 +42,7 @@ function runStart(peer: Peer, bench: Bench): Promise<Figures> {
       return {
         startMs,
         idleRssMiB: residentBytes([broker.pid]) / 2 ** 20,
+        idleAnonymousMiB: anonymousBytes([broker.pid]) / 2 ** 20,
         idleCpuShare: idle / seconds * 100,
         installedMB: peer.installed().bytes / 1e6,
       };

@@ -7,9 +7,11 @@ import { NetworkError } from "../../../platform/network/network.ts";
 import { type CliContext, ExitCode, print } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
 import { routesTo } from "../../../node/cores/routes.ts";
-import { releaseCodeWhileIdle } from "./idle_memory.ts";
 import { readyLine } from "../../../node/ready.ts";
 import type { Run } from "./run.ts";
+
+/** Locking takes some milliseconds, which the first clients should not wait for. */
+const LOCK_CODE_AFTER_MS = 1_000;
 
 /** How long the startup may continue after a stop signal, in milliseconds. */
 const START_GRACE_MS = 3_000;
@@ -86,7 +88,7 @@ async function serve(config: BrokerConfig, run: Run, context: CliContext): Promi
   await print(context, readyLine(ready, { format, isHttpSecure: config.get("http.tls") })).catch(() => {});
   run.onReady(ready);
   process.endStartUp?.();
-  const endRelease = releaseCodeWhileIdle(process, platform);
+  const locking = platform.timers.after(LOCK_CODE_AFTER_MS, () => process.keepCodeResident?.());
   const routes = () => kept?.routes ?? routesTo(config, { ready, hostName: process.hostName() });
   const programs = config.get("stream.deploy.enable") && node.roles.includes("broker")
     ? (await import("../programs/host.ts")).startPrograms(
@@ -103,7 +105,7 @@ async function serve(config: BrokerConfig, run: Run, context: CliContext): Promi
     const signal = await Promise.race(ends) ?? undefined;
     logger.info("stopping", { signal });
   } finally {
-    endRelease();
+    locking.cancel();
     await programs?.stop();
     await node.stop();
     const uptimeMs = Math.round(platform.clock.monotonicMs() - startupMs);

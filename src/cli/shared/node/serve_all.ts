@@ -7,7 +7,6 @@ import type { BrokerConfig } from "../../../config/broker_config.ts";
 import type { Process } from "../../../platform/process.ts";
 import { type CliContext, print } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
-import { releaseCodeWhileIdle } from "./idle_memory.ts";
 import { readyLine } from "../../../node/ready.ts";
 import { Machine, type MachineRun } from "../../../node/cores/machine.ts";
 import { MemberError } from "../../../node/cores/member.ts";
@@ -22,7 +21,6 @@ export async function serveAll(
   const { process, platform } = context;
   const machine = new Machine(config, run, context);
   run.lastSteps.push(() => machine.kill());
-  const endRelease = releaseCodeWhileIdle(process, platform);
   const releaseSignal = process.onSignal("SIGHUP", () => {
     if (hasLostTerminal(process)) run.stop("SIGHUP");
     else void machine.restart();
@@ -42,7 +40,6 @@ export async function serveAll(
     throw new CommandError(error.message, error.exitCode);
   } finally {
     releaseSignal();
-    endRelease();
     await machine.stop();
   }
 }

@@ -5,7 +5,7 @@ import { hostname } from "node:os";
 import { resolve } from "node:path";
 import { isatty, type ReadStream, type WriteStream } from "node:tty";
 import { BrokenPipeError, type InputStream, type OutputStream, type Process } from "../../process.ts";
-import { codePagesRelease } from "../process/code_pages.ts";
+import { keepCodeResident } from "../process/resident_code.ts";
 import { diskError, onDisk } from "../disk/disk_errors.ts";
 import { startNodeAgain } from "./node_child.ts";
 import { ReadableSource } from "./readable_source.ts";
@@ -124,7 +124,7 @@ export function nodeProcess(): Process {
     makeTemporaryDirectory,
     memory: () => memoryOf(process.memoryUsage()),
     cpu: cpuUsed,
-    codeRelease: codePagesRelease,
+    keepCodeResident,
     endStartUp: () => (globalThis as WithBun).Bun?.unsafe.setJITPolicy?.(1),
   };
 }

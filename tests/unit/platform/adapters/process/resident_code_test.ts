@@ -1,0 +1,16 @@
+import assert from "node:assert/strict";
+import { mappingsOf } from "../../../../../src/platform/adapters/process/resident_code.ts";
+
+Deno.test("only the mappings of the executable are locked", () => {
+  const program = "/usr/bin/a program";
+  const maps = [
+    `00200000-01a39000 r--p 00000000 fe:00 530            ${program}`,
+    `01a40000-0684a000 r-xp 01838000 fe:00 530            ${program}`,
+    "7f0000000000-7f0000010000 rwxp 00000000 00:00 0 ",
+    "7f0000010000-7f0000020000 r-xp 00000000 fe:00 531    /usr/lib/libc.so.6",
+  ].join("\n");
+  assert.deepEqual(mappingsOf(maps, program), [
+    { start: 0x200000, length: 0x1839000 },
+    { start: 0x1a40000, length: 0x4e0a000 },
+  ]);
+});
