@@ -2,14 +2,12 @@
 
 import { DecodeError } from "../core/errors.ts";
 import { latin1Of } from "../core/text/text_file.ts";
-import { within } from "../platform/time/within.ts";
 import type { Cluster } from "./cluster.ts";
 import { fetchOnce } from "./consumer/fetch_once.ts";
 import type { FetchedRecord } from "./consumer/fetched.ts";
 import { BrokerError, NotServedError, UnreachableError } from "./errors.ts";
 import type { CommittedOffset } from "./group/group_offsets.ts";
 import { keyOf } from "./group/topic_partitions.ts";
-import type { TopicPartition } from "./leaders.ts";
 import { EARLIEST, LATEST, reachableOffsets } from "./offsets.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "./partitioner.ts";
 import { topicRights } from "./admin/access/rights.ts";
@@ -24,8 +22,6 @@ const FETCH_BYTES = 65_536;
 const FITTING_SHARE = 0.9;
 /** The odds against a hash that explains keys by chance, from which on it is taken as known. */
 const MIN_ODDS = 1_000;
-/** How long a sufficient sample waits for the next leader, in milliseconds. */
-const PATIENCE_MS = 250;
 
 export interface PlacedKey {
   readonly key: Uint8Array;
@@ -44,8 +40,6 @@ function groupedByKey(keys: readonly PlacedKey[]): PlacedKey[][] {
 type Part = "newest" | "oldest" | readonly CommittedOffset[];
 
 export interface Sampling {
-  /** Whether the keys from some leaders are sufficient, so that slow leaders are left out. By default they are not. */
-  readonly suffices?: ((partial: Partitioning) => boolean) | undefined;
   readonly part?: Part | undefined;
   /** Takes the sample even if the partitioner is known without one. */
   readonly needsSample?: boolean;
@@ -88,41 +82,10 @@ export async function partitioningOf(
     : await configOf(cluster, topic);
   const isConfigured = config !== undefined && config !== "auto";
   const isSampled = sampling.needsSample || (count > 1 && !isConfigured);
-  const resultOf = (keys: readonly PlacedKey[]) => fitted(keys, count, isConfigured ? config : undefined);
-  if (!isSampled || allows?.(AclOperation.READ) === false) return resultOf([]);
-  return await sampleTopic(cluster, topic, sampling, resultOf);
+  const mayRead = allows?.(AclOperation.READ) !== false;
+  const keys = isSampled && mayRead ? keysOf(await samplePartitions(cluster, topic, sampling)) : [];
+  return fitted(keys, count, isConfigured ? config : undefined);
 }
-
-async function sampleTopic(
-  cluster: Cluster,
-  topic: string,
-  sampling: Sampling,
-  resultOf: (keys: readonly PlacedKey[]) => Partitioning,
-): Promise<Partitioning> {
-  const { suffices } = sampling;
-  const places = (cluster.known(topic)?.partitions ?? []).filter(({ leaderId }) => leaderId >= 0)
-    .map(({ index, leaderId }) => ({ topic, partition: index, leaderId }));
-  const byLeader = Map.groupBy(places, ({ leaderId }) => leaderId);
-  const groups = suffices ? [...byLeader.values()] : [places];
-  const samples: Sample[] = [];
-  const pending = new Set(groups.map((group) => {
-    const limit = Math.ceil(MAX_PARTITIONS * group.length / places.length);
-    const task: Promise<boolean> = samplePartitions(cluster, group, { ...sampling, limit }).then((some) => {
-      samples.push(...some);
-      return pending.delete(task);
-    });
-    return task;
-  }));
-  while (pending.size > 0) {
-    const next = Promise.race(pending);
-    const isSufficient = pending.size < groups.length && suffices?.(resultOf(keysOf(samples)));
-    if (await (isSufficient ? within(cluster.options.timers, PATIENCE_MS, next) : next) === null) break;
-  }
-  return resultOf(keysOf(samples));
-}
-
-/** For {@link Sampling.suffices}, if only the partitioner matters. */
-export const showsPartitioner = ({ isConclusive }: Partitioning) => isConclusive;
 
 function fitted(keys: readonly PlacedKey[], count: number, config: string | undefined): Partitioning {
   const isConfigured = config !== undefined;
@@ -169,24 +132,24 @@ export async function keyPlacementOf(cluster: Cluster, topic: string): Promise<K
 
 /** The sampled keys of one partition. */
 interface Sample {
-  readonly partition: number;
   readonly rows: readonly PlacedKey[];
   readonly tombstones: readonly PlacedKey[];
 }
 
 function keysOf(samples: readonly Sample[]): PlacedKey[] {
-  const sorted = samples.toSorted((a, b) => a.partition - b.partition);
-  const rows = sorted.flatMap(({ rows }) => rows);
+  const rows = samples.flatMap(({ rows }) => rows);
   // A tombstone from another client than the row's is the very mistake that callers want to avoid.
-  return rows.length > 0 ? rows : sorted.flatMap(({ tombstones }) => tombstones);
+  return rows.length > 0 ? rows : samples.flatMap(({ tombstones }) => tombstones);
 }
 
-/** Copies some keys of the first `limit` partitions that have records. Partitions that cannot be read are left out. */
+/** Copies some keys of the first partitions that have records. Partitions that cannot be read are left out. */
 async function samplePartitions(
   cluster: Cluster,
-  places: readonly TopicPartition[],
-  { part = "newest", onRecord, limit }: Sampling & { readonly limit: number },
+  topic: string,
+  { part = "newest", onRecord }: Sampling,
 ): Promise<Sample[]> {
+  const places = (cluster.known(topic)?.partitions ?? []).filter(({ leaderId }) => leaderId >= 0)
+    .map(({ index }) => ({ topic, partition: index }));
   const [starts, latest] = await Promise.all([
     reachableOffsets(cluster, places, EARLIEST),
     reachableOffsets(cluster, places, LATEST),
@@ -195,7 +158,7 @@ async function samplePartitions(
   const ends = read ? new Map(read.map((one) => [keyOf(one), Number(one.offset)])) : latest;
   const filled = places.filter((place) => starts.get(keyOf(place))! < ends.get(keyOf(place))!);
   return await Promise.all(
-    filled.slice(0, limit).map(async (place) => {
+    filled.slice(0, MAX_PARTITIONS).map(async (place) => {
       const [rows, tombstones]: [PlacedKey[], PlacedKey[]] = [[], []];
       const end = ends.get(keyOf(place))!;
       const offset = Math.max(starts.get(keyOf(place))!, part === "oldest" ? 0 : end - MAX_RECORDS);
@@ -218,7 +181,7 @@ async function samplePartitions(
         const isExpected = [BrokerError, UnreachableError, DecodeError].some((kind) => error instanceof kind);
         if (!isExpected) throw error;
       }
-      return { partition: place.partition, rows, tombstones };
+      return { rows, tombstones };
     }),
   );
 }

@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
+import { keyHasherOf } from "../../../src/admin/records/key_hash.ts";
 import { main } from "../../../src/cli/main.ts";
 import { Placing } from "../../../src/cli/produce/placing.ts";
 import { UnreachableError } from "../../../src/client/errors.ts";
-import { partitioningOf, showsPartitioner } from "../../../src/client/key_placement.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { Partitioners } from "../../../src/http/rest/records/write/partitioners.ts";
@@ -580,17 +580,21 @@ Deno.test("an import over REST does not revive a key that another partition has 
   }
 });
 
-Deno.test("a sample that shows the partitioner does not wait for a frozen leader", async () => {
-  await fill("frozen", (key) => home("librdkafka", key, 3));
+Deno.test("the sample for an export includes the keys of a slow leader", async () => {
+  // Without partition 0, all keys would fit librdkafka.
+  await fill("slow", (key) => key.length === 2 ? 0 : home("librdkafka", key, 3));
   using cluster = clientOf([shared.address]);
-  const topic = await cluster.topic("frozen");
-  const frozenId = 99;
-  const partitions = topic.partitions.map((one) => one.index === 0 ? { ...one, leaderId: frozenId } : one);
+  const topic = await cluster.topic("slow");
+  const slowId = 99;
+  const partitions = topic.partitions.map((one) => one.index === 0 ? { ...one, leaderId: slowId } : one);
   const connectionTo = cluster.connectionTo.bind(cluster);
   cluster.known = () => ({ ...topic, partitions });
-  cluster.connectionTo = (id) => id === frozenId ? new Promise(() => {}) : connectionTo(id);
-  const { hashes } = await partitioningOf(cluster, "frozen", { suffices: showsPartitioner });
-  assert.deepEqual(hashes, ["librdkafka"]);
+  cluster.connectionTo = async (id) => {
+    if (id === slowId) await sleep(300);
+    return await connectionTo(topic.partitions[0]!.leaderId);
+  };
+  const keyHashOf = await keyHasherOf(cluster, "slow");
+  assert.equal(keyHashOf(encodeUtf8("a"), home("librdkafka", "a", 3)), undefined);
 });
 
 Deno.test("an edit of a placeholder gets a warning, and one beside kcat's payload is refused", async () => {

@@ -8,7 +8,6 @@ import {
   partitioningOf,
   type PlacedKey,
   placementOf,
-  type Sampling,
 } from "../../../client/key_placement.ts";
 import {
   PARTITIONER_CHOICES,
@@ -70,23 +69,18 @@ export class Target {
   /** Reads the partitioner and a sample of the topic. `client` sends the requests, and must have its metadata. */
   async examine(
     configs: ReadonlyMap<string, string | null>,
-    { client = this.#cluster, suffices }: Pick<Sampling, "suffices"> & { readonly client?: Cluster } = {},
+    client = this.#cluster,
   ): Promise<void> {
     const topic = this.#topic;
     const onRecord = (record: FetchedRecord) => void (this.#hasSchemas ||= hasSchema(record));
     const newest = this.#partitioning = await partitioningOf(client, topic, {
       needsSample: true,
       onRecord,
-      suffices,
     });
     this.#isCompacted = isCompacted(configs);
     if (!this.#isCompacted || this.count === 1 || newest.keys.length === 0) return;
     // The oldest keys do not select the partitioner.
-    const oldest = await partitioningOf(client, topic, {
-      part: "oldest",
-      needsSample: true,
-      suffices: suffices && (() => true),
-    });
+    const oldest = await partitioningOf(client, topic, { part: "oldest", needsSample: true });
     this.#isMixed = placementOf(newest) === "other" || !oldest.hashes.includes(this.partitionerOf({}));
     const keys = [...newest.keys, ...oldest.keys];
     const isFound = ({ key, partition }: PlacedKey) =>

@@ -6,7 +6,6 @@ import { isPlainJson, Target } from "../../../../admin/records/input/target.ts";
 import { type KeyHasher, keyHasherOf } from "../../../../admin/records/key_hash.ts";
 import { type InputRecord, withWarning } from "../../../../admin/records/originals.ts";
 import type { Cluster } from "../../../../client/cluster.ts";
-import { showsPartitioner } from "../../../../client/key_placement.ts";
 import type { PartitionerChoice, PartitionerName } from "../../../../client/partitioner.ts";
 import { TopicRight } from "../../../../security/acl/rights.ts";
 import type { Sender } from "../../../sender.ts";
@@ -30,15 +29,9 @@ interface Writer {
 export class Partitioners {
   readonly #cluster: () => Cluster;
   readonly #lookup: TargetLookup;
-  readonly #targets = new TopicCache((cluster, topic) =>
-    this.#lookup.examine(cluster, topic, showsPartitioner)
-  );
-  /** A tombstone must reach each partition that has its key, so its sample waits for all leaders. */
-  readonly #tombstoneTargets = new TopicCache((cluster, topic) => this.#lookup.examine(cluster, topic));
+  readonly #targets = new TopicCache((cluster, topic) => this.#lookup.examine(cluster, topic));
   /** For requests that need no partitioner. These may fill the topic, so their sample must not choose one later. */
-  readonly #schemaTargets = new TopicCache((cluster, topic) =>
-    this.#lookup.examine(cluster, topic, () => true)
-  );
+  readonly #schemaTargets = new TopicCache((cluster, topic) => this.#lookup.examine(cluster, topic));
   readonly #keyHashers = new TopicCache(keyHasherOf);
 
   constructor(cluster: () => Cluster, lookup: TargetLookup) {
@@ -72,10 +65,7 @@ export class Partitioners {
     const cluster = this.#cluster();
     const needsPartitioner = chosen === "keep" &&
       records.some(({ key, partition }) => key !== null && partition === undefined);
-    if (needsPartitioner) {
-      const cache = records.some(({ value }) => value === null) ? this.#tombstoneTargets : this.#targets;
-      return cache.get(cluster, topic);
-    }
+    if (needsPartitioner) return this.#targets.get(cluster, topic);
     return records.some(isPlainJson)
       ? this.#schemaTargets.get(cluster, topic)
       : new Target(cluster, topic, OPTION_NAMES);

@@ -3,7 +3,6 @@
 import { readableTopicConfigs } from "../../../../admin/configs/operations.ts";
 import { Target } from "../../../../admin/records/input/target.ts";
 import { Cluster, type ClusterOptions } from "../../../../client/cluster.ts";
-import type { Sampling } from "../../../../client/key_placement.ts";
 import { OPTION_NAMES } from "../record_json.ts";
 
 export class TargetLookup {
@@ -18,7 +17,7 @@ export class TargetLookup {
   }
 
   /** The topic is read only if the client `user` may describe it. */
-  async examine(user: Cluster, topic: string, suffices?: Sampling["suffices"]): Promise<Target> {
+  async examine(user: Cluster, topic: string): Promise<Target> {
     await user.refresh([topic]);
     const target = new Target(user, topic, OPTION_NAMES);
     if (user.known(topic) === undefined) return target;
@@ -26,7 +25,7 @@ export class TargetLookup {
     const client = this.#client ??= new Cluster({ ...this.#options(), requestTimeoutMs, connectTimeoutMs });
     if (this.#isClosed) client.close();
     const [configs] = await Promise.all([readableTopicConfigs(client, topic), client.refresh([topic])]);
-    await target.examine(configs, { client, suffices });
+    await target.examine(configs, client);
     return target;
   }
 
