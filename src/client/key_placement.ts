@@ -40,6 +40,8 @@ function groupedByKey(keys: readonly PlacedKey[]): PlacedKey[][] {
 type Part = "newest" | "oldest" | readonly CommittedOffset[];
 
 export interface Sampling {
+  /** The topic config `key.partitioner`, if the caller knows it. */
+  readonly config?: string | undefined;
   readonly part?: Part | undefined;
   /** Takes the sample even if the partitioner is known without one. */
   readonly needsSample?: boolean;
@@ -77,9 +79,8 @@ export async function partitioningOf(
   const count = cluster.known(topic)?.partitions.length ?? 0;
   // A broker logs each denied request, so the permissions are checked first.
   const allows = (await topicRights(cluster, [topic])).get(topic);
-  const config = allows?.(AclOperation.DESCRIBE_CONFIGS) === false
-    ? undefined
-    : await configOf(cluster, topic);
+  const mayDescribe = allows?.(AclOperation.DESCRIBE_CONFIGS) !== false;
+  const config = sampling.config ?? (mayDescribe ? await configOf(cluster, topic) : undefined);
   const isConfigured = config !== undefined && config !== "auto";
   const isSampled = sampling.needsSample || (count > 1 && !isConfigured);
   const mayRead = allows?.(AclOperation.READ) !== false;

@@ -29,7 +29,10 @@ export function sharedResources(context: ConsoleContext) {
     controlling: new Limiter(MAX_CONTROLLING, "requests to the controller"),
     bodies: new BodyReader(http),
     readable: readableRecords(http),
-    targets: new TargetLookup(() => context.cluster().options),
+    targets: new TargetLookup(
+      () => context.cluster().options,
+      "node" in context ? () => context.image() : undefined,
+    ),
     seats: new Seats(),
     transactionalIds: new TransactionalIds(
       REST_TRANSACTION_PREFIX + uuidFromRandom((length) => http.random.bytes(length)),

@@ -606,3 +606,20 @@ Deno.test("an edit of a placeholder gets a warning, and one beside kcat's payloa
     /edit "payload"/,
   );
 });
+
+Deno.test("REST follows a change of key.partitioner at once", async () => {
+  await sluice("topic create restated -p 5");
+  const records = KEYS.map((key) => ({ key, value: "v" }));
+  for (const name of PARTITIONER_NAMES) {
+    await rest().done("PATCH", "/topics/restated", { configs: { "key.partitioner": name } });
+    const stored: { partition: number; offset: number }[] =
+      (await rest().done("POST", "/topics/restated/produce", { records })).records;
+    assert.deepEqual(stored.map(({ partition }) => partition), KEYS.map((key) => home(name, key, 5)));
+    const { partition, offset } = stored[0]!;
+    const read = await rest().done(
+      "GET",
+      `/topics/restated/partitions/${partition}/consume?offset=${offset}`,
+    );
+    assert.deepEqual(read.records[0].keyHash, { name, partition });
+  }
+});

@@ -72,15 +72,17 @@ export class Target {
     client = this.#cluster,
   ): Promise<void> {
     const topic = this.#topic;
+    const config = configs.get("key.partitioner") ?? undefined;
     const onRecord = (record: FetchedRecord) => void (this.#hasSchemas ||= hasSchema(record));
     const newest = this.#partitioning = await partitioningOf(client, topic, {
+      config,
       needsSample: true,
       onRecord,
     });
     this.#isCompacted = isCompacted(configs);
     if (!this.#isCompacted || this.count === 1 || newest.keys.length === 0) return;
     // The oldest keys do not select the partitioner.
-    const oldest = await partitioningOf(client, topic, { part: "oldest", needsSample: true });
+    const oldest = await partitioningOf(client, topic, { config, part: "oldest", needsSample: true });
     this.#isMixed = placementOf(newest) === "other" || !oldest.hashes.includes(this.partitionerOf({}));
     const keys = [...newest.keys, ...oldest.keys];
     const isFound = ({ key, partition }: PlacedKey) =>

@@ -8,6 +8,7 @@ const MAX_TOPICS = 10_000;
 interface Entry<T> {
   readonly untilMs: number;
   readonly topicId?: string | undefined;
+  readonly config: string | undefined;
   /** A promise during the lookup. Requests wait for the same one, and so keep their order. */
   readonly value: T | Promise<T>;
 }
@@ -20,12 +21,17 @@ export class TopicCache<T> {
     this.#lookUp = lookUp;
   }
 
-  get(cluster: Cluster, topic: string): T | Promise<T> {
+  /** `config` is the current value of a config that the fact depends on. A change starts a new lookup. */
+  get(cluster: Cluster, topic: string, config?: string): T | Promise<T> {
     const { clock } = cluster.options;
     const known = this.#entries.get(topic);
-    if (known?.value instanceof Promise) return known.value;
     const nowMs = clock.monotonicMs();
-    if (known && nowMs < known.untilMs && known.topicId === cluster.known(topic)?.topicId) return known.value;
+    if (known && known.config === config) {
+      if (known.value instanceof Promise) return known.value;
+      if (nowMs < known.untilMs && known.topicId === cluster.known(topic)?.topicId) return known.value;
+    } else if (known?.value instanceof Promise) {
+      return known.value.then(() => this.get(cluster, topic, config));
+    }
     // Entries hold samples of keys, so expired ones must not accumulate. The oldest come first.
     for (const [name, { untilMs }] of this.#entries) {
       if (nowMs < untilMs && this.#entries.size < MAX_TOPICS) break;
@@ -33,14 +39,14 @@ export class TopicCache<T> {
     }
     const value = this.#lookUp(cluster, topic).then((found) => {
       const topicId = cluster.known(topic)?.topicId;
-      this.#entries.set(topic, { untilMs: clock.monotonicMs() + MAX_AGE_MS, topicId, value: found });
+      this.#entries.set(topic, { untilMs: clock.monotonicMs() + MAX_AGE_MS, topicId, config, value: found });
       return found;
     }, (error) => {
       this.#entries.delete(topic);
       throw error;
     });
     this.#entries.delete(topic);
-    this.#entries.set(topic, { untilMs: Infinity, value });
+    this.#entries.set(topic, { untilMs: Infinity, config, value });
     return value;
   }
 }

@@ -40,7 +40,7 @@ export class Partitioners {
   }
 
   readonly keyHasherOf = (topic: string): KeyHasher | Promise<KeyHasher> =>
-    this.#keyHashers.get(this.#cluster(), topic);
+    this.#keyHashers.get(this.#cluster(), topic, this.#lookup.configuredPartitioner(topic));
 
   /** Chooses the partitions of records. Usually there is nothing to wait for. */
   place<T extends InputRecord>(
@@ -65,7 +65,7 @@ export class Partitioners {
     const cluster = this.#cluster();
     const needsPartitioner = chosen === "keep" &&
       records.some(({ key, partition }) => key !== null && partition === undefined);
-    if (needsPartitioner) return this.#targets.get(cluster, topic);
+    if (needsPartitioner) return this.#targets.get(cluster, topic, this.#lookup.configuredPartitioner(topic));
     return records.some(isPlainJson)
       ? this.#schemaTargets.get(cluster, topic)
       : new Target(cluster, topic, OPTION_NAMES);

@@ -3,17 +3,25 @@
 import { readableTopicConfigs } from "../../../../admin/configs/operations.ts";
 import { Target } from "../../../../admin/records/input/target.ts";
 import { Cluster, type ClusterOptions } from "../../../../client/cluster.ts";
+import { type MetadataImage, topicConfigs } from "../../../../metadata/image.ts";
 import { OPTION_NAMES } from "../record_json.ts";
 
 export class TargetLookup {
   readonly #options: () => ClusterOptions;
+  readonly #image: (() => MetadataImage) | undefined;
   /** It has the permissions of the node, so it must stay private. */
   #client: Cluster | null = null;
   #isClosed = false;
 
-  /** `options` are those of the server's own Kafka client. */
-  constructor(options: () => ClusterOptions) {
+  /** `options` are those of the server's own Kafka client. Only a node has an `image`. */
+  constructor(options: () => ClusterOptions, image?: () => MetadataImage) {
     this.#options = options;
+    this.#image = image;
+  }
+
+  /** The topic config `key.partitioner` in the node's metadata, if it is set. */
+  configuredPartitioner(topic: string): string | undefined {
+    return this.#image && topicConfigs(this.#image(), topic).get("key.partitioner");
   }
 
   /** The topic is read only if the client `user` may describe it. */
@@ -25,7 +33,12 @@ export class TargetLookup {
     const client = this.#client ??= new Cluster({ ...this.#options(), requestTimeoutMs, connectTimeoutMs });
     if (this.#isClosed) client.close();
     const [configs] = await Promise.all([readableTopicConfigs(client, topic), client.refresh([topic])]);
-    await target.examine(configs, client);
+    // The broker that has described the configs may lag behind this node.
+    const partitioner = this.configuredPartitioner(topic);
+    await target.examine(
+      partitioner ? new Map(configs).set("key.partitioner", partitioner) : configs,
+      client,
+    );
     return target;
   }
 
