@@ -31,7 +31,7 @@ import { keptInText, unlessEdited } from "./same_json.ts";
 import { schemaChoice } from "./schema_choice.ts";
 import { PARTITIONER_NAMES } from "../../client/partitioner.ts";
 import { fromOtherTools } from "./input/other_tools.ts";
-import { BINARY_PLACEHOLDERS } from "./record_fields.ts";
+import { BINARY_PLACEHOLDERS } from "./binary_placeholders.ts";
 
 /** A field of exported records. Nothing depends on it being valid, so it is described, but not checked. */
 const lenient = <T>({ json }: Schema<T>) => optional<T>({ json, read: (value) => value as T });
@@ -195,13 +195,6 @@ function bytesOf(
   }
   if (value === undefined || value === null) return null;
   const text = typeof value === "string" ? value : printExact(value);
-  if (text.includes(BINARY_PLACEHOLDERS[name])) {
-    onWarning?.(
-      `the ${name} contains the placeholder "${
-        BINARY_PLACEHOLDERS[name]
-      }" as text; to change binary data, edit "${name}Base64"`,
-    );
-  }
   // Different keys would become one, and compaction would delete all but its last record.
   if (name === "key" && !text.isWellFormed()) {
     throw new InvalidValue("contains an unpaired surrogate").inside(name);

@@ -5,16 +5,8 @@ import { toBase64 } from "../../core/bytes/base64.ts";
 import { textOf } from "../../core/bytes/bytes.ts";
 import { decodedFields, type ReadableRecord } from "../../registry/reading/readable_records.ts";
 import type { RecordPart } from "../../schemas/wire_format.ts";
+import { BINARY_PLACEHOLDERS, containsPlaceholder } from "./binary_placeholders.ts";
 import type { KeyHasher } from "./key_hash.ts";
-
-/**
- * The fields `key` and `value` have these texts if the bytes are in base64. If they were missing, a filter such as
- * `jq '{key, value}'` would make them null, and turn the record into a tombstone.
- */
-export const BINARY_PLACEHOLDERS = {
-  key: "<binary: see keyBase64>",
-  value: "<binary: see valueBase64>",
-} as const;
 
 /** The partition that records are exported from. */
 export interface ExportedPartition extends TopicPartition {
@@ -65,6 +57,8 @@ function partFields(part: RecordPart, bytes: Uint8Array | null, show: ShowBytes)
   const fields = show(part, bytes) as Readonly<Record<string, unknown>>;
   const placeholder = BINARY_PLACEHOLDERS[part];
   if (fields[part] === undefined) return { [part]: placeholder, ...fields };
-  // A text that equals the placeholder needs its bytes too, or it could not be imported.
-  return fields[part] === placeholder ? { ...fields, [`${part}Base64`]: toBase64(bytes!) } : fields;
+  // A text that contains a placeholder can be imported only as base64.
+  return bytes && containsPlaceholder(bytes)
+    ? { [part]: placeholder, [`${part}Base64`]: toBase64(bytes) }
+    : fields;
 }

@@ -158,3 +158,33 @@ Deno.test("the records of kcat -J and rpk are accepted", async () => {
   const expected = cases.flatMap(([, line]) => Array(2).fill(`${ts}/${line}`));
   assert.deepEqual(await lines("consume others --exit --null - --format %T/%k/%v/%h"), expected);
 });
+
+Deno.test("an edited placeholder is refused, and a record that really has its text is copied", async () => {
+  const text = "eu-<binary: see keyBase64>";
+  const line = {
+    topic: "t",
+    partition: 0,
+    offset: 0,
+    timestamp: Date.now(),
+    key: "k",
+    value: "v",
+    headers: [],
+  };
+  const edits = [
+    { key: text },
+    { key: text, keyBase64: "/w==" },
+    { key: text, keySchema: { schema: '"string"' } },
+    { value: { keys: [text] } },
+  ];
+  for (const edit of edits) {
+    const record = { ...line, ...edit };
+    assert.match((await sluice("produce literal --format json", record)).stderr, /line 1: .*the placeholder/);
+    assert.equal((await post("literal", record)).status, 422);
+  }
+  await post("literal", { keyBase64: btoa(text), valueBase64: btoa(text) });
+  const [exported] = await lines("consume literal --exit --format json");
+  const [fromRest] = (await new Rest(shared.broker.httpUrl).done("GET", "/topics/literal/records")).records;
+  await sluice("produce literal --format json", JSON.parse(exported!));
+  await post("literal", fromRest);
+  assert.deepEqual(await lines("consume literal --exit --format %k%v"), Array(3).fill(text + text));
+});

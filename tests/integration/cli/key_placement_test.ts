@@ -597,9 +597,7 @@ Deno.test("the sample for an export includes the keys of a slow leader", async (
   assert.equal(keyHashOf(encodeUtf8("a"), home("librdkafka", "a", 3)), undefined);
 });
 
-Deno.test("an edit of a placeholder gets a warning, and one beside kcat's payload is refused", async () => {
-  const edited = asLines([{ key: "eu-<binary: see keyBase64>", value: "v" }]);
-  assert.match((await sluice("produce edits --format json", edited)).stderr, /key contains the placeholder/);
+Deno.test("an edit beside kcat's payload is refused", async () => {
   const body = { tstype: "create", payload: "old", value: "new" };
   assert.match(
     (await rest().refused(422, "POST", "/topics/edits/produce", { body })).detail,

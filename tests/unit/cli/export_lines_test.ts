@@ -2,8 +2,9 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { BINARY_PLACEHOLDERS } from "../../../src/admin/records/binary_placeholders.ts";
 import { keyHasher } from "../../../src/admin/records/key_hash.ts";
-import { BINARY_PLACEHOLDERS, recordFields } from "../../../src/admin/records/record_fields.ts";
+import { recordFields } from "../../../src/admin/records/record_fields.ts";
 import { ExportReader } from "../../../src/cli/shared/records/export_reader.ts";
 import { recordPrinter } from "../../../src/cli/shared/records/format.ts";
 import { jsonRecord } from "../../../src/cli/shared/records/json_record.ts";
@@ -15,7 +16,7 @@ import type { ReadableRecord } from "../../../src/registry/reading/readable_reco
 const text = fc.oneof(
   { arbitrary: fc.string({ unit: fc.constantFrom(...'ab<{ "\\/\n\té😀') }), weight: 10 },
   fc.string({ unit: fc.constantFrom(..."a\0\x1b\x7f\x9b\u2028\u202e\ufeff\ufffd") }),
-  fc.constantFrom(...Object.values(BINARY_PLACEHOLDERS)),
+  fc.constantFrom(...Object.values(BINARY_PLACEHOLDERS).flatMap((one) => [one, `a${one}b`])),
 );
 const bytes = fc.oneof({ arbitrary: text.map(encodeUtf8), weight: 8 }, fc.uint8Array(), fc.constant(null));
 const records = fc.record({

@@ -11,6 +11,7 @@ import {
   schemaDataOf,
 } from "../../../schemas/wire_format.ts";
 import { InvalidValue } from "../../schema.ts";
+import { placeholderIn } from "../binary_placeholders.ts";
 import {
   decodedField,
   fieldsOf,
@@ -75,7 +76,15 @@ export function draftOf(given: NewRecord, reading: Reading): Draft & { readonly 
 
 function partOf(given: NewRecord, part: RecordPart, drafting: Drafting): Draft[RecordPart] {
   const { reading, headers, onWarning } = drafting;
-  const { value, base64, decoded, choice } = fieldsOf(given, part);
+  const { value, base64, text, decoded, choice } = fieldsOf(given, part);
+  // Binary data has no stored text.
+  const placeholder = typeof text === "string" ? undefined : placeholderIn(value);
+  if (placeholder !== undefined) {
+    const field = decoded === undefined ? `${part}Base64` : decodedField(part);
+    throw new InvalidValue(
+      `contains "${placeholder}", the placeholder for binary data; put the new ${part} in "${field}" instead`,
+    ).inside(part);
+  }
   const schema = reading.schemas[part] ? "caller" : reading.hasRegistry ? choice : undefined;
   if (decoded !== undefined && (schema !== undefined || reading.hasRegistry)) {
     return decodedPart(given, part, { ...drafting, schema });

@@ -3,7 +3,12 @@
  * that of `recordFields`, which handles all other records.
  */
 
-import { BINARY_PLACEHOLDERS, type ExportedPartition } from "../../../admin/records/record_fields.ts";
+import {
+  containsPlaceholder,
+  isPlaceholderAt,
+  LESS_THAN,
+} from "../../../admin/records/binary_placeholders.ts";
+import type { ExportedPartition } from "../../../admin/records/record_fields.ts";
 import { type ByteWriter, encodeUtf8, textOf } from "../../../core/bytes/bytes.ts";
 import { visible } from "../../../core/text/visible.ts";
 import type { ReadableRecord } from "../../../registry/reading/readable_records.ts";
@@ -11,8 +16,6 @@ import { RecordCursor } from "../../../records/record.ts";
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
-const LESS_THAN = 0x3c;
-const PLACEHOLDERS: readonly string[] = Object.values(BINARY_PLACEHOLDERS);
 
 const quoted = (text: string) => visible(JSON.stringify(text));
 
@@ -78,23 +81,21 @@ function writeText(output: ByteWriter, bytes: Uint8Array | null): boolean {
   if (bytes === null) writeAscii(output, "null");
   else if (!writePrintable(output, bytes, 0, bytes.length)) {
     const text = textOf(bytes);
-    if (text === null || PLACEHOLDERS.includes(text)) return false;
+    if (text === null || containsPlaceholder(bytes)) return false;
     output.writeRaw(encodeUtf8(quoted(text)));
   }
   return true;
 }
 
-/** Writes a JSON string if all bytes are printable ASCII, and otherwise returns false. */
+/** Writes a JSON string if all bytes are printable ASCII without a placeholder, and otherwise returns false. */
 function writePrintable(output: ByteWriter, bytes: Uint8Array, start: number, end: number): boolean {
-  // The text may be a placeholder.
-  if (bytes[start] === LESS_THAN) return false;
   output.ensure(2 * (end - start) + 2);
   const { buffer } = output;
   let to = output.position;
   buffer[to++] = QUOTE;
   for (let at = start; at < end; at++) {
     const byte = bytes[at]!;
-    if (byte < 0x20 || byte > 0x7e) return false;
+    if (byte < 0x20 || byte > 0x7e || (byte === LESS_THAN && isPlaceholderAt(bytes, at))) return false;
     if (byte === QUOTE || byte === BACKSLASH) buffer[to++] = BACKSLASH;
     buffer[to++] = byte;
   }

@@ -4,6 +4,7 @@
  */
 
 import { isUtf8 } from "node:buffer";
+import { isPlaceholderAt, LESS_THAN } from "../../../admin/records/binary_placeholders.ts";
 import type { InputRecord } from "../../../admin/records/originals.ts";
 import { PARTITIONER_NAMES } from "../../../client/partitioner.ts";
 import { decodeUtf8, encodeUtf8 } from "../../../core/bytes/utf8.ts";
@@ -26,7 +27,6 @@ const TOKENS = {
   nextHeader: encodeUtf8(',{"key":'),
   keyHash: encodeUtf8(',"keyHash":{"name":'),
   null: encodeUtf8("null"),
-  placeholder: encodeUtf8('"<binary'),
   listEnd: encodeUtf8("]"),
   objectEnd: encodeUtf8("}"),
 };
@@ -118,7 +118,6 @@ export class ExportReader {
   #bytes(name: Uint8Array): Uint8Array | null {
     this.#expect(name);
     if (this.#skip(TOKENS.null)) return null;
-    if (this.#skip(TOKENS.placeholder)) this.#isRecognized = false;
     const from = this.#unescape();
     return this.#chunk.subarray(from, this.#used);
   }
@@ -144,7 +143,7 @@ export class ExportReader {
         this.#used = to;
         return from;
       }
-      if (byte < 0x20) break;
+      if (byte < 0x20 || (byte === LESS_THAN && isPlaceholderAt(line, at))) break;
       if (byte === BACKSLASH) byte = UNESCAPED[line[++at] ?? 0]!;
       if (byte === 0) break;
       allBits |= byte;
