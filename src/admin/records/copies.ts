@@ -10,6 +10,7 @@ import { checkWriter, type Unwritten, type Writer } from "../../registry/fence/r
 import type { Outcome } from "../../registry/fence/cheap_work.ts";
 import { type ItemTask, outcomesOf } from "../../registry/fence/record_jobs.ts";
 import { MAX_JSON_BYTES, SchemaError } from "../../schemas/schema.ts";
+import { InvalidValue } from "../schema.ts";
 import { isSameJson, keptNumber, unrounded } from "./same_json.ts";
 
 /** The stored form of a key or value. */
@@ -34,6 +35,8 @@ export interface Comparison extends Unwritten {
   isUnchanged: boolean;
   /** How the stored copy differs from what its sender may expect. Each text continues "the value". */
   readonly warnings: string[];
+  /** Why the copy must not be stored. */
+  refusal?: InvalidValue;
 }
 
 type Compared = Copy & Comparison & { json: string; writer: Writer };
@@ -55,7 +58,12 @@ export async function compareCopies<Part extends Copy>(
       (isExact ? printExact(original) === sent : isSameJson(stored, sent));
     decoded.push(copy);
     if (isExact) return;
-    copy.json = printExact(unrounded(original, parseGiven(sent)));
+    try {
+      copy.json = printExact(unrounded(original, parseGiven(sent)));
+    } catch (error) {
+      if (!(error instanceof InvalidValue)) throw error;
+      copy.refusal = error;
+    }
     const kept = keptNumber(copy.isUnchanged ? stored : copy.json, sent);
     if (kept !== null) copy.warnings.push(`${kept}; to change it, send the JSON without the original bytes`);
   });

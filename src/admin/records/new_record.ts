@@ -175,9 +175,15 @@ export function partBytes(given: NewRecord, part: RecordPart, onWarning?: OnWarn
   if (base64 === undefined && value === undefined && part === "value") {
     throw new InvalidValue("is missing; expected value or valueBase64").inside(part);
   }
-  const kept = onWarning && text !== undefined && base64 === undefined ? keptInText(text, value) : null;
+  let stored: typeof value;
+  try {
+    stored = base64 === undefined ? unlessEdited(text, value) : value;
+  } catch (error) {
+    throw error instanceof InvalidValue ? error.inside(part) : error;
+  }
+  const kept = onWarning && stored !== value ? keptInText(text, value) : null;
   if (kept !== null) onWarning!(`the ${part} ${kept}; to change it, remove ${part}Text`);
-  return bytesOf(part, { value: unlessEdited(text, value), base64 }, onWarning);
+  return bytesOf(part, { value: stored, base64 }, onWarning);
 }
 
 function bytesOf(

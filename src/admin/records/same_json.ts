@@ -12,6 +12,7 @@ import {
 } from "../../core/text/exact_json.ts";
 import { PLAIN_TYPES, readPlain } from "../../registry/reading/plain_types.ts";
 import { printTree } from "../../schemas/json/text.ts";
+import { InvalidValue } from "../schema.ts";
 
 /**
  * Returns the stored text that came with a parsed key or value, if `value` still means the same. Otherwise returns
@@ -59,25 +60,49 @@ export function keptInText(text: unknown, value: unknown): string | null {
   return keptNumber(stored === text ? text as string : printExact(stored), printExact(value));
 }
 
-/** Returns `sent` with each number as `original` has it at the same place, if the two differ only by rounding. */
+/**
+ * Returns `sent` with each number as `original` has it at the same place, if the two differ only by rounding. Throws
+ * `InvalidValue` for a rounded number that may have moved, because its digits are then unknown.
+ */
 export function unrounded(original: unknown, sent: unknown): unknown {
-  if (Array.isArray(original) && Array.isArray(sent)) {
-    return sent.map((one, at) => unrounded(original[at], one));
-  }
-  if (isFields(original) && isFields(sent)) {
-    // The position tells apart the members that have the same name.
-    const before = membersOf(original);
-    return objectOf(
-      membersOf(sent).map((
-        [name, one],
-        at,
-      ) => [name, unrounded(before[at]?.[0] === name ? before[at][1] : original[name], one)]),
+  const byDouble = Map.groupBy(numbersIn(printExact(original)), Number);
+  const storedDigits = new Map(
+    [...byDouble].map(([double, texts]) => [double, new Set(texts.map(digitsOf))]),
+  );
+
+  /** `isInEditedList` is undefined outside of lists. */
+  function restored(before: unknown, after: unknown, isInEditedList?: boolean): unknown {
+    if (Array.isArray(after)) {
+      const items = Array.isArray(before) ? before : [];
+      const isEdited = isInEditedList ?? !isSameJson(printExact(items), printExact(after));
+      return after.map((one, at) => restored(items[at], one, isEdited));
+    }
+    if (isFields(after)) {
+      const fields = isFields(before) ? before : {};
+      // The position tells apart the members that have the same name.
+      const members = membersOf(fields);
+      return objectOf(
+        membersOf(after).map(([name, one], at) => {
+          const member = members[at]?.[0] === name ? members[at][1] : fields[name];
+          return [name, restored(member, one, isInEditedList)];
+        }),
+      );
+    }
+    const number = plainNumber(after);
+    if (typeof number !== "number") return after;
+    const text = printExact(after);
+    if (!isDouble(text)) return after;
+    const digits = storedDigits.get(number);
+    const isAmbiguous = isInEditedList && digits !== undefined && digits.size > 1;
+    if (number === plainNumber(before) && !isAmbiguous) return before;
+    if (digits === undefined || digits.has(digitsOf(text))) return after;
+    const [stored] = byDouble.get(number)!;
+    throw new InvalidValue(
+      `has ${text}, which may be the stored number ${stored} after rounding; edit with a tool that keeps all ` +
+        "digits, such as jq 1.7, or send the JSON without the original bytes",
     );
   }
-  const number = plainNumber(sent);
-  return typeof number === "number" && number === plainNumber(original) && isDouble(printExact(sent))
-    ? original
-    : sent;
+  return restored(original, sent);
 }
 
 /** Ignores the order of fields and the rounding of numbers to doubles, because many JSON libraries change both. */

@@ -188,3 +188,24 @@ Deno.test("an edited placeholder is refused, and a record that really has its te
   await post("literal", fromRest);
   assert.deepEqual(await lines("consume literal --exit --format %k%v"), Array(3).fill(text + text));
 });
+
+Deno.test("rounded numbers get their digits back, or are refused if they may have moved", async () => {
+  const ids = "1790000000123456789,1790000000123456790";
+  const valueSchema = { schema: '{"type":"map","values":{"type":"array","items":"long"}}' };
+  await post("rounded", { value: `{"ids":[${ids}]}`, valueSchema });
+  const record = JSON.parse((await lines("consume rounded --exit --format json"))[0]!);
+  const rounded = record.decodedValue.ids;
+  for (const decodedValue of [{ ids: rounded.slice(1) }, { renamed: rounded }]) {
+    const edits = [{ ...record, decodedValue }, { value: decodedValue, valueText: `{"ids":[${ids}]}` }];
+    for (const edit of edits) {
+      assert.match((await sluice("produce rounded --format json", edit)).stderr, /line 1: .*after rounding/);
+      assert.equal((await post("rounded", edit)).status, 422);
+    }
+  }
+  assert.equal((await post("rounded", { ...record, value: "{broken" })).status, 422);
+  await post("rounded", { ...record, value: JSON.stringify({ ids: rounded, more: [1] }) });
+  assert.deepEqual(await lines("consume rounded --exit"), [
+    `{"ids":[${ids}]}`,
+    `{"ids":[${ids}],"more":[1]}`,
+  ]);
+});

@@ -1,5 +1,6 @@
 /** The second step from a JSON record to bytes, for commands and REST: encodes keys and values with their schemas. */
 
+import { parseGiven, printExact } from "../../../core/text/exact_json.ts";
 import type { FencedSchema } from "../../../registry/fence/fenced_schema.ts";
 import { encoded, whyNotEncoded, type Writer } from "../../../registry/fence/record_encoder.ts";
 import { SchemaError } from "../../../schemas/schema.ts";
@@ -147,13 +148,17 @@ class PartEncoder {
   async #encode(jobs: readonly Job[]): Promise<Job[]> {
     const party = `writing ${this.#encoding.topic}`;
     const compared = await compareCopies(jobs, party);
-    for (const { index, given, writer, isUnchanged, warnings } of compared) {
+    for (const { index, given, writer, isUnchanged, warnings, refusal } of compared) {
+      if (refusal) {
+        this.#set(index, refusal.inside(this.#part));
+        continue;
+      }
       for (const text of warnings) this.#warn(index, `the ${this.#part} ${text}`);
       if (!isUnchanged) continue;
       if (given.schema !== "caller" && given.fallback instanceof Uint8Array) this.#set(index, given.fallback);
       else this.#setEncoded(index, withId(writer.id!, given.original!.data));
     }
-    const changed = compared.filter(({ isUnchanged }) => !isUnchanged);
+    const changed = compared.filter(({ isUnchanged, refusal }) => !isUnchanged && !refusal);
     const retries: Job[] = [];
     let done = 0;
     for await (const some of encoded(changed, party)) {
@@ -161,8 +166,9 @@ class PartEncoder {
         const job = changed[done++]!;
         const { otherwise } = job.given;
         if (!(result instanceof SchemaError)) this.#setEncoded(job.index, result);
-        else if (otherwise !== null && otherwise !== job.json && !(result instanceof LimitError)) {
-          retries.push({ ...job, json: otherwise, original: null });
+        else if (otherwise !== null && !(result instanceof LimitError)) {
+          const given = new JsonPart(otherwise, { ...job.given, otherwise: null });
+          retries.push({ ...job, given, json: otherwise, original: isJson(otherwise) ? job.original : null });
         } else {
           this.#set(job.index, this.#mismatch(job, result));
           if (this.#encoding.stopsAtError) return [];
@@ -196,6 +202,7 @@ class PartEncoder {
   }
 
   #warn(index: number, text: string): void {
+    if (this.#draftAt(index).warnings?.includes(text)) return;
     this.#results[index] = withWarning(this.#draftAt(index), text);
   }
 
@@ -210,6 +217,16 @@ class PartEncoder {
     const draft = this.#draftAt(index);
     const headers = draft.headers?.filter(({ key }) => key !== SCHEMA_HEADERS[this.#part]) ?? [];
     this.#results[index] = { ...draft, headers, [this.#part]: bytes };
+  }
+}
+
+function isJson(text: string): boolean {
+  try {
+    printExact(parseGiven(text));
+    return true;
+  } catch (error) {
+    if (error instanceof SyntaxError || error instanceof RangeError) return false;
+    throw error;
   }
 }
 
