@@ -209,3 +209,18 @@ Deno.test("rounded numbers get their digits back, or are refused if they may hav
     `{"ids":[${ids}],"more":[1]}`,
   ]);
 });
+
+Deno.test("an edit never turns a Protobuf message into the first of its file", async () => {
+  const schema = `${schemas.PROTOBUF} message Refund { int32 total = 1; }`;
+  await post("refunds", {
+    value: { total: 1 },
+    valueSchema: { type: "PROTOBUF", schema, message: "Refund" },
+  });
+  const record = JSON.parse((await lines("consume refunds --exit --format json"))[0]!);
+  const replaced = { ...record, value: { total: 2 } };
+  assert.match((await sluice("produce refunds --format json", replaced)).stderr, /edit "decodedValue"/);
+  assert.equal((await post("refunds", replaced)).status, 422);
+  await sluice("produce refunds --format json", { ...record, decodedValue: { total: 2 } });
+  const stored = await lines("consume refunds --exit --no-decode --format %v{hex}");
+  assert.deepEqual(stored.map((hex) => hex.slice(10)), ["02020801", "02020802"]);
+});

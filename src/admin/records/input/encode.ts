@@ -87,8 +87,10 @@ class PartEncoder {
       const writer = schema === "caller"
         ? writers!.get(part)!
         : await this.#encoding.writerOf(schema === "topic" ? ofTopic : schema, part);
-      if (!(writer instanceof Error)) jobs.push(await this.#jobOf({ index, given }, writer));
-      else if (schema === "topic") {
+      if (!(writer instanceof Error)) {
+        if (await hasLostMessage(given, writer)) this.#set(index, lostMessage(part));
+        else jobs.push(await this.#jobOf({ index, given }, writer));
+      } else if (schema === "topic") {
         this.#warn(index, unusedDecoded(part, names));
         this.#set(index, fallback!);
       } else if (choosesOriginal(given) && fallback !== null && !choiceOf(given)!.required) {
@@ -218,6 +220,17 @@ class PartEncoder {
     const headers = draft.headers?.filter(({ key }) => key !== SCHEMA_HEADERS[this.#part]) ?? [];
     this.#results[index] = { ...draft, headers, [this.#part]: bytes };
   }
+}
+
+/** Whether an edit has replaced the exported bytes, and only they could tell which Protobuf message to write. */
+async function hasLostMessage({ schema, original }: JsonPart, writer: Writer): Promise<boolean> {
+  return schema === "topic" && original === null && (await writer.schema.facts()).hasSeveralMessages === true;
+}
+
+function lostMessage(part: RecordPart): InvalidValue {
+  return new InvalidValue(
+    `replaces the bytes that name its Protobuf message; edit "${decodedField(part)}" instead`,
+  ).inside(part);
 }
 
 function isJson(text: string): boolean {
