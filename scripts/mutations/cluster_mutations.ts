@@ -430,7 +430,7 @@ const gossip: readonly Mutation[] = [
     exactly: ["pause"],
     seconds: 20,
     in: "defend",
-    find: "circle.incarnation = incarnation + 1;",
+    find: "state.incarnation = incarnation + 1;",
     replace: "",
   },
   {

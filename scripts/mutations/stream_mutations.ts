@@ -59,7 +59,7 @@ const results: readonly Mutation[] = [
   },
   {
     name: "programs: do not wait for a topic whose records are not fetched yet",
-    in: "Lane.allows",
+    in: "InputQueue.allows",
     find: "if (this.input.isHeadFirst)",
     replace: "if (this.input.isHeadFirst || this.plan.upstream.length === 0)",
   },

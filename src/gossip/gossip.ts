@@ -17,7 +17,7 @@
 
 import { assert } from "../core/assert.ts";
 import type { NodeId } from "../core/ids.ts";
-import { Circle } from "./circle.ts";
+import { GossipState } from "./gossip_state.ts";
 import type { GossipMessage } from "./messages.ts";
 import { greet, handleMessage, pingNext, pingSuspects, pursue } from "./probing.ts";
 import { deathMs, declareDead, heardOf, learn } from "./suspicion.ts";
@@ -33,34 +33,34 @@ const MAX_PROBES = 64;
 const SIGNS_OF_LIFE = 15;
 
 export class Gossip {
-  readonly #circle: Circle;
+  readonly #state: GossipState;
   #deadlineMs = Infinity;
 
   constructor(config: GossipConfig) {
-    this.#circle = new Circle(config);
+    this.#state = new GossipState(config);
   }
 
   /** Handles one event. `nowMs` is monotonic. */
   step(event: GossipEvent, nowMs: number): GossipEffects {
-    const circle = this.#circle;
-    assert(nowMs >= circle.nowMs, () => `time never moves back: ${nowMs} after ${circle.nowMs}`);
-    circle.nowMs = nowMs;
-    circle.effects = [];
+    const state = this.#state;
+    assert(nowMs >= state.nowMs, () => `time never moves back: ${nowMs} after ${state.nowMs}`);
+    state.nowMs = nowMs;
+    state.effects = [];
     this.#forgive(nowMs - this.#deadlineMs);
     if (event.type === "members") this.#setMembers(event.ids, event.deciders);
     else if (event.type === "message") this.#receive(event.message);
-    else if (event.type === "stalled") circle.incarnation += SIGNS_OF_LIFE + 1;
-    pursue(circle);
-    for (const member of circle.members) if (nowMs >= deathMs(circle, member)) declareDead(circle, member);
-    pingSuspects(circle);
-    greet(circle);
-    pingNext(circle);
+    else if (event.type === "stalled") state.incarnation += SIGNS_OF_LIFE + 1;
+    pursue(state);
+    for (const member of state.members) if (nowMs >= deathMs(state, member)) declareDead(state, member);
+    pingSuspects(state);
+    greet(state);
+    pingNext(state);
     this.#deadlineMs = this.#nextDeadlineMs();
-    return { effects: circle.effects, nextDeadlineMs: this.#deadlineMs };
+    return { effects: state.effects, nextDeadlineMs: this.#deadlineMs };
   }
 
   get incarnation(): number {
-    return this.#circle.incarnation;
+    return this.#state.incarnation;
   }
 
   /**
@@ -68,7 +68,7 @@ export class Gossip {
    * that has arisen since the one before. They are valid for the current {@link incarnation}.
    */
   signsOfLife(to: NodeId): GossipMessage[] {
-    const { incarnation, config: { localId: from } } = this.#circle;
+    const { incarnation, config: { localId: from } } = this.#state;
     const message = { kind: "news", from, to, number: 0, about: to, news: [] } as const;
     return Array.from(
       { length: SIGNS_OF_LIFE },
@@ -78,7 +78,7 @@ export class Gossip {
 
   /** The state of a node; null if it is not a member, or has never responded to this node. */
   standingOf(id: NodeId): Standing | null {
-    const member = this.#circle.members.get(id);
+    const member = this.#state.members.get(id);
     return member === undefined || (!member.hasAnswered && member.standing === "alive")
       ? null
       : member.standing;
@@ -87,7 +87,7 @@ export class Gossip {
   /** The number of members in each state. `unheard` counts the members that have never responded to this node. */
   get counts() {
     const counts = { alive: 0, suspect: 0, dead: 0, unheard: 0 };
-    for (const { id } of this.#circle.members) counts[this.standingOf(id) ?? "unheard"]++;
+    for (const { id } of this.#state.members) counts[this.standingOf(id) ?? "unheard"]++;
     return counts;
   }
 
@@ -97,49 +97,49 @@ export class Gossip {
    */
   #forgive(lateMs: number): void {
     if (lateMs < MAX_STEP_DELAY_MS) return;
-    const { probes, members } = this.#circle;
+    const { probes, members } = this.#state;
     for (const probe of probes.values()) probe.deadlineMs += lateMs;
     for (const member of members) member.suspectedMs += lateMs;
-    this.#circle.onSlow();
+    this.#state.onSlow();
   }
 
   #setMembers(ids: readonly NodeId[], deciders: readonly NodeId[]): void {
-    const { members, rumours, probes, config, nowMs } = this.#circle;
-    this.#circle.deciders = deciders;
+    const { members, rumours, probes, config, nowMs } = this.#state;
+    this.#state.deciders = deciders;
     for (const id of members.replace(ids.filter((one) => one !== config.localId))) {
       rumours.forget(id);
       for (const [number, { target }] of probes) if (target === id) probes.delete(number);
     }
-    if (members.size === 0) this.#circle.nextPingMs = Infinity;
-    else if (this.#circle.nextPingMs === Infinity) {
-      this.#circle.nextPingMs = nowMs + config.random(config.pingIntervalMs);
+    if (members.size === 0) this.#state.nextPingMs = Infinity;
+    else if (this.#state.nextPingMs === Infinity) {
+      this.#state.nextPingMs = nowMs + config.random(config.pingIntervalMs);
     }
   }
 
   /** Ignores messages from unknown nodes, and messages for another node that used this address before. */
   #receive(message: GossipMessage): void {
-    const circle = this.#circle;
-    const sender = circle.members.get(message.from);
-    if (message.to !== circle.config.localId || sender === undefined) return;
-    heardOf(circle, message.from, message.incarnation);
-    for (const news of message.news) learn(circle, news);
-    if (message.kind === "ask" && circle.probes.size >= MAX_PROBES) return;
-    handleMessage(circle, message);
+    const state = this.#state;
+    const sender = state.members.get(message.from);
+    if (message.to !== state.config.localId || sender === undefined) return;
+    heardOf(state, message.from, message.incarnation);
+    for (const news of message.news) learn(state, news);
+    if (message.kind === "ask" && state.probes.size >= MAX_PROBES) return;
+    handleMessage(state, message);
     // If the sender has never answered a ping from this node, schedules a new first ping. The sender is clearly
     // running, so the earlier ping may have been lost.
     if (!sender.hasAnswered) sender.isGreeted = false;
   }
 
   #nextDeadlineMs(): number {
-    const circle = this.#circle;
-    let deadlineMs = circle.nextPingMs;
-    for (const probe of circle.probes.values()) deadlineMs = Math.min(deadlineMs, probe.deadlineMs);
-    for (const member of circle.members) deadlineMs = Math.min(deadlineMs, deathMs(circle, member));
+    const state = this.#state;
+    let deadlineMs = state.nextPingMs;
+    for (const probe of state.probes.values()) deadlineMs = Math.min(deadlineMs, probe.deadlineMs);
+    for (const member of state.members) deadlineMs = Math.min(deadlineMs, deathMs(state, member));
     // Never returns a time in the past. Otherwise the next step would seem to run late, and this node would wrongly
     // conclude that its process was paused.
     //
     // A deadline can be in the past after a node has died. With fewer live nodes, fewer confirmations are needed to
     // declare the next suspect dead, so its deadline becomes earlier.
-    return Math.max(circle.nowMs, deadlineMs);
+    return Math.max(state.nowMs, deadlineMs);
   }
 }

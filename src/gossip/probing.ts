@@ -4,7 +4,7 @@
  */
 
 import type { NodeId } from "../core/ids.ts";
-import type { Circle } from "./circle.ts";
+import type { GossipState } from "./gossip_state.ts";
 import type { GossipMessage } from "./messages.ts";
 import { suspect } from "./suspicion.ts";
 
@@ -39,10 +39,10 @@ export interface Probe {
   readonly witnesses: Set<NodeId>;
 }
 
-function ping(circle: Circle, target: NodeId, asker: Probe["asker"]): void {
-  const number = circle.newNumber();
-  const deadlineMs = circle.nowMs + circle.config.pingTimeoutMs * (asker === null ? circle.timeoutFactor : 1);
-  circle.probes.set(number, {
+function ping(state: GossipState, target: NodeId, asker: Probe["asker"]): void {
+  const number = state.newNumber();
+  const deadlineMs = state.nowMs + state.config.pingTimeoutMs * (asker === null ? state.timeoutFactor : 1);
+  state.probes.set(number, {
     target,
     asker,
     deadlineMs,
@@ -50,11 +50,11 @@ function ping(circle: Circle, target: NodeId, asker: Probe["asker"]): void {
     helperCount: 0,
     witnesses: new Set(),
   });
-  circle.send("ping", target, target, number);
+  state.send("ping", target, target, number);
 }
 
-function isPinged(circle: Circle, id: NodeId): boolean {
-  for (const { target, asker } of circle.probes.values()) if (target === id && asker === null) return true;
+function isPinged(state: GossipState, id: NodeId): boolean {
+  for (const { target, asker } of state.probes.values()) if (target === id && asker === null) return true;
   return false;
 }
 
@@ -64,90 +64,90 @@ function isPinged(circle: Circle, id: NodeId): boolean {
  * A member can be suspected of failure only after its first response. Without this early ping, a member that freezes
  * soon after its start would never be suspected.
  */
-export function greet(circle: Circle): void {
-  for (const member of circle.members) {
+export function greet(state: GossipState): void {
+  for (const member of state.members) {
     if (member.isGreeted) continue;
-    if (circle.probes.size >= MAX_FIRST_PINGS) return;
+    if (state.probes.size >= MAX_FIRST_PINGS) return;
     member.isGreeted = true;
-    if (!isPinged(circle, member.id)) ping(circle, member.id, null);
+    if (!isPinged(state, member.id)) ping(state, member.id, null);
   }
 }
 
 /** Pings the next member when it is time. */
-export function pingNext(circle: Circle): void {
-  const { nowMs, config, members } = circle;
-  if (nowMs < circle.nextPingMs) return;
-  circle.nextPingMs = Math.max(circle.nextPingMs + config.pingIntervalMs, nowMs + config.pingIntervalMs / 2);
+export function pingNext(state: GossipState): void {
+  const { nowMs, config, members } = state;
+  if (nowMs < state.nextPingMs) return;
+  state.nextPingMs = Math.max(state.nextPingMs + config.pingIntervalMs, nowMs + config.pingIntervalMs / 2);
   const member = members.next();
-  if (member !== undefined && !isPinged(circle, member.id)) ping(circle, member.id, null);
+  if (member !== undefined && !isPinged(state, member.id)) ping(state, member.id, null);
 }
 
 /** Handles the timeouts of pings. */
-export function pursue(circle: Circle): void {
-  for (const [number, probe] of circle.probes) {
-    if (circle.nowMs < probe.deadlineMs) continue;
+export function pursue(state: GossipState): void {
+  for (const [number, probe] of state.probes) {
+    if (state.nowMs < probe.deadlineMs) continue;
     if (probe.asker !== null) {
       // Another node asked for this ping, so the timeout is reported to that node. This is done even if the target has
       // never responded to this node, because the other node knows that the target was reachable before.
-      circle.probes.delete(number);
-      circle.send("silence", probe.asker.id, probe.target, probe.asker.number);
+      state.probes.delete(number);
+      state.send("silence", probe.asker.id, probe.target, probe.asker.number);
     } else if (probe.isIndirect) {
-      circle.probes.delete(number);
-      conclude(circle, probe);
-    } else askHelpers(circle, number, probe);
+      state.probes.delete(number);
+      conclude(state, probe);
+    } else askHelpers(state, number, probe);
   }
 }
 
-function askHelpers(circle: Circle, number: number, probe: Probe): void {
-  const { members, nowMs, config, timeoutFactor } = circle;
+function askHelpers(state: GossipState, number: number, probe: Probe): void {
+  const { members, nowMs, config, timeoutFactor } = state;
   probe.isIndirect = true;
   probe.deadlineMs = nowMs + config.pingTimeoutMs * HELPER_TIMEOUT_FACTOR * timeoutFactor;
   // Pings again, because the first datagram may have been lost.
-  circle.send("ping", probe.target, probe.target, number);
+  state.send("ping", probe.target, probe.target, number);
   if (members.get(probe.target)?.hasAnswered !== true) return;
   const helpers = members.helpers(probe.target, HELPERS);
   probe.helperCount = helpers.length;
-  for (const { id } of helpers) circle.send("ask", id, probe.target, number);
+  for (const { id } of helpers) state.send("ask", id, probe.target, number);
 }
 
 /** Marks a node as suspected after neither this node nor its helpers got a response from it. */
-function conclude(circle: Circle, { target, helperCount, witnesses }: Probe): void {
-  const member = circle.members.get(target);
+function conclude(state: GossipState, { target, helperCount, witnesses }: Probe): void {
+  const member = state.members.get(target);
   if (member === undefined || !member.hasAnswered || member.standing === "dead") return;
   // Other nodes were asked to ping the target, and they must respond even if their ping fails. If none has responded,
   // this node's own network may be the problem.
-  if (helperCount > 0 && witnesses.size === 0) circle.onSlow();
-  suspect(circle, member, [circle.config.localId, ...witnesses]);
+  if (helperCount > 0 && witnesses.size === 0) state.onSlow();
+  suspect(state, member, [state.config.localId, ...witnesses]);
 }
 
 /**
  * Keeps pinging the nodes that are suspected of failure. A quorum voter (listed in `deciders`) pings any suspected
  * node. Other nodes ping a suspected node only if they have failed to reach it themselves.
  */
-export function pingSuspects(circle: Circle): void {
-  const { config: { localId }, deciders } = circle;
+export function pingSuspects(state: GossipState): void {
+  const { config: { localId }, deciders } = state;
   const isDecider = deciders.includes(localId);
   let pursued = 0;
-  for (const member of circle.members) {
+  for (const member of state.members) {
     const { standing, hasAnswered, witnesses } = member;
     if (standing !== "suspect" || !hasAnswered || !(isDecider || witnesses.has(localId))) continue;
     if (++pursued > MAX_PINGED_SUSPECTS) return;
-    if (!isPinged(circle, member.id)) ping(circle, member.id, null);
+    if (!isPinged(state, member.id)) ping(state, member.id, null);
   }
 }
 
 /** Handles a gossip message: a ping, a request to ping another node for the sender, or a response to either. */
-export function handleMessage(circle: Circle, { kind, from, about, number }: GossipMessage): void {
+export function handleMessage(state: GossipState, { kind, from, about, number }: GossipMessage): void {
   switch (kind) {
     case "ping":
-      return circle.send("answer", from, circle.config.localId, number);
+      return state.send("answer", from, state.config.localId, number);
     case "ask":
-      if (circle.members.get(about) !== undefined) ping(circle, about, { id: from, number });
+      if (state.members.get(about) !== undefined) ping(state, about, { id: from, number });
       return;
     case "answer":
-      return handleAnswer(circle, from, about, number);
+      return handleAnswer(state, from, about, number);
     case "silence": {
-      const probe = circle.probes.get(number);
+      const probe = state.probes.get(number);
       if (probe?.target === about && probe.asker === null) probe.witnesses.add(from);
       return;
     }
@@ -156,11 +156,11 @@ export function handleMessage(circle: Circle, { kind, from, about, number }: Gos
   }
 }
 
-function handleAnswer(circle: Circle, from: NodeId, about: NodeId, number: number): void {
-  const probe = circle.probes.get(number);
+function handleAnswer(state: GossipState, from: NodeId, about: NodeId, number: number): void {
+  const probe = state.probes.get(number);
   if (probe?.target !== about) return;
-  circle.probes.delete(number);
-  if (from === about) circle.members.get(from)!.hasAnswered = true;
-  if (probe.asker !== null) circle.send("answer", probe.asker.id, about, probe.asker.number);
-  else circle.onPrompt();
+  state.probes.delete(number);
+  if (from === about) state.members.get(from)!.hasAnswered = true;
+  if (probe.asker !== null) state.send("answer", probe.asker.id, about, probe.asker.number);
+  else state.onPrompt();
 }

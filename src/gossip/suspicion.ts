@@ -4,34 +4,34 @@
  */
 
 import type { NodeId } from "../core/ids.ts";
-import type { Circle } from "./circle.ts";
+import type { GossipState } from "./gossip_state.ts";
 import { type Member, newsOf } from "./members.ts";
 import { MAX_WITNESSES } from "./messages.ts";
 import type { News, Standing } from "./types.ts";
 
-function become(circle: Circle, member: Member, standing: Standing): void {
+function become(state: GossipState, member: Member, standing: Standing): void {
   const isNew = member.standing !== standing;
   member.standing = standing;
   if (standing === "suspect") {
-    if (isNew) member.suspectedMs = circle.nowMs;
+    if (isNew) member.suspectedMs = state.nowMs;
   } else {
     member.suspectedMs = Infinity;
     member.witnesses.clear();
   }
-  circle.rumours.add(newsOf(member));
-  if (isNew) circle.effects.push({ type: "standing", id: member.id, standing });
+  state.rumours.add(newsOf(member));
+  if (isNew) state.effects.push({ type: "standing", id: member.id, standing });
 }
 
 /**
  * Marks a member as suspected to be dead. It has responded neither to this node nor to the other nodes that were asked
  * to probe it.
  */
-export function suspect(circle: Circle, member: Member, witnesses: Iterable<NodeId>): void {
+export function suspect(state: GossipState, member: Member, witnesses: Iterable<NodeId>): void {
   if (member.standing === "dead") return;
   const isNew = addWitnesses(member, witnesses) || member.standing === "alive";
   if (!isNew) return;
-  become(circle, member, "suspect");
-  circle.tellDeciders(member.id);
+  become(state, member, "suspect");
+  state.tellDeciders(member.id);
 }
 
 function addWitnesses(member: Member, witnesses: Iterable<NodeId>): boolean {
@@ -46,28 +46,28 @@ function addWitnesses(member: Member, witnesses: Iterable<NodeId>): boolean {
  * Marks a node as alive if `incarnation` is higher than its last known incarnation number. A suspected node raises this
  * number to show that it is alive (SWIM).
  */
-export function heardOf(circle: Circle, id: NodeId, incarnation: number): void {
-  const member = circle.members.get(id);
+export function heardOf(state: GossipState, id: NodeId, incarnation: number): void {
+  const member = state.members.get(id);
   if (member === undefined || incarnation <= member.incarnation) return;
   member.incarnation = incarnation;
-  become(circle, member, "alive");
+  become(state, member, "alive");
 }
 
 /** Applies a membership update from another node (SWIM section 4.2). */
-export function learn(circle: Circle, news: News): void {
-  if (news.id === circle.config.localId) return defend(circle, news);
-  const member = circle.members.get(news.id);
+export function learn(state: GossipState, news: News): void {
+  if (news.id === state.config.localId) return defend(state, news);
+  const member = state.members.get(news.id);
   if (member === undefined || news.incarnation < member.incarnation) return;
-  if (news.standing === "alive") return heardOf(circle, news.id, news.incarnation);
+  if (news.standing === "alive") return heardOf(state, news.id, news.incarnation);
   if (news.incarnation > member.incarnation) {
     member.incarnation = news.incarnation;
     member.witnesses.clear();
     // The member has refuted the suspicion that this node knew, so this is a new one.
-    if (member.standing === "suspect") member.suspectedMs = circle.nowMs;
+    if (member.standing === "suspect") member.suspectedMs = state.nowMs;
   } else if (member.standing === "dead") return;
-  if (news.standing === "dead") return become(circle, member, "dead");
+  if (news.standing === "dead") return become(state, member, "dead");
   const hasMore = addWitnesses(member, news.witnesses);
-  if (hasMore || member.standing !== "suspect") become(circle, member, "suspect");
+  if (hasMore || member.standing !== "suspect") become(state, member, "suspect");
 }
 
 /**
@@ -76,27 +76,27 @@ export function learn(circle: Circle, news: News): void {
  * The local node refutes the report by announcing a higher incarnation number (SWIM). It also lengthens its own
  * timeouts, because the report suggests that it is running slowly.
  */
-function defend(circle: Circle, { standing, incarnation }: News): void {
-  if (standing === "alive" || incarnation < circle.incarnation) return;
-  circle.incarnation = incarnation + 1;
-  circle.onSlow();
-  const id = circle.config.localId;
-  circle.rumours.add({ id, incarnation: circle.incarnation, standing: "alive", witnesses: [] });
-  circle.tellDeciders(id);
+function defend(state: GossipState, { standing, incarnation }: News): void {
+  if (standing === "alive" || incarnation < state.incarnation) return;
+  state.incarnation = incarnation + 1;
+  state.onSlow();
+  const id = state.config.localId;
+  state.rumours.add({ id, incarnation: state.incarnation, standing: "alive", witnesses: [] });
+  state.tellDeciders(id);
 }
 
 /**
  * Returns the time at which a suspected node will be declared dead if it does not respond. Returns Infinity until
  * enough nodes have failed to reach the suspected node.
  */
-export function deathMs(circle: Circle, member: Member): number {
-  if (member.standing !== "suspect" || member.witnesses.size < circle.members.witnessesNeeded(member.id)) {
+export function deathMs(state: GossipState, member: Member): number {
+  if (member.standing !== "suspect" || member.witnesses.size < state.members.witnessesNeeded(member.id)) {
     return Infinity;
   }
-  return member.suspectedMs + circle.config.suspicionMs * circle.timeoutFactor;
+  return member.suspectedMs + state.config.suspicionMs * state.timeoutFactor;
 }
 
-export function declareDead(circle: Circle, member: Member): void {
-  become(circle, member, "dead");
-  circle.tellDeciders(member.id);
+export function declareDead(state: GossipState, member: Member): void {
+  become(state, member, "dead");
+  state.tellDeciders(member.id);
 }

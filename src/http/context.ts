@@ -7,7 +7,7 @@ import type { BrokerConfig } from "../config/broker_config.ts";
 import type { Logger } from "../core/logger.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import type { Clock, Random, Timers } from "../platform/platform.ts";
-import type { Past } from "./dashboard/picture.ts";
+import type { Past } from "./dashboard/snapshot.ts";
 import type { Registry } from "../registry/registry.ts";
 import type { SchemaFinder } from "../registry/schema_finder.ts";
 import type { DemoControl } from "./demo.ts";

@@ -6,7 +6,7 @@ import { lazily } from "../core/work/lazily.ts";
 import type { Logger } from "../core/logger.ts";
 import { perSecond, WarningLimiter } from "../core/warning_limiter.ts";
 import type { Platform } from "../platform/platform.ts";
-import { Fence } from "./fence/fence.ts";
+import { Sandbox } from "./sandbox/sandbox.ts";
 import { Registry } from "./registry.ts";
 import { SchemasTopic } from "./topic.ts";
 
@@ -41,7 +41,7 @@ export function openRegistry(
     loop: platform,
     random: platform.random,
     logger,
-    fence: new Fence({
+    sandbox: new Sandbox({
       platform,
       limits: {
         maxMs: config.get("schema.job.max.ms"),
@@ -52,7 +52,7 @@ export function openRegistry(
           job,
           reason,
         }),
-      onUnfenced: () =>
+      onUnsandboxed: () =>
         logger.warn(
           "schemas are processed without time and memory limits, because this process may not start " +
             "child processes",

@@ -4,8 +4,8 @@ import { RecentMap } from "../core/collections/recent_map.ts";
 import type { Clock } from "../platform/platform.ts";
 import { SchemaError } from "../schemas/schema.ts";
 import { refusals, type RegistryError } from "./errors.ts";
-import type { Fence } from "./fence/fence.ts";
-import { FencedSchema } from "./fence/fenced_schema.ts";
+import type { Sandbox } from "./sandbox/sandbox.ts";
+import { SandboxedSchema } from "./sandbox/sandboxed_schema.ts";
 import type { SchemaReference, StoredSchema } from "./records.ts";
 import type { RegistryState } from "./state.ts";
 import { contextOf, subjectSeenFrom } from "./subjects.ts";
@@ -23,11 +23,11 @@ const MAX_IDLE_MS = 300_000;
 export type SchemaText = Pick<StoredSchema, "subject" | "schemaType" | "schema" | "references">;
 
 export class ParsedSchemas {
-  readonly #fence: Fence;
-  readonly #parsed: RecentMap<StoredSchema, FencedSchema>;
+  readonly #sandbox: Sandbox;
+  readonly #parsed: RecentMap<StoredSchema, SandboxedSchema>;
 
-  constructor(fence: Fence, clock: Pick<Clock, "monotonicMs">) {
-    this.#fence = fence;
+  constructor(sandbox: Sandbox, clock: Pick<Clock, "monotonicMs">) {
+    this.#sandbox = sandbox;
     this.#parsed = new RecentMap(MAX_IDLE_MS, () => clock.monotonicMs());
   }
 
@@ -36,7 +36,7 @@ export class ParsedSchemas {
    *
    * Even a stored schema can fail to parse: it may have been imported from a registry that accepts more than this one.
    */
-  stored(schema: StoredSchema, state: RegistryState): FencedSchema {
+  stored(schema: StoredSchema, state: RegistryState): SandboxedSchema {
     const parsed = this.#parsed.get(schema) ?? this.of(schema, state, "with");
     // Failures are not cached, because a missing reference may still be registered later.
     if (parsed.failure === null) this.#parsed.set(schema, parsed);
@@ -51,16 +51,16 @@ export class ParsedSchemas {
     { subject, schemaType: type, schema: text, references }: SchemaText,
     state: RegistryState,
     deleted: "with" | "without",
-  ): FencedSchema {
+  ): SandboxedSchema {
     try {
       const texts = new References(state, deleted, type === "PROTOBUF").textsOf(
         contextOf(subject),
         references,
       );
-      return new FencedSchema({ type, text, references: [...texts] }, this.#fence, { subject });
+      return new SandboxedSchema({ type, text, references: [...texts] }, this.#sandbox, { subject });
     } catch (failure) {
       if (!(failure instanceof SchemaError)) throw failure;
-      return new FencedSchema({ type, text, references: [] }, this.#fence, { failure });
+      return new SandboxedSchema({ type, text, references: [] }, this.#sandbox, { failure });
     }
   }
 }

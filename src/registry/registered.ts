@@ -11,8 +11,8 @@ import type {
 } from "../schemas/registered.ts";
 import type { SchemaType } from "../schemas/schema.ts";
 import { refusals, RegistryError } from "./errors.ts";
-import type { Outcome } from "./fence/cheap_work.ts";
-import { outcomesOf } from "./fence/record_jobs.ts";
+import type { Outcome } from "./sandbox/cheap_work.ts";
+import { outcomesOf } from "./sandbox/record_jobs.ts";
 import type { StoredSchema } from "./records.ts";
 import { register } from "./changes/register.ts";
 import type { Registry } from "./registry.ts";

@@ -8,7 +8,7 @@ import { NetworkError } from "../platform/network/network.ts";
 import type { Random, Timers } from "../platform/platform.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { refusals, RegistryError } from "./errors.ts";
-import type { Fence } from "./fence/fence.ts";
+import type { Sandbox } from "./sandbox/sandbox.ts";
 import { ParsedSchemas } from "./parsed.ts";
 import type { RegistryRecord } from "./records.ts";
 import type { RegistryState } from "./state.ts";
@@ -46,7 +46,7 @@ export interface RegistryParts {
   readonly topic: Pick<SchemasTopic, "state" | "read" | "take" | "hasWritten">;
   readonly loop: Loop & { readonly timers: Pick<Timers, "sleep"> };
   readonly random: Random;
-  readonly fence: Fence;
+  readonly sandbox: Sandbox;
   readonly logger: Pick<Logger, "warn">;
   readonly defaultLevel: string;
   readonly isStrict: boolean;
@@ -73,11 +73,11 @@ export class Registry {
 
   constructor(parts: RegistryParts) {
     this.#parts = parts;
-    this.#schemas = new ParsedSchemas(parts.fence, parts.loop.clock);
+    this.#schemas = new ParsedSchemas(parts.sandbox, parts.loop.clock);
   }
 
-  get helpers(): Fence["sample"] {
-    return this.#parts.fence.sample;
+  get helpers(): Sandbox["sample"] {
+    return this.#parts.sandbox.sample;
   }
 
   /**
@@ -110,7 +110,7 @@ export class Registry {
   }
 
   close(): void {
-    this.#parts.fence.close();
+    this.#parts.sandbox.close();
   }
 
   /** Returns the newest state. If no broker responds, returns the state that was last read. */

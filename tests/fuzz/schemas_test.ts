@@ -1,5 +1,5 @@
 /**
- * Damaged schemas and records of all three types against the fence, with a low limit of memory. Invariants: every job
+ * Damaged schemas and records of all three types against the sandbox, with a low limit of memory. Invariants: every job
  * ends with a result or a `SchemaError`; helpers end only at limits; what is decoded is JSON that is safe to print; and
  * what is decoded without a problem has the same JSON after it was written again.
  */
@@ -9,10 +9,10 @@ import { Prng } from "../../src/core/prng.ts";
 import { encodeUtf8, textOf } from "../../src/core/bytes/utf8.ts";
 import { visible } from "../../src/core/text/visible.ts";
 import { currentPlatform } from "../../src/platform/adapters/current.ts";
-import { Fence } from "../../src/registry/fence/fence.ts";
-import { FencedSchema } from "../../src/registry/fence/fenced_schema.ts";
-import type { Outcome } from "../../src/registry/fence/cheap_work.ts";
-import { type ItemTask, outcomesOf } from "../../src/registry/fence/record_jobs.ts";
+import { Sandbox } from "../../src/registry/sandbox/sandbox.ts";
+import { SandboxedSchema } from "../../src/registry/sandbox/sandboxed_schema.ts";
+import type { Outcome } from "../../src/registry/sandbox/cheap_work.ts";
+import { type ItemTask, outcomesOf } from "../../src/registry/sandbox/record_jobs.ts";
 import { SchemaError, type SchemaType } from "../../src/schemas/schema.ts";
 import { damagedBytes } from "../harness/mutate.ts";
 import { sized, TEST_SEED } from "../harness/sample.ts";
@@ -57,7 +57,7 @@ function damagedText(text: string, random: Prng): string {
 }
 
 async function outcomes(
-  schema: FencedSchema,
+  schema: SandboxedSchema,
   all: readonly Uint8Array[],
   task: ItemTask,
 ): Promise<Outcome[]> {
@@ -72,13 +72,13 @@ async function outcomes(
 }
 
 for (const [type, [text, json]] of Object.entries(SAMPLES) as [SchemaType, readonly [string, string]][]) {
-  Deno.test(`fuzz: schemas and records of ${type} behind the fence, seed ${seed}`, async () => {
+  Deno.test(`fuzz: schemas and records of ${type} behind the sandbox, seed ${seed}`, async () => {
     const random = new Prng(seed);
-    const fence = new Fence({
+    const sandbox = new Sandbox({
       platform: await currentPlatform(),
       limits: { maxMs: 10_000, maxMemoryBytes: 128 * 1024 * 1024 },
     });
-    const schemaOf = (text: string) => new FencedSchema({ type, text, references: [] }, fence);
+    const schemaOf = (text: string) => new SandboxedSchema({ type, text, references: [] }, sandbox);
     const seen = { refused: 0, parsed: 0, decoded: 0, invalid: 0 };
     try {
       const original = schemaOf(text);
@@ -113,7 +113,7 @@ for (const [type, [text, json]] of Object.entries(SAMPLES) as [SchemaType, reado
         assert.deepEqual(again.map(({ bytes }) => valueOf(bytes)), clean.map(valueOf));
       }
     } finally {
-      fence.close();
+      sandbox.close();
     }
     assert.ok(Object.values(seen).every((count) => count > ROUNDS / 20), JSON.stringify(seen));
   });

@@ -47,7 +47,7 @@ export class DemoProcess implements AsyncDisposable {
     return new DemoProcess(child, rest.then(() => said), printed, directory);
   }
 
-  /** Ends its keeper at once, without a chance to put anything in order. */
+  /** Ends its supervisor at once, without a chance to put anything in order. */
   kill(): void {
     this.#child.kill("SIGKILL");
   }

@@ -5,7 +5,7 @@ import { findGroup } from "../../src/admin/groups/describe.ts";
 import { Cluster } from "../../src/client/cluster.ts";
 import { isOutage } from "../../src/client/outlast.ts";
 import { GroupAdmin } from "../../src/client/group/group_admin.ts";
-import { groupsOf } from "../../src/http/dashboard/sampling/pictures.ts";
+import { groupsOf } from "../../src/http/dashboard/sampling/snapshots.ts";
 import { SMALL_INTERNAL_TOPICS, startApplication } from "./application.ts";
 import { SINGLE_NODE, SmallCluster } from "./small_cluster.ts";
 

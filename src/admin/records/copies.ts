@@ -5,10 +5,10 @@
 
 import { decodeUtf8 } from "../../core/bytes/utf8.ts";
 import { parseGiven, printExact } from "../../core/text/exact_json.ts";
-import type { FencedSchema } from "../../registry/fence/fenced_schema.ts";
-import { checkWriter, type Unwritten, type Writer } from "../../registry/fence/record_encoder.ts";
-import type { Outcome } from "../../registry/fence/cheap_work.ts";
-import { type ItemTask, outcomesOf } from "../../registry/fence/record_jobs.ts";
+import type { SandboxedSchema } from "../../registry/sandbox/sandboxed_schema.ts";
+import { checkWriter, type Unwritten, type Writer } from "../../registry/sandbox/record_encoder.ts";
+import type { Outcome } from "../../registry/sandbox/cheap_work.ts";
+import { type ItemTask, outcomesOf } from "../../registry/sandbox/record_jobs.ts";
 import { MAX_JSON_BYTES, SchemaError } from "../../schemas/schema.ts";
 import { InvalidValue } from "../schema.ts";
 import { isSameJson, keptNumber, unrounded } from "./same_json.ts";
@@ -18,12 +18,12 @@ export interface Original {
   /** The data, without the schema id. */
   readonly data: Uint8Array;
   /** The schema that the data name; null if the registry does not have it. */
-  readonly schema: FencedSchema | null;
+  readonly schema: SandboxedSchema | null;
   /** Whether the copy is to be written with that same schema. */
   readonly hasSameSchema: boolean;
 }
 
-export interface Copy extends Unwritten {
+export interface ImportedRecord extends Unwritten {
   /** Null for a new key or value. */
   readonly original: Original | null;
   /** Whether no JSON library has changed the JSON, so that every difference from the original is an edit. */
@@ -39,10 +39,10 @@ export interface Comparison extends Unwritten {
   refusal?: InvalidValue;
 }
 
-type Compared = Copy & Comparison & { json: string; writer: Writer };
+type Compared = ImportedRecord & Comparison & { json: string; writer: Writer };
 
 /** Returns each copy with the JSON and the writer to encode it with. */
-export async function compareCopies<Part extends Copy>(
+export async function compareCopies<Part extends ImportedRecord>(
   parts: readonly Part[],
   party: string,
 ): Promise<(Part & Comparison)[]> {

@@ -36,7 +36,7 @@ import {
   failure,
   hasAcknowledgements,
   type InSession,
-  type Place,
+  type RequestedPartition,
   sessionResponse,
 } from "../shares/share_requests.ts";
 
@@ -53,7 +53,7 @@ interface Asked extends InSession {
   readonly request: ShareFetchRequest;
 }
 
-interface FetchResult extends Place {
+interface FetchResult extends RequestedPartition {
   readonly fetched: Fetched;
 }
 
@@ -137,7 +137,7 @@ function updateSession({ metadata }: BrokerContext, { request, session: { partit
   for (const { topicId, partitions: forgotten } of request.forgottenTopicsData) {
     for (const index of forgotten) partitions.delete(partitionKey(topicId, index));
   }
-  const isUnknown = ({ topicId, index }: Place) =>
+  const isUnknown = ({ topicId, index }: RequestedPartition) =>
     metadata.topicById(topicId)?.partitions[index] === undefined;
   return !hasGrown || [...partitions.values()].filter(isUnknown).length <= MAX_UNKNOWN_PARTITIONS;
 }

@@ -6,7 +6,7 @@
 
 import type { NodeId } from "../../core/ids.ts";
 import type { OffsetRange } from "../../log/offset_range.ts";
-import type { Copy } from "../../log/damage/segment_repair.ts";
+import type { RepairBatches } from "../../log/damage/segment_repair.ts";
 import { BatchCursor, type BatchView } from "../../records/batch.ts";
 import { StoreError } from "../../tier/store/object_store.ts";
 import type { Partition } from "../replica/partition.ts";
@@ -49,10 +49,10 @@ export async function findCopy(
   others: Pick<OtherReplicas, "of" | "ask">,
   partition: Partition,
   range: OffsetRange,
-): Promise<Copy & { readonly answer?: ReplicaAnswer }> {
+): Promise<RepairBatches & { readonly answer?: ReplicaAnswer }> {
   let { to } = range;
   let isEveryoneHeard = true;
-  let ofLeader: (Copy & { readonly answer: ReplicaAnswer }) | undefined;
+  let ofLeader: (RepairBatches & { readonly answer: ReplicaAnswer }) | undefined;
   for (const id of holdersOf(others, partition)) {
     const answer = await others.ask(partition, id, { offset: range.from, maxBytes: REPAIR_BYTES });
     if (answer === null) {
@@ -101,7 +101,7 @@ export async function findRestored(
  * Looks in remote storage for a copy of the missing offset range. If the whole local segment is missing, nothing is
  * downloaded, because consumers can read that segment directly from remote storage.
  */
-async function fromStore(partition: Partition, range: OffsetRange): Promise<Copy> {
+async function fromStore(partition: Partition, range: OffsetRange): Promise<RepairBatches> {
   const { log, tier } = partition;
   const { segments, logStartOffset, copiedTo } = log;
   const to = Math.min(range.to, copiedTo);
@@ -130,7 +130,7 @@ async function fromStore(partition: Partition, range: OffsetRange): Promise<Copy
 }
 
 /** Returns the copy of the first offsets of `range` in another replica's response; "lost" if that replica has lost them. */
-export function copyIn(partition: Partition, answer: ReplicaAnswer, range: OffsetRange): Copy {
+export function copyIn(partition: Partition, answer: ReplicaAnswer, range: OffsetRange): RepairBatches {
   const held = holdingOf(partition, answer, range);
   const [origin, source] = [`broker ${answer.id}`, sourceOf(partition, answer)];
   if (held.kind === "batches") return { ...held, kind: "found", origin, source };
@@ -138,7 +138,7 @@ export function copyIn(partition: Partition, answer: ReplicaAnswer, range: Offse
   return { kind: held.kind === "placeholder" ? "lost" : "unknown", to: held.to };
 }
 
-function noRecords(to: number, origin: string): Copy & { readonly kind: "found" } {
+function noRecords(to: number, origin: string): RepairBatches & { readonly kind: "found" } {
   return { kind: "found", to, batches: new Uint8Array(0), origin };
 }
 

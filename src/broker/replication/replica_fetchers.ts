@@ -8,7 +8,7 @@ import { NO_NODE } from "../../core/ids.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { LeaderFetcher } from "./leader_fetcher.ts";
 
-interface Place {
+interface FetcherAssignment {
   readonly leader: NodeId;
   readonly share: number;
 }
@@ -19,7 +19,7 @@ export class ReplicaFetchers {
   /** The fetchers of each leader. Each slot in the array serves a subset of that leader's partitions. */
   readonly #fetchers = new Map<NodeId, (LeaderFetcher | undefined)[]>();
   /** For each followed partition: its leader, and the index of the fetcher (`share`) that fetches it. */
-  readonly #places = new Map<Partition, Place>();
+  readonly #places = new Map<Partition, FetcherAssignment>();
   #perLeader: number;
   #closed = false;
 

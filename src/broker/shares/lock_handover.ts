@@ -33,12 +33,12 @@ interface HandoverParts {
   readonly logger: Logger;
 }
 
-interface Place {
+interface HandoverPartition {
   readonly topicId: Uuid;
   readonly index: number;
 }
 
-interface LedPlace extends Place {
+interface LedPlace extends HandoverPartition {
   readonly leaderEpoch: number;
 }
 
@@ -51,7 +51,7 @@ export interface GroupLocks {
 }
 
 /** The locks of a partition that no share partition has now. */
-interface Kept extends Place {
+interface Kept extends HandoverPartition {
   groups: GroupLocks[];
   /** Resolves when `groups` is complete. */
   arrived: Promise<unknown>;
@@ -82,7 +82,7 @@ export class LockHandover {
   }
 
   /** Keeps locks for the partition's next leader epoch. `coming` must not reject. */
-  keep({ topicId, index }: Place, coming: Promise<readonly GroupLocks[]>): void {
+  keep({ topicId, index }: HandoverPartition, coming: Promise<readonly GroupLocks[]>): void {
     const key = keyOf({ topicId, index });
     const kept = this.#kept.get(key) ?? { topicId, index, groups: [], arrived: coming, awaited: 0 };
     this.#kept.set(key, kept);
@@ -95,13 +95,13 @@ export class LockHandover {
   }
 
   /** Resolves when the former leader has stored its last changes, and its locks are here. */
-  async arrived(place: Place): Promise<void> {
+  async arrived(place: HandoverPartition): Promise<void> {
     if (this.#broker.metadata.isBehind) await this.#broker.metadata.whenCaughtUp();
     await this.#kept.get(keyOf(place))?.arrived;
   }
 
   /** Removes the locks of a group. Returns those that fit its state. */
-  take(place: Place, { groupId, stateEpoch, ordersKeys }: Omit<GroupLocks, "locks">): HeldLock[] {
+  take(place: HandoverPartition, { groupId, stateEpoch, ordersKeys }: Omit<GroupLocks, "locks">): HeldLock[] {
     const kept = this.#kept.get(keyOf(place));
     if (kept === undefined) return [];
     const own = kept.groups.filter((one) => one.groupId === groupId);
@@ -208,10 +208,10 @@ function isLive({ locks }: GroupLocks, nowMs: number): boolean {
   return locks.some(({ dueMs }) => dueMs > nowMs);
 }
 
-function keyOf({ topicId, index }: Place): string {
+function keyOf({ topicId, index }: HandoverPartition): string {
   return `${topicId}:${index}`;
 }
 
-function stateOf(image: MetadataImage, { topicId, index }: Place): PartitionImage | undefined {
+function stateOf(image: MetadataImage, { topicId, index }: HandoverPartition): PartitionImage | undefined {
   return image.topics.byId.get(topicId)?.partitions[index];
 }

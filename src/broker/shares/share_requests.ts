@@ -83,7 +83,7 @@ export function topicToChange(
   return failure(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "Topic authorization failed.");
 }
 
-export interface Place {
+export interface RequestedPartition {
   readonly topicId: Uuid;
   readonly index: number;
 }
@@ -91,7 +91,7 @@ export interface Place {
 /** Returns NONE if the partition exists and the client may read it, otherwise the error code. */
 export function checkPlace(
   { metadata, access }: ShareRequestParts,
-  { topicId, index }: Place,
+  { topicId, index }: RequestedPartition,
   context: RequestContext,
 ): number {
   const topic = metadata.topicById(topicId);
@@ -112,7 +112,7 @@ export function acknowledge(
   { topics, isRenewAck }: Pick<ShareAcknowledgeRequest, "topics" | "isRenewAck">,
   { session, context }: InSession,
 ): Acknowledging[] {
-  const named = new Map<string, Place & { readonly batches: readonly AcknowledgementBatch[] }>();
+  const named = new Map<string, RequestedPartition & { readonly batches: readonly AcknowledgementBatch[] }>();
   for (const { topicId, partitions } of topics) {
     for (const { partitionIndex: index, acknowledgementBatches: batches } of partitions) {
       named.set(partitionKey(topicId, index), { topicId, index, batches });
@@ -140,7 +140,7 @@ export function acknowledge(
 function shareToAcknowledge(
   { replicas }: ShareRequestParts,
   { group, followsLocks }: ShareSession,
-  { topicId, index }: Place,
+  { topicId, index }: RequestedPartition,
 ): LedShare | number {
   if (!followsLocks) {
     return group.shares.get(replicas.findById(topicId, index)!) ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
@@ -199,7 +199,7 @@ function count({ shares: { counters } }: ShareRequestParts, batches: readonly Ac
  * Builds the response to a ShareFetch or a ShareAcknowledge. If another broker leads a partition, the partition's entry
  * names that leader.
  */
-export function sessionResponse<Result extends Place & RequestError>(
+export function sessionResponse<Result extends RequestedPartition & RequestError>(
   broker: ShareRequestParts,
   results: readonly Result[],
   { session, context }: InSession,

@@ -13,7 +13,7 @@ import { withCluster } from "../shared/connection/connect.ts";
 import { type CliContext, print, sayLine } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { readAll } from "../shared/terminal/input.ts";
-import { openFence } from "../shared/schemas/fence.ts";
+import { openSandbox } from "../shared/schemas/sandbox.ts";
 import { hasNamedRegistry, openRegistry, type RegistryOptions } from "../shared/schemas/registry.ts";
 import type { ApplyOptions, ExportOptions } from "./command.ts";
 import { counted } from "../../core/text/amounts.ts";
@@ -34,16 +34,16 @@ async function withTarget<T>(
   context: CliContext,
   use: (target: Target) => Promise<T>,
 ): Promise<T> {
-  const fence = openFence(context);
+  const sandbox = openSandbox(context);
   const notes = new Set<string>();
   const schemas = lazily(async () =>
-    httpStore(await openRegistry(options, context), new ParsedSchemas(fence, context.platform.clock))
+    httpStore(await openRegistry(options, context), new ParsedSchemas(sandbox, context.platform.clock))
   );
   try {
     const note = (text: string) => void notes.add(text);
     return await withCluster(options, context, (cluster) => use({ cluster, schemas, note }));
   } finally {
-    fence.close();
+    sandbox.close();
     for (const note of notes) await sayLine(context, note);
   }
 }

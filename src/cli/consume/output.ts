@@ -99,7 +99,7 @@ export class RecordOutput {
       );
     }
     const { schemaOfFile } = await import("../shared/schemas/file_schema.ts");
-    return (await schemaOfFile(text, this.#schemas.fence, this.#context)).schema;
+    return (await schemaOfFile(text, this.#schemas.sandbox, this.#context)).schema;
   }
 
   /** Whether the number of records given by --count has been printed. */

@@ -16,7 +16,7 @@ import { checkIsSample } from "./sample_program.ts";
 import { SeverableNetwork } from "./severable_network.ts";
 
 /** The commands that the parent process sends to a demo node. */
-export type KeeperWord = "isolate" | "heal";
+export type SupervisorCommand = "isolate" | "heal";
 
 /** How long a node may take to stop after its parent process has exited, in milliseconds. */
 const STOP_TIMEOUT_MS = 5_000;
@@ -25,7 +25,7 @@ export async function runDemoNode(settings: DemoNodeSettings, context: CliContex
   const { process, platform } = context;
   const network = new SeverableNetwork(platform.network, platform.timers, settings.peerPorts);
   const kept = new KeptProcess(process, SETTINGS_VARIABLE);
-  followKeeper(process, network).finally(() => {
+  followSupervisor(process, network).finally(() => {
     kept.stop();
     platform.timers.after(STOP_TIMEOUT_MS, () => process.exit(ExitCode.FAILED));
   }).catch(() => {});
@@ -36,11 +36,11 @@ export async function runDemoNode(settings: DemoNodeSettings, context: CliContex
   );
 }
 
-async function followKeeper(process: Process, network: SeverableNetwork): Promise<void> {
+async function followSupervisor(process: Process, network: SeverableNetwork): Promise<void> {
   for await (const line of linesOf(process.stdin)) {
-    const word = line as KeeperWord;
+    const word = line as SupervisorCommand;
     if (word === "isolate") network.cut();
     else if (word === "heal") network.heal();
-    else assert(false, `the keeper said "${line}"`);
+    else assert(false, `the supervisor said "${line}"`);
   }
 }

@@ -7,7 +7,7 @@ import type { ChildProcess, Process } from "../../platform/process.ts";
 import { Supervisor, withOutput } from "../../platform/supervisor.ts";
 import { within } from "../../platform/time/within.ts";
 import { readyIn } from "../../node/ready.ts";
-import type { KeeperWord } from "./demo_node.ts";
+import type { SupervisorCommand } from "./demo_node.ts";
 import { type PlannedNode, SETTINGS_VARIABLE } from "./node_settings.ts";
 import { CommandError } from "../exit.ts";
 
@@ -119,7 +119,7 @@ export class KeptNode {
     await this.#say("heal");
   }
 
-  async #say(word: KeeperWord): Promise<void> {
+  async #say(word: SupervisorCommand): Promise<void> {
     await this.#child?.write(encodeUtf8(`${word}\n`));
   }
 

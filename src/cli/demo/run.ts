@@ -9,7 +9,7 @@ import type { DemoOptions } from "./command.ts";
 import { runDemoNode } from "./demo_node.ts";
 import type { HttpHandler } from "../../platform/http.ts";
 import { Front } from "./front.ts";
-import { Keeper } from "./keeper.ts";
+import { DemoSupervisor } from "./supervisor.ts";
 import { KeptNode } from "./kept_node.ts";
 import { type DemoNodeSettings, planNodes, SETTINGS_VARIABLE } from "./node_settings.ts";
 import { REVENUE } from "./sample_program.ts";
@@ -70,7 +70,9 @@ class Demo {
     this.#nodes = planNodes(options, directory, platform.network)
       .map((plan) => new KeptNode(plan, { process, platform, onLog }));
     this.#front = new Front(platform.http!, this.#nodes);
-    this.#handler = this.#front.handlerFor(new Keeper(this.#nodes, (node) => this.#front.abandon(node)));
+    this.#handler = this.#front.handlerFor(
+      new DemoSupervisor(this.#nodes, (node) => this.#front.abandon(node)),
+    );
     this.#traffic = options.idle
       ? null
       : new Traffic(platform, this.#nodes.map(({ client }) => client), Math.min(3, options.brokers));

@@ -12,7 +12,7 @@ import { type Draft, isEncoded } from "../../admin/records/input/json_part.ts";
 import { type Line, type Lines, TOO_LONG, UnreadableRest } from "../shared/records/lines.ts";
 import type { Interrupts } from "../shared/terminal/interrupt.ts";
 import type { ProduceOptions } from "./command.ts";
-import { countIfMoved, countWarning, type Oddities } from "./oddities.ts";
+import { countIfMoved, countWarning, type WarningCounts } from "./warning_counts.ts";
 import type { Placing } from "./placing.ts";
 import type { RecordMaker } from "./records.ts";
 import type { RecordWriter } from "./schemas.ts";
@@ -40,7 +40,7 @@ export interface Input {
   /** Whether the topic is compacted. A broker then refuses the whole batch of a record without a key. */
   readonly needsKeys: boolean;
   readonly expiry: Expiry;
-  readonly oddities: Oddities;
+  readonly warningCounts: WarningCounts;
   /** Encodes keys and values with their schemas; null if no schema is used. */
   readonly writer: RecordWriter | null;
   readonly placing: Placing;
@@ -116,10 +116,10 @@ class Feeder {
   }
 
   #draftOf(line: Uint8Array): Draft | null {
-    const { make, needsKeys, placing, oddities } = this.#input;
+    const { make, needsKeys, placing, warningCounts } = this.#input;
     const { tally, options } = this.#sending;
     tally.bytes += line.length;
-    if (this.#number === 1) oddities.isIndentedJson = options.format === "line" && opensJson(line);
+    if (this.#number === 1) warningCounts.isIndentedJson = options.format === "line" && opensJson(line);
     const record = make(line);
     if (needsKeys && record?.key === null) {
       throw new UsageError("missing key; a compacted topic needs one (INVALID_RECORD)");
@@ -173,7 +173,7 @@ class Feeder {
 function senderOf(
   { cluster, options: { topic, delayMs }, context, tally }: Sending,
   producer: Producer,
-  { expiry, oddities, placing, interrupts }: Input,
+  { expiry, warningCounts, placing, interrupts }: Input,
 ): (record: InputRecord) => Promise<void> | undefined {
   const { clock } = context.platform;
   const delays = new Delays(cluster);
@@ -182,13 +182,13 @@ function senderOf(
     tally.underWay++;
     if (record.value === null) tally.tombstones++;
     if (timed.timestamp !== undefined && expiry.isExpired(timed.timestamp, clock.wallMs())) {
-      oddities.expired.count++;
-      oddities.expired.limit = expiry.limit;
+      warningCounts.expired.count++;
+      warningCounts.expired.limit = expiry.limit;
     }
     return producer.send(
       topic,
       timed,
-      placing.isRestored(record) ? countIfMoved(record.origin!, oddities) : undefined,
+      placing.isRestored(record) ? countIfMoved(record.origin!, warningCounts) : undefined,
     );
   };
   const sendEverywhere = async (record: InputRecord) => {
@@ -203,9 +203,9 @@ function senderOf(
     const lookUp = placing.lookUp(given);
     if (lookUp !== undefined) return sendAfter(lookUp, given);
     const record = placing.placed(given);
-    if (placing.isSuperseded(record)) return void oddities.superseded++;
+    if (placing.isSuperseded(record)) return void warningCounts.superseded++;
     if (record.warnings !== undefined) {
-      for (const text of record.warnings) countWarning(oddities, text);
+      for (const text of record.warnings) countWarning(warningCounts, text);
     }
     return record.alsoIn === undefined ? send(record) : sendEverywhere(record);
   };

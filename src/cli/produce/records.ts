@@ -6,7 +6,7 @@ import { UsageError } from "../../core/errors.ts";
 import { indexOfBytes, isSameList } from "../../core/collections/lists.ts";
 import { type Draft, JsonPart, NO_SCHEMAS } from "../../admin/records/input/json_part.ts";
 import { jsonRecord } from "../shared/records/json_record.ts";
-import { noOddities } from "./oddities.ts";
+import { noWarnings } from "./warning_counts.ts";
 import { ExportReader } from "../shared/records/export_reader.ts";
 
 /**
@@ -38,7 +38,7 @@ export type RecordMaker = (line: Uint8Array) => Draft | null;
 export function recordMaker(
   format: LineFormat,
   schemas = NO_SCHEMAS,
-  oddities = noOddities(),
+  warningCounts = noWarnings(),
 ): RecordMaker {
   const headers: Headers = format.headers.map(([key, value]) => ({ key, value: encodeUtf8(value) }));
   const { partition } = format;
@@ -60,7 +60,7 @@ export function recordMaker(
       if (text.trim() === "") return null;
       const record = jsonRecord(text, schemas, reading);
       const { transaction } = record;
-      if (transaction === "aborted" || transaction === "pending") oddities[transaction]++;
+      if (transaction === "aborted" || transaction === "pending") warningCounts[transaction]++;
       return transaction === "aborted" ? null : record;
     };
     return (line) => {

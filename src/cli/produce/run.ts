@@ -18,7 +18,7 @@ import { feed, type Input, type Sending } from "./feed.ts";
 import { givenLines, readLines } from "./input.ts";
 import type { Lines } from "../shared/records/lines.ts";
 import { producerOptions } from "../shared/records/producer_flags.ts";
-import { noOddities, warnOfOddities } from "./oddities.ts";
+import { noWarnings, printWarnings } from "./warning_counts.ts";
 import { Placing } from "./placing.ts";
 import { recordMaker } from "./records.ts";
 import { Tally } from "./tally.ts";
@@ -101,7 +101,7 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
     ? new (await import("./schemas.ts")).RecordWriter(cluster, options, context)
     : null;
   const interrupts = listenForInterrupts(context);
-  const oddities = noOddities();
+  const warningCounts = noWarnings();
   let placing: Placing | undefined;
   try {
     // The schemas come first, because the look-up of the topic may create it.
@@ -133,10 +133,10 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
     return await sendLines(sending, maxRecordBytes, {
       lines,
       maxLineBytes,
-      make: recordMaker(options, schemas, oddities),
+      make: recordMaker(options, schemas, warningCounts),
       needsKeys: isCompacted(configs),
       expiry: expiryOf(configs),
-      oddities,
+      warningCounts,
       writer,
       placing,
       interrupts,
@@ -145,7 +145,7 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
     interrupts.release();
     writer?.close();
     for (const note of placing?.notes ?? []) await sayLine(context, note);
-    await warnOfOddities(oddities, context);
+    await printWarnings(warningCounts, context);
   }
 }
 

@@ -7,8 +7,8 @@ import { remoteSchema, type SchemaChoice } from "../../admin/records/schema_choi
 import { RegistryError } from "../../registry/errors.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { UsageError } from "../../core/errors.ts";
-import type { FencedSchema } from "../../registry/fence/fenced_schema.ts";
-import { checkWriter, type Writer } from "../../registry/fence/record_encoder.ts";
+import type { SandboxedSchema } from "../../registry/sandbox/sandboxed_schema.ts";
+import { checkWriter, type Writer } from "../../registry/sandbox/record_encoder.ts";
 import { contextOf, DEFAULT_CONTEXT } from "../../registry/subjects.ts";
 import { SchemaError } from "../../schemas/schema.ts";
 import type { RecordPart, SchemaName } from "../../schemas/wire_format.ts";
@@ -30,7 +30,7 @@ export class RecordWriter {
   readonly #schemas: ReturnType<typeof openSchemasLater>;
   readonly #writers = new Map<RecordPart, Writer>();
   /** The schemas that the originals of copies name. */
-  readonly #ofOriginals = new Map<string, FencedSchema | null>();
+  readonly #ofOriginals = new Map<string, SandboxedSchema | null>();
   /** The schemas from files that {@link register} registers. */
   readonly #bodies = new Map<RecordPart, Awaited<ReturnType<typeof schemaOfFile>>["body"]>();
   /** The writers that records have selected, by the JSON of the choice. */
@@ -90,7 +90,7 @@ export class RecordWriter {
   }
 
   async #fromFile(file: string, part: RecordPart): Promise<Writer> {
-    const { body, schema } = await schemaOfFile(file, this.#schemas.fence, this.#context);
+    const { body, schema } = await schemaOfFile(file, this.#schemas.sandbox, this.#context);
     if (!this.#options.unregistered) this.#bodies.set(part, body);
     return { id: null, schema };
   }
@@ -137,7 +137,7 @@ export class RecordWriter {
     return this.#chosen.get(text)!;
   }
 
-  async #schemaOf(name: SchemaName, part: RecordPart): Promise<FencedSchema | null> {
+  async #schemaOf(name: SchemaName, part: RecordPart): Promise<SandboxedSchema | null> {
     const key = `${part} ${name}`;
     if (!this.#ofOriginals.has(key)) {
       // The original may come from another cluster, and --no-register needs no registry.

@@ -1,20 +1,20 @@
 /**
  * `sluice schema-helper MS BYTES`: the helper process that parses schemas under time and memory limits (see
- * src/registry/fence). Only Sluice itself starts this command.
+ * src/registry/sandbox). Only Sluice itself starts this command.
  */
 
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { systemClock } from "../../platform/adapters/system_time.ts";
 import { watchJobs } from "../../platform/adapters/process/watchdog.ts";
 import type { Process } from "../../platform/process.ts";
-import { JobRunner } from "../../registry/fence/job_runner.ts";
+import { JobRunner } from "../../registry/sandbox/job_runner.ts";
 import {
   GREETING,
   type Job,
   LIMIT_MARK,
   readMessage,
   startOfMessage,
-} from "../../registry/fence/messages.ts";
+} from "../../registry/sandbox/messages.ts";
 import { parserOf } from "../../schemas/parse.ts";
 
 /** Runs schema jobs from standard input until that input ends. */

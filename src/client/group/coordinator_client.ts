@@ -19,14 +19,14 @@ import { BrokerError, isConnectionError, mustSucceed, UnreachableError } from ".
 import { LONG_WAIT_MS } from "../leaders.ts";
 
 /**
- * A client has two connections to the coordinator, called lanes. Requests on one lane are answered in order, and do not
- * delay the other lane.
+ * A client has two connections to the coordinator, called channels. Requests on one channel are answered in order, and do not
+ * delay the other channel.
  */
-export type Lane = "membership" | "offsets";
+export type Channel = "membership" | "offsets";
 
 /** The options of a request to the coordinator. */
 export interface AskOptions<R> {
-  readonly lane?: Lane;
+  readonly channel?: Channel;
   /**
    * Extracts the coordinator's error code from a response, or NONE. By default, the first error in the response is
    * used.
@@ -70,7 +70,7 @@ export class CoordinatorClient {
   readonly #isShared: boolean;
   /** The two connections to the coordinator: one for membership requests and one for offset requests. */
   readonly #connections: Connections;
-  /** Counts the calls of `abandon` for each lane, so that a running request notices that it must not be retried. */
+  /** Counts the calls of `abandon` for each channel, so that a running request notices that it must not be retried. */
   readonly #abandoned = { membership: 0, offsets: 0 };
   #coordinator: Coordinator | null = null;
   #closed = false;
@@ -106,14 +106,14 @@ export class CoordinatorClient {
     request: Encodable<A["request"]>,
     options: AskOptions<Decoded<A["response"]>> = {},
   ): Promise<Decoded<A["response"]>> {
-    const { lane = "membership", errorOf = errorIn, timeoutMs = this.#cluster.options.requestTimeoutMs } =
+    const { channel = "membership", errorOf = errorIn, timeoutMs = this.#cluster.options.requestTimeoutMs } =
       options;
     const retries = new Retries(this.#cluster.options, { timeoutMs });
-    const abandoned = this.#abandoned[lane];
+    const abandoned = this.#abandoned[channel];
     while (true) {
       let problem: Error;
       try {
-        const response = await this.#askOnce(api, request, { ...options, lane });
+        const response = await this.#askOnce(api, request, { ...options, channel });
         const code = errorOf(response);
         const passes = code === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS || options.passing?.has(code);
         if (!moved.has(code) && !passes) return response;
@@ -127,13 +127,13 @@ export class CoordinatorClient {
         }
       } catch (error) {
         const mayPass = isConnectionError(error) || (error instanceof BrokerError && error.retriable);
-        if (!mayPass || this.#closed || abandoned !== this.#abandoned[lane]) throw error;
+        if (!mayPass || this.#closed || abandoned !== this.#abandoned[channel]) throw error;
         const brokerId = this.nodeId < 0 ? null : this.nodeId;
         if (brokerId !== null) this.#cluster.lostResponses++;
         problem = error instanceof BrokerError ? error : new UnreachableError(messageOf(error), brokerId);
         this.forget();
       }
-      if (!await retries.next() || abandoned !== this.#abandoned[lane]) throw problem;
+      if (!await retries.next() || abandoned !== this.#abandoned[channel]) throw problem;
     }
   }
 
@@ -143,10 +143,10 @@ export class CoordinatorClient {
     this.#connections.closeAll();
   }
 
-  /** Closes the connection `lane` and rejects its pending request. The next request opens a new connection. */
-  abandon(lane: Lane): void {
-    this.#abandoned[lane]++;
-    this.#connections.close(lane);
+  /** Closes the connection `channel` and rejects its pending request. The next request opens a new connection. */
+  abandon(channel: Channel): void {
+    this.#abandoned[channel]++;
+    this.#connections.close(channel);
   }
 
   close(): void {
@@ -157,19 +157,19 @@ export class CoordinatorClient {
   async #askOnce<A extends Api>(
     api: A,
     request: Encodable<A["request"]>,
-    { lane, version, requestTimeoutMs }: AskOptions<never> & { readonly lane: Lane },
+    { channel, version, requestTimeoutMs }: AskOptions<never> & { readonly channel: Channel },
   ): Promise<Decoded<A["response"]>> {
     if (this.#closed) throw new NetworkError("closed", `${this.#kind} "${this.#key}": the client was closed`);
     const coordinator = this.#coordinator ??= await this.#find();
-    const connection = await this.#connect(coordinator, lane);
+    const connection = await this.#connect(coordinator, channel);
     return await connection.send(api, request, {
       ...(version === undefined ? {} : { version }),
       ...(requestTimeoutMs === undefined ? {} : { timeoutMs: requestTimeoutMs }),
     });
   }
 
-  async #connect(coordinator: Coordinator, lane: Lane): Promise<ClientConnection> {
-    if (!this.#isShared) return await this.#connections.to(coordinator, lane);
+  async #connect(coordinator: Coordinator, channel: Channel): Promise<ClientConnection> {
+    if (!this.#isShared) return await this.#connections.to(coordinator, channel);
     if (!this.#cluster.brokers.has(coordinator.nodeId)) await this.#cluster.refresh([]);
     return await this.#cluster.connectionTo(coordinator.nodeId);
   }

@@ -118,7 +118,7 @@ export async function commitOffsets(
     topics: topicsOf(offsets),
   }, {
     ...options,
-    lane: "offsets",
+    channel: "offsets",
     version: retentionMs === undefined ? version : RETENTION_VERSION,
   });
   return resultsIn(response, offsets);
@@ -170,7 +170,7 @@ export async function fetchOffsetsOnce(
     groups: [{ groupId, topics }],
     requireStable,
   }, {
-    lane: "offsets",
+    channel: "offsets",
     errorOf: ({ groups, errorCode }) => groups?.[0]?.errorCode ?? errorCode,
     version: FETCH_VERSION,
     timeoutMs,

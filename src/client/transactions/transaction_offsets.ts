@@ -63,7 +63,7 @@ export async function commitInTransaction(
     groupInstanceId,
     topics: topicsOf(offsets),
   }, {
-    lane: "offsets",
+    channel: "offsets",
     errorOf: (response) => refusalIn(response, offsets)?.errorCode ?? ErrorCode.NONE,
     passing: MISSING_TOPIC_ERRORS,
     version: protocol === 2 && hasTopicIds(offsets) ? BY_ID_VERSION : VERSIONS[protocol],

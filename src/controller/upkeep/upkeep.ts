@@ -11,7 +11,7 @@ import { leaderBalance } from "./leader_balance.ts";
 import { Rebalancer } from "./rebalancer.ts";
 import { TaskRunner } from "./task.ts";
 import { uncleanElections } from "./unclean_elections.ts";
-import { VoterSeats } from "./voter_seats.ts";
+import { VoterCount } from "./voter_count.ts";
 import { NewBrokers } from "./new_brokers.ts";
 
 export class Upkeep {
@@ -30,7 +30,7 @@ export class Upkeep {
       idleRecords(controller),
       expiredTokens(controller),
       kraftUpgrade(controller),
-      new VoterSeats(controller),
+      new VoterCount(controller),
     ].map((task) => new TaskRunner(controller, task));
   }
 

@@ -9,8 +9,8 @@ import { jsonAnswer } from "../json.ts";
 import { type Endpoint, get, withContext } from "../router.ts";
 import type { Sender } from "../sender.ts";
 import { Problem } from "../../admin/problem.ts";
-import type { Session } from "./picture.ts";
-import { seriesFilter } from "./sight.ts";
+import type { Session } from "./snapshot.ts";
+import { seriesFilter } from "./acl_filter.ts";
 import { Watch } from "./watch.ts";
 
 /** Loads the static files on first use, because they are large and many nodes never serve them. */

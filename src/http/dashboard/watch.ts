@@ -7,9 +7,9 @@ import { messageOf } from "../../core/errors.ts";
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import type { ConsoleContext } from "../context.ts";
 import { anybody, type Sender } from "../sender.ts";
-import type { Pulse } from "./picture.ts";
+import type { Pulse } from "./snapshot.ts";
 import { Sampler } from "./sampling/sampler.ts";
-import { Sight } from "./sight.ts";
+import { AclFilter } from "./acl_filter.ts";
 
 /** The maximum number of dashboard pages that may be open at once. Further pages are rejected. */
 const MAX_WATCHERS = 64;
@@ -128,15 +128,15 @@ export class Watch {
         watcher.layoutKey = "";
         continue;
       }
-      const sight = new Sight(watcher.sender, sampler.layout!);
-      const isNew = watcher.layoutKey !== sight.key;
-      if (isNew) send(watcher, "layout", sight.layout);
+      const filter = new AclFilter(watcher.sender, sampler.layout!);
+      const isNew = watcher.layoutKey !== filter.key;
+      if (isNew) send(watcher, "layout", filter.layout);
       send(
         watcher,
         "pulse",
-        sight.pulse(watcher.layoutKey === "" || (isNew && !sight.isWhole) ? whole : pulse),
+        filter.pulse(watcher.layoutKey === "" || (isNew && !filter.isWhole) ? whole : pulse),
       );
-      watcher.layoutKey = sight.key;
+      watcher.layoutKey = filter.key;
     }
   }
 }

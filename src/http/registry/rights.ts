@@ -19,7 +19,7 @@ export function maySeeShared(sender: Sender): boolean {
  * Throws if the sender may not see `subject`. For a normal subject, the sender needs a permission on the topic. A
  * permission on the cluster is needed for null (the whole registry) and for an empty subject name (a whole context).
  */
-export function demandSight(sender: Sender, subject: string | null): void {
+export function demandDescribe(sender: Sender, subject: string | null): void {
   if (!isShared(subject)) sender.demand(TopicRight.DESCRIBE, topicOf(subject!));
   else if (!sender.has(ClusterRight.DESCRIBE)) sender.demand(ClusterRight.DESCRIBE_CONFIGS);
 }

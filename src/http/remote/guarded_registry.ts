@@ -9,7 +9,7 @@ import { isFields } from "../../core/text/exact_json.ts";
 import type { SchemaFinder } from "../../registry/schema_finder.ts";
 import { topicOf } from "../../registry/subjects.ts";
 import { Problem } from "../../admin/problem.ts";
-import { demandChange, demandSight, maySee } from "../registry/rights.ts";
+import { demandChange, demandDescribe, maySee } from "../registry/rights.ts";
 import type { RemoteRegistry } from "./site.ts";
 
 const SUBJECT_PATH = /^\/(?:compatibility\/subjects|subjects|config|mode)\/([^/]+)/;
@@ -46,7 +46,10 @@ export function guardedRegistry(registry: RemoteRegistry, cluster: Cluster): Rem
           throw new Problem(403, "this user may not see this schema");
         }
       } else if (path !== "/schemas/types" || isChange) {
-        (isChange ? demandChange : demandSight)(await rightsOn(subject === null ? [] : [subject]), subject);
+        (isChange ? demandChange : demandDescribe)(
+          await rightsOn(subject === null ? [] : [subject]),
+          subject,
+        );
       }
       return await registry.ask(method, address, body);
     },

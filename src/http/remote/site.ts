@@ -8,7 +8,7 @@ import type { SchemaFinder } from "../../registry/schema_finder.ts";
 import type { RemoteContext } from "../context.ts";
 import { HistoryRecorder } from "../dashboard/history/recorder.ts";
 import { openDashboard } from "../dashboard/index.ts";
-import type { Session } from "../dashboard/picture.ts";
+import type { Session } from "../dashboard/snapshot.ts";
 import { jsonAnswer } from "../json.ts";
 import type { HttpLoad } from "../load.ts";
 import { pathOf } from "../origin/url.ts";

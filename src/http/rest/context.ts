@@ -10,7 +10,7 @@ import type { RouteContext } from "../context.ts";
 import type { Sender } from "../sender.ts";
 import { Problem } from "../../admin/problem.ts";
 import type { BodyReader } from "./body/body.ts";
-import type { Seats } from "./groups/seats.ts";
+import type { Memberships } from "./groups/memberships.ts";
 import type { Limiter } from "./limiter.ts";
 import { Partitioners } from "./records/write/partitioners.ts";
 import { Producers } from "./records/write/producers.ts";
@@ -38,7 +38,7 @@ export class RestContext {
   readonly bodies: BodyReader;
   readonly readable: ReadableRecords;
   readonly partitioners: Partitioners;
-  readonly seats: Seats;
+  readonly memberships: Memberships;
   /** The pool of idle Kafka clients, for requests that need exclusive use of a client. */
   readonly #idle: Cluster[] = [];
   readonly #opened = new Set<Cluster>();
@@ -56,7 +56,7 @@ export class RestContext {
     this.transactionalIds = shared.transactionalIds;
     this.bodies = shared.bodies;
     this.readable = shared.readable;
-    this.seats = shared.seats;
+    this.memberships = shared.memberships;
     this.partitioners = new Partitioners(() => this.reading, shared.targets);
     this.#stopTasks = shared.stopTasks;
     this.#client = client;

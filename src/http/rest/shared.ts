@@ -4,7 +4,7 @@ import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import { REST_TRANSACTION_PREFIX } from "../../security/acl/rights.ts";
 import type { ConsoleContext, RouteContext } from "../context.ts";
 import { BodyReader } from "./body/body.ts";
-import { Seats } from "./groups/seats.ts";
+import { Memberships } from "./groups/memberships.ts";
 import { Limiter } from "./limiter.ts";
 import { readableRecords } from "./records/record_view.ts";
 import { TargetLookup } from "./records/write/target_lookup.ts";
@@ -33,7 +33,7 @@ export function sharedResources(context: ConsoleContext) {
       () => context.cluster().options,
       "node" in context ? () => context.image() : undefined,
     ),
-    seats: new Seats(),
+    memberships: new Memberships(),
     transactionalIds: new TransactionalIds(
       REST_TRANSACTION_PREFIX + uuidFromRandom((length) => http.random.bytes(length)),
     ),

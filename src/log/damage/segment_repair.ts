@@ -26,7 +26,7 @@ import { ACCEPTED_OFFSET, checkSegment, type Gap, type OddEpoch, WRONG_OFFSET } 
  * The result of a search for a copy of missing batches. A result may cover only the first part of the requested offset
  * range: it ends before the offset `to`.
  */
-export type Copy =
+export type RepairBatches =
   /** A copy was found and verified. `batches` is empty if compaction has removed the records. */
   | {
     readonly kind: "found";
@@ -41,7 +41,7 @@ export type Copy =
   | { readonly kind: "unknown"; readonly to: number };
 
 /** Looks for copies of the batches in a range. */
-export type CopySource = (range: OffsetRange) => Promise<Copy>;
+export type CopySource = (range: OffsetRange) => Promise<RepairBatches>;
 
 interface RepairOptions {
   readonly source: CopySource;

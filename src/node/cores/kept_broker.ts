@@ -12,7 +12,7 @@ import { linesOf } from "../../platform/lines.ts";
 import { MEMBER_VARIABLE, type MemberPlace, withSettings } from "./member_settings.ts";
 
 /** The messages that the parent process sends to a broker's standard input, one JSON line each. */
-export type KeeperWord =
+export type SupervisorCommand =
   /** Sent only to the first broker: the HTTP addresses of the other brokers, by node id. */
   | { readonly neighbours: readonly (readonly [number, Address])[] }
   /** The local routes to all brokers of this machine. A route maps an advertised address to a local address. */
@@ -83,7 +83,7 @@ export class KeptBroker {
 
   async #follow(): Promise<void> {
     for await (const line of linesOf(this.process.stdin)) {
-      const word = JSON.parse(line) as KeeperWord;
+      const word = JSON.parse(line) as SupervisorCommand;
       if (word === "leave") this.#leaving.resolve();
       else if (word === "apply") this.#applying.resolve();
       else if ("routes" in word) this.routes = word.routes;

@@ -13,7 +13,7 @@ const READS_PER_SCRAPE = 100;
 /** A timestamp is forgotten if nobody has asked for it for this many milliseconds. */
 const UNUSED_MS = 120_000;
 
-interface Place {
+interface PartitionOffset {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
@@ -21,7 +21,7 @@ interface Place {
 }
 
 interface Entry {
-  place: Place;
+  place: PartitionOffset;
   askedMs: number;
   /** The last answer, with the end that the partition had when it was asked for. */
   read?: NextTimestamp & { readonly endOffset: number };
@@ -42,7 +42,7 @@ export class NextTimestamps {
   }
 
   /** Returns the timestamp if it has been read, and otherwise has it read. The id tells a topic from a deleted one. */
-  find(place: Place, topicId: Uuid | undefined): number | null {
+  find(place: PartitionOffset, topicId: Uuid | undefined): number | null {
     const key = `${topicId ?? place.topic}/${place.partition}/${place.offset}`;
     const entry = this.#entries.get(key) ?? { place, askedMs: 0 };
     this.#entries.set(key, Object.assign(entry, { place, askedMs: this.#parts.clock.monotonicMs() }));

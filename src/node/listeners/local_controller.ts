@@ -14,13 +14,16 @@ import type { Membership } from "../membership/membership.ts";
 import { type ConfiguredListener, configuredListeners, controllerListener } from "./listeners.ts";
 import { clientAuthOf } from "./node_tls.ts";
 
-type Place = Pick<QuorumOptions, "config" | "directory" | "platform" | "logger">;
+type LocalControllerParts = Pick<QuorumOptions, "config" | "directory" | "platform" | "logger">;
 
 /**
  * True if the listener would let strangers in, and no other machine needs it. Throws the errors of
  * {@link MetadataQuorum.open}.
  */
-export async function keepsControllerLocal(membership: Membership, place: Place): Promise<boolean> {
+export async function keepsControllerLocal(
+  membership: Membership,
+  place: LocalControllerParts,
+): Promise<boolean> {
   const { config } = place;
   const { roles, controllers, existing, joins } = membership;
   const hasLocalCluster = controllers.length > 0 && controllers.every(({ host }) => isLoopback(host));
@@ -44,7 +47,9 @@ function bypassesLogins(config: BrokerConfig): boolean {
 }
 
 /** The configs of the node that began a cluster name no peers. Only its metadata tells that others have joined. */
-async function isKnownToPeers(place: Place & Pick<QuorumOptions, "meta" | "joins">): Promise<boolean> {
+async function isKnownToPeers(
+  place: LocalControllerParts & Pick<QuorumOptions, "meta" | "joins">,
+): Promise<boolean> {
   const { config, meta: { nodeId }, platform, directory } = place;
   const transport = { send: () => Promise.reject(new Error("the quorum is not started")) };
   const quorum = await MetadataQuorum.open({ ...place, canBeVoter: true, endpoints: [], transport });

@@ -36,9 +36,9 @@ export class PeerTransport implements QuorumTransport {
     }
     if (this.#isClosed) throw new NetworkError("closed", `cannot send ${api.name}: this node is stopping`);
     const address = `${endpoint.host}:${endpoint.port}`;
-    const lane = `${address}/${api.key === fetch.key ? "fetch" : "other"}`;
+    const channel = `${address}/${api.key === fetch.key ? "fetch" : "other"}`;
     try {
-      const connection = await this.#connections.to({ host: endpoint.host, port: endpoint.port }, lane);
+      const connection = await this.#connections.to({ host: endpoint.host, port: endpoint.port }, channel);
       const response = await connection.send(api, request, { timeoutMs });
       this.#note(address, response);
       return response;

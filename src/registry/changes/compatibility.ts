@@ -1,7 +1,7 @@
 /** Checks a schema against the existing versions, by the compatibility level of its subject. */
 
 import { COMPATIBILITY_LEVELS } from "../../config/table/schema_registry.ts";
-import type { FencedSchema } from "../fence/fenced_schema.ts";
+import type { SandboxedSchema } from "../sandbox/sandboxed_schema.ts";
 import { refusing } from "../parsed.ts";
 import type { Metadata, RegistryConfig, StoredSchema } from "../records.ts";
 import type { Basis } from "../registry.ts";
@@ -16,7 +16,7 @@ export function levelOf(name: string): Level | null {
 
 /** A new schema to check for compatibility, with its subject and optional metadata. */
 export interface Candidate extends Pick<StoredSchema, "subject" | "metadata"> {
-  readonly parsed: FencedSchema;
+  readonly parsed: SandboxedSchema;
 }
 
 /**
@@ -107,8 +107,8 @@ function inGroup(
 }
 
 async function differences(
-  schema: FencedSchema,
-  old: FencedSchema,
+  schema: SandboxedSchema,
+  old: SandboxedSchema,
   { level, isLenient }: { readonly level: Level; readonly isLenient: boolean },
 ): Promise<string[]> {
   return [
@@ -129,8 +129,8 @@ const LENIENT =
  * must not change: the two schemas are called "new" and "old", and `errorType` holds the rule name in quotes.
  */
 async function shown(
-  reader: FencedSchema,
-  writer: FencedSchema,
+  reader: SandboxedSchema,
+  writer: SandboxedSchema,
   { names, isLenient }: {
     readonly names: readonly [reader: string, writer: string];
     readonly isLenient: boolean;

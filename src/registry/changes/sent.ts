@@ -3,8 +3,8 @@
 import type { Candidate } from "./compatibility.ts";
 import { contractOf, isSameButForNumber, isSameContract } from "./data_contract.ts";
 import { refusals } from "../errors.ts";
-import type { FencedSchema } from "../fence/fenced_schema.ts";
-import type { SchemaFacts } from "../fence/messages.ts";
+import type { SandboxedSchema } from "../sandbox/sandboxed_schema.ts";
+import type { SchemaFacts } from "../sandbox/messages.ts";
 import { refusing, unusable } from "../parsed.ts";
 import type { SchemaReference, StoredSchema } from "../records.ts";
 import type { Basis } from "../registry.ts";
@@ -203,7 +203,7 @@ function referenceFields({ name, subject, version }: SchemaReference) {
 }
 
 export interface Canonical {
-  readonly parsed: FencedSchema;
+  readonly parsed: SandboxedSchema;
   readonly facts: SchemaFacts;
   /**
    * The client's schema, with two changes: its text is the text to store, and its references have resolved version

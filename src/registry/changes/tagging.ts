@@ -1,6 +1,6 @@
 /** Changes the tags on the records and fields of schemas. */
 
-import type { TagEdit } from "../fence/tag_edits.ts";
+import type { TagEdit } from "../sandbox/tag_edits.ts";
 import type { StoredSchema } from "../records.ts";
 import type { Basis } from "../registry.ts";
 import { refusing } from "../parsed.ts";

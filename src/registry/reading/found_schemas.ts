@@ -10,13 +10,13 @@ import { RecentMap } from "../../core/collections/recent_map.ts";
 import type { Clock, Timers } from "../../platform/platform.ts";
 import { within } from "../../platform/time/within.ts";
 import type { RecordPart, SchemaData, SchemaName } from "../../schemas/wire_format.ts";
-import type { FencedSchema } from "../fence/fenced_schema.ts";
+import type { SandboxedSchema } from "../sandbox/sandboxed_schema.ts";
 import { parseSubject } from "../subjects.ts";
 
 /** The result of a schema look-up. Implementations may add more fields. */
 export interface FoundSchema {
   readonly id: number;
-  readonly schema: FencedSchema;
+  readonly schema: SandboxedSchema;
   /** The subjects that contain this schema. */
   subjects(): readonly string[];
   /** The subject versions that contain this schema. Omitted when the finder does not know them. */

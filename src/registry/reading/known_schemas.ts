@@ -13,7 +13,7 @@ import {
   SCHEMA_HEADERS,
   type SchemaName,
 } from "../../schemas/wire_format.ts";
-import { CheapWork } from "../fence/cheap_work.ts";
+import { CheapWork } from "../sandbox/cheap_work.ts";
 import type { Decoded, ReadableRecord } from "./readable_records.ts";
 import type { FoundSchema } from "./found_schemas.ts";
 

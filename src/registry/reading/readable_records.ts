@@ -17,10 +17,10 @@ import {
   schemaDataOf,
 } from "../../schemas/wire_format.ts";
 import { SchemaError } from "../../schemas/schema.ts";
-import type { FencedSchema } from "../fence/fenced_schema.ts";
-import { HelperError } from "../fence/helper.ts";
-import type { Outcome } from "../fence/cheap_work.ts";
-import { type Item, JOB_BYTES, outcomesOf } from "../fence/record_jobs.ts";
+import type { SandboxedSchema } from "../sandbox/sandboxed_schema.ts";
+import { HelperError } from "../sandbox/helper.ts";
+import type { Outcome } from "../sandbox/cheap_work.ts";
+import { type Item, JOB_BYTES, outcomesOf } from "../sandbox/record_jobs.ts";
 import {
   type FindOptions,
   type FoundSchema,
@@ -80,7 +80,7 @@ export function decodedFields(part: RecordPart, decoded: Decoded | undefined): o
 }
 
 /** How to read a key or value: as a plain type, or with a schema that the reader supplies. */
-export type ReadAs = PlainType | FencedSchema;
+export type ReadAs = PlainType | SandboxedSchema;
 
 /** Options for reading and decoding fetched records. */
 export interface Reading<Found extends FoundSchema> {
@@ -322,7 +322,7 @@ function isPlain(record: FetchedRecord): boolean {
  * Data that seems to start with a schema id is tried twice: without those first bytes, and with them. The bytes may be
  * ordinary data that only looks like an id.
  */
-function readingsOf({ source }: FencedSchema, bytes: Uint8Array, named: SchemaData | null): Uint8Array[] {
+function readingsOf({ source }: SandboxedSchema, bytes: Uint8Array, named: SchemaData | null): Uint8Array[] {
   if (named?.isInHeader) return [named.data];
   const whole = source.type === "PROTOBUF" ? concatenate([FIRST_MESSAGE, bytes]) : bytes;
   return named === null ? [whole] : [named.data, whole];
@@ -332,7 +332,7 @@ function readingsOf({ source }: FencedSchema, bytes: Uint8Array, named: SchemaDa
  * Whether two schemas are equal, apart from their formatting and their use of references. Returns false if either
  * schema cannot be parsed.
  */
-async function isSameSchema(a: FencedSchema, b: FencedSchema): Promise<boolean> {
+async function isSameSchema(a: SandboxedSchema, b: SandboxedSchema): Promise<boolean> {
   try {
     return await a.textIn("normalized") === await b.textIn("normalized") || await a.isSameInFull(b);
   } catch (error) {

@@ -2,12 +2,12 @@
 
 import { isFields, parseExact, printExact } from "../../core/text/exact_json.ts";
 import { type Check, checkerOf } from "./check.ts";
-import { Documents, type Place } from "./documents.ts";
+import { Documents, type ScopedSchema } from "./documents.ts";
 import { finderOf } from "./pattern.ts";
 import { type Fields, unifyAt } from "./unify.ts";
 
 /** A schema object that applies to a value. */
-interface Part extends Place {
+interface Part extends ScopedSchema {
   readonly schema: Fields;
 }
 
@@ -45,7 +45,7 @@ export class Defaults {
     for (const [name, one] of Object.entries(plain)) this.#collect(one, (exact as Fields)[name]);
   }
 
-  #filled(value: unknown, places: readonly Place[]): unknown {
+  #filled(value: unknown, places: readonly ScopedSchema[]): unknown {
     if (places.length === 0 || (!isFields(value) && !Array.isArray(value))) return value;
     const parts = this.#partsOf(places, value);
     const inner = (of: (schema: Fields) => readonly unknown[]) =>
@@ -72,7 +72,7 @@ export class Defaults {
     return declared.length > 0 ? declared : [additionalProperties];
   }
 
-  #placesOf(schemas: readonly unknown[], parent: Place): Place[] {
+  #placesOf(schemas: readonly unknown[], parent: ScopedSchema): ScopedSchema[] {
     return schemas.filter(isFields).map((schema) => this.#documents.placeOf(schema, parent));
   }
 
@@ -80,7 +80,7 @@ export class Defaults {
    * Returns `places` and the schemas that apply along with them, nearest first. A missing value has all alternatives,
    * and meets no condition.
    */
-  #partsOf(places: readonly Place[], value?: unknown): Part[] {
+  #partsOf(places: readonly ScopedSchema[], value?: unknown): Part[] {
     const parts = new Map<unknown, Part>();
     const waiting = [...places];
     for (const place of waiting) {
@@ -105,14 +105,14 @@ export class Defaults {
   }
 
   /** The alternatives that `value` fits; without one, the first that it fits once it has its defaults. */
-  #chosen(alternatives: readonly Place[], value: unknown): Place[] {
+  #chosen(alternatives: readonly ScopedSchema[], value: unknown): ScopedSchema[] {
     const fitting = alternatives.filter((one) => this.#fits(value, one));
     if (fitting.length > 0) return fitting;
     const first = alternatives.find((one) => this.#fits(this.#filled(value, [one]), one));
     return first === undefined ? [] : [first];
   }
 
-  #conditional(schema: Fields, place: Place, value: unknown): unknown[] {
+  #conditional(schema: Fields, place: ScopedSchema, value: unknown): unknown[] {
     const dependent = Object.entries(fieldsOf(schema["dependentSchemas"] ?? schema["dependencies"]))
       .filter(([name]) => Object.hasOwn(fieldsOf(value), name)).map(([, one]) => one);
     if (schema["if"] === undefined) return dependent;
@@ -120,7 +120,7 @@ export class Defaults {
     return [schema[holds ? "then" : "else"], ...dependent];
   }
 
-  #fits(value: unknown, place: Place): boolean {
+  #fits(value: unknown, place: ScopedSchema): boolean {
     const check = this.#checks.get(place.schema) ?? checkerOf(unifyAt(this.#documents, place));
     this.#checks.set(place.schema, check);
     return check(JSON.parse(printExact(value))) === null;

@@ -10,7 +10,7 @@ import { pointerSteps } from "./text.ts";
 export type Draft = 4 | 6 | 7 | 2019 | 2020;
 
 /** A subschema of a document, with the context that is needed to resolve its references. */
-export interface Place {
+export interface ScopedSchema {
   readonly schema: unknown;
   /** The base URI for relative references in this schema. */
   readonly base: string;
@@ -40,16 +40,16 @@ function resolve(base: string, reference: string): string {
 }
 
 export class Documents {
-  readonly root: Place;
+  readonly root: ScopedSchema;
   /** The referenced schemas, keyed by the reference names that were given when this schema was registered. */
-  readonly #named = new Map<string, Place>();
+  readonly #named = new Map<string, ScopedSchema>();
   /** Subschemas by their URI, including the URIs of anchors. */
-  readonly #identified = new Map<string, Place>();
-  readonly #places = new WeakMap<object, Place>();
+  readonly #identified = new Map<string, ScopedSchema>();
+  readonly #places = new WeakMap<object, ScopedSchema>();
   /** The dynamic anchors of each resource. A recursive anchor has the empty name. */
-  readonly #dynamic = new Map<string, Map<string, Place>>();
+  readonly #dynamic = new Map<string, Map<string, ScopedSchema>>();
 
-  #meta: Place | null = null;
+  #meta: ScopedSchema | null = null;
 
   constructor(schema: unknown, references: ReadonlyMap<string, unknown>) {
     this.root = this.#add(schema, NO_URI);
@@ -58,8 +58,8 @@ export class Documents {
     }
   }
 
-  /** Returns the `Place` (base URI, draft and dynamic scope) of a schema nested in `parent`. */
-  placeOf(schema: unknown, parent: Place): Place {
+  /** Returns the `ScopedSchema` (base URI, draft and dynamic scope) of a schema nested in `parent`. */
+  placeOf(schema: unknown, parent: ScopedSchema): ScopedSchema {
     const place = isFields(schema) && this.#places.get(schema) || { ...parent, schema };
     const { scope } = parent;
     const isNew = this.#dynamic.has(place.base) && !scope.includes(place.base);
@@ -67,7 +67,7 @@ export class Documents {
   }
 
   /** Resolves `reference` relative to `from`. Throws {@link SchemaError} if the target does not exist. */
-  find(reference: string, from: Place, { isDynamic }: { readonly isDynamic: boolean }): Place {
+  find(reference: string, from: ScopedSchema, { isDynamic }: { readonly isDynamic: boolean }): ScopedSchema {
     if (META_SCHEMA.test(reference)) {
       const isWhole = /\/schema#?$/.test(reference);
       return isWhole ? this.#meta ??= this.#add(metaSchema(), "schema:///meta") : { ...from, schema: true };
@@ -92,12 +92,12 @@ export class Documents {
     return { ...outermost ?? found, scope: from.scope };
   }
 
-  #document(uri: string, base: string): Place | undefined {
+  #document(uri: string, base: string): ScopedSchema | undefined {
     return this.#named.get(uri.replace(/^\.\//, "")) ?? this.#identified.get(resolve(base, uri));
   }
 
   /** Follows a JSON Pointer (RFC 6901). */
-  #follow(pointer: string, document: Place): Place | undefined {
+  #follow(pointer: string, document: ScopedSchema): ScopedSchema | undefined {
     let place = document;
     for (const name of pointerSteps(pointer)) {
       const { schema } = place;
@@ -107,7 +107,7 @@ export class Documents {
     return place;
   }
 
-  #add(document: unknown, uri: string): Place {
+  #add(document: unknown, uri: string): ScopedSchema {
     const draft = draftOf(document);
     const place = this.#index({ schema: document, base: uri, draft, scope: [] }, true);
     for (const known of [uri, place.base]) this.#identified.set(known, place);
@@ -115,7 +115,7 @@ export class Documents {
   }
 
   /** Indexes the URIs and anchors of a schema and of all its subschemas. */
-  #index(given: Place, isRoot = false): Place {
+  #index(given: ScopedSchema, isRoot = false): ScopedSchema {
     const { schema, draft } = given;
     if (Array.isArray(schema)) {
       for (const item of schema) this.#index({ ...given, schema: item });

@@ -5,7 +5,7 @@
 
 import { isFields } from "../../core/text/exact_json.ts";
 import { SchemaError } from "../schema.ts";
-import { Documents, type Draft, type Place } from "./documents.ts";
+import { Documents, type Draft, type ScopedSchema } from "./documents.ts";
 import { type Form, type Group, type Keyword, KEYWORDS, TYPES } from "./keywords.ts";
 import { finderOf } from "./pattern.ts";
 import { quoted } from "./text.ts";
@@ -28,7 +28,7 @@ export function unify(schema: unknown, references: ReadonlyMap<string, unknown>)
 }
 
 /** Converts the subschema at `place` to the unified form. */
-export function unifyAt(documents: Documents, place: Place): Definitions {
+export function unifyAt(documents: Documents, place: ScopedSchema): Definitions {
   return new Unifier(documents, place).definitions;
 }
 
@@ -37,9 +37,9 @@ class Unifier {
   readonly #documents: Documents;
   /** The index in `definitions` of each subschema seen so far, keyed by subschema and dynamic scope. */
   readonly #numbers = new Map<unknown, Map<string, number>>();
-  readonly #waiting: { readonly place: Place; readonly path: string }[] = [];
+  readonly #waiting: { readonly place: ScopedSchema; readonly path: string }[] = [];
 
-  constructor(documents: Documents, root: Place) {
+  constructor(documents: Documents, root: ScopedSchema) {
     this.#documents = documents;
     this.#define(root, "#");
     // The list grows during the loop, because definitions refer to further definitions.
@@ -49,7 +49,7 @@ class Unifier {
   }
 
   /** Returns the index of a subschema in `definitions`. A new subschema is queued for conversion. */
-  #define(place: Place, path: string): number {
+  #define(place: ScopedSchema, path: string): number {
     // A subschema gets a separate definition for each dynamic scope, because the target of a dynamic reference depends
     // on that scope.
     const byScope = this.#numbers.get(place.schema) ?? new Map<string, number>();
@@ -61,7 +61,7 @@ class Unifier {
     return number;
   }
 
-  #subschema(schema: unknown, parent: Place, path: string): Subschema {
+  #subschema(schema: unknown, parent: ScopedSchema, path: string): Subschema {
     if (typeof schema === "boolean") return schema;
     if (!isFields(schema)) throw wrong(path, schema, "a schema: an object, true or false");
     const place = this.#documents.placeOf(schema, parent);
@@ -87,7 +87,11 @@ class Unifier {
   }
 
   /** Follows a chain of references, and returns the index of its final target in `definitions`. */
-  #refer(reference: unknown, from: Place, { path, isDynamic }: { path: string; isDynamic: boolean }): number {
+  #refer(
+    reference: unknown,
+    from: ScopedSchema,
+    { path, isDynamic }: { path: string; isDynamic: boolean },
+  ): number {
     let [next, place] = [reference, from];
     for (let hops = 0; hops < MAX_HOPS; hops++) {
       if (typeof next !== "string") throw wrong(`${path}/$ref`, next, "the URI of a schema");
@@ -106,7 +110,7 @@ class Unifier {
   }
 
   /** Validates and converts the value of a keyword. `at` is the keyword's location. */
-  #value(value: unknown, form: Form, at: { readonly place: Place; readonly path: string }): unknown {
+  #value(value: unknown, form: Form, at: { readonly place: ScopedSchema; readonly path: string }): unknown {
     const { place, path } = at;
     switch (form) {
       case "schema":

@@ -11,7 +11,7 @@ import { messageOf, UsageError } from "../../core/errors.ts";
 import { backoffMs } from "../../platform/time/backoff.ts";
 import { within } from "../../platform/time/within.ts";
 import { PROGRAM_LOGS_TOPIC, PROGRAMS_TOPIC } from "../../protocol/records/stream_programs.ts";
-import { Keeper, type KeeperParts } from "./keeper.ts";
+import { ProgramSupervisor, type ProgramSupervisorParts } from "./supervisor.ts";
 import { PrintedLines } from "./printed_lines.ts";
 import { type InstanceStatus, type Program, report } from "./programs.ts";
 import { createProgramTopics, ProgramsReader } from "./topic.ts";
@@ -33,7 +33,7 @@ export interface HostParts {
   readonly openClient: () => Cluster;
   /** Whether the user who deployed a program has been deleted. */
   readonly isOrphaned: (program: Program) => boolean;
-  readonly start: KeeperParts["start"];
+  readonly start: ProgramSupervisorParts["start"];
   /** Called whenever a program reports its state. `isFailing` is null when the program has been stopped. */
   readonly onFailing: (name: string, isFailing: boolean | null) => void;
 }
@@ -56,7 +56,7 @@ export class ProgramHost {
   readonly #reading: Cluster;
   readonly #writing: Cluster;
   readonly #producer: Producer;
-  readonly #keepers = new Map<string, Keeper>();
+  readonly #supervisors = new Map<string, ProgramSupervisor>();
   /** The programs whose last start was refused, because their user had been deleted. */
   readonly #orphans = new Set<string>();
   #isStopped = false;
@@ -80,7 +80,7 @@ export class ProgramHost {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#reading.close();
-    await Promise.all([...this.#keepers.keys()].map((name) => this.#end(name)));
+    await Promise.all([...this.#supervisors.keys()].map((name) => this.#end(name)));
     await within(this.#writing.options.timers, FLUSH_TIMEOUT_MS, this.#producer.flush());
     this.#producer.abort();
     this.#writing.close();
@@ -108,23 +108,23 @@ export class ProgramHost {
 
   async #settle(wanted: readonly Program[]): Promise<void> {
     // A program whose user is deleted is restarted, so that its start fails with that reason.
-    for (const { program } of [...this.#keepers.values()]) {
+    for (const { program } of [...this.#supervisors.values()]) {
       if (this.#parts.isOrphaned(program) && !this.#orphans.has(program.name)) await this.#end(program.name);
     }
-    const { ends, starts } = changesTo(wanted, this.#keepers);
+    const { ends, starts } = changesTo(wanted, this.#supervisors);
     await Promise.all(ends.map((name) => this.#end(name)));
     if (this.#isStopped) return;
-    for (const program of starts) this.#keepers.set(program.name, this.#keep(program));
+    for (const program of starts) this.#supervisors.set(program.name, this.#keep(program));
   }
 
   async #end(name: string): Promise<void> {
-    await this.#keepers.get(name)?.stop();
-    this.#keepers.delete(name);
+    await this.#supervisors.get(name)?.stop();
+    this.#supervisors.delete(name);
     this.#orphans.delete(name);
     this.#report(name, null);
   }
 
-  #keep(program: Program): Keeper {
+  #keep(program: Program): ProgramSupervisor {
     const { clock, timers, random } = this.#writing.options;
     const { name } = program;
     const headers = [{ key: "broker", value: encodeUtf8(String(this.#parts.brokerId)) }];
@@ -133,7 +133,7 @@ export class ProgramHost {
         this.#write(PROGRAM_LOGS_TOPIC, { key: encodeUtf8(name), value: encodeUtf8(kept), headers });
       }
     };
-    return new Keeper(program, {
+    return new ProgramSupervisor(program, {
       platform: { clock, timers, random },
       start: (_, onLine) => this.#start(program, onLine),
       onStatus: (status) => {
@@ -146,7 +146,10 @@ export class ProgramHost {
     });
   }
 
-  async #start(program: Program, onLine: (line: string) => void): ReturnType<KeeperParts["start"]> {
+  async #start(
+    program: Program,
+    onLine: (line: string) => void,
+  ): ReturnType<ProgramSupervisorParts["start"]> {
     this.#orphans.delete(program.name);
     if (!this.#parts.isOrphaned(program)) return await this.#parts.start(program, onLine);
     this.#orphans.add(program.name);

@@ -7,7 +7,7 @@ import type { Task } from "../task/task.ts";
 import type { Mark } from "../task/task_parts.ts";
 import type { Subtopology } from "../graph/topology.ts";
 import type { Input } from "./input.ts";
-import type { Lane } from "./order/lane.ts";
+import type { InputQueue } from "./order/input_queue.ts";
 import { Merge } from "./order/merge.ts";
 import { mayOvertake, type OrderPlan } from "../graph/order_plan.ts";
 import { SortedInput } from "./order/sorted_input.ts";
@@ -64,10 +64,10 @@ export class RunningTask {
   readonly #clock: Clock;
   readonly #busy: () => Promise<void> | null;
   readonly merge: Merge;
-  /** The only lane, if its records need neither merging nor a look at their times. */
-  readonly #plainLane: Lane | null;
+  /** The only queue, if its records need neither merging nor a look at their times. */
+  readonly #plainLane: InputQueue | null;
   readonly #mayOvertake: boolean;
-  #lastLane: Lane | null = null;
+  #lastQueue: InputQueue | null = null;
   /** The time up to which the task's inputs have all records of the upstream tasks; see stream_time.ts. */
   #timeLimitMs = -1;
   readonly #hasOneSource: boolean;
@@ -90,9 +90,9 @@ export class RunningTask {
     this.merge = new Merge(task, inputs, plan);
     this.#hasOneSource = hasOneSource === true;
     const isPlain = inputs.length === 1 && !(inputs[0] instanceof SortedInput) && !local.state.isTimeHeld;
-    this.#plainLane = isPlain ? this.merge.lanes[0]! : null;
+    this.#plainLane = isPlain ? this.merge.queues[0]! : null;
     this.#mayOvertake = inputs.length > 1 && mayOvertake(task.subtopology);
-    const plans = this.merge.lanes.map(({ plan }) => plan);
+    const plans = this.merge.queues.map(({ plan }) => plan);
     const isInOrder = plans.every(({ isInLoop, isAfterLoop }) => !isInLoop && !isAfterLoop);
     const hasDirect = plans.some(({ upstream }) => upstream.length === 0);
     const isLimited = local.state.isTimeHeld && isInOrder && !hasDirect && !hasOneSource &&
@@ -137,14 +137,14 @@ export class RunningTask {
       let busy: Promise<void> | null = null;
       let [last, count]: [Input | null, number] = [null, 0];
       while (count < this.#recordsPerLook && busy === null) {
-        const lane = this.#next();
-        isEmpty = lane === null;
-        if (lane === null) break;
-        if (lane instanceof Promise) {
-          await lane;
+        const queue = this.#next();
+        isEmpty = queue === null;
+        if (queue === null) break;
+        if (queue instanceof Promise) {
+          await queue;
           break;
         }
-        const { input } = lane;
+        const { input } = queue;
         const pending = this.task.process(input.topic, input.head!);
         if (pending !== undefined) await pending;
         const { problem } = input;
@@ -238,26 +238,26 @@ export class RunningTask {
     this.task.raiseTimeLimit(Math.min(this.#timeLimitMs, this.merge.earliestMs));
   }
 
-  #awaitsTime(lane: Lane): boolean {
+  #awaitsTime(queue: InputQueue): boolean {
     if (this.#timeWait === null || !this.task.context.isTimeWatched) return false;
-    return this.#timeWait.holds(lane.timeMs, this.#timeLimitMs);
+    return this.#timeWait.holds(queue.timeMs, this.#timeLimitMs);
   }
 
-  /** Returns the lane whose head goes next; null if there is none for now, or a promise to wait for first. */
-  #next(): Lane | Promise<void> | null {
+  /** Returns the queue whose head goes next; null if there is none for now, or a promise to wait for first. */
+  #next(): InputQueue | Promise<void> | null {
     if (this.#plainLane !== null) return this.#plainLane.input.head === null ? null : this.#plainLane;
-    const lane = this.merge.next();
-    if (lane instanceof Promise) return lane;
-    if (lane === null || this.#awaitsTime(lane)) {
+    const queue = this.merge.next();
+    if (queue instanceof Promise) return queue;
+    if (queue === null || this.#awaitsTime(queue)) {
       if (this.task.work.isIdle) this.raiseTimeLimit(-1);
       return null;
     }
-    if (this.#mayOvertake && lane !== this.#lastLane && !this.task.work.isIdle) return this.task.settle();
-    this.#lastLane = lane;
-    if (this.#direct !== null && lane.plan.upstream.length === 0 && !lane.isHeadUntimed) {
-      this.#direct.ms = Math.max(this.#direct.ms, lane.timeMs);
+    if (this.#mayOvertake && queue !== this.#lastQueue && !this.task.work.isIdle) return this.task.settle();
+    this.#lastQueue = queue;
+    if (this.#direct !== null && queue.plan.upstream.length === 0 && !queue.isHeadUntimed) {
+      this.#direct.ms = Math.max(this.#direct.ms, queue.timeMs);
     }
-    this.task.raiseTimeLimit(this.#hasOneSource ? lane.timeMs : Math.min(this.#timeLimitMs, lane.timeMs));
-    return lane;
+    this.task.raiseTimeLimit(this.#hasOneSource ? queue.timeMs : Math.min(this.#timeLimitMs, queue.timeMs));
+    return queue;
   }
 }

@@ -69,7 +69,7 @@ export interface ProgramSchemas {
   joinedMessages?: ReadonlyMap<string, string>;
 }
 
-interface Place {
+interface SerdeContext {
   readonly schemas: ProgramSchemas;
   readonly part: RecordPart;
   /** The topic; null for a sink that chooses the topic per record. */
@@ -80,7 +80,7 @@ interface Place {
  * Returns the serde for the keys or values of a topic. If `serde` uses schemas, the result is bound to the registry.
  * Any other serde is returned unchanged.
  */
-export function serdeAt(place: Place, serde: AnySerde): AnySerde {
+export function serdeAt(place: SerdeContext, serde: AnySerde): AnySerde {
   return serde.schema === undefined ? serde : new SchemaSerde(place, serde.schema).serde;
 }
 
@@ -212,7 +212,7 @@ interface Writer {
 }
 
 class SchemaSerde {
-  readonly #place: Place;
+  readonly #place: SerdeContext;
   readonly #choice: SchemaChoice;
   readonly #readers = new Map<SchemaName, (data: Uint8Array) => unknown>();
   /** By {@link #writerName}. A test has null for a subject without a schema. */
@@ -222,7 +222,7 @@ class SchemaSerde {
   readonly #warned = new Set<string>();
   readonly #keys: ReadKeys | undefined;
 
-  constructor(place: Place, choice: SchemaChoice) {
+  constructor(place: SerdeContext, choice: SchemaChoice) {
     this.#place = place;
     this.#choice = choice;
     const { part, topic } = place;

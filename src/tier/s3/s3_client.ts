@@ -95,7 +95,7 @@ const THROTTLED_MS = 1_000;
 const HASH_STEP_BYTES = 256 * 1024;
 
 /** The region, endpoint and clock offset of the service, which are needed to sign a request. */
-interface Place {
+interface SigningTarget {
   /** The endpoint URL of the service; undefined for Amazon S3. */
   readonly endpoint: string | undefined;
   readonly region: string;
@@ -105,7 +105,7 @@ interface Place {
 
 export class S3Client {
   readonly #options: S3ClientOptions;
-  #place: Place | null = null;
+  #place: SigningTarget | null = null;
 
   constructor(options: S3ClientOptions) {
     this.#options = options;
@@ -130,7 +130,7 @@ export class S3Client {
     return new TextDecoder().decode((await this.send(request)).body);
   }
 
-  async #locate(): Promise<Place> {
+  async #locate(): Promise<SigningTarget> {
     const { region = DEFAULT_REGION, endpoint } = await this.#options.locate();
     return this.#place ??= { region, endpoint, aheadMs: 0 };
   }
@@ -181,7 +181,7 @@ export class S3Client {
 
   async #signed(
     { method, key, query = {}, headers = {}, body }: S3Request,
-    { endpoint, region, aheadMs }: Place,
+    { endpoint, region, aheadMs }: SigningTarget,
   ): Promise<Request> {
     const { bucket, isPathStyle, clock, credentials: finder } = this.#options;
     const credentials = await finder.find();
@@ -227,7 +227,7 @@ export class S3Client {
   /**
    * Switches to `region` if the service reports a different region than the request used. Returns whether it switched.
    */
-  #isElsewhere(region: string | undefined, place: Place): boolean {
+  #isElsewhere(region: string | undefined, place: SigningTarget): boolean {
     if (region === undefined || region === place.region || !/^[a-z0-9-]+$/.test(region)) return false;
     this.#place = { ...this.#place!, region };
     return true;
@@ -236,7 +236,7 @@ export class S3Client {
   /**
    * Corrects the clock offset if the service's `date` differs too much from the request's time. Returns whether it did.
    */
-  #isLater(date: string | null, place: Place): boolean {
+  #isLater(date: string | null, place: SigningTarget): boolean {
     const aheadMs = Date.parse(date ?? "") - this.#options.clock.wallMs();
     if (Number.isNaN(aheadMs) || Math.abs(aheadMs - place.aheadMs) < SKEW_MS) return false;
     this.#place = { ...this.#place!, aheadMs };
@@ -269,7 +269,7 @@ interface Refusal {
   readonly status: number;
   readonly headers: Headers;
   readonly text: string;
-  readonly place: Place;
+  readonly place: SigningTarget;
 }
 
 interface Failure {

@@ -75,7 +75,7 @@ Deno.test("its brokers are brokers like any other", async () => {
   assert.match(consumed.stdout, /hello/);
 });
 
-Deno.test("no node outlives its keeper, even when that is killed", async () => {
+Deno.test("no node outlives its supervisor, even when that is killed", async () => {
   await using demo = await DemoProcess.start(["--brokers", "1", "--idle"]);
   const [node] = (await (await fetch(`${demo.url}demo/nodes`)).json()).nodes;
   const isThere = () =>

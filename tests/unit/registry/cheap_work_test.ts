@@ -5,19 +5,19 @@ import { costlyRecords } from "../../../scripts/bench/limits/schema_offenders.ts
 import { encodeUtf8, textOf } from "../../../src/core/bytes/utf8.ts";
 import { currentPlatform } from "../../../src/platform/adapters/current.ts";
 import type { ChildProcess } from "../../../src/platform/process.ts";
-import { Fence } from "../../../src/registry/fence/fence.ts";
-import { FencedSchema } from "../../../src/registry/fence/fenced_schema.ts";
-import { outcomesOf } from "../../../src/registry/fence/record_jobs.ts";
+import { Sandbox } from "../../../src/registry/sandbox/sandbox.ts";
+import { SandboxedSchema } from "../../../src/registry/sandbox/sandboxed_schema.ts";
+import { outcomesOf } from "../../../src/registry/sandbox/record_jobs.ts";
 import { parserOf } from "../../../src/schemas/parse.ts";
 import type { SchemaType } from "../../../src/schemas/schema.ts";
-import { fenceInProcess } from "./fence_in_process.ts";
+import { sandboxInProcess } from "./sandbox_in_process.ts";
 
 const cheapBytes = async (type: SchemaType, text: string) =>
   (await parserOf(type))(text, new Map()).maxCheapBytes;
 
 Deno.test("small records are decoded without a job, and large ones among them by a helper", async () => {
-  const fence = fenceInProcess();
-  const schema = new FencedSchema({ type: "AVRO", text: '"string"', references: [] }, fence);
+  const sandbox = sandboxInProcess();
+  const schema = new SandboxedSchema({ type: "AVRO", text: '"string"', references: [] }, sandbox);
   const decode = async (...all: Uint8Array[]) => {
     const task = { kind: "decode", maxJsonBytes: 1e6 } as const;
     const groups = await Array.fromAsync(
@@ -27,10 +27,10 @@ Deno.test("small records are decoded without a job, and large ones among them by
   };
   const small = Uint8Array.of(2, 97);
   assert.deepEqual(await decode(small, Uint8Array.of(4), small), [3, "invalid", 3]);
-  assert.equal(fence.sample.jobs, 1, "the helper has only parsed the schema");
+  assert.equal(sandbox.sample.jobs, 1, "the helper has only parsed the schema");
   const large = Uint8Array.from([0x80, 0x80, 0x04, ...encodeUtf8("a".repeat(32_768))]);
   assert.deepEqual(await decode(small, large, small), [3, 32_770, 3]);
-  assert(fence.sample.jobs > 1);
+  assert(sandbox.sample.jobs > 1);
 });
 
 Deno.test("a schema with which little data can cost much is never cheap", async () => {
@@ -63,11 +63,12 @@ Deno.test("a frozen helper is replaced at its deadline, and the job is done by t
     return delayMs > 100_000 ? { cancel() {} } : platform.timers.after(delayMs, task);
   };
   const startHelper = (args: readonly string[]) => children[children.push(platform.startHelper!(args)) - 1]!;
-  const fence = new Fence({
+  const sandbox = new Sandbox({
     platform: { ...platform, timers: { after, yield: () => platform.timers.yield() }, startHelper },
     limits: { maxMs: 100_000, maxMemoryBytes: 2 ** 30 },
   });
-  const parse = () => new FencedSchema({ type: "AVRO", text: '"int"', references: [] }, fence).whyUnusable();
+  const parse = () =>
+    new SandboxedSchema({ type: "AVRO", text: '"int"', references: [] }, sandbox).whyUnusable();
   try {
     await parse();
     Deno.kill(children[0]!.pid, "SIGSTOP");
@@ -75,9 +76,9 @@ Deno.test("a frozen helper is replaced at its deadline, and the job is done by t
     const parsing = parse();
     (await deadline.promise)();
     assert.equal(await parsing, null);
-    assert.deepEqual([children.length, fence.sample.atDeadline], [2, 1]);
+    assert.deepEqual([children.length, sandbox.sample.atDeadline], [2, 1]);
   } finally {
-    fence.close();
+    sandbox.close();
     await Promise.all(children.map(({ ended }) => ended));
   }
 });
@@ -98,12 +99,12 @@ Deno.test("a helper that computes is kept after its deadline, as on a busy machi
       stderr.read(into).finally(() => deadlines.length > 1 && heard.resolve());
     return { ...child, stderr: { read } };
   };
-  const fence = new Fence({
+  const sandbox = new Sandbox({
     platform: { ...platform, timers: { after, yield: () => platform.timers.yield() }, startHelper },
     limits: { maxMs: 100_000, maxMemoryBytes: 2 ** 30 },
   });
   const { schema: text, data } = costlyRecords["a JSON Schema that doubles allOf 60 times"];
-  const schema = new FencedSchema({ type: "JSON", text, references: [] }, fence);
+  const schema = new SandboxedSchema({ type: "JSON", text, references: [] }, sandbox);
   const task = { kind: "inspect", checksData: true } as const;
   const endless = Array.fromAsync(outcomesOf([{ schema, bytes: data() }], { task, party: "" })).catch(
     () => {},
@@ -114,9 +115,9 @@ Deno.test("a helper that computes is kept after its deadline, as on a busy machi
     const count = deadlines.length;
     deadlines.at(-1)!();
     await platform.timers.sleep(0);
-    assert.deepEqual([deadlines.length, fence.sample.atDeadline], [count + 1, 0]);
+    assert.deepEqual([deadlines.length, sandbox.sample.atDeadline], [count + 1, 0]);
   } finally {
-    fence.close();
+    sandbox.close();
     await Promise.all([endless, child?.ended]);
   }
 });

@@ -11,7 +11,7 @@ import { RegistryState } from "../../../src/registry/state.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 import { sent } from "./memory_registry.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
-import { fenceInProcess } from "./fence_in_process.ts";
+import { sandboxInProcess } from "./sandbox_in_process.ts";
 import { parsePlain } from "./plain_schema.ts";
 
 /** How long slow brokers take to hand over the right to write, and again to store a record. */
@@ -42,7 +42,7 @@ Deno.test("registry: nodes that write at once all come to an end, also where a c
         topic: { state, hasWritten: false, read: () => Promise.resolve(), take },
         loop: { clock: time.clock, timers: time },
         random: new Prng(seed * NODES + node),
-        fence: fenceInProcess(() => Promise.resolve(parsePlain)),
+        sandbox: sandboxInProcess(() => Promise.resolve(parsePlain)),
         logger: silentLogger,
         defaultLevel: "NONE",
         isStrict: false,

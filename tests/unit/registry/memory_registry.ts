@@ -11,7 +11,7 @@ import type { SentSchema } from "../../../src/registry/changes/sent.ts";
 import { Registry } from "../../../src/registry/registry.ts";
 import { RegistryState } from "../../../src/registry/state.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
-import { fenceInProcess } from "./fence_in_process.ts";
+import { sandboxInProcess } from "./sandbox_in_process.ts";
 import { parsePlain } from "./plain_schema.ts";
 
 /** Stands for the topic: what is written counts at once. */
@@ -62,7 +62,7 @@ export function memoryRegistry({ maxBytes = Infinity } = {}): { registry: Regist
     topic,
     loop: { clock: { monotonicMs: () => 0 }, timers },
     random: { next: () => 0, below: () => 0, bytes: (length) => new Uint8Array(length) },
-    fence: fenceInProcess(() => Promise.resolve(parsePlain)),
+    sandbox: sandboxInProcess(() => Promise.resolve(parsePlain)),
     logger: silentLogger,
     defaultLevel: "BACKWARD",
     isStrict: false,

@@ -1,8 +1,8 @@
 /** The second step from a JSON record to bytes, for commands and REST: encodes keys and values with their schemas. */
 
 import { parseGiven, printExact } from "../../../core/text/exact_json.ts";
-import type { FencedSchema } from "../../../registry/fence/fenced_schema.ts";
-import { encoded, whyNotEncoded, type Writer } from "../../../registry/fence/record_encoder.ts";
+import type { SandboxedSchema } from "../../../registry/sandbox/sandboxed_schema.ts";
+import { encoded, whyNotEncoded, type Writer } from "../../../registry/sandbox/record_encoder.ts";
 import { SchemaError } from "../../../schemas/schema.ts";
 import {
   RECORD_PARTS,
@@ -12,14 +12,14 @@ import {
   withId,
 } from "../../../schemas/wire_format.ts";
 import { InvalidValue } from "../../schema.ts";
-import { compareCopies, type Copy } from "../copies.ts";
+import { compareCopies, type ImportedRecord } from "../copies.ts";
 import { decodedField } from "../new_record.ts";
 import { type InputRecord, withWarning } from "../originals.ts";
 import type { SchemaChoice } from "../schema_choice.ts";
 import { misreadings } from "../schema_ids.ts";
 import { type OptionNames, unusedDecoded } from "./draft.ts";
 import { type Draft, JsonPart } from "./json_part.ts";
-import { LimitError } from "../../../registry/fence/helper.ts";
+import { LimitError } from "../../../registry/sandbox/helper.ts";
 
 /** The caller's access to the schema registry. Its functions are called for each record, so they must cache. */
 export interface Encoding {
@@ -34,7 +34,7 @@ export interface Encoding {
   /** Resolves to the reason if the schema cannot be used. */
   writerOf(choice: SchemaChoice, part: RecordPart): Promise<Writer | Error>;
   /** Resolves to null if the registry does not have the schema. */
-  schemaOf(name: SchemaName, part: RecordPart): Promise<FencedSchema | null>;
+  schemaOf(name: SchemaName, part: RecordPart): Promise<SandboxedSchema | null>;
 }
 
 /** JSON that does not match its schema. The message continues "the key" or "the value". */
@@ -46,7 +46,7 @@ interface Pending {
   readonly given: JsonPart;
 }
 
-type Job = Pending & Copy;
+type Job = Pending & ImportedRecord;
 
 /** Returns for each draft its record, or the reason why it is refused. */
 export async function encodeDrafts(

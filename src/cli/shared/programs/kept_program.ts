@@ -7,7 +7,7 @@ import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
 import { type WatchLimits, watchThisProcess } from "../../../platform/adapters/process/watchdog.ts";
 import type { LocalRoute } from "../../../platform/network/local_routes.ts";
 import type { Process } from "../../../platform/process.ts";
-import { type ProgramWord, WORD_MARK } from "../../../stream/deploy/keeper.ts";
+import { type ProgramWord, WORD_MARK } from "../../../stream/deploy/supervisor.ts";
 import { KeptProcess } from "../../../node/cores/kept_process.ts";
 
 /**
@@ -16,7 +16,7 @@ import { KeptProcess } from "../../../node/cores/kept_process.ts";
  * A broker of an older release passes no `routes` and no `deployment`. Such a broker starts a newer program if the Sluice executable was
  * upgraded while the broker was running.
  */
-type Place = WatchLimits & { readonly routes?: readonly LocalRoute[]; readonly deployment?: string };
+type ChildSettings = WatchLimits & { readonly routes?: readonly LocalRoute[]; readonly deployment?: string };
 
 /**
  * The environment variable through which a broker passes settings to a stream program, as JSON. It holds the program's
@@ -36,10 +36,10 @@ export class KeptProgram {
   /** Returns the `KeptProgram` of this process if a broker started it; null if a user did. */
   static in(process: Process): KeptProgram | null {
     const limits = process.env(LIMITS_VARIABLE);
-    return limits === undefined ? null : new KeptProgram(process, JSON.parse(limits) as Place);
+    return limits === undefined ? null : new KeptProgram(process, JSON.parse(limits) as ChildSettings);
   }
 
-  private constructor(process: Process, { routes = [], deployment, ...limits }: Place) {
+  private constructor(process: Process, { routes = [], deployment, ...limits }: ChildSettings) {
     const kept = new KeptProcess(process, LIMITS_VARIABLE);
     watchThisProcess(limits, WORD_MARK, () => kept.stop());
     this.process = kept.process;

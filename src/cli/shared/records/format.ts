@@ -19,13 +19,13 @@ import { decodeUtf8 } from "../../../core/bytes/utf8.ts";
 import { ExportLines } from "./export_lines.ts";
 
 /** The topic and partition of a record. */
-export interface Place extends ExportedPartition {
+export interface RecordOrigin extends ExportedPartition {
   /** Set for a record that is not committed. */
   readonly transaction?: string;
 }
 
 /** Appends one record to the output. */
-export type RecordPrinter = (output: ByteWriter, record: ReadableRecord, place: Place) => void;
+export type RecordPrinter = (output: ByteWriter, record: ReadableRecord, place: RecordOrigin) => void;
 
 export interface FormatOptions {
   /** `json`, `raw` or a template. */
@@ -133,7 +133,7 @@ const shownKey = (record: ReadableRecord) => record.decodedKey?.json ?? record.k
 const shownValue = (record: ReadableRecord) => record.decodedValue?.json ?? record.value;
 
 function placeholders(nullMarker: Uint8Array): Readonly<Record<string, RecordPrinter>> {
-  const text = (of: (record: ReadableRecord, place: Place) => string | Long): RecordPrinter => {
+  const text = (of: (record: ReadableRecord, place: RecordOrigin) => string | Long): RecordPrinter => {
     return (output, record, place) => output.writeRaw(encodeUtf8(String(of(record, place))));
   };
   return {

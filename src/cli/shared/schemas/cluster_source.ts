@@ -5,8 +5,8 @@ import { decodeUtf8, encodeUtf8 } from "../../../core/bytes/utf8.ts";
 import { VERSION } from "../../../core/version.ts";
 import { apiVersions } from "../../../protocol/messages/18_api_versions.ts";
 import { findSchema } from "../../../protocol/own/find_schema.ts";
-import type { Fence } from "../../../registry/fence/fence.ts";
-import { FencedSchema } from "../../../registry/fence/fenced_schema.ts";
+import type { Sandbox } from "../../../registry/sandbox/sandbox.ts";
+import { SandboxedSchema } from "../../../registry/sandbox/sandboxed_schema.ts";
 import type { FoundSchema } from "../../../registry/reading/found_schemas.ts";
 import type { SchemaType } from "../../../schemas/schema.ts";
 import { RegistryRefusal } from "./registry_client.ts";
@@ -16,7 +16,7 @@ import type { SchemaFinder } from "../../../registry/schema_finder.ts";
  * Returns a `SchemaFinder` that requests schemas from the brokers. Returns null if the brokers lack that API, which is
  * the case for Apache Kafka and for older Sluice releases.
  */
-export async function clusterSchemas(cluster: Cluster, fence: Fence): Promise<SchemaFinder | null> {
+export async function clusterSchemas(cluster: Cluster, sandbox: Sandbox): Promise<SchemaFinder | null> {
   const software = { clientSoftwareName: "sluice", clientSoftwareVersion: VERSION };
   const { apiKeys } = await cluster.sendToAny(apiVersions, software);
   if (!apiKeys.some(({ apiKey }) => apiKey === findSchema.key)) return null;
@@ -36,7 +36,7 @@ export async function clusterSchemas(cluster: Cluster, fence: Fence): Promise<Sc
     const textOf = (bytes: Uint8Array) => decodeUtf8(bytes, 0, bytes.length);
     const references = answer.references.map(({ name, schema }) => [name, textOf(schema)] as const);
     const source = { type: answer.schemaType as SchemaType, text: textOf(answer.schema), references };
-    return { id: answer.id, schema: new FencedSchema(source, fence), subjects: () => answer.subjects };
+    return { id: answer.id, schema: new SandboxedSchema(source, sandbox), subjects: () => answer.subjects };
   };
   return {
     find: (name, { topic, part }) =>

@@ -1,7 +1,7 @@
 /** Schemas in local files. */
 
-import type { Fence } from "../../../registry/fence/fence.ts";
-import { FencedSchema } from "../../../registry/fence/fenced_schema.ts";
+import type { Sandbox } from "../../../registry/sandbox/sandbox.ts";
+import { SandboxedSchema } from "../../../registry/sandbox/sandboxed_schema.ts";
 import type { CliContext } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
 import { bodyOf } from "./schemas.ts";
@@ -10,11 +10,11 @@ import type { SchemaBody } from "../../../registry/schema_finder.ts";
 /** Reads and parses the schema in a file. Throws `CommandError` if the schema is invalid. */
 export async function schemaOfFile(
   file: string,
-  fence: Fence,
+  sandbox: Sandbox,
   context: CliContext,
-): Promise<{ readonly body: SchemaBody; readonly schema: FencedSchema }> {
+): Promise<{ readonly body: SchemaBody; readonly schema: SandboxedSchema }> {
   const body = await bodyOf({ file, type: undefined, references: [] }, context);
-  const schema = new FencedSchema({ type: body.schemaType, text: body.schema, references: [] }, fence);
+  const schema = new SandboxedSchema({ type: body.schemaType, text: body.schema, references: [] }, sandbox);
   const reason = await schema.whyUnusable();
   if (reason === null) return { body, schema };
   throw new CommandError([

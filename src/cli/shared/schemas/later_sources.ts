@@ -1,9 +1,9 @@
 /** Loads the schemas of records lazily, for commands that may never need a schema. */
 
 import type { Cluster } from "../../../client/cluster.ts";
-import type { Fence } from "../../../registry/fence/fence.ts";
+import type { Sandbox } from "../../../registry/sandbox/sandbox.ts";
 import type { CliContext } from "../../context.ts";
-import { openFence } from "./fence.ts";
+import { openSandbox } from "./sandbox.ts";
 import type { RegistryOptions } from "./registry.ts";
 import type { SchemaFinder } from "../../../registry/schema_finder.ts";
 
@@ -12,12 +12,12 @@ export function openSchemasLater(
   cluster: Cluster,
   options: RegistryOptions,
   context: CliContext,
-): SchemaFinder & { readonly fence: Fence } {
-  const fence = openFence(context);
+): SchemaFinder & { readonly sandbox: Sandbox } {
+  const sandbox = openSandbox(context);
   let source: Promise<SchemaFinder> | null = null;
   const open = async () => {
     try {
-      return await (await import("./sources.ts")).openSchemas({ cluster, fence }, options, context);
+      return await (await import("./sources.ts")).openSchemas({ cluster, sandbox }, options, context);
     } catch (error) {
       source = null;
       throw error;
@@ -25,12 +25,12 @@ export function openSchemasLater(
   };
   const opened = () => source ??= open();
   return {
-    fence,
+    sandbox,
     find: async (name, column) => await (await opened()).find(name, column),
     newest: async (subject) => await (await opened()).newest(subject),
     register: async (subject, body) => await (await opened()).register(subject, body),
     close() {
-      fence.close();
+      sandbox.close();
       source?.then((one) => one.close(), () => {});
     },
   };

@@ -10,7 +10,7 @@ import { BrokerError } from "../../../client/errors.ts";
 import { lazily } from "../../../core/work/lazily.ts";
 import type { Platform } from "../../../platform/platform.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
-import type { Fence } from "../../../registry/fence/fence.ts";
+import type { Sandbox } from "../../../registry/sandbox/sandbox.ts";
 import type { FoundSchema } from "../../../registry/reading/found_schemas.ts";
 import { ParsedSchemas } from "../../../registry/parsed.ts";
 import type { SchemaReference, StoredSchema } from "../../../registry/records.ts";
@@ -26,17 +26,17 @@ import type { RegistryClient } from "./registry_client.ts";
 
 /** Opens the schemas of the registry that the user has named, or else the schemas of the cluster. */
 export async function openSchemas(
-  { cluster, fence }: { readonly cluster: Cluster; readonly fence: Fence },
+  { cluster, sandbox }: { readonly cluster: Cluster; readonly sandbox: Sandbox },
   options: RegistryOptions,
   context: CliContext,
 ): Promise<SchemaFinder> {
-  const schemas = new ParsedSchemas(fence, context.platform.clock);
+  const schemas = new ParsedSchemas(sandbox, context.platform.clock);
   const overHttp = lazily(async () => registrySchemas(await openRegistry(options, context), schemas));
   if (await hasNamedRegistry(options, context)) return await overHttp();
   // Uses separate connections, because a consumer's connections are blocked by long-polling fetches.
   const own = new Cluster(cluster.options);
   try {
-    return await clusterSchemas(own, fence) ??
+    return await clusterSchemas(own, sandbox) ??
       topicSchemas(own, { schemas, overHttp, platform: context.platform });
   } catch (error) {
     own.close();

@@ -14,7 +14,7 @@ export interface JoinOnceOptions extends MembershipOptions {
 }
 
 /** The result of joining a group: the member's id, generation and assignment. */
-export interface GroupSeat {
+export interface JoinResult {
   readonly memberId: string;
   readonly generationId: number;
   readonly isLeader: boolean;
@@ -28,7 +28,7 @@ export interface GroupSeat {
  * `BrokerError` when the group rejects the member, `UnreachableError` when the coordinator does not respond, and
  * `NetworkError` when the rebalance does not finish within its timeout.
  */
-export async function joinOnce(cluster: Cluster, options: JoinOnceOptions): Promise<GroupSeat> {
+export async function joinOnce(cluster: Cluster, options: JoinOnceOptions): Promise<JoinResult> {
   const coordinator = new CoordinatorClient(cluster, options.groupId);
   const leader = new Leader(cluster);
   const membership = new Membership({

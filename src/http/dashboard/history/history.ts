@@ -7,7 +7,7 @@
  */
 
 import { isLagComplete, totalLag } from "../../../core/lag.ts";
-import type { GroupPicture, Layout, Past, Pulse } from "../picture.ts";
+import type { GroupSnapshot, Layout, Past, Pulse } from "../snapshot.ts";
 import { Speed } from "./speed.ts";
 
 const KEPT_S = 3_600;
@@ -200,7 +200,7 @@ function endsOf({ topics, version }: Layout, pulse: Pulse): Map<string, number> 
 }
 
 /** Returns the committed offsets of the groups, keyed by `topic/partition/group`. */
-function readsOf(groups: readonly GroupPicture[]): Map<string, number> {
+function readsOf(groups: readonly GroupSnapshot[]): Map<string, number> {
   return new Map(
     groups.flatMap(({ groupId, committed }) =>
       committed.filter(({ offset }) => offset >= 0).map(({ topic, partition, offset }) =>

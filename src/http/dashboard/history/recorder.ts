@@ -6,7 +6,7 @@
 import { messageOf } from "../../../core/errors.ts";
 import type { Timer } from "../../../platform/platform.ts";
 import type { ConsoleContext } from "../../context.ts";
-import type { Past } from "../picture.ts";
+import type { Past } from "../snapshot.ts";
 import { type ClusterSample, Sampler } from "../sampling/sampler.ts";
 import { History } from "./history.ts";
 

@@ -10,7 +10,7 @@ import {
   topicConfigs,
 } from "../../../metadata/image.ts";
 import type { HttpContext } from "../../context.ts";
-import type { BrokerLayout, Layout, TopicLayout } from "../picture.ts";
+import type { BrokerLayout, Layout, TopicLayout } from "../snapshot.ts";
 import { describeLayout } from "../../../admin/cluster/status.ts";
 
 /**

@@ -18,18 +18,18 @@ import { within } from "../../../platform/time/within.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { ConsoleContext, HttpContext } from "../../context.ts";
 import type {
-  GroupPicture,
+  GroupSnapshot,
   Layout,
-  LocalPicture,
+  LocalSnapshot,
   Pulse,
-  QuorumPicture,
-  StoragePicture,
+  QuorumSnapshot,
+  StorageSnapshot,
   TopicOffsets,
-  TransactionPicture,
-} from "../picture.ts";
+  TransactionSnapshot,
+} from "../snapshot.ts";
 import { isSameLayout, layoutOfCluster, layoutOfImage } from "./layout.ts";
 import { Part } from "./part.ts";
-import { groupsOf, offsetsOf, placesOf, storageOf } from "./pictures.ts";
+import { groupsOf, offsetsOf, placesOf, storageOf } from "./snapshots.ts";
 
 /**
  * The refresh interval of each kind of data, in milliseconds: `everyMs`, plus `perItemMs` for each item, such as a
@@ -82,14 +82,14 @@ export class Sampler {
   #layoutText = "";
   readonly #remoteLayout: Part<Omit<Layout, "version">>;
   readonly #offsets: Part<SeenOffsets>;
-  readonly #groups: Part<readonly GroupPicture[]>;
+  readonly #groups: Part<readonly GroupSnapshot[]>;
   #mayHideGroups = false;
   /** Whether a coordinator was loading since the groups were last sampled. */
   #areGroupsLoading = false;
-  readonly #quorum: Part<QuorumPicture | "hidden">;
-  readonly #storage: Part<StoragePicture>;
-  readonly #local: Part<LocalPicture | null>;
-  readonly #transactions: Part<readonly TransactionPicture[]>;
+  readonly #quorum: Part<QuorumSnapshot | "hidden">;
+  readonly #storage: Part<StorageSnapshot>;
+  readonly #local: Part<LocalSnapshot | null>;
+  readonly #transactions: Part<readonly TransactionSnapshot[]>;
 
   /** Creates a sampler with its own client of the cluster. The caller must {@link close} the sampler. */
   constructor(context: ConsoleContext) {
@@ -103,7 +103,7 @@ export class Sampler {
     });
     this.#context = context;
     const partitions = () => sum(this.#layout?.topics.map((topic) => topic.partitions.length) ?? []);
-    const positions = (groups: readonly GroupPicture[]) =>
+    const positions = (groups: readonly GroupSnapshot[]) =>
       sum(groups.map(({ committed, members }) => 1 + committed.length + members.length));
     this.#remoteLayout = new Part(
       clock,
@@ -115,7 +115,7 @@ export class Sampler {
       { ...INTERVALS.offsets, itemsOf: partitions },
       () => this.#sampleOffsets(),
     );
-    // A node's own client sees all topics, and `Sight` hides them for each user.
+    // A node's own client sees all topics, and `AclFilter` hides them for each user.
     const hidesTopics = new Part(
       clock,
       INTERVALS.hiddenTopics,
@@ -126,7 +126,7 @@ export class Sampler {
       INTERVALS.hiddenTopics,
       async () => node === null && await mayMissGroups(cluster),
     );
-    this.#groups = new Part<readonly GroupPicture[]>(
+    this.#groups = new Part<readonly GroupSnapshot[]>(
       clock,
       { ...INTERVALS.groups, itemsOf: positions },
       async () => {
@@ -146,7 +146,7 @@ export class Sampler {
       { ...INTERVALS.storage, itemsOf: ({ replicas }) => replicas.length },
       () => storageOf(cluster),
     );
-    this.#transactions = new Part<readonly TransactionPicture[]>(
+    this.#transactions = new Part<readonly TransactionSnapshot[]>(
       clock,
       { ...INTERVALS.transactions, itemsOf: partitions },
       async () => await openTransactions(cluster, await placesOf(cluster, this.#layout!)),
@@ -254,7 +254,7 @@ export class Sampler {
  * Describes the metadata quorum. Returns "hidden" if the user may not see it or the cluster does not support the
  * request. Throws if no controller responds in time.
  */
-async function quorumOf(cluster: Cluster): Promise<QuorumPicture | "hidden"> {
+async function quorumOf(cluster: Cluster): Promise<QuorumSnapshot | "hidden"> {
   const { timers, requestTimeoutMs } = cluster.options;
   try {
     const quorum = await within(timers, requestTimeoutMs, describeQuorum.run(cluster, {}));
@@ -267,7 +267,7 @@ async function quorumOf(cluster: Cluster): Promise<QuorumPicture | "hidden"> {
   }
 }
 
-async function localOf(context: HttpContext): Promise<LocalPicture> {
+async function localOf(context: HttpContext): Promise<LocalSnapshot> {
   const { nodeId, uptimeMs, windowMs, totals, produce, fetch, apis, process } = await context.live();
   return { nodeId, uptimeMs, windowMs, totals, produce, fetch, apis, process };
 }

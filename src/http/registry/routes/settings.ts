@@ -24,7 +24,7 @@ import {
 } from "../request.ts";
 import { metadataIn, ruleSetIn } from "../contract.ts";
 import { flagIn, textIn } from "../fields.ts";
-import { demandChange, demandSight, isShared, maySee, maySeeShared } from "../rights.ts";
+import { demandChange, demandDescribe, isShared, maySee, maySeeShared } from "../rights.ts";
 
 /** Returns the subject or context in the request's path; null if the request is for the global settings. */
 function scopeOf(request: RegistryRequest, subjectOf = subjectIn): string | null {
@@ -41,7 +41,7 @@ export async function listOwners({ registry, sender }: RegistryRequest): Promise
 
 export async function getConfig(request: RegistryRequest): Promise<RegistryConfig> {
   const subject = scopeOf(request);
-  demandSight(request.sender, subject);
+  demandDescribe(request.sender, subject);
   const config = configOf(subject, await request.registry.newest(), flag(request, "defaultToGlobal"));
   if (config === null) throw refusals.noSubjectLevel(subject!);
   return config;
@@ -92,7 +92,7 @@ export async function deleteConfig(request: RegistryRequest): Promise<RegistryCo
 
 export async function getMode(request: RegistryRequest): Promise<object> {
   const subject = scopeOf(request);
-  demandSight(request.sender, subject);
+  demandDescribe(request.sender, subject);
   const mode = modeOf(subject, await request.registry.newest(), flag(request, "defaultToGlobal"));
   if (mode === null) throw refusals.noSubjectMode(subject!);
   return { mode };
@@ -121,7 +121,7 @@ export async function deleteMode(request: RegistryRequest): Promise<object> {
  */
 export async function testCompatibility(request: RegistryRequest): Promise<object> {
   const subject = subjectIn(request);
-  demandSight(request.sender, subject);
+  demandDescribe(request.sender, subject);
   const version = request.params["version"] === undefined ? null : versionIn(request);
   const sent = schemaIn(request, subject);
   const basis = await request.registry.newest();

@@ -21,7 +21,7 @@ import {
 } from "../request.ts";
 import { entityTagsIn, metadataIn, ruleSetIn } from "../contract.ts";
 import { numberIn, textsIn } from "../fields.ts";
-import { demandChange, demandSight, maySee } from "../rights.ts";
+import { demandChange, demandDescribe, maySee } from "../rights.ts";
 import { registeredJson, textOf, versionInFormat, versionJson } from "../schema_json.ts";
 
 /** The subject prefix that matches all contexts. */
@@ -74,7 +74,7 @@ export async function listSubjects(request: RegistryRequest): Promise<readonly s
 
 export async function listVersions(request: RegistryRequest): Promise<readonly number[]> {
   const subject = subjectIn(request);
-  demandSight(request.sender, subject);
+  demandDescribe(request.sender, subject);
   const deleted = deletedIn(request);
   const { state } = await request.registry.newest();
   if (!state.has(subject, deleted === "without" ? "without" : "with")) throw refusals.noSubject(subject);
@@ -87,7 +87,7 @@ async function requestedVersion(
   deleted: "with" | "without" = flag(request, "deleted") ? "with" : "without",
 ): Promise<StoredSchema> {
   const subject = subjectIn(request);
-  demandSight(request.sender, subject);
+  demandDescribe(request.sender, subject);
   const version = versionIn(request);
   const { state } = await request.registry.newest();
   for (const place of everywhere(state, subject)) {
@@ -150,7 +150,7 @@ export async function tagVersion(request: RegistryRequest): Promise<object> {
 
 export async function lookUpSchema(request: RegistryRequest): Promise<object> {
   const subject = subjectIn(request);
-  demandSight(request.sender, subject);
+  demandDescribe(request.sender, subject);
   const deleted = flag(request, "deleted") ? "with" : "without";
   const sent = schemaIn(request, subject);
   const basis = await request.registry.newest();
@@ -164,7 +164,7 @@ export async function lookUpSchema(request: RegistryRequest): Promise<object> {
 
 export async function getByMetadata(request: RegistryRequest): Promise<object> {
   const subject = subjectIn(request);
-  demandSight(request.sender, subject);
+  demandDescribe(request.sender, subject);
   const keys = request.query.getAll("key");
   const values = request.query.getAll("value");
   const { state } = await request.registry.newest();

@@ -113,11 +113,11 @@ export const registerMemberRoute = route({
   },
   problems: [404, 409, 422],
   async handle({ params: { group }, body }, rest) {
-    const { seats } = rest;
+    const { memberships } = rest;
     // A broker would accept the member and assign it nothing.
     await mustSeeTopics(rest.reading, body.topics ?? []);
-    const known = seats.find(group, body.consumerId);
-    const seat = await joining(group, async (cluster) => {
+    const known = memberships.find(group, body.consumerId);
+    const membership = await joining(group, async (cluster) => {
       // Describes the group first, to fail quickly if there is no coordinator. The join requests have much longer
       // timeouts.
       await findGroup(cluster, group);
@@ -132,17 +132,20 @@ export const registerMemberRoute = route({
         rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
       });
     }, rest);
-    seats.keep(group, body.consumerId, seat);
+    memberships.keep(group, body.consumerId, membership);
     const { grouping } = rest;
     const coordinator = new CoordinatorClient(grouping, group, { shared: true });
-    const places = flatten(seat.assigned);
+    const places = flatten(membership.assigned);
     const committed = places.length === 0 ? [] : await fetchOffsets(grouping, coordinator, group, places);
     return {
       body: {
-        ...seat,
+        ...membership,
         groupId: group,
         heartbeatIntervalMs: Math.min(3_000, Math.floor(body.sessionTimeoutMs / 3)),
-        assigned: [...seat.assigned].map(([topic, partitions]) => ({ topic, partitions: [...partitions] })),
+        assigned: [...membership.assigned].map(([topic, partitions]) => ({
+          topic,
+          partitions: [...partitions],
+        })),
         committed: committed.map(({ leaderEpoch: _, ...one }) => one),
       },
     };
@@ -194,8 +197,8 @@ export const heartbeatRoute = route({
     }),
   },
   problems: [404, 409, 422],
-  async handle({ params: { group }, body }, { grouping, seats }) {
-    const { memberId, generationId } = seats.find(group, body.consumerId) ?? body;
+  async handle({ params: { group }, body }, { grouping, memberships }) {
+    const { memberId, generationId } = memberships.find(group, body.consumerId) ?? body;
     if (memberId === undefined || generationId === undefined) throw unknownMember(group, body.consumerId);
     const coordinator = new CoordinatorClient(grouping, group, { shared: true });
     const { errorCode } = await coordinator.ask(heartbeat, {
@@ -223,8 +226,8 @@ export const leaveGroupRoute = route({
   body: struct({ memberId: optional(memberId), consumerId, groupInstanceId: instanceId }),
   success: { status: 204, description: "The member is not in the group any more." },
   problems: [404, 409, 422],
-  async handle({ params: { group }, body }, { grouping, seats }) {
-    const { memberId } = seats.find(group, body.consumerId) ?? body;
+  async handle({ params: { group }, body }, { grouping, memberships }) {
+    const { memberId } = memberships.find(group, body.consumerId) ?? body;
     if (memberId === undefined) throw unknownMember(group, body.consumerId);
     const coordinator = new CoordinatorClient(grouping, group, { shared: true });
     const { errorCode, members = [] } = await coordinator.ask(leaveGroup, {
@@ -263,13 +266,13 @@ export const commitRoute = route({
   }),
   success: { status: 204, description: "The position is committed." },
   problems: [404, 409, 413, 422],
-  async handle({ params: { group, topic, partition }, body, sender }, { grouping, seats }) {
+  async handle({ params: { group, topic, partition }, body, sender }, { grouping, memberships }) {
     const coordinator = new CoordinatorClient(grouping, group, { shared: true });
-    const seat = seats.find(group, body.consumerId) ?? body;
+    const membership = memberships.find(group, body.consumerId) ?? body;
     const committer = {
       groupId: group,
-      memberId: seat.memberId ?? "",
-      generationId: seat.generationId ?? NO_GENERATION,
+      memberId: membership.memberId ?? "",
+      generationId: membership.generationId ?? NO_GENERATION,
       groupInstanceId: body.groupInstanceId ?? null,
     };
     const position = { topic, partition, offset: body.offset, metadata: body.metadata ?? "" };

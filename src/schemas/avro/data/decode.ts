@@ -31,7 +31,7 @@ import {
 import { isAlwaysPlain, isPlain } from "./unions.ts";
 
 /** Reads one value and writes its JSON. */
-type Copy = (reader: ByteReader, output: JsonOutput) => void;
+type Transcoder = (reader: ByteReader, output: JsonOutput) => void;
 
 const [NULL, TRUE, FALSE] = [new Label("null"), new Label("true"), new Label("false")];
 const [COMMA, COLON, OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [
@@ -44,17 +44,17 @@ const [COMMA, COLON, OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [
 ];
 
 /** Each record type is compiled once, however many paths lead to it. */
-const recordCopiers = new WeakMap<RecordType, Copy>();
+const recordCopiers = new WeakMap<RecordType, Transcoder>();
 
-export function decoderOf(type: AvroType): Copy {
-  let copy: Copy | undefined;
+export function decoderOf(type: AvroType): Transcoder {
+  let copy: Transcoder | undefined;
   return (reader, output) => {
     (copy ??= copierOf(type))(reader, output);
     if (reader.remaining > 0) output.remark(`${reader.remaining} unexpected bytes after the value`);
   };
 }
 
-function copierOf(type: AvroType): Copy {
+function copierOf(type: AvroType): Transcoder {
   switch (type.kind) {
     case "null":
       return (_, output) => output.label(NULL);
@@ -90,7 +90,7 @@ function copierOf(type: AvroType): Copy {
   }
 }
 
-function integerCopier(type: PrimitiveType): Copy {
+function integerCopier(type: PrimitiveType): Transcoder {
   const readable = readableNumber(type);
   return (reader, output) => {
     const value = readInteger(type, reader, output.path);
@@ -101,7 +101,7 @@ function integerCopier(type: PrimitiveType): Copy {
 }
 
 /** Returns the decoder for `bytes` or `fixed`. Without a logical type, each byte becomes one JSON character. */
-function bytesCopier(type: PrimitiveType | FixedType): Copy {
+function bytesCopier(type: PrimitiveType | FixedType): Transcoder {
   const readable = readableBytes(type);
   return (reader, output) => {
     const bytes = readContent(type, reader, output.path);
@@ -119,7 +119,7 @@ function copyString(reader: ByteReader, output: JsonOutput): number {
 }
 
 /** Returns the decoder for an array or map. */
-function itemsCopier(copy: Copy, { isMap }: { readonly isMap: boolean }): Copy {
+function itemsCopier(copy: Transcoder, { isMap }: { readonly isMap: boolean }): Transcoder {
   return (reader, output) => {
     output.writeUint8(isMap ? OPEN_OBJECT : OPEN_ARRAY);
     let index = 0;
@@ -137,9 +137,9 @@ function itemsCopier(copy: Copy, { isMap }: { readonly isMap: boolean }): Copy {
 }
 
 /** Returns the decoder for a record. Its field decoders are created lazily, because a record can be recursive. */
-function recordCopier(type: RecordType): Copy {
+function recordCopier(type: RecordType): Transcoder {
   let fields:
-    | readonly { readonly name: string; readonly label: Label; readonly copy: Copy }[]
+    | readonly { readonly name: string; readonly label: Label; readonly copy: Transcoder }[]
     | undefined;
   return (reader, output) => {
     fields ??= type.fields.map(({ name, type }, at) => ({
@@ -159,7 +159,7 @@ function recordCopier(type: RecordType): Copy {
   };
 }
 
-function branchCopier(union: UnionType, index: number): Copy {
+function branchCopier(union: UnionType, index: number): Transcoder {
   const copy = copierOf(union.branches[index]!);
   if (isAlwaysPlain(union, index)) return copy;
   return (reader, output) => {

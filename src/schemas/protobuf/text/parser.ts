@@ -25,7 +25,7 @@ import { type FieldPlace, MAX_ENUM_END, MAX_FIELD_END, parseField } from "./fiel
 import { MAX_DEPTH, parseOption, parseOptions, setOptions, type WrittenOption } from "./option_parser.ts";
 import { Tokens, unescapeString } from "./tokens.ts";
 
-type Place = Pick<FieldPlace, "fields" | "messages" | "oneofIndex">;
+type FieldContainer = Pick<FieldPlace, "fields" | "messages" | "oneofIndex">;
 
 /** Parses the text of a .proto file. Throws {@link SchemaError} for a syntax error. */
 export function parseFile(text: string): FileDescriptorProto {
@@ -90,7 +90,10 @@ class Parser {
   }
 
   /** Parses a message, an enum or an `extend` block. Returns false if the next token starts none of them. */
-  #declaration(scope: Place & { types: DescriptorProto[]; enums: EnumDescriptorProto[] }, depth: number) {
+  #declaration(
+    scope: FieldContainer & { types: DescriptorProto[]; enums: EnumDescriptorProto[] },
+    depth: number,
+  ) {
     const tokens = this.#tokens;
     const visibility = tokens.visibility();
     const visible = visibility === 0 ? {} : { visibility };
@@ -117,7 +120,7 @@ class Parser {
     if (depth > MAX_DEPTH) tokens.fail(`at most ${MAX_DEPTH} levels of messages`);
     // The nested messages that map fields and groups generate must come after the declared messages. The order matters,
     // because clients identify a message by its index.
-    const place: Place = { fields: message.field, messages: [] };
+    const place: FieldContainer = { fields: message.field, messages: [] };
     const scope = { ...place, types: message.nestedType, enums: message.enumType, fields: message.extension };
     const options = this.#block(() => {
       if (tokens.accept("extensions")) this.#extensions(message);
@@ -132,7 +135,7 @@ class Parser {
     setOptions(message, others);
   }
 
-  #field(place: Place, depth: number): void {
+  #field(place: FieldContainer, depth: number): void {
     parseField(this.#tokens, {
       ...place,
       syntax: this.#file.syntax,
@@ -140,14 +143,14 @@ class Parser {
     });
   }
 
-  #oneof(message: DescriptorProto, place: Place, depth: number): void {
+  #oneof(message: DescriptorProto, place: FieldContainer, depth: number): void {
     const name = this.#tokens.take("name", "the name of a oneof");
     const oneof = create(OneofDescriptorProtoSchema, { name });
     const oneofIndex = message.oneofDecl.push(oneof) - 1;
     setOptions(oneof, this.#block(() => this.#field({ ...place, oneofIndex }, depth)));
   }
 
-  #extend(place: Place, depth: number): void {
+  #extend(place: FieldContainer, depth: number): void {
     const extendee = this.#tokens.path("the name of a message");
     const from = place.fields.length;
     this.#tokens.expect("{");

@@ -7,34 +7,34 @@
 
 import type { Task } from "../../task/task.ts";
 import type { Input } from "../input.ts";
-import { Lane } from "./lane.ts";
+import { InputQueue } from "./input_queue.ts";
 import type { OrderPlan } from "../../graph/order_plan.ts";
 
 export class Merge {
-  readonly lanes: readonly Lane[];
+  readonly queues: readonly InputQueue[];
   /** Whether the last call of {@link next} has found a record that must wait for a watermark. */
   isWaiting = false;
-  readonly #feeders: readonly Lane[];
+  readonly #feeders: readonly InputQueue[];
 
   constructor(task: Task, inputs: readonly Input[], plan: OrderPlan) {
     const { sources } = task.subtopology;
-    this.lanes = inputs.toSorted((one, other) => sources.indexOf(one.topic) - sources.indexOf(other.topic))
-      .map((input, index) => new Lane(task, input, { index, plan: plan.of(input.topic) }));
-    this.#feeders = this.lanes.filter(({ plan }) => plan.feedsLoop || plan.isInLoop);
+    this.queues = inputs.toSorted((one, other) => sources.indexOf(one.topic) - sources.indexOf(other.topic))
+      .map((input, index) => new InputQueue(task, input, { index, plan: plan.of(input.topic) }));
+    this.#feeders = this.queues.filter(({ plan }) => plan.feedsLoop || plan.isInLoop);
   }
 
   /** The time of the earliest record that is at hand, as of the last call of {@link next}. */
   get earliestMs(): number {
-    return earliest(this.lanes)?.timeMs ?? Infinity;
+    return earliest(this.queues)?.timeMs ?? Infinity;
   }
 
-  /** Returns the lane whose head goes next; null if there is none for now, or a promise to wait for first. */
-  next(): Lane | Promise<void> | null {
-    for (const lane of this.lanes) {
-      const loading = lane.readTime();
+  /** Returns the queue whose head goes next; null if there is none for now, or a promise to wait for first. */
+  next(): InputQueue | Promise<void> | null {
+    for (const queue of this.queues) {
+      const loading = queue.readTime();
       if (loading !== null) return loading;
     }
-    const first = earliest(this.lanes);
+    const first = earliest(this.queues);
     const obstacle = first && this.#obstacleFor(first);
     this.isWaiting = obstacle !== null;
     if (obstacle === null) return first;
@@ -43,21 +43,21 @@ export class Merge {
     return feeder !== null && this.#obstacleFor(feeder) === null ? feeder : null;
   }
 
-  #obstacleFor(lane: Lane): Lane | null {
-    if (lane.plan.isInLoop) return null;
-    for (const other of this.lanes) {
+  #obstacleFor(queue: InputQueue): InputQueue | null {
+    if (queue.plan.isInLoop) return null;
+    for (const other of this.queues) {
       const { isInLoop, upstream } = other.plan;
-      if (isInLoop && (upstream.length === 0 || lane.plan.feedsLoop)) continue;
-      if (!other.allows(lane)) return other;
+      if (isInLoop && (upstream.length === 0 || queue.plan.feedsLoop)) continue;
+      if (!other.allows(queue)) return other;
     }
     return null;
   }
 }
 
-function earliest(lanes: readonly Lane[]): Lane | null {
-  let first: Lane | null = null;
-  for (const lane of lanes) {
-    if (lane.input.head !== null && (first === null || lane.isBefore(first, first.timeMs))) first = lane;
+function earliest(queues: readonly InputQueue[]): InputQueue | null {
+  let first: InputQueue | null = null;
+  for (const queue of queues) {
+    if (queue.input.head !== null && (first === null || queue.isBefore(first, first.timeMs))) first = queue;
   }
   return first;
 }

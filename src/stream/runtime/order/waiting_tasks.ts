@@ -60,7 +60,7 @@ export class WaitingTasks {
       }
       return PAUSE_MS.error;
     }
-    const hasUpstream = waiting.some(({ lanes }) => lanes.some(({ plan }) => plan.upstream.length > 0));
+    const hasUpstream = waiting.some(({ queues }) => queues.some(({ plan }) => plan.upstream.length > 0));
     return hasUpstream ? PAUSE_MS.commits : PAUSE_MS.ends;
   }
 }

@@ -11,7 +11,7 @@
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import { markIn } from "../../task/marks.ts";
 import { ORDER_MARK } from "../../task/order_header.ts";
-import type { Lane, Watermark } from "./lane.ts";
+import type { InputQueue, Watermark } from "./input_queue.ts";
 import type { Merge } from "./merge.ts";
 import { endOffsets, isBehind, type Position, positionsIn, type ProgressParts } from "./progress.ts";
 
@@ -25,37 +25,37 @@ interface Barrier {
 
 export class Watermarks {
   readonly #parts: ProgressParts;
-  readonly #barriers = new WeakMap<Lane, Barrier>();
+  readonly #barriers = new WeakMap<InputQueue, Barrier>();
 
   constructor(parts: ProgressParts) {
     this.#parts = parts;
   }
 
-  /** Gives new watermarks to the lanes of `merges`. It changes no task, so it may run at any time. */
+  /** Gives new watermarks to the queues of `merges`. It changes no task, so it may run at any time. */
   async look(merges: readonly Merge[]): Promise<void> {
-    const asked = merges.flatMap(({ lanes }) => {
-      const ends = lanes.map(({ input }) => input.endOffset);
-      return lanes.map((lane) => ({ lane, ends }));
+    const asked = merges.flatMap(({ queues }) => {
+      const ends = queues.map(({ input }) => input.endOffset);
+      return queues.map((queue) => ({ queue, ends }));
     });
     // Each stage is read after the one before it, so that it has all that the commits of that one have written.
     const stagesOf = new Map<string, Position[][]>();
-    for (const { lane: { input: { topic }, plan } } of asked) {
+    for (const { queue: { input: { topic }, plan } } of asked) {
       if (stagesOf.has(topic)) continue;
       const stages: Position[][] = [];
       for (const topics of plan.upstream) stages.push(await positionsIn(this.#parts, topics));
       stagesOf.set(topic, stages);
     }
-    const offsets = await endOffsets(this.#parts, asked.map(({ lane }) => lane.input));
-    for (const [index, { lane, ends }] of asked.entries()) {
-      const [stages, offset] = [stagesOf.get(lane.input.topic)!, offsets[index]!];
+    const offsets = await endOffsets(this.#parts, asked.map(({ queue }) => queue.input));
+    for (const [index, { queue, ends }] of asked.entries()) {
+      const [stages, offset] = [stagesOf.get(queue.input.topic)!, offsets[index]!];
       const ms = stages.flat().filter(isBehind)
         .reduce((least, { marks }) => Math.min(least, markIn(marks, ORDER_MARK)), Infinity);
-      const barrier = this.#barriers.get(lane) ?? { ends, stage: 0, targets: null };
+      const barrier = this.#barriers.get(queue) ?? { ends, stage: 0, targets: null };
       if (ms === Infinity || isPassed(barrier, stages)) {
-        this.#barriers.delete(lane);
-        lane.add({ ms: Infinity, offset, ends: ms === Infinity ? ends : barrier.ends });
-      } else this.#barriers.set(lane, barrier);
-      if (ms >= 0 && ms < Infinity && !lane.plan.isAfterLoop) lane.add({ ms, offset, ends });
+        this.#barriers.delete(queue);
+        queue.add({ ms: Infinity, offset, ends: ms === Infinity ? ends : barrier.ends });
+      } else this.#barriers.set(queue, barrier);
+      if (ms >= 0 && ms < Infinity && !queue.plan.isAfterLoop) queue.add({ ms, offset, ends });
     }
   }
 }

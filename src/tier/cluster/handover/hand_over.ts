@@ -44,7 +44,7 @@ export interface Handover {
 }
 
 /** A partition that has segments in remote storage, together with its local log. */
-interface Place {
+interface TieredPartition {
   readonly stored: StoredPartition;
   readonly log: PartitionLog;
   /** The log directory that holds the log. */
@@ -64,7 +64,7 @@ export async function handOver(node: Handover, platform: Platform): Promise<Stor
   const catalogueTopic = await checkCluster(image, node.store);
   const partitions = await readStore(image, node.store);
   const logs = await openLogs(node.directories, platform);
-  let places: Place[];
+  let places: TieredPartition[];
   try {
     places = partitions.filter(({ inForce }) => inForce.length > 0).map((stored) => placeOf(stored, logs));
     await updateCatalogue(catalogueTopic, partitions, logs);
@@ -159,7 +159,7 @@ function logOf(logs: LogManager, topic: string, index: number): PartitionLog {
  * Finds the local log of a stored partition. Throws if some offsets are neither in the store nor in the log, because
  * Kafka's consumers could not read past the gap.
  */
-function placeOf(stored: StoredPartition, logs: LogManager): Place {
+function placeOf(stored: StoredPartition, logs: LogManager): TieredPartition {
   const log = logOf(logs, stored.topic, stored.index);
   const beforeLog = { from: stored.endOffset, to: log.logStartOffset };
   const gap = [...missingIn(stored), beforeLog].find(({ from, to }) => from < to);
@@ -214,7 +214,7 @@ function append(log: PartitionLog, values: readonly Uint8Array[]): void {
  * - The log start offset checkpoint, because Kafka expects the log to start at the first record in remote storage.
  * - The leader epoch checkpoint, because Kafka finds the remote segment of an offset by the offset's leader epoch.
  */
-async function extendCheckpoints(places: readonly Place[], disk: Disk): Promise<void> {
+async function extendCheckpoints(places: readonly TieredPartition[], disk: Disk): Promise<void> {
   const longer = places.filter(({ stored, log }) => stored.startOffset < log.logStartOffset);
   for (const place of longer) {
     await disk.writeFileAtomic(
@@ -232,7 +232,7 @@ async function extendCheckpoints(places: readonly Place[], disk: Disk): Promise<
 }
 
 /** Returns the leader epochs of the records in remote storage, followed by those of the local log. */
-function allEpochs({ stored, log }: Place): LeaderEpochCache {
+function allEpochs({ stored, log }: TieredPartition): LeaderEpochCache {
   const epochs = new LeaderEpochCache();
   for (const { segment, to } of stored.inForce) {
     for (const { epoch, startOffset } of segment.epochs) {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { History } from "../../../../src/http/dashboard/history/history.ts";
-import type { GroupPicture, Pulse } from "../../../../src/http/dashboard/picture.ts";
+import type { GroupSnapshot, Pulse } from "../../../../src/http/dashboard/snapshot.ts";
 import { layoutOf } from "./layout_of.ts";
 
 const layout = layoutOf([1, 1]);
@@ -28,7 +28,7 @@ function pulseAt(
   };
 }
 
-function groupAt(offsets: readonly number[], lags: readonly (number | null)[] = [0, 0]): GroupPicture[] {
+function groupAt(offsets: readonly number[], lags: readonly (number | null)[] = [0, 0]): GroupSnapshot[] {
   const committed = offsets.map((offset, partition) => ({ topic: "a", partition, offset }));
   return [{
     groupId: "g/1",

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { silentLogger } from "../../../../src/core/logger.ts";
 import { HistoryRecorder } from "../../../../src/http/dashboard/history/recorder.ts";
-import type { Pulse } from "../../../../src/http/dashboard/picture.ts";
+import type { Pulse } from "../../../../src/http/dashboard/snapshot.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 import { layoutOf } from "./layout_of.ts";
 

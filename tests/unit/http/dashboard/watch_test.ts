@@ -1,15 +1,15 @@
 /** What somebody sees of the events of the dashboard: groups and transactions that Kafka describes for the same user. */
 
 import assert from "node:assert/strict";
-import type { GroupPicture, Pulse, TransactionPicture } from "../../../../src/http/dashboard/picture.ts";
-import { seriesFilter, Sight } from "../../../../src/http/dashboard/sight.ts";
+import type { GroupSnapshot, Pulse, TransactionSnapshot } from "../../../../src/http/dashboard/snapshot.ts";
+import { AclFilter, seriesFilter } from "../../../../src/http/dashboard/acl_filter.ts";
 import { anybody, type Sender } from "../../../../src/http/sender.ts";
 import { ClusterRight, GroupRight, TransactionRight } from "../../../../src/security/acl/rights.ts";
 import { layoutOf } from "./layout_of.ts";
 
-const seenBy = (sender: Sender, pulse: Pulse) => new Sight(sender, layoutOf([1])).pulse(pulse);
+const seenBy = (sender: Sender, pulse: Pulse) => new AclFilter(sender, layoutOf([1])).pulse(pulse);
 
-const transaction = (transactionalId: string | null): TransactionPicture => ({
+const transaction = (transactionalId: string | null): TransactionSnapshot => ({
   transactionalId,
   producerId: 1,
   startMs: 0,
@@ -31,7 +31,7 @@ const pulse: Pulse = {
 };
 
 Deno.test("groups that a user may not describe are left out", () => {
-  const group = (groupId: string) => ({ groupId }) as GroupPicture;
+  const group = (groupId: string) => ({ groupId }) as GroupSnapshot;
   const seesMine: Sender = {
     ...anybody,
     has: (right, name) => right !== GroupRight.DESCRIBE || name === "mine",
@@ -57,31 +57,31 @@ const seesB: Sender = { ...anybody, has: (right, name) => right !== ClusterRight
 
 Deno.test("a user with few rights gets nothing about other topics, or about the cluster", () => {
   const one = layoutOf([1]);
-  const sight = new Sight(seesB, { ...one, topics: [...one.topics, { ...one.topics[0]!, name: "b" }] });
+  const filter = new AclFilter(seesB, { ...one, topics: [...one.topics, { ...one.topics[0]!, name: "b" }] });
   const places = ["a", "b"].map((topic) => ({ topic, partition: 0, offset: 1 }));
   const assigned = places.map(({ topic }) => ({ topic, partitions: [0] }));
   const members = [{ memberId: "m", clientId: "c", host: "h", assigned }];
   const group = { groupId: "b", state: "", type: "", assignor: "", coordinator: 1, members };
-  const seen = sight.pulse({
+  const seen = filter.pulse({
     ...pulse,
     offsets: [{ starts: [0], ends: [77] }, { starts: [0], ends: [3] }],
     groups: [{ ...group, committed: places, ends: [77, 3], lags: [76, 2] }],
     storage: { disks: [], replicas: [{ broker: 1, topic: "a", partition: 0, sizeBytes: 77, lag: 0 }] },
   });
-  assert.deepEqual([sight.layout.topics.map(({ name }) => name), seen.offsets], [["b"], [{
+  assert.deepEqual([filter.layout.topics.map(({ name }) => name), seen.offsets], [["b"], [{
     starts: [0],
     ends: [3],
   }]]);
   assert.deepEqual([seen.groups![0]!.lags, seen.transactions, seen.isQuorumHidden], [[2], [], true]);
   assert.equal(seen.groups![0]!.mayHideTopics, true);
   const own = { ...group, committed: places.slice(1), ends: [3], lags: [2] };
-  assert.equal(sight.pulse({ ...pulse, groups: [own] }).groups![0]!.mayHideTopics, undefined);
+  assert.equal(filter.pulse({ ...pulse, groups: [own] }).groups![0]!.mayHideTopics, undefined);
   assert.equal(seen.mayHideGroups, undefined);
   const seesNoGroup: Sender = { ...anybody, has: (_, name) => name !== "hidden" };
-  for (const one of [sight, new Sight(seesNoGroup, sight.layout)]) {
+  for (const one of [filter, new AclFilter(seesNoGroup, filter.layout)]) {
     assert.equal(one.pulse({ ...pulse, groups: [{ ...own, groupId: "hidden" }] }).mayHideGroups, true);
   }
-  assert.doesNotMatch(JSON.stringify([sight.layout, seen]), /"a"|77/);
+  assert.doesNotMatch(JSON.stringify([filter.layout, seen]), /"a"|77/);
 });
 
 Deno.test("a user with few rights gets the history of their topics and groups only", () => {

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { Prng } from "../../../../src/core/prng.ts";
 import type { OffsetRange } from "../../../../src/log/offset_range.ts";
 import { placeholderFor } from "../../../../src/log/damage/placeholder.ts";
-import type { Copy } from "../../../../src/log/damage/segment_repair.ts";
+import type { RepairBatches } from "../../../../src/log/damage/segment_repair.ts";
 import { offsetPath } from "../../../../src/log/files/file_names.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";
 import { abortedTransactions } from "../../../../src/log/producers/aborted_transactions.ts";
@@ -45,7 +45,7 @@ class Replica {
   /** Repairs the log from `history`, which lacks the offsets of `lost`. */
   async repair(history: readonly Uint8Array[], lost: readonly OffsetRange[] = []): Promise<void> {
     await this.log.repair.fillGaps(({ from }) =>
-      Promise.resolve<Copy>(
+      Promise.resolve<RepairBatches>(
         isIn(lost, from)
           ? { kind: "lost", to: from + 1 }
           : { kind: "found", to: from + 1, batches: history[from]!, origin: "the test" },

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { offsetForTimestamp } from "../../../../src/log/read/list_offsets.ts";
 import { runSteps } from "../../../../src/core/work/runner.ts";
 import { checkSegment, firstDamage } from "../../../../src/log/damage/segment_check.ts";
-import type { Copy, CopySource } from "../../../../src/log/damage/segment_repair.ts";
+import type { CopySource, RepairBatches } from "../../../../src/log/damage/segment_repair.ts";
 import { INVENTORY, offsetPath, SEGMENT_FILE_SUFFIXES } from "../../../../src/log/files/file_names.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";
 import { abortedTransactions } from "../../../../src/log/producers/aborted_transactions.ts";
@@ -52,7 +52,8 @@ async function closedLog() {
   return { disk, all, bases, reopen, source, remove };
 }
 
-const answer = (kind: "lost" | "unknown"): CopySource => ({ to }) => Promise.resolve<Copy>({ kind, to });
+const answer = (kind: "lost" | "unknown"): CopySource => ({ to }) =>
+  Promise.resolve<RepairBatches>({ kind, to });
 const rangesOf = ({ integrity }: PartitionLog) => integrity.ranges.filter(({ kind }) => kind !== "repaired");
 
 Deno.test("a missing segment is refused, and comes back with its aborted transactions", async () => {

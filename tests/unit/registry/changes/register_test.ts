@@ -7,7 +7,7 @@ import { register } from "../../../../src/registry/changes/register.ts";
 import { findRegistered, lookUp, type SentSchema } from "../../../../src/registry/changes/sent.ts";
 import { changeConfig, changeMode } from "../../../../src/registry/changes/settings.ts";
 import { ParsedSchemas } from "../../../../src/registry/parsed.ts";
-import { fenceInProcess } from "../fence_in_process.ts";
+import { sandboxInProcess } from "../sandbox_in_process.ts";
 import { parsePlain } from "../plain_schema.ts";
 import { memoryRegistry, sent } from "../memory_registry.ts";
 
@@ -322,7 +322,7 @@ Deno.test("registry: the newest target of a Protobuf import counts, in any order
   await add("m", "x,y?");
   await add("old", "a", { references: [to("m", 1)] });
   await add("new", "b", { references: [to("m", 2)] });
-  const schemas = new ParsedSchemas(fenceInProcess(() => Promise.resolve(parsePlain)), {
+  const schemas = new ParsedSchemas(sandboxInProcess(() => Promise.resolve(parsePlain)), {
     monotonicMs: () => 0,
   });
   for (const given of [[to("old"), to("m", 2)], [to("new"), to("m", 1)], [to("old"), to("new")]]) {

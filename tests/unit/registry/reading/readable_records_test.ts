@@ -6,15 +6,15 @@ import { encodeUtf8, textOf } from "../../../../src/core/bytes/bytes.ts";
 import { systemTimers } from "../../../../src/platform/adapters/system_time.ts";
 import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
 import type { KafkaRecord } from "../../../../src/records/record.ts";
-import { FencedSchema } from "../../../../src/registry/fence/fenced_schema.ts";
+import { SandboxedSchema } from "../../../../src/registry/sandbox/sandboxed_schema.ts";
 import { refusals, RegistryError } from "../../../../src/registry/errors.ts";
 import { ReadableRecords } from "../../../../src/registry/reading/readable_records.ts";
 import type { SchemaType } from "../../../../src/schemas/schema.ts";
-import { fenceInProcess } from "../fence_in_process.ts";
+import { sandboxInProcess } from "../sandbox_in_process.ts";
 
-const fence = fenceInProcess();
+const sandbox = sandboxInProcess();
 const schemaOf = (text: string, type: SchemaType = "AVRO") =>
-  new FencedSchema({ type, text, references: [] }, fence);
+  new SandboxedSchema({ type, text, references: [] }, sandbox);
 const withId = (id: number, ...data: number[]) =>
   Uint8Array.of(0, id >>> 24, id >>> 16, id >>> 8, id, ...data.length === 0 ? [2] : data);
 const UNKNOWN = "the registry has no such schema, or this user is not authorized to see it";

@@ -49,7 +49,7 @@ const uniform: Assignor = (subscribers, countOf) => {
   return new Map(shares.map((share) => [share.subscriber.memberId, share.assignment()]));
 };
 
-interface Place {
+interface TopicIdPartition {
   readonly topicId: Uuid;
   readonly partition: number;
 }
@@ -57,7 +57,7 @@ interface Place {
 /** The new assignment of one subscriber. */
 class Share {
   readonly subscriber: Subscriber;
-  readonly #places: Place[] = [];
+  readonly #places: TopicIdPartition[] = [];
 
   constructor(subscriber: Subscriber) {
     this.subscriber = subscriber;
@@ -67,7 +67,7 @@ class Share {
     return this.#places.length;
   }
 
-  add(place: Place): void {
+  add(place: TopicIdPartition): void {
     this.#places.push(place);
   }
 

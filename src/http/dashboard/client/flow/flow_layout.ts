@@ -43,7 +43,7 @@ export interface FlowBand {
   readonly to: { readonly x: number; readonly y: number };
 }
 
-export interface FlowPicture {
+export interface FlowDiagram {
   readonly height: number;
   readonly producers: FlowBox;
   readonly topics: readonly FlowTopicBox[];
@@ -61,7 +61,7 @@ export function flowLayout(
   topics: readonly FlowTopic[],
   groups: readonly FlowGroup[],
   width: number,
-): FlowPicture {
+): FlowDiagram {
   const inflow = sum(topics.flatMap(({ partitions }) => partitions));
   const reads = groups.flatMap((group) => group.reads);
   const scale = FLOW_HEIGHT / Math.max(inflow, sum(reads.map(({ rate }) => rate)), 1e-9);

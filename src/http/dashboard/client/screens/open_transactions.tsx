@@ -4,7 +4,7 @@
  */
 
 import type { BlockedPartition } from "../../../../admin/open_transactions.ts";
-import type { TransactionPicture } from "../../picture.ts";
+import type { TransactionSnapshot } from "../../snapshot.ts";
 import { visible } from "../../../../core/text/visible.ts";
 import { count, duration, plural } from "../format.ts";
 import { Chip, Panel } from "../parts/basics.tsx";
@@ -31,7 +31,7 @@ function Holds({ holds }: { holds: readonly BlockedPartition[] }) {
 }
 
 function Name(
-  { transaction: { transactionalId, producerId, isUnknown } }: { transaction: TransactionPicture },
+  { transaction: { transactionalId, producerId, isUnknown } }: { transaction: TransactionSnapshot },
 ) {
   if (transactionalId !== null) return <>{visible(transactionalId)}</>;
   return (

@@ -3,14 +3,14 @@
 import { batch, signal } from "@preact/signals";
 import { here } from "../api.ts";
 import type {
-  GroupPicture,
+  GroupSnapshot,
   Layout,
   Past,
   Pulse,
   Session,
-  StoragePicture,
-  TransactionPicture,
-} from "../../picture.ts";
+  StorageSnapshot,
+  TransactionSnapshot,
+} from "../../snapshot.ts";
 import { mustShareConnection, ownStreams, startCountingTabs } from "./tabs.ts";
 import { History } from "../../history/history.ts";
 
@@ -26,14 +26,14 @@ export const session = signal<Session>({ demo: false });
 export const hasRegistry = signal(false);
 export const layout = signal<Layout | null>(null);
 export const pulse = signal<Pulse | null>(null);
-export const groups = signal<readonly GroupPicture[] | null>(null);
+export const groups = signal<readonly GroupSnapshot[] | null>(null);
 /** Whether ACLs may hide whole groups from {@link groups}. */
 export const mayHideGroups = signal(false);
-export const storage = signal<StoragePicture | null>(null);
+export const storage = signal<StorageSnapshot | null>(null);
 /** If two updates from the server are more than this many milliseconds apart, charts show a gap. */
 const GAP_MS = 3_500;
 /** The long-running open transactions, oldest first. */
-export const transactions = signal<readonly TransactionPicture[]>([]);
+export const transactions = signal<readonly TransactionSnapshot[]>([]);
 /** The rates of the last hour. */
 export const history = new History({ gapMs: GAP_MS });
 /** A counter that increases whenever {@link history} changes. */

@@ -3,14 +3,14 @@
 import { computed } from "@preact/signals";
 import type {
   BrokerLayout,
-  GroupPicture,
+  GroupSnapshot,
   Layout,
   PartitionLayout,
   Pulse,
-  RemotePicture,
-  StoragePicture,
+  RemoteSnapshot,
+  StorageSnapshot,
   TopicLayout,
-} from "../../picture.ts";
+} from "../../snapshot.ts";
 import { isLagComplete, totalLag } from "../../../../core/lag.ts";
 import { OFFSETS_TOPIC } from "../../../../core/topic_names.ts";
 import { PROGRAMS_TOPIC } from "../../../../protocol/records/stream_programs.ts";
@@ -39,7 +39,7 @@ export interface PartitionView extends PartitionLayout {
   readonly start: number;
   readonly end: number;
   readonly sizeBytes: number;
-  readonly remote: RemotePicture | null;
+  readonly remote: RemoteSnapshot | null;
   readonly health: PartitionHealth;
 }
 
@@ -59,7 +59,7 @@ export interface TopicView {
   readonly partitions: readonly PartitionView[];
 }
 
-export interface GroupView extends GroupPicture {
+export interface GroupView extends GroupSnapshot {
   /** The group's total lag, in records. */
   readonly lag: number;
   /** False if `lag` leaves out partitions that are unavailable, or may leave out hidden topics. */
@@ -101,7 +101,7 @@ function healthOf({ leader, isr, replicas }: PartitionLayout, minIsr: number): P
 function topicsOf(
   known: Layout | null,
   now: Pulse | null,
-  disks: StoragePicture | null,
+  disks: StorageSnapshot | null,
 ): readonly TopicView[] {
   if (known === null) return [];
   const replicas = new Map(
@@ -143,7 +143,7 @@ function viewOf({ name, isInternal }: TopicLayout, partitions: readonly Partitio
 function brokersOf(
   known: Layout | null,
   now: Pulse | null,
-  disks: StoragePicture | null,
+  disks: StorageSnapshot | null,
 ): readonly BrokerView[] {
   if (known === null) return [];
   const voters = new Set((now?.quorum?.replicas ?? []).filter(({ isVoter }) => isVoter).map(({ id }) => id));
@@ -170,7 +170,7 @@ function brokersOf(
   });
 }
 
-function groupsOf(known: readonly GroupPicture[] | null): readonly GroupView[] {
+function groupsOf(known: readonly GroupSnapshot[] | null): readonly GroupView[] {
   return (known ?? []).map((group) => ({
     ...group,
     lag: totalLag(group.lags) ?? 0,

@@ -4,7 +4,7 @@
  * HTTP requests with the same acks setting share one producer. It batches the records that arrive in the same iteration
  * of the event loop, so a thousand single-record requests cause only a few appends.
  *
- * Records with a schema id use a separate pool of producers, called lanes. A broker may need seconds to validate such a
+ * Records with a schema id use a separate pool of producers, called slots. A broker may need seconds to validate such a
  * record, and all later requests on the same connection would have to wait.
  */
 
@@ -50,31 +50,31 @@ const MAX_TOPICS = 1_000;
 const CLOSE_MS = 1_000;
 
 /**
- * Records with a schema id are sent through a pool of producers, called lanes. Each acks setting has `MAX_LANES` lanes.
- * One topic may use at most `MAX_LANES_OF_TOPIC` lanes at a time.
+ * Records with a schema id are sent through a pool of producers, called slots. Each acks setting has `MAX_SLOTS` slots.
+ * One topic may use at most `MAX_SLOTS_OF_TOPIC` slots at a time.
  */
-const MAX_LANES = 16;
-const MAX_LANES_OF_TOPIC = 2;
+const MAX_SLOTS = 16;
+const MAX_SLOTS_OF_TOPIC = 2;
 
 /** A producer, and the number of HTTP requests that are using it. */
-interface Lane {
+interface ProducerSlot {
   open: { readonly producer: Producer; readonly cluster: Cluster } | null;
   /** The topic that this producer is currently used for. It is set when a request starts to use an idle producer. */
   topic: string;
   requests: number;
 }
 
-const newLane = (): Lane => ({ open: null, topic: "", requests: 0 });
+const newSlot = (): ProducerSlot => ({ open: null, topic: "", requests: 0 });
 
 export class Producers {
   readonly #open: () => Cluster;
   readonly #createsTopics: boolean;
   /**
-   * The producers for each acks setting: one (`plain`) for records without a schema id, and a pool (`lanes`) for
+   * The producers for each acks setting: one (`plain`) for records without a schema id, and a pool (`slots`) for
    * records with a schema id.
    */
   readonly #byAcks = new Map(
-    acksNames.map((acks) => [acks, { plain: newLane(), lanes: Array.from({ length: MAX_LANES }, newLane) }]),
+    acksNames.map((acks) => [acks, { plain: newSlot(), slots: Array.from({ length: MAX_SLOTS }, newSlot) }]),
   );
 
   constructor(open: () => Cluster, createsTopics: boolean) {
@@ -84,7 +84,7 @@ export class Producers {
 
   /** Closes the producers. Waits briefly for pending records, and then aborts the rest. */
   async close(timers: Timers): Promise<void> {
-    const producers = [...this.#byAcks.values()].flatMap(({ plain, lanes }) => [plain, ...lanes])
+    const producers = [...this.#byAcks.values()].flatMap(({ plain, slots }) => [plain, ...slots])
       .flatMap(({ open }) => open?.producer ?? []);
     await within(timers, CLOSE_MS, Promise.all(producers.map((one) => one.close())));
     for (const producer of producers) producer.abort();
@@ -96,22 +96,22 @@ export class Producers {
     records: readonly ProducerRecord[],
     send: (producer: Producer) => Promise<T>,
   ): Promise<T> {
-    const { plain, lanes } = this.#byAcks.get(acks)!;
-    const lane = records.some(namesSchema) ? laneFor(topic, lanes) : plain;
-    if (lane.requests++ === 0) lane.topic = topic;
+    const { plain, slots } = this.#byAcks.get(acks)!;
+    const slot = records.some(namesSchema) ? slotFor(topic, slots) : plain;
+    if (slot.requests++ === 0) slot.topic = topic;
     try {
-      const { producer, cluster } = this.#producerOf(lane, acks);
+      const { producer, cluster } = this.#producerOf(slot, acks);
       const count = cluster.known(topic)?.partitions.length ?? Infinity;
       if (records.some(({ partition = -1 }) => partition >= count)) await cluster.refresh([topic]);
       producer.useNewPartitions(topic);
       return await send(producer);
     } finally {
-      lane.requests--;
+      slot.requests--;
     }
   }
 
-  #producerOf(lane: Lane, acks: AcksName): NonNullable<Lane["open"]> {
-    const { open } = lane;
+  #producerOf(slot: ProducerSlot, acks: AcksName): NonNullable<ProducerSlot["open"]> {
+    const { open } = slot;
     if (open !== null && (open.producer.topicCount <= MAX_TOPICS || open.producer.bufferedBytes > 0)) {
       return open;
     }
@@ -121,7 +121,7 @@ export class Producers {
       acks: acksOf[acks],
       createsTopics: this.#createsTopics,
     });
-    return lane.open = { producer, cluster };
+    return slot.open = { producer, cluster };
   }
 }
 
@@ -130,13 +130,13 @@ function namesSchema({ key, value, headers = [] }: ProducerRecord): boolean {
 }
 
 /**
- * Chooses a producer from the pool (a "lane") for records with a schema id. In order of preference:
- * - an idle producer, if the topic uses fewer than `MAX_LANES_OF_TOPIC` producers
+ * Chooses a producer from the pool (a "slot") for records with a schema id. In order of preference:
+ * - an idle producer, if the topic uses fewer than `MAX_SLOTS_OF_TOPIC` producers
  * - the least busy producer that the topic already uses
  * - the least busy of all producers
  */
-function laneFor(topic: string, lanes: readonly Lane[]): Lane {
-  const own = lanes.filter((lane) => lane.requests > 0 && lane.topic === topic);
-  const idle = own.length < MAX_LANES_OF_TOPIC ? lanes.find((lane) => lane.requests === 0) : undefined;
-  return idle ?? (own.length > 0 ? own : lanes).reduce((a, b) => b.requests < a.requests ? b : a);
+function slotFor(topic: string, slots: readonly ProducerSlot[]): ProducerSlot {
+  const own = slots.filter((slot) => slot.requests > 0 && slot.topic === topic);
+  const idle = own.length < MAX_SLOTS_OF_TOPIC ? slots.find((slot) => slot.requests === 0) : undefined;
+  return idle ?? (own.length > 0 ? own : slots).reduce((a, b) => b.requests < a.requests ? b : a);
 }

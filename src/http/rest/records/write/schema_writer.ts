@@ -1,7 +1,7 @@
 /** Finds the schemas that the records of a request name, with the permissions of its sender. */
 
 import { refusals, RegistryError } from "../../../../registry/errors.ts";
-import { checkWriter, type Writer } from "../../../../registry/fence/record_encoder.ts";
+import { checkWriter, type Writer } from "../../../../registry/sandbox/record_encoder.ts";
 import type { Column, FoundSchema } from "../../../../registry/reading/found_schemas.ts";
 import { foundSchema } from "../../../../registry/schema_finder.ts";
 import type { StoredSchema } from "../../../../registry/records.ts";

@@ -1,7 +1,7 @@
 /** @jsxImportSource preact */
 /** All consumer groups. */
 
-import { MAX_GROUPS } from "../../../picture.ts";
+import { MAX_GROUPS } from "../../../snapshot.ts";
 import { count, lagText, plural, rate } from "../../format.ts";
 import { Chip, Empty, GroupLink, Note, PageHead, Panel, type Tone } from "../../parts/basics.tsx";
 import { TextField } from "../../parts/fields.tsx";

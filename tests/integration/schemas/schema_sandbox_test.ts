@@ -17,7 +17,7 @@ import { WireClient } from "../../harness/wire.ts";
 const CHECKING = { "confluent.value.schema.validation": "true", "schema.data.validation": "true" };
 const LIMIT = /schema\.job\.max\.(ms|memory\.bytes)|is larger than/;
 
-Deno.test("fence: costly records are checked or refused, and shown or explained", async () => {
+Deno.test("sandbox: costly records are checked or refused, and shown or explained", async () => {
   await using node = await startRestNode({
     "schema.job.max.ms": 1_500,
     "schema.job.max.memory.bytes": 100_000_000,
@@ -42,7 +42,7 @@ Deno.test("fence: costly records are checked or refused, and shown or explained"
   }
 });
 
-Deno.test("fence: a record that passes a limit costs only itself, over HTTP and in commands", async () => {
+Deno.test("sandbox: a record that passes a limit costs only itself, over HTTP and in commands", async () => {
   await using node = await startRestNode({ "schema.job.max.ms": 1_000 });
   const env = { SLUICE_BOOTSTRAP: bootstrapOf(node.address), SLUICE_SCHEMA_JOB_MAX_MS: "1s" };
   // Only the string takes long.

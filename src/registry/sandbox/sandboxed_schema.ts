@@ -1,16 +1,16 @@
 /**
- * A schema that is parsed in a sandboxed helper process (the `Fence`). Its methods throw `SchemaError`, or
+ * A schema that is parsed in a sandboxed helper process (the `Sandbox`). Its methods throw `SchemaError`, or
  * `RegistryError` if no helper is available.
  */
 
 import { type Incompatibility, type Schema, SchemaError, type SchemaSource } from "../../schemas/schema.ts";
 import type { EntityTags, TagEdit } from "./tag_edits.ts";
-import type { Fence } from "./fence.ts";
+import type { Sandbox } from "./sandbox.ts";
 import type { Form, SchemaFacts, Task } from "./messages.ts";
 
-export class FencedSchema {
+export class SandboxedSchema {
   readonly source: SchemaSource;
-  readonly fence: Fence;
+  readonly sandbox: Sandbox;
   /** The error from resolving this schema's references, or null. If it is set, every method call fails with it. */
   readonly failure: SchemaError | null;
   readonly #party: string;
@@ -22,12 +22,12 @@ export class FencedSchema {
   /** Does not parse the schema; the first method call does that. */
   constructor(
     source: SchemaSource,
-    fence: Fence,
+    sandbox: Sandbox,
     options: { readonly subject?: string; readonly failure?: SchemaError } = {},
   ) {
     this.failure = options.failure ?? null;
     this.source = source;
-    this.fence = fence;
+    this.sandbox = sandbox;
     this.#party = `subject ${options.subject ?? ""}`;
   }
 
@@ -44,7 +44,7 @@ export class FencedSchema {
     if (await this.whyUnusable() !== null) return;
     const { maxCheapBytes: maxBytes } = await this.facts();
     if (maxBytes < 0) return;
-    await (this.#prepared ??= this.fence.parseHere(this.source).then((parsed) =>
+    await (this.#prepared ??= this.sandbox.parseHere(this.source).then((parsed) =>
       void (this.cheap = { parsed, maxBytes })
     ));
   }
@@ -71,19 +71,19 @@ export class FencedSchema {
     return this.#ask({ kind: "editTags", edit });
   }
 
-  isSameInFull(other: FencedSchema): Promise<boolean> {
+  isSameInFull(other: SandboxedSchema): Promise<boolean> {
     return this.#ask({ kind: "isSameInFull" }, other);
   }
 
-  incompatibilitiesWith(writer: FencedSchema): Promise<Incompatibility[]> {
+  incompatibilitiesWith(writer: SandboxedSchema): Promise<Incompatibility[]> {
     return this.#ask({ kind: "incompatibilities" }, writer);
   }
 
-  async #ask<T>(task: Task, ...others: readonly FencedSchema[]): Promise<T> {
+  async #ask<T>(task: Task, ...others: readonly SandboxedSchema[]): Promise<T> {
     const schemas = [this, ...others].map(({ source, failure }) => {
       if (failure !== null) throw failure;
       return source;
     });
-    return (await this.fence.run(task, { party: this.#party, schemas })).head.result as T;
+    return (await this.sandbox.run(task, { party: this.#party, schemas })).head.result as T;
   }
 }

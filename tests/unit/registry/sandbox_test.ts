@@ -1,18 +1,18 @@
-/** The helpers of the fence: who gets one, and what happens when they end or do not start. */
+/** The helpers of the sandbox: who gets one, and what happens when they end or do not start. */
 
 import assert from "node:assert/strict";
 import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
 import { currentPlatform } from "../../../src/platform/adapters/current.ts";
 import type { ChildProcess } from "../../../src/platform/process.ts";
-import { Fence } from "../../../src/registry/fence/fence.ts";
-import { FencedSchema } from "../../../src/registry/fence/fenced_schema.ts";
-import { outcomesOf } from "../../../src/registry/fence/record_jobs.ts";
+import { Sandbox } from "../../../src/registry/sandbox/sandbox.ts";
+import { SandboxedSchema } from "../../../src/registry/sandbox/sandboxed_schema.ts";
+import { outcomesOf } from "../../../src/registry/sandbox/record_jobs.ts";
 import { costlyRecords } from "../../../scripts/bench/limits/schema_offenders.ts";
-import { fenceInProcess } from "./fence_in_process.ts";
+import { sandboxInProcess } from "./sandbox_in_process.ts";
 
 const platform = await currentPlatform();
 
-/** A fence whose limit of time is never reached. The test ends the idle time of helpers. */
+/** A sandbox whose limit of time is never reached. The test ends the idle time of helpers. */
 function watched(start = platform.startHelper!) {
   const children: ChildProcess[] = [];
   const idleTasks = new Set<() => void>();
@@ -22,16 +22,16 @@ function watched(start = platform.startHelper!) {
       : platform.timers.after(delayMs, task);
   const startHelper = (args: readonly string[]) => children[children.push(start(args)) - 1]!;
   const limits = { maxMs: 3_600_000, maxMemoryBytes: 2 ** 30 };
-  const fence = new Fence({
+  const sandbox = new Sandbox({
     platform: { ...platform, timers: { after, yield: () => platform.timers.yield() }, startHelper },
     limits,
   });
   const parse = async () =>
-    (await new FencedSchema({ type: "AVRO", text: ` "int"`, references: [] }, fence).facts()).canonical;
-  return { fence, children, idleTasks, parse, [Symbol.dispose]: () => fence.close() };
+    (await new SandboxedSchema({ type: "AVRO", text: ` "int"`, references: [] }, sandbox).facts()).canonical;
+  return { sandbox, children, idleTasks, parse, [Symbol.dispose]: () => sandbox.close() };
 }
 
-Deno.test("fence: a helper starts on first use, leaves when idle, and is replaced when it was killed", async () => {
+Deno.test("sandbox: a helper starts on first use, leaves when idle, and is replaced when it was killed", async () => {
   using world = watched();
   const { children, idleTasks, parse } = world;
   assert.equal(children.length, 0);
@@ -44,10 +44,10 @@ Deno.test("fence: a helper starts on first use, leaves when idle, and is replace
   assert.equal(await parse(), `"int"`);
 });
 
-Deno.test("fence: endless jobs of one party leave a helper for the others, and end with the fence", async () => {
+Deno.test("sandbox: endless jobs of one party leave a helper for the others, and end with the sandbox", async () => {
   using world = watched();
   const { schemaType: type, schema: text, data } = costlyRecords["a JSON Schema that doubles allOf 60 times"];
-  const schema = new FencedSchema({ type, text, references: [] }, world.fence);
+  const schema = new SandboxedSchema({ type, text, references: [] }, world.sandbox);
   await schema.facts();
   const work = { task: { kind: "inspect", checksData: true }, party: "offender" } as const;
   const endless = Promise.allSettled(
@@ -55,14 +55,14 @@ Deno.test("fence: endless jobs of one party leave a helper for the others, and e
   );
   await platform.timers.yield();
   assert.deepEqual([await world.parse(), world.children.length], [`"int"`, 3]);
-  world.fence.close();
+  world.sandbox.close();
   for (const one of await endless) {
     assert.match(one.status === "rejected" ? one.reason.message : "", /was stopped/);
   }
   await Promise.all(world.children.map(({ ended }) => ended));
 });
 
-Deno.test("fence: a helper that cannot start, or that is of another version, is named", async () => {
+Deno.test("sandbox: a helper that cannot start, or that is of another version, is named", async () => {
   const printing = (text: string): ChildProcess["stdout"] => {
     let rest = encodeUtf8(text);
     return {
@@ -96,11 +96,11 @@ Deno.test("a comparison that overflows the stack fails with a reason", async () 
     name: `R${at}`,
     fields: [{ name: "a", type: at === 0 ? "int" : `R${at - 1}` }],
   }));
-  const fence = fenceInProcess();
+  const sandbox = sandboxInProcess();
   const schemaOf = (types: unknown) =>
-    new FencedSchema(
+    new SandboxedSchema(
       { type: "AVRO", text: '"R19999"', references: [["chain", JSON.stringify(types)]] },
-      fence,
+      sandbox,
     );
   await assert.rejects(schemaOf(chain).incompatibilitiesWith(schemaOf(chain)), /nested too deeply/);
 });

@@ -7,7 +7,7 @@ import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { ByteWriter } from "../../core/bytes/byte_writer.ts";
 import type { Steps } from "../../core/work/steps.ts";
 import { CheapWork, type Outcome } from "./cheap_work.ts";
-import type { FencedSchema } from "./fenced_schema.ts";
+import type { SandboxedSchema } from "./sandboxed_schema.ts";
 import { HelperError, LimitError } from "./helper.ts";
 import type { Problem, Problems, RecordTask } from "./messages.ts";
 import { TURN_BYTES } from "./record_work.ts";
@@ -18,7 +18,7 @@ export const JOB_BYTES = 256 * 1024;
 const JOB_SCHEMAS = 100;
 
 export interface Item {
-  readonly schema: FencedSchema;
+  readonly schema: SandboxedSchema;
   /**
    * The key or value to process. The caller must not modify these bytes until the item's {@link Outcome} is available.
    */
@@ -53,7 +53,9 @@ export async function* outcomesOf(
         if (task.kind !== "encode" && first.schema.cheap === null) await first.schema.prepare();
         const cheap = task.kind === "encode" || first.schema.cheap === null
           ? []
-          : await first.schema.fence.runHere(cheapOutcomes(items, { task, from: done, to: stopped?.index }));
+          : await first.schema.sandbox.runHere(
+            cheapOutcomes(items, { task, from: done, to: stopped?.index }),
+          );
         if (cheap.length > 0) {
           done += cheap.length;
           yield cheap;
@@ -147,7 +149,7 @@ async function runJob(items: readonly Item[], task: ItemTask, party: string): Pr
     ? { ...task, messages: kinds.map(({ message }) => message ?? null) }
     : task;
   const schemas = kinds.map(({ schema }) => schema.source);
-  const { head, body } = await kinds[0]!.schema.fence.run(whole, {
+  const { head, body } = await kinds[0]!.schema.sandbox.run(whole, {
     party,
     schemas,
     body: [writer.written, ...large],
@@ -168,7 +170,7 @@ function runOf(items: readonly Item[]): number {
   return other < 0 ? items.length : other;
 }
 
-async function problemOf(schema: FencedSchema): Promise<Problem | null> {
+async function problemOf(schema: SandboxedSchema): Promise<Problem | null> {
   const reason = await schema.whyUnusable();
   return reason === null ? null : { kind: "invalid", text: `the schema cannot be used: ${reason}` };
 }

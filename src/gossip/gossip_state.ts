@@ -10,7 +10,7 @@ import type { GossipConfig, GossipEffect } from "./types.ts";
 /** The maximum factor by which a slow node extends its timeouts. */
 const MAX_SLOWNESS = 8;
 
-export class Circle {
+export class GossipState {
   readonly config: GossipConfig;
   readonly members: Members;
   readonly rumours = new Rumours();

@@ -6,7 +6,7 @@ import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
 import { reachableOffsets } from "../../../client/offsets.ts";
 import { isOutage } from "../../../client/outlast.ts";
-import { type GroupPicture, type Layout, MAX_GROUPS, type StoragePicture } from "../picture.ts";
+import { type GroupSnapshot, type Layout, MAX_GROUPS, type StorageSnapshot } from "../snapshot.ts";
 import { findGroup, listGroupLags } from "../../../admin/groups/describe.ts";
 
 /** Lists all partitions of a layout. First refreshes the client's metadata for topics whose leaders have changed. */
@@ -36,38 +36,40 @@ export async function offsetsOf(cluster: Cluster, layout: Layout, timestamp: num
  * Describes the groups with their lag. If the coordinator of a group does not respond, the group is copied from
  * `before`, with an unknown lag.
  */
-export async function groupsOf(cluster: Cluster, before: readonly GroupPicture[]): Promise<GroupPicture[]> {
+export async function groupsOf(cluster: Cluster, before: readonly GroupSnapshot[]): Promise<GroupSnapshot[]> {
   const { groups: listed, ...rest } = await listGroupLags.run(cluster, { limit: MAX_GROUPS, members: true });
   const unreachable = new Set(rest.unreachable.map(({ broker }) => broker));
   const old = new Map(before.map((one) => [one.groupId, one]));
-  const found = listed.map(({ groupId, state, type, coordinator, partitions, description }): GroupPicture => {
-    const last = old.get(groupId);
-    if (partitions === null && last !== undefined) return withUnknownLag(last);
-    const committed = partitions ?? [];
-    return {
-      groupId,
-      state: description?.state || state,
-      type,
-      assignor: description?.protocol ?? "",
-      coordinator,
-      members: description?.members.map(({ memberId, clientId, host, assigned, tasks }) => ({
-        ...{ memberId, clientId, host },
-        assigned: assigned ?? [],
-        ...tasks && { tasks },
-      })) ?? [],
-      committed: committed.map(({ topic, partition, committedOffset }) => ({
-        topic,
-        partition,
-        offset: Number(committedOffset ?? -1),
-      })),
-      ends: committed.map(({ endOffset }) => endOffset),
-      lags: committed.map(({ lag }) => lag),
-      ...partitions === null && { hasUnknownOffsets: true },
-    };
-  });
+  const found = listed.map(
+    ({ groupId, state, type, coordinator, partitions, description }): GroupSnapshot => {
+      const last = old.get(groupId);
+      if (partitions === null && last !== undefined) return withUnknownLag(last);
+      const committed = partitions ?? [];
+      return {
+        groupId,
+        state: description?.state || state,
+        type,
+        assignor: description?.protocol ?? "",
+        coordinator,
+        members: description?.members.map(({ memberId, clientId, host, assigned, tasks }) => ({
+          ...{ memberId, clientId, host },
+          assigned: assigned ?? [],
+          ...tasks && { tasks },
+        })) ?? [],
+        committed: committed.map(({ topic, partition, committedOffset }) => ({
+          topic,
+          partition,
+          offset: Number(committedOffset ?? -1),
+        })),
+        ends: committed.map(({ endOffset }) => endOffset),
+        lags: committed.map(({ lag }) => lag),
+        ...partitions === null && { hasUnknownOffsets: true },
+      };
+    },
+  );
   // A group that was not listed may still exist if its coordinator is unreachable. It may also exist if its coordinator
   // has left the cluster, because the new coordinator could be one of the unreachable brokers.
-  const mayExist = ({ coordinator }: GroupPicture) =>
+  const mayExist = ({ coordinator }: GroupSnapshot) =>
     unreachable.has(coordinator) || unreachable.size > 0 && !cluster.brokers.has(coordinator);
   const listedIds = new Set(listed.map(({ groupId }) => groupId));
   const unlisted = before.filter(({ groupId }) => !listedIds.has(groupId));
@@ -81,7 +83,7 @@ export async function groupsOf(cluster: Cluster, before: readonly GroupPicture[]
 }
 
 /** No broker lists a group that is moving to another coordinator, so only the coordinator can tell that it is gone. */
-async function isGone(cluster: Cluster, { groupId }: GroupPicture): Promise<boolean> {
+async function isGone(cluster: Cluster, { groupId }: GroupSnapshot): Promise<boolean> {
   try {
     return await findGroup(cluster, groupId) === null;
   } catch (error) {
@@ -90,12 +92,12 @@ async function isGone(cluster: Cluster, { groupId }: GroupPicture): Promise<bool
   }
 }
 
-function withUnknownLag(group: GroupPicture): GroupPicture {
+function withUnknownLag(group: GroupSnapshot): GroupSnapshot {
   const unknown = group.committed.map(() => null);
   return { ...group, ends: unknown, lags: unknown };
 }
 
-export async function storageOf(cluster: Cluster): Promise<StoragePicture> {
+export async function storageOf(cluster: Cluster): Promise<StorageSnapshot> {
   const { directories } = await describeLogDirs.run(cluster, { storage: true });
   return {
     disks: directories.map(({ brokerId, path, totalBytes, usableBytes }) => ({

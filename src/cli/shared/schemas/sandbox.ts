@@ -1,19 +1,19 @@
 /**
- * Creates the `Fence` of a command, which runs schema jobs in a helper process with time and memory limits. The limits
+ * Creates the `Sandbox` of a command, which runs schema jobs in a helper process with time and memory limits. The limits
  * come from the same environment variables as on a broker.
  */
 
 import { schemaRegistryConfigs } from "../../../config/table/schema_registry.ts";
 import { parseHumanValue } from "../../../config/sources/human_values.ts";
 import { UsageError } from "../../../core/errors.ts";
-import { Fence } from "../../../registry/fence/fence.ts";
+import { Sandbox } from "../../../registry/sandbox/sandbox.ts";
 import type { CliContext } from "../../context.ts";
 
 /**
- * Creates a `Fence`, which runs schema jobs in a helper process. That process starts with the first job. The caller
- * must close the fence.
+ * Creates a `Sandbox`, which runs schema jobs in a helper process. That process starts with the first job. The caller
+ * must close the sandbox.
  */
-export function openFence({ platform, process }: CliContext): Fence {
+export function openSandbox({ platform, process }: CliContext): Sandbox {
   const limit = (name: "schema.job.max.ms" | "schema.job.max.memory.bytes") => {
     const variable = `SLUICE_${name.replaceAll(".", "_").toUpperCase()}`;
     const [definition, text] = [schemaRegistryConfigs[name], process.env(variable)];
@@ -23,5 +23,5 @@ export function openFence({ platform, process }: CliContext): Fence {
     return parsed.value as number;
   };
   const limits = { maxMs: limit("schema.job.max.ms"), maxMemoryBytes: limit("schema.job.max.memory.bytes") };
-  return new Fence({ platform, limits });
+  return new Sandbox({ platform, limits });
 }

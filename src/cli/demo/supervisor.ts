@@ -6,7 +6,7 @@
 import type { DemoAction, DemoControl, DemoNode } from "../../http/demo.ts";
 import type { KeptNode } from "./kept_node.ts";
 
-export class Keeper implements DemoControl {
+export class DemoSupervisor implements DemoControl {
   readonly #nodes: ReadonlyMap<number, KeptNode>;
   readonly #busy = new Set<number>();
   readonly #onUnfit: (node: KeptNode) => void;

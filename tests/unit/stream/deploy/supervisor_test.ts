@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { ChildSignal } from "../../../../src/platform/process.ts";
-import { Keeper, type ProgramWord, WORD_MARK } from "../../../../src/stream/deploy/keeper.ts";
+import { ProgramSupervisor, type ProgramWord, WORD_MARK } from "../../../../src/stream/deploy/supervisor.ts";
 import type { InstanceStatus, Program } from "../../../../src/stream/deploy/programs.ts";
 import { until } from "../../../harness/eventually.ts";
 
@@ -17,8 +17,8 @@ const program: Program = {
   instances: new Map(),
 };
 
-/** A keeper whose processes and pauses end when the test says so. */
-class KeeperWorld {
+/** A supervisor whose processes and pauses end when the test says so. */
+class SupervisorWorld {
   readonly statuses: InstanceStatus[] = [];
   readonly lines: string[] = [];
   readonly warnings: string[] = [];
@@ -28,7 +28,7 @@ class KeeperWorld {
   print: (line: string) => void = () => {};
   end: (code: number) => void = () => {};
   endPause: () => void = () => {};
-  readonly keeper = new Keeper(program, {
+  readonly supervisor = new ProgramSupervisor(program, {
     platform: {
       clock: { wallMs: () => 0, monotonicMs: () => 0 },
       random: { next: () => 0.5, below: () => 0, bytes: (length) => new Uint8Array(length) },
@@ -60,7 +60,7 @@ class KeeperWorld {
 }
 
 Deno.test("it is reported as running with its tasks, then as failing with the reason, and started again", async () => {
-  const world = new KeeperWorld();
+  const world = new SupervisorWorld();
   world.say({ tasks: ["0_1"] });
   world.print("hello");
   world.say({ failure: "no luck" });
@@ -87,15 +87,15 @@ Deno.test("it is reported as running with its tasks, then as failing with the re
   world.say({ tasks: ["0_1"] });
   const { state, reason, lastError } = world.statuses.at(-1)!;
   assert.deepEqual([state, reason, lastError], ["running", null, "it exited with code 137"]);
-  const stopped = world.keeper.stop();
+  const stopped = world.supervisor.stop();
   world.end(0);
   await stopped;
 });
 
 Deno.test("it is asked to end, killed when it does not, and not started again", async () => {
-  const world = new KeeperWorld();
+  const world = new SupervisorWorld();
   await until(() => world.starts === 1, "the start");
-  const stopped = world.keeper.stop();
+  const stopped = world.supervisor.stop();
   assert.deepEqual(world.signals, ["SIGTERM"]);
   world.endPause();
   assert.deepEqual(world.signals, ["SIGTERM", "SIGKILL"]);
@@ -106,19 +106,19 @@ Deno.test("it is asked to end, killed when it does not, and not started again", 
 });
 
 Deno.test("a program may print what looks like a word", async () => {
-  const world = new KeeperWorld();
+  const world = new SupervisorWorld();
   for (const text of ["", "{", "null", "[]", '{"tasks":1}']) world.print(WORD_MARK + text);
   world.end(1);
   await until(() => world.statuses.length === 2, "its end");
-  await world.keeper.stop();
+  await world.supervisor.stop();
 });
 
 Deno.test("warnings are told apart from what the program prints", async () => {
-  const world = new KeeperWorld();
+  const world = new SupervisorWorld();
   world.print("hello");
   world.say({ warning: "a record is dropped" });
   assert.deepEqual([world.lines, world.warnings], [["hello"], ["a record is dropped"]]);
-  const stopped = world.keeper.stop();
+  const stopped = world.supervisor.stop();
   world.end(0);
   await stopped;
 });

@@ -31,7 +31,7 @@ interface LookAhead {
   timeMs: number;
 }
 
-export class Lane {
+export class InputQueue {
   readonly input: Input;
   readonly plan: InputPlan;
   /** The position of the input among those of its task. */
@@ -46,7 +46,7 @@ export class Lane {
   #timeMs = -1;
   #ahead: LookAhead | null = null;
 
-  constructor(task: Task, input: Input, { plan, index }: Pick<Lane, "plan" | "index">) {
+  constructor(task: Task, input: Input, { plan, index }: Pick<InputQueue, "plan" | "index">) {
     this.#task = task;
     this.input = input;
     this.plan = plan;
@@ -89,8 +89,8 @@ export class Lane {
     waiting.pushLast(watermark);
   }
 
-  /** Whether no record that this input has still to read can go before the head of `other`, which may be this lane. */
-  allows(other: Lane): boolean {
+  /** Whether no record that this input has still to read can go before the head of `other`, which may be this queue. */
+  allows(other: InputQueue): boolean {
     if (this.input.isHeadFirst) return true;
     while (this.#waiting.size > 0 && this.input.hasRead(this.#waiting.first()!.offset)) {
       const watermark = this.#waiting.takeFirst()!;
@@ -100,13 +100,13 @@ export class Lane {
     return this.#covers(this.#complete, other) || this.#covers(this.#timed, other);
   }
 
-  /** Whether the head of this lane goes before a record of `other` that has the time `ms`. */
-  isBefore(other: Lane, ms: number): boolean {
+  /** Whether the head of this queue goes before a record of `other` that has the time `ms`. */
+  isBefore(other: InputQueue, ms: number): boolean {
     if (this.#timeMs !== ms) return this.#timeMs < ms;
     return this.plan.rank === other.plan.rank ? this.index <= other.index : this.plan.rank < other.plan.rank;
   }
 
-  #covers(watermark: Watermark | null, other: Lane): boolean {
+  #covers(watermark: Watermark | null, other: InputQueue): boolean {
     return watermark !== null && other.input.head!.offset < watermark.ends[other.index]! &&
       other.isBefore(this, watermark.ms);
   }

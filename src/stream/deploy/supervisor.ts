@@ -20,7 +20,7 @@ export type ProgramWord =
   /** The error that makes the program exit. */
   | { readonly failure: string };
 
-export interface KeeperParts {
+export interface ProgramSupervisorParts {
   readonly platform: Pick<Platform, "clock" | "timers" | "random">;
   /** Starts the program's process. Throws if this broker cannot run the program. */
   start(program: Program, onLine: (line: string) => void): Promise<SupervisedChild>;
@@ -31,15 +31,15 @@ export interface KeeperParts {
   onWarning(line: string): void;
 }
 
-export class Keeper {
+export class ProgramSupervisor {
   readonly program: Program;
-  readonly #parts: KeeperParts;
+  readonly #parts: ProgramSupervisorParts;
   readonly #supervisor: Supervisor;
   #tasks: readonly string[] = [];
   #failure: string | null = null;
   #lastError: string | null = null;
 
-  constructor(program: Program, parts: KeeperParts) {
+  constructor(program: Program, parts: ProgramSupervisorParts) {
     this.program = program;
     this.#parts = parts;
     this.#tell("starting");

@@ -7,7 +7,7 @@ import { counted } from "../../core/text/amounts.ts";
 import { type CliContext, sayLine } from "../context.ts";
 
 /** The numbers of records to warn of. Those of aborted transactions are not sent, because a copy would count. */
-export type Oddities = Record<TransactionState, number> & {
+export type WarningCounts = Record<TransactionState, number> & {
   /** The number of records for each warning about a field. */
   readonly warnings: Map<string, number>;
   /** The number of exported records that were stored at another place than their originals. */
@@ -23,7 +23,7 @@ export type Oddities = Record<TransactionState, number> & {
 const INDENTED = "warning: the input looks like JSON over several lines, but each line is a record; " +
   'use "jq -c" to put each value on one line, or --whole to send the input as one record';
 
-export const noOddities = (): Oddities => ({
+export const noWarnings = (): WarningCounts => ({
   aborted: 0,
   pending: 0,
   warnings: new Map(),
@@ -36,7 +36,7 @@ export const noOddities = (): Oddities => ({
 /** The most different warnings. Some quote data, so each record could have its own. */
 const MAX_WARNINGS = 20;
 
-export function countWarning({ warnings }: Oddities, given: string): void {
+export function countWarning({ warnings }: WarningCounts, given: string): void {
   const text = warnings.size < MAX_WARNINGS || warnings.has(given)
     ? given
     : "further warnings were suppressed";
@@ -47,17 +47,17 @@ export function countWarning({ warnings }: Oddities, given: string): void {
  * Counts a copy that is stored at another place than its original. The input cannot tell this: a gap may be a marker, an
  * aborted or a deleted record, and the topic may have other records.
  */
-export function countIfMoved(origin: Origin, oddities: Oddities): RecordCallback {
+export function countIfMoved(origin: Origin, warningCounts: WarningCounts): RecordCallback {
   return ({ partition, offset, error }) => {
     if (error !== null) return;
     const isMoved = (origin.partition ?? partition) !== partition ||
       (offset >= 0 && offset !== origin.offset);
-    if (isMoved) oddities.moved++;
+    if (isMoved) warningCounts.moved++;
   };
 }
 
-export async function warnOfOddities(
-  { aborted, pending, warnings, moved, superseded, expired, isIndentedJson }: Oddities,
+export async function printWarnings(
+  { aborted, pending, warnings, moved, superseded, expired, isIndentedJson }: WarningCounts,
   context: CliContext,
 ): Promise<void> {
   if (isIndentedJson) await sayLine(context, INDENTED);

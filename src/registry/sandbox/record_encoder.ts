@@ -3,7 +3,7 @@
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { SchemaError } from "../../schemas/schema.ts";
 import { bareData, withId } from "../../schemas/wire_format.ts";
-import type { FencedSchema } from "./fenced_schema.ts";
+import type { SandboxedSchema } from "./sandboxed_schema.ts";
 import { LimitError } from "./helper.ts";
 import { outcomesOf } from "./record_jobs.ts";
 
@@ -13,7 +13,7 @@ export interface Writer {
    * The schema id to write before the data. If it is null, no prefix is written, as in programs that use no registry.
    */
   readonly id: number | null;
-  readonly schema: FencedSchema;
+  readonly schema: SandboxedSchema;
   /** The Protobuf message type to encode. Defaults to the schema's first message. */
   readonly message?: string | undefined;
 }
@@ -28,7 +28,7 @@ export interface Unwritten {
 export async function checkWriter({ schema, message }: Writer, party: string): Promise<void> {
   await schema.facts();
   if (message !== undefined) {
-    await schema.fence.run({ kind: "encode", messages: [message] }, { party, schemas: [schema.source] });
+    await schema.sandbox.run({ kind: "encode", messages: [message] }, { party, schemas: [schema.source] });
   }
 }
 

@@ -2,10 +2,10 @@
 
 import { ClusterRight, GroupRight, TopicRight, TransactionRight } from "../../security/acl/rights.ts";
 import type { Sender } from "../sender.ts";
-import type { GroupPicture, Layout, Pulse } from "./picture.ts";
+import type { GroupSnapshot, Layout, Pulse } from "./snapshot.ts";
 
 /** Removes the data that one user may not see from a `Layout` (brokers and topics) and from its live updates. */
-export class Sight {
+export class AclFilter {
   /** A key that changes whenever the layout visible to this user changes. */
   readonly key: string;
   /** Whether the user may describe the cluster and all its topics. */
@@ -59,7 +59,7 @@ export class Sight {
   readonly #seesTopic = ({ topic }: { readonly topic: string }) =>
     this.#sender.has(TopicRight.DESCRIBE, topic);
 
-  #group(group: GroupPicture): GroupPicture {
+  #group(group: GroupSnapshot): GroupSnapshot {
     const isKept = (_: unknown, index: number) => this.#seesTopic(group.committed[index]!);
     return {
       ...group,

@@ -59,7 +59,7 @@ export interface TopicOffsets {
   readonly ends: readonly number[];
 }
 
-export interface MemberPicture {
+export interface MemberSnapshot {
   readonly memberId: string;
   readonly clientId: string;
   readonly host: string;
@@ -74,7 +74,7 @@ export interface MemberPicture {
  */
 export const MAX_GROUPS = 2_000;
 
-export interface GroupPicture {
+export interface GroupSnapshot {
   readonly groupId: string;
   /** The group's state, with Kafka's names, such as Empty or Stable. */
   readonly state: string;
@@ -82,7 +82,7 @@ export interface GroupPicture {
   readonly type: string;
   readonly assignor: string;
   readonly coordinator: number;
-  readonly members: readonly MemberPicture[];
+  readonly members: readonly MemberSnapshot[];
   /** The partitions that have a commit or a member. `offset` is -1 without a commit. */
   readonly committed: readonly {
     readonly topic: string;
@@ -98,10 +98,10 @@ export interface GroupPicture {
   readonly hasUnknownOffsets?: true;
 }
 
-export type QuorumPicture = Quorum;
+export type QuorumSnapshot = Quorum;
 
 /** A replica on a broker's disk. */
-export interface ReplicaPicture {
+export interface ReplicaSnapshot {
   readonly broker: number;
   readonly topic: string;
   readonly partition: number;
@@ -109,13 +109,13 @@ export interface ReplicaPicture {
   /** The replica's lag, in records. */
   readonly lag: number;
   /** The remote storage state. Only the leader reports it, and only if the partition uses remote storage. */
-  readonly remote?: RemotePicture;
+  readonly remote?: RemoteSnapshot;
 }
 
 /** The state of a partition in remote storage. `failure` is the error message, or empty if there is no error. */
-export type RemotePicture = NonNullable<StoredReplica["remote"]> & { readonly failure: string };
+export type RemoteSnapshot = NonNullable<StoredReplica["remote"]> & { readonly failure: string };
 
-export interface DiskPicture {
+export interface DiskSnapshot {
   readonly broker: number;
   readonly path: string;
   /** The size of the disk in bytes; -1 if unknown. */
@@ -123,15 +123,15 @@ export interface DiskPicture {
   readonly usableBytes: number;
 }
 
-export interface StoragePicture {
-  readonly disks: readonly DiskPicture[];
-  readonly replicas: readonly ReplicaPicture[];
+export interface StorageSnapshot {
+  readonly disks: readonly DiskSnapshot[];
+  readonly replicas: readonly ReplicaSnapshot[];
 }
 
-export type TransactionPicture = OpenTransaction;
+export type TransactionSnapshot = OpenTransaction;
 
 /** The data of the node that serves the page. */
-export type LocalPicture = Pick<
+export type LocalSnapshot = Pick<
   LiveSnapshot,
   "nodeId" | "uptimeMs" | "windowMs" | "totals" | "produce" | "fetch" | "apis" | "process"
 >;
@@ -151,20 +151,20 @@ export interface Pulse {
    */
   readonly offsetsAtMs: number;
   /** The consumer groups; null if they were not refreshed since the previous update. */
-  readonly groups: readonly GroupPicture[] | null;
+  readonly groups: readonly GroupSnapshot[] | null;
   /** Set with `groups` if ACLs may hide whole groups from the user. */
   readonly mayHideGroups?: true;
   /** Set while a coordinator is loading, so that the last `groups` may be incomplete. */
   readonly areGroupsLoading?: true;
   /** The state of the metadata quorum; null while no controller responds. */
-  readonly quorum: QuorumPicture | null;
+  readonly quorum: QuorumSnapshot | null;
   /** Set if the user may not describe the quorum, or if the cluster has no quorum. */
   readonly isQuorumHidden?: true;
   /** The disk and replica sizes; null if they were not refreshed since the previous update. */
-  readonly storage: StoragePicture | null;
-  readonly local: LocalPicture | null;
+  readonly storage: StorageSnapshot | null;
+  readonly local: LocalSnapshot | null;
   /** The transactions that have been open for more than two seconds, oldest first; null when unchanged. */
-  readonly transactions: readonly TransactionPicture[] | null;
+  readonly transactions: readonly TransactionSnapshot[] | null;
 }
 
 /** The recorded history of the last hour, as time series with a common time axis. */

@@ -1,5 +1,5 @@
 /**
- * A sandbox, called the fence, for all work on users' schemas and records that can be expensive.
+ * A sandbox, called the sandbox, for all work on users' schemas and records that can be expensive.
  *
  * Jobs run in helper processes. A helper starts on first use, exits when idle, and kills itself if it exceeds a time or
  * memory limit.
@@ -43,14 +43,14 @@ const DEADLINE = { factor: 4, extraMs: 8_000, maxMs: 2 ** 31 - 1 };
 const MAX_KEPT_SCHEMAS = 1_000;
 const MAX_KEPT_LENGTH = 4 * 1024 * 1024;
 
-export interface FenceParts {
+export interface SandboxParts {
   readonly platform: Pick<Platform, "startHelper"> & {
     readonly clock: Pick<Clock, "monotonicMs">;
     readonly timers: Pick<Timers, "after" | "yield">;
   };
   readonly limits: JobLimits;
   /** Called if the platform cannot start helper processes. Jobs then run in this process, without limits. */
-  readonly onUnfenced?: () => void;
+  readonly onUnsandboxed?: () => void;
   /** Called when a job exceeds a limit or its deadline. `party` is the topic or subject that the job belongs to. */
   readonly onLimit?: (party: string, reason: string) => void;
   /** Provides the schema parsers for jobs that run in this process. */
@@ -65,7 +65,7 @@ export interface Order {
 }
 
 /** The state of one helper process. `keys` identifies the schemas that the process has cached. */
-interface Seat {
+interface HelperSlot {
   readonly helper: Helper;
   readonly keys: Set<number>;
   keptLength: number;
@@ -74,15 +74,15 @@ interface Seat {
   idle: Timer | null;
 }
 
-interface Waiting extends PromiseWithResolvers<Seat> {
+interface Waiting extends PromiseWithResolvers<HelperSlot> {
   readonly party: string;
 }
 
 class DeadlineError extends HelperError {}
 
-export class Fence {
-  readonly #parts: FenceParts;
-  readonly #seats = new Set<Seat>();
+export class Sandbox {
+  readonly #parts: SandboxParts;
+  readonly #slots = new Set<HelperSlot>();
   readonly #waiting = new Set<Waiting>();
   /** For each topic or subject, the last time that one of its jobs exceeded a time or memory limit. */
   readonly #suspects = new Map<string, number>();
@@ -94,7 +94,7 @@ export class Fence {
   #isClosed = false;
   readonly #counts = { jobs: 0, atLimit: 0, atDeadline: 0, failed: 0 };
 
-  constructor(parts: FenceParts) {
+  constructor(parts: SandboxParts) {
     this.#parts = parts;
   }
 
@@ -106,7 +106,7 @@ export class Fence {
     // Retries once with a new helper process, because a helper may have been killed externally, even while it was idle.
     const reply = await this.#attempt(task, order).catch((error) => {
       if (!(error instanceof HelperError)) throw error;
-      for (const seat of this.#seats) if (seat.party === null) this.#remove(seat);
+      for (const slot of this.#slots) if (slot.party === null) this.#remove(slot);
       return this.#attempt(task, order);
     });
     if (reply.head.error !== undefined) throw new SchemaError(reply.head.error);
@@ -115,7 +115,7 @@ export class Fence {
 
   /** The state of the helpers, and how many jobs they have got and ended without a result. */
   get sample() {
-    return { ...this.#counts, helpers: this.#seats.size, waiting: this.#waiting.size };
+    return { ...this.#counts, helpers: this.#slots.size, waiting: this.#waiting.size };
   }
 
   /** Parses a schema in this process. A helper must have found that this is cheap. */
@@ -133,31 +133,31 @@ export class Fence {
     this.#isClosed = true;
     this.#starting?.stop();
     this.#patience?.cancel();
-    for (const seat of this.#seats) this.#remove(seat);
+    for (const slot of this.#slots) this.#remove(slot);
     this.#serve();
   }
 
   async #attempt(task: Task, { party, schemas, body = [] }: Order): Promise<Message<Reply>> {
-    const waiting = { party, ...Promise.withResolvers<Seat>() };
+    const waiting = { party, ...Promise.withResolvers<HelperSlot>() };
     this.#waiting.add(waiting);
     this.#serve();
-    const seat = await waiting.promise;
+    const slot = await waiting.promise;
     const { platform: { timers }, limits, onLimit } = this.#parts;
     const deadlineMs = Math.min(DEADLINE.factor * limits.maxMs + DEADLINE.extraMs, DEADLINE.maxMs);
     this.#counts.jobs++;
     try {
-      const running = seat.helper.run(this.#jobFor(seat, task, schemas), body);
+      const running = slot.helper.run(this.#jobFor(slot, task, schemas), body);
       let reply: Message<Reply> | null = null;
-      for (let heard = -1; reply === null && heard !== seat.helper.heartbeats;) {
-        heard = seat.helper.heartbeats;
+      for (let heard = -1; reply === null && heard !== slot.helper.heartbeats;) {
+        heard = slot.helper.heartbeats;
         reply = await within(timers, deadlineMs, running);
       }
       if (reply === null) {
         throw new DeadlineError(`the helper process for schemas did not respond within ${deadlineMs} ms`);
       }
-      if (reply.head.isSpent) this.#remove(seat);
+      if (reply.head.isSpent) this.#remove(slot);
       else if (!this.#isClosed) {
-        seat.idle = this.#parts.platform.timers.after(IDLE_MS, () => this.#remove(seat));
+        slot.idle = this.#parts.platform.timers.after(IDLE_MS, () => this.#remove(slot));
       }
       return reply;
     } catch (error) {
@@ -168,31 +168,31 @@ export class Fence {
         this.#suspects.set(party, this.#parts.platform.clock.monotonicMs());
         onLimit?.(party, error.message);
       }
-      this.#remove(seat);
+      this.#remove(slot);
       throw error;
     } finally {
-      seat.party = null;
+      slot.party = null;
       this.#serve();
     }
   }
 
-  #jobFor(seat: Seat, task: Task, schemas: readonly SchemaSource[]): Job {
+  #jobFor(slot: HelperSlot, task: Task, schemas: readonly SchemaSource[]): Job {
     const keys = schemas.map((source) => {
       if (!this.#keys.has(source)) this.#keys.set(source, this.#nextKey++);
       return this.#keys.get(source)!;
     });
-    const isFull = seat.keys.size > MAX_KEPT_SCHEMAS || seat.keptLength > MAX_KEPT_LENGTH;
-    const forgets = isFull && keys.some((key) => !seat.keys.has(key));
+    const isFull = slot.keys.size > MAX_KEPT_SCHEMAS || slot.keptLength > MAX_KEPT_LENGTH;
+    const forgets = isFull && keys.some((key) => !slot.keys.has(key));
     if (forgets) {
-      seat.keys.clear();
-      seat.keptLength = 0;
+      slot.keys.clear();
+      slot.keptLength = 0;
     }
     const added = keys.map((key, index) => [key, schemas[index]!] as const).filter(([key]) =>
-      !seat.keys.has(key)
+      !slot.keys.has(key)
     );
     for (const [key, { text, references }] of added) {
-      seat.keys.add(key);
-      seat.keptLength += references.reduce((length, [, one]) => length + one.length, text.length);
+      slot.keys.add(key);
+      slot.keptLength += references.reduce((length, [, one]) => length + one.length, text.length);
     }
     return { task, keys, added, forgets };
   }
@@ -204,12 +204,12 @@ export class Fence {
     }
     for (const waiting of this.#waiting) {
       if (!this.#mayRun(waiting.party)) continue;
-      const seat = [...this.#seats].find(({ party }) => party === null);
-      if (seat === undefined) return this.#grow();
+      const slot = [...this.#slots].find(({ party }) => party === null);
+      if (slot === undefined) return this.#grow();
       this.#waiting.delete(waiting);
-      seat.party = waiting.party;
-      seat.idle?.cancel();
-      waiting.resolve(seat);
+      slot.party = waiting.party;
+      slot.idle?.cancel();
+      waiting.resolve(slot);
     }
     this.#patience?.cancel();
     this.#patience = null;
@@ -221,12 +221,12 @@ export class Fence {
     for (const [one, sinceMs] of suspects) if (nowMs - sinceMs > SUSPECT_MS) suspects.delete(one);
     const isSame = (other: string | null) =>
       other === party || (other !== null && suspects.has(party) && suspects.has(other));
-    return [...this.#seats].filter((seat) => isSame(seat.party)).length < MAX_OF_PARTY;
+    return [...this.#slots].filter((slot) => isSame(slot.party)).length < MAX_OF_PARTY;
   }
 
   #grow(): void {
-    if (this.#isStarting || this.#seats.size >= MAX_HELPERS) return;
-    if (this.#seats.size === 0) return void this.#start();
+    if (this.#isStarting || this.#slots.size >= MAX_HELPERS) return;
+    if (this.#slots.size === 0) return void this.#start();
     this.#patience ??= this.#parts.platform.timers.after(PATIENCE_MS, () => void this.#start());
   }
 
@@ -235,20 +235,20 @@ export class Fence {
     this.#patience = null;
     this.#isStarting = true;
     try {
-      const seat: Seat = {
+      const slot: HelperSlot = {
         helper: await this.#newHelper(),
         keys: new Set(),
         keptLength: 0,
         party: null,
         idle: null,
       };
-      this.#seats.add(seat);
-      if (this.#isClosed) this.#remove(seat);
-      else seat.idle = this.#parts.platform.timers.after(IDLE_MS, () => this.#remove(seat));
+      this.#slots.add(slot);
+      if (this.#isClosed) this.#remove(slot);
+      else slot.idle = this.#parts.platform.timers.after(IDLE_MS, () => this.#remove(slot));
     } catch (error) {
       this.#starting?.stop();
       // If another helper is still running, the jobs can wait for it instead of failing.
-      if (this.#seats.size > 0) return;
+      if (this.#slots.size > 0) return;
       this.#failWaiting(
         error instanceof HelperError
           ? error
@@ -277,8 +277,8 @@ export class Fence {
   }
 
   async #inThisProcess(): Promise<Helper> {
-    const { platform, onUnfenced, ...parts } = this.#parts;
-    onUnfenced?.();
+    const { platform, onUnsandboxed, ...parts } = this.#parts;
+    onUnsandboxed?.();
     const { JobRunner } = await import("./job_runner.ts");
     const nowMs = () => platform.clock.monotonicMs();
     const runner = new JobRunner({ parserOf: parts.parserOf ?? parserOf, nowMs, place: new Int32Array(1) });
@@ -289,10 +289,10 @@ export class Fence {
     return { run, heartbeats: 0, stop: () => {} };
   }
 
-  #remove(seat: Seat): void {
-    this.#seats.delete(seat);
-    seat.idle?.cancel();
-    seat.helper.stop();
+  #remove(slot: HelperSlot): void {
+    this.#slots.delete(slot);
+    slot.idle?.cancel();
+    slot.helper.stop();
   }
 
   #failWaiting(error: HelperError): void {

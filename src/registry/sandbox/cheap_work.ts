@@ -2,7 +2,7 @@
 
 import type { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { JsonOutput } from "../../schemas/json_output.ts";
-import type { FencedSchema } from "./fenced_schema.ts";
+import type { SandboxedSchema } from "./sandboxed_schema.ts";
 import type { Problem, RecordTask } from "./messages.ts";
 import { attempt, prepareOutput, type Work, workOf } from "./record_work.ts";
 
@@ -19,7 +19,7 @@ export class CheapWork {
   /** The size of all results so far. */
   resultBytes = 0;
   readonly #task: RecordTask;
-  readonly #works = new Map<FencedSchema, Work>();
+  readonly #works = new Map<SandboxedSchema, Work>();
   #output: JsonOutput;
 
   constructor(task: RecordTask) {
@@ -28,7 +28,7 @@ export class CheapWork {
   }
 
   /** Returns null if the item is not cheap, or its schema has not been prepared. */
-  run(schema: FencedSchema, data: ByteReader): Outcome | null {
+  run(schema: SandboxedSchema, data: ByteReader): Outcome | null {
     const { cheap } = schema;
     const task = this.#task;
     if (cheap === null || data.remaining > cheap.maxBytes || task.kind === "editLoss") return null;
