@@ -251,7 +251,8 @@ export function mustBeDone(results: readonly Result[]): void {
   const error = results.find(({ error }) => error !== null)?.error;
   if (!error) return;
   const count = (wanted: Result["outcome"]) => results.filter(({ outcome }) => outcome === wanted).length;
-  const [done, unknown] = [count("done"), count("unknown")];
+  const done = count("done");
+  const unknown = count("unknown");
   if (results.length === 1 && unknown === 1) error.message += "; it is unknown whether the change was made";
   const changes = results.map(shownResult);
   if (results.length > 1 && done + unknown > 0) {

@@ -50,7 +50,8 @@ export function compactDate(text: string): number | null {
 
 /** Parses a time where no offset is possible, so that a number is Unix milliseconds. Throws {@link UsageError}. */
 export function parseTime(text: string): Time {
-  const [time, date] = [timeOf(text), compactDate(text)];
+  const time = timeOf(text);
+  const date = compactDate(text);
   if (date !== null) {
     const day = new Date(date).toISOString().slice(0, 10);
     throw new UsageError(

@@ -151,7 +151,9 @@ export const abortTransaction = changeOperation({
     // would create the id if it did not exist.
     const found = await existingTransaction(cluster, transactionalId, "abort");
     const change: Change = {
-      ...{ action: "change", kind: "transaction", name: transactionalId },
+      action: "change",
+      kind: "transaction",
+      name: transactionalId,
       ...isOpen(found)
         ? { details: ["abort it", "fence its producer"], risk: "data" }
         : { details: ["fence its producer"] },

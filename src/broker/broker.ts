@@ -172,7 +172,13 @@ export class Broker {
       connectTimeoutMs: config.get("broker.session.timeout.ms") / CONNECTS_PER_SESSION,
     });
     const replicas = new ReplicaManager({
-      ...{ nodeId: options.nodeId, config, logger, metadata, logs: options.logs, clock, timers },
+      nodeId: options.nodeId,
+      config,
+      logger,
+      metadata,
+      logs: options.logs,
+      clock,
+      timers,
       hasFailed: (directory) => this.#directories().offline.includes(directory),
       untilUnneeded: (partition, isLeaving) =>
         untilUnneeded({ others, metadata, clock, timers, logger }, partition, isLeaving),
@@ -196,7 +202,12 @@ export class Broker {
     const others = new OtherReplicas({ peers: repairPeers, timers, logger, isAlive: isPeerAlive });
     this.#restored = new RestoredRecords(others);
     this.#damaged = new DamagedReplicas({
-      ...{ logger, clock, timers, logs: options.logs, isAlive: isPeerAlive, others },
+      logger,
+      clock,
+      timers,
+      logs: options.logs,
+      isAlive: isPeerAlive,
+      others,
       onChanged: (partition) => {
         this.#follow(partition);
         this.#assignments.tell(partition);
@@ -210,7 +221,9 @@ export class Broker {
     });
     this.#replication = this.#newReplication(this.#context, others);
     this.#assignments = new DirectoryAssignments({
-      ...{ channel, timers, logger },
+      channel,
+      timers,
+      logger,
       broker: () => this.#self,
       image: () => metadata.image,
       find: (topic, index) => replicas.find(topic, index),
@@ -347,7 +360,13 @@ export class Broker {
       },
       producerIds,
       transactions: new TransactionCoordinator({
-        ...{ nodeId, config, logger, metadata, replicas, autoTopics, producerIds },
+        nodeId,
+        config,
+        logger,
+        metadata,
+        replicas,
+        autoTopics,
+        producerIds,
         ...platform,
         markerPeers,
         verifierPeers,
@@ -380,7 +399,13 @@ export class Broker {
   ): Replication {
     const { networks, platform, softwareVersion, logins } = this.#options;
     return new Replication({
-      ...{ config, logger, metadata, channel, replicas, softwareVersion, others },
+      config,
+      logger,
+      metadata,
+      channel,
+      replicas,
+      softwareVersion,
+      others,
       self: () => this.#self,
       network: networks.brokers,
       clock: platform.clock,
@@ -503,7 +528,8 @@ export class Broker {
   #disks() {
     const { replicas, diskGuard } = this.#context;
     return replicas.directories.flatMap((path) => {
-      const [directoryId, totalBytes] = [this.#idOf(path), diskGuard.totalBytes(path)];
+      const directoryId = this.#idOf(path);
+      const totalBytes = diskGuard.totalBytes(path);
       const isUnknown = directoryId === undefined || totalBytes === null;
       return isUnknown || replicas.logs.failedDirectories.includes(path) ? [] : { directoryId, totalBytes };
     });

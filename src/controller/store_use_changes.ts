@@ -56,7 +56,8 @@ function compare({ quorum }: ControllerContext, image: MetadataImage, { brokerId
     .filter((term) => isTerm(term) && !terms.includes(term) && !isForgotten(term, terms));
   const hasStore = storeTerms !== null || terms.length > 0;
   return {
-    ...{ use, lost },
+    use,
+    lost,
     isUserChanged: use.brokers.includes(brokerId) !== (storeTerms !== null),
     isTermDue: lost.length > 0 || hasStore && use.controllerEpoch !== quorum.leadership.leaderEpoch,
   };

@@ -183,7 +183,8 @@ export class GossipPart {
   #verified(bytes: Uint8Array): GossipMessage | null {
     const end = bytes.length - CODE_BYTES;
     if (end <= 0) return null;
-    const [content, code] = [bytes.subarray(0, end), bytes.subarray(end)];
+    const content = bytes.subarray(0, end);
+    const code = bytes.subarray(end);
     const isKnown = this.#place.keys.accepted.some((key) => timingSafeEqual(codeOf(content, key), code));
     return isKnown ? decodeMessage(content) : null;
   }

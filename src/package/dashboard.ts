@@ -13,7 +13,8 @@ const source = (name: string) => new URL(`../http/dashboard/client/${name}`, imp
  * other is `initial` and so gives its fallback.
  */
 function withPlainColours(sheet: string): string {
-  const [light, dark] = ["--light: initial; --dark: ;", "--light: ; --dark: initial;"];
+  const light = "--light: initial; --dark: ;";
+  const dark = "--light: ; --dark: initial;";
   return `${sheet.replaceAll(/light-dark\((#\w+), (#\w+)\)/g, "var(--light, $1)var(--dark, $2)")}
 :root { ${light} }
 @media (prefers-color-scheme: dark) { :root { ${dark} } }

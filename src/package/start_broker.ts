@@ -80,7 +80,8 @@ function loggerFor(
 ): Logger {
   if (log === false) return silentLogger;
   const stream = typeof log === "function" ? streamTo(log) : stderr;
-  const [level, format] = [config.get("logging.level"), config.get("logging.format")];
+  const level = config.get("logging.level");
+  const format = config.get("logging.format");
   return new LogOutput({ stream, clock, level, format }).logger;
 }
 

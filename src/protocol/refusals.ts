@@ -49,7 +49,9 @@ const itemized: Readonly<Record<number, Refuse>> = {
     responses: each(topicData, (topic) => ({
       ...topic,
       partitionResponses: each(topic.partitionData, ({ index }) => ({
-        ...{ index, baseOffset: -1, logStartOffset: -1 },
+        index,
+        baseOffset: -1,
+        logStartOffset: -1,
         ...error,
       })),
     })),
@@ -60,7 +62,9 @@ const itemized: Readonly<Record<number, Refuse>> = {
     responses: each(topics.filter(({ topicId }: Any) => topicId === ZERO_UUID), ({ topic, partitions }) => ({
       topic,
       partitions: each(partitions, ({ partition }) => ({
-        ...{ partitionIndex: partition, highWatermark: -1, records: new Uint8Array(0) },
+        partitionIndex: partition,
+        highWatermark: -1,
+        records: new Uint8Array(0),
         ...error,
       })),
     })),
@@ -77,7 +81,9 @@ const itemized: Readonly<Record<number, Refuse>> = {
     topics: each(topics, ({ name, partitionIndexes }) => ({
       name,
       partitions: each(partitionIndexes, (partitionIndex) => ({
-        ...{ partitionIndex, committedOffset: -1, metadata: "" },
+        partitionIndex,
+        committedOffset: -1,
+        metadata: "",
         ...error,
       })),
     })),
@@ -165,7 +171,8 @@ const itemized: Readonly<Record<number, Refuse>> = {
     topics: each(topics, ({ name, partitionIndexes }) => ({
       name,
       partitions: each(partitionIndexes, (partitionIndex) => ({
-        ...{ partitionIndex, activeProducers: [] },
+        partitionIndex,
+        activeProducers: [],
         ...error,
       })),
     })),

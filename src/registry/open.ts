@@ -26,7 +26,8 @@ export function openRegistry(
 ): Registry {
   // Uses separate clients for reads and writes. A write waits for replicas, and on a shared connection it would delay
   // the reads.
-  const [reading, writing] = [lazily(newClient), lazily(newClient)];
+  const reading = lazily(newClient);
+  const writing = lazily(newClient);
   const topic = new SchemasTopic({
     loop: platform,
     logger,

@@ -96,7 +96,8 @@ function* rowsOfKey(
   { sinceMs, untilMs }: RowQuery,
 ): Generator<QueriedRow> {
   if (store instanceof TimeStore) {
-    const [first, last] = [sinceMs ?? 0, untilMs ?? Infinity];
+    const first = sinceMs ?? 0;
+    const last = untilMs ?? Infinity;
     const rows = key === null ? store.between(first, last) : withKey(key, store.scan(key, first, last));
     for (const [found, row] of rows) {
       const order = idOfNumber(row.time) + idOfNumber(row.second) + store.keys.idOf(found);
@@ -125,7 +126,8 @@ function rowsBetweenTexts(
   if (firsts!.length === 0 || lasts!.length === 0) {
     throw new UsageError("the serde of the keys refuses the range");
   }
-  const [low, high] = [firsts![0], lasts![0]];
+  const low = firsts![0];
+  const high = lasts![0];
   if (store.keys.isJson && typeof low === "object" && typeof high === "object") {
     return firstOf(objectsBetween(store, [low, high], [from, to]), limit);
   }

@@ -389,12 +389,10 @@ export class PartitionTier {
   get #parts() {
     return {
       ...this.#context,
-      ...{
-        clock: this.#context.platform.clock,
-        partition: this.#partition,
-        stored: this.#stored,
-        log: this.#owner.log,
-      },
+      clock: this.#context.platform.clock,
+      partition: this.#partition,
+      stored: this.#stored,
+      log: this.#owner.log,
       isLeader: () => !this.#isClosed && this.#owner.isLeader(),
     };
   }

@@ -49,7 +49,11 @@ export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Pr
   }
   const untilMs = clock.monotonicMs() + parts.times.copyMs;
   return await copySegment(store, {
-    ...{ log, segment, brokerId, partition, isEncoded: parts.isEncoding },
+    log,
+    segment,
+    brokerId,
+    partition,
+    isEncoded: parts.isEncoding,
     newId: (lastCrc) => stored.newId(lastCrc),
     isWanted: () => parts.isLeader() && clock.monotonicMs() < untilMs,
     // Removes the objects of an abandoned upload. If this node may not remove objects right now, they stay until a

@@ -85,7 +85,11 @@ async function readPartition(
     .filter(([key]) => !segments.has(key) && (discards.get(stemOf(key)) ?? Infinity) > baseOffsetOf(key))
     .flatMap(([, one]) => one[LOG] ?? []);
   return {
-    ...{ ...partition, objects, segments, faults, withoutManifest },
+    ...partition,
+    objects,
+    segments,
+    faults,
+    withoutManifest,
     inForce: inForceOf([...segments].filter(hasBatches)),
     withoutBatches: [...segments].filter((one) => !hasBatches(one) && inForceOf([one]).length > 0).map((
       [key],

@@ -122,7 +122,9 @@ async function diskMoveSteps(
   const { losses, unchecked } = await diskLosses(cluster, directories.length > 0 ? arrivals : []);
   const warnings = new Map([...losses].map(([one, warning]) => [keyOf(one), warning]));
   const changes = moves.map((one): Change => ({
-    ...{ action: "change", kind: "partition", name: keyOf(one) },
+    action: "change",
+    kind: "partition",
+    name: keyOf(one),
     details: [`to ${one.directory} on broker ${one.brokerId}`],
     ...warnings.has(keyOf(one)) && { risk: "data", warning: warnings.get(keyOf(one))! },
   }));

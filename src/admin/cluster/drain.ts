@@ -44,7 +44,10 @@ export function drainMoves(
   const moved = new Set(planned.map(nameOf));
   const stuck = partitions.filter((one) => one.replicas.includes(node) && !moved.has(nameOf(one)));
   const shrunk = stuck.map(({ topic, index, replicas }) => ({
-    ...{ topic, index, from: replicas, sizeBytes: 0 },
+    topic,
+    index,
+    from: replicas,
+    sizeBytes: 0,
     to: replicas.filter((id) => id !== node),
   }));
   const blocked = shrunk.filter(({ to }) => !fewerReplicas || to.length === 0);

@@ -61,7 +61,9 @@ export const electLeaders = changeOperation({
     const losses = await moveLosses(cluster, moves);
     const warnings = new Map([...losses.warnings].map(([move, warning]) => [keyOf(move), warning]));
     const changeOf = (one: TopicPartition): Change => ({
-      ...{ action: "change", kind: "partition", name: keyOf(one) },
+      action: "change",
+      kind: "partition",
+      name: keyOf(one),
       ...type === "unclean" ? { details: ["leader: none -> any live replica"], risk: "data" } : {
         details: [
           `leader: ${stateOf(one)?.leaderId ?? "unknown"} -> ${stateOf(one)?.replicas[0] ?? "unknown"}`,

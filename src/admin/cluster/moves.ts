@@ -65,14 +65,12 @@ export async function movesTo<Wanted extends ReplicasWanted>(cluster: Cluster, w
     dirs.flatMap((dir) => dir.replicas).map((one) => [`${one.brokerId} ${keyOf(one)}`, one]),
   );
   return wanted.map(({ topic, partition, replicas }, index) => ({
-    ...{
-      topic,
-      partition,
-      from:
-        found[index]?.replicas.filter((id) => !moves.get(keyOf({ topic, partition }))?.adding.includes(id)) ??
-          [],
-      to: replicas as Wanted["replicas"],
-    },
+    topic,
+    partition,
+    from:
+      found[index]?.replicas.filter((id) => !moves.get(keyOf({ topic, partition }))?.adding.includes(id)) ??
+        [],
+    to: replicas as Wanted["replicas"],
     sizeBytes: sizes.get(`${found[index]?.leaderId} ${keyOf({ topic, partition })}`)?.sizeBytes ?? null,
   }));
 }
@@ -126,7 +124,9 @@ export async function moveSteps(
     const { from, to, sizeBytes } = move;
     const warning = losses.warnings.get(move);
     return {
-      ...{ action: "change", kind: "partition", name: keyOf(move) },
+      action: "change",
+      kind: "partition",
+      name: keyOf(move),
       details: [to === null ? "cancel its move" : `replicas: ${from.join() || "unknown"} -> ${to.join()}`],
       ...sizeBytes !== null && { sizeBytes },
       ...to !== null && to.length < from.length && { risk: "data" },

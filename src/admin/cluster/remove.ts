@@ -119,7 +119,10 @@ function laterLossStep(node: number, lost: readonly string[]): Step {
 
 function removalStep(cluster: Cluster, node: number, lost: readonly string[]): Step {
   const change: Change = {
-    ...{ action: "delete", kind: "node", name: String(node), details: [] },
+    action: "delete",
+    kind: "node",
+    name: String(node),
+    details: [],
     ...lost.length > 0 &&
       { details: [`with the only copy of ${counted(lost.length, "partition")}`], ...lossOf(lost) },
   };

@@ -96,7 +96,8 @@ async function endingOf(
   earlier: readonly ThrottleSetting[],
 ): Promise<Ending> {
   const first = same[0]!;
-  const [name, isOfBroker] = [ownerOf(first), first.kind === "broker"];
+  const name = ownerOf(first);
+  const isOfBroker = first.kind === "broker";
   let isDown = isOfBroker && !cluster.brokers.has(Number(first.owner));
   // The old values are only shown, so a user who may not read them can still remove them.
   const now = isDown ? null : await throttleSettings(cluster, same).catch((error) => {

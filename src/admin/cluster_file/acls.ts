@@ -70,7 +70,8 @@ function scopedNames({ resourceType, resourceName, patternType }: Acl): (string 
 function isExportable(acl: Acl): boolean {
   const { user, operation, resource, permission, host, principal } = ruleOf(acl);
   try {
-    const [operations, resources] = [[parseOperation(operation)], [parseResource(resource)]];
+    const operations = [parseOperation(operation)];
+    const resources = [parseResource(resource)];
     const [again] = aclsOf({ user, operations, resources, deny: permission === "deny", host });
     return principal.includes(":") && aclKey({ ...again!, principal }) === aclKey(acl);
   } catch (error) {

@@ -86,7 +86,8 @@ export const quotasSection: Section = {
       const existing = await section.requested(allQuotas(cluster));
       const steps: Step[] = [];
       for (const [key, { entity }] of new Map([...wanted, ...existing])) {
-        const [now, quota] = [existing.get(key)?.limits, wanted.get(key)];
+        const now = existing.get(key)?.limits;
+        const quota = wanted.get(key);
         const name = entity.user ?? entity.clientId ?? "*";
         const owner = name === "*" ? null : name;
         const limits = differences(

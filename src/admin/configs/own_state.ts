@@ -1,4 +1,4 @@
-/** Guards the topics with the cluster's own state against the defaults that they inherit from the brokers. */
+/** Prevents a change of broker defaults, such as a short retention, from deleting records of internal topics. */
 
 import { type ConfigResource, ResourceType } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -6,10 +6,13 @@ import { guardOwnState, OWN_STATE_TOPICS } from "../topics/own_state.ts";
 import { configsOn } from "./known_configs.ts";
 import { type ConfigEdit, delaysCompaction, inheritedEdit, lossesOf } from "../../config/changes/losses.ts";
 
-/** Limits of size only get a warning: clusters often set them for all topics, and their own state rarely reaches them. */
+/** Size limits cause only a warning: clusters often set them for all topics, and internal topics rarely reach them. */
 const SIZE_LIMIT = /\.(bytes|percent)$/;
 
-/** Throws if an edit of one broker or of all deletes the cluster's own state. Returns warnings if it only may. */
+/**
+ * Checks a config change for one broker or for all brokers. Throws if an internal topic inherits the change and would
+ * lose records, unless `force` is set. Returns a warning for each affected topic if the change is allowed.
+ */
 export async function guardInheritors(
   cluster: Cluster,
   { resource, edit }: { readonly resource: ConfigResource; readonly edit: ConfigEdit },

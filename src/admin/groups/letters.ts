@@ -137,7 +137,8 @@ function letterOf(record: FetchedRecord, group: string): Letter | null {
   if (text(DeadLetterHeader.group) !== group || !/^\d{1,9} \d{1,15}$/.test(`${partition} ${offset}`)) {
     return null;
   }
-  const [copy, origin] = [copyIn(record), text(DeadLetterHeader.origin)];
+  const copy = copyIn(record);
+  const origin = text(DeadLetterHeader.origin);
   // Whole letters of earlier releases have no origin. A letter whose record was deleted has a reason, but no copy.
   const hasReason = own.some(({ key }) => key === DeadLetterHeader.reason);
   return {

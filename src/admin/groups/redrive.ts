@@ -107,7 +107,8 @@ export const redriveGroup = changeOperation({
       return { ...range, end: Math.min(range.end, wanted) };
     });
     const options = { group, limit, skipUnsendable };
-    const [trial, real] = [new Redrive(cluster, options), new Redrive(cluster, options)];
+    const trial = new Redrive(cluster, options);
+    const real = new Redrive(cluster, options);
     const steps: Step[] = [];
     let left = 0;
     for (const [index, range] of ranges.entries()) {
@@ -450,7 +451,8 @@ class Redrive {
       );
       // In a topic that was made again with fewer partitions, the key chooses one.
       const record = { ...content, headers, partition: hasPartition ? partition : undefined };
-      const [last, refusal] = [parcels.at(-1), destination.whyRefused(record)];
+      const last = parcels.at(-1);
+      const refusal = destination.whyRefused(record);
       const isAlone = refusal !== null || destination.isDoubtful(record);
       if (refusal === null && destination.isCompacted) {
         const why =

@@ -71,7 +71,8 @@ async function rangeWarnings(cluster: Cluster, offsets: readonly OffsetToCommit[
   return (one: OffsetToCommit): string | undefined => {
     // The commit itself fails for a missing partition.
     if (!exists(one)) return undefined;
-    const [start, end] = [starts.get(keyOf(one)), ends.get(keyOf(one))];
+    const start = starts.get(keyOf(one));
+    const end = ends.get(keyOf(one));
     if (start === undefined || end === undefined) {
       return `${one.offset} is not checked, because the start or end of the partition is unknown`;
     }

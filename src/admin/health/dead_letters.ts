@@ -20,7 +20,8 @@ export async function deadLetterFindings(cluster: Cluster): Promise<Finding[]> {
     for (const group of await groupsWithConfigs(cluster) ?? []) {
       const configs = await describeConfigs(cluster, { type: ResourceType.GROUP, name: group });
       const valueOf = (wanted: string) => configs.find(({ name }) => name === wanted)?.value ?? "";
-      const [topic, check] = [valueOf(DeadLetterConfig.topic), `dead letters of ${group}`];
+      const topic = valueOf(DeadLetterConfig.topic);
+      const check = `dead letters of ${group}`;
       if (topic === "") continue;
       try {
         const detail = await letterTopicProblem(cluster, topic) ??

@@ -105,7 +105,9 @@ export async function planRegistration(
   if (found !== null) return { steps: [], output: () => found.id };
   let id = -1;
   const change: Change = {
-    ...{ action: versions === undefined ? "create" : "change", kind: "schema", ...named(target) },
+    action: versions === undefined ? "create" : "change",
+    kind: "schema",
+    ...named(target),
     details: [`new ${body.schemaType} version`],
   };
   const check = async () => {
@@ -352,7 +354,9 @@ export function modeStep(
 ): Step {
   const loss = "IMPORT removes its soft-deleted versions permanently";
   const change: Change = {
-    ...{ action: "change", kind: "schema", ...named(wanted) },
+    action: "change",
+    kind: "schema",
+    ...named(wanted),
     details: [`mode: ${before ?? "default"} -> ${wanted.mode ?? "default"}`],
     ...clears && { risk: "data", warning: [wanted.warning ?? [], loss].flat().join("; ") },
   };

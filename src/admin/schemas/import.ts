@@ -171,12 +171,10 @@ function versionStep(
   const { subject, deleted: _deleted, config: _config, defaultLevel: _level, maxId: _maxId, ...schema } =
     entry;
   const change: Change = {
-    ...{
-      action: "create",
-      kind: "schema",
-      name: shownSubject(subject),
-      details: [`version ${entry.version}`, `id ${entry.id}`],
-    },
+    action: "create",
+    kind: "schema",
+    name: shownSubject(subject),
+    details: [`version ${entry.version}`, `id ${entry.id}`],
     ...note,
   };
   const register = () => registry.ask("POST", versionsPath(subject), schema);

@@ -168,7 +168,9 @@ export const trimTopic = changeOperation({
     const limits = (await checkedPoints(cluster, places, before ?? { at: "end" }))
       .map((one) => ({ ...one, offset: Math.max(wanted.get(one.partition) ?? one.offset, one.startOffset) }));
     const pinnedChanges = limits.map(({ offset, startOffset, ...one }): Change => ({
-      ...{ action: "delete", kind: "records", name: keyOf(one) },
+      action: "delete",
+      kind: "records",
+      name: keyOf(one),
       ...offset > startOffset
         ? { details: [offsetsText(startOffset, offset)], risk: "data", ...missedTrimWarning(cluster, one) }
         : { details: ["none"] },

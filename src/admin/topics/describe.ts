@@ -80,7 +80,10 @@ export const listTopics = operation({
     const retentions = await retentionsOf(cluster, retention ? visible.map(({ name }) => name) : []);
     return {
       topics: visible.map(({ name, topicId, isInternal, partitions }) => ({
-        ...{ name, topicId, isInternal, partitions: partitions.length },
+        name,
+        topicId,
+        isInternal,
+        partitions: partitions.length,
         replicationFactor: factors.get(name)!.at(-1) ?? 0,
         underReplicated: partitions.filter(isUnderReplicated).length,
         offline: partitions.filter(({ leaderId }) => leaderId < 0).length,
@@ -168,7 +171,11 @@ export const listProducers = operation({
       found[index]!.map((
         { producerId, producerEpoch, lastSequence, lastTimestamp, currentTxnStartOffset },
       ) => ({
-        ...{ partition, producerId, producerEpoch, lastSequence, lastTimestamp },
+        partition,
+        producerId,
+        producerEpoch,
+        lastSequence,
+        lastTimestamp,
         transactionStartOffset: currentTxnStartOffset < 0 ? null : currentTxnStartOffset,
       }))
     );

@@ -128,7 +128,9 @@ export async function keptOffsets(
   const replicas = Map.groupBy(directories.flatMap((one) => one.replicas), keyOf);
   const kept = new Map<string, number | null>();
   for (const key of places.map(keyOf)) {
-    const [start, young, end] = [starts!.get(key), youngest!.get(key), ends!.get(key)];
+    const start = starts!.get(key);
+    const young = youngest!.get(key);
+    const end = ends!.get(key);
     if (start === undefined || young === undefined || end === undefined) {
       kept.set(key, null);
       continue;

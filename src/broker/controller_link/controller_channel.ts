@@ -189,7 +189,8 @@ export class ControllerChannel {
     const requestTimeoutMs = Math.min(this.#options.requestTimeoutMs, CONNECT_TIMEOUT_MS);
     const opening = ClientConnection.open(address, {
       ...this.#options,
-      ...{ requestTimeoutMs, timesOutAlone: true },
+      requestTimeoutMs,
+      timesOutAlone: true,
     });
     let giveUp: Link["giveUp"] = () => {};
     const connection = new Promise<ClientConnection>((resolve, reject) => {

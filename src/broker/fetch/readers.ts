@@ -240,7 +240,8 @@ class FollowerReader implements FetchReader {
     const { logStartOffset, isDiskBehind } = wanted;
     const isStale = wanted.isStale && !partition.state.isr.includes(this.#id);
     const fetchOffset = isStale || hasUnprovenStart(wanted, log) ? log.logStartOffset : wanted.fetchOffset;
-    const [replicaId, brokerEpoch] = [this.#id, this.#brokerEpoch];
+    const replicaId = this.#id;
+    const brokerEpoch = this.#brokerEpoch;
     return partition.onFollowerFetch({ replicaId, brokerEpoch, fetchOffset, logStartOffset, isDiskBehind });
   }
 

@@ -25,11 +25,14 @@ export function createInternalTopics(
     missing,
     ({ name }) => mayCreateAll || access.allows(context, TopicRight.CREATE, name),
   );
-  const [allowed, denied] = [byRight.get(true) ?? [], byRight.get(false) ?? []];
+  const allowed = byRight.get(true) ?? [];
+  const denied = byRight.get(false) ?? [];
   const asClient = { ...context, apiVersion: createTopics.request.versions.max };
   const failed = autoTopics.createInBackground(
     allowed.map(({ name, partitions, replicationFactor, topicConfigs }) => ({
-      ...{ name, partitions, replicationFactor: replicationFactor || -1 },
+      name,
+      partitions,
+      replicationFactor: replicationFactor || -1,
       configs: Object.fromEntries(topicConfigs.map(({ key, value }) => [key, value])),
     })),
     (request) => forwardToController(broker, createTopics, { request, context: asClient }),

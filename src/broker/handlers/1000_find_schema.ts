@@ -38,13 +38,11 @@ export function findSchemaHandler(broker: BrokerContext): Handler {
     }
     const { type, references } = found.source;
     return {
-      ...{
-        errorCode,
-        id: found.id,
-        subjects: found.subjects,
-        schemaType: type,
-        schema: encodeUtf8(found.source.text),
-      },
+      errorCode,
+      id: found.id,
+      subjects: found.subjects,
+      schemaType: type,
+      schema: encodeUtf8(found.source.text),
       references: references.map(([name, one]) => ({ name, schema: encodeUtf8(one) })),
     };
   }, { isOwn: true });

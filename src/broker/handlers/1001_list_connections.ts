@@ -31,7 +31,9 @@ export function listConnectionsHandler(broker: BrokerContext): Handler {
       const nowMs = clock.monotonicMs();
       return {
         ...activity,
-        ...{ listener, host: remote.host, port: remote.port },
+        listener,
+        host: remote.host,
+        port: remote.port,
         user: connection.isLoggedIn ? shortened(connection.principal.name) : null,
         clientId: shortened(activity.clientId),
         software: shortened(activity.software),

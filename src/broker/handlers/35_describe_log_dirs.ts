@@ -151,7 +151,8 @@ function storageOf(partition: Partition) {
     })),
   };
   if (!log.config.cleanupCompact) return storage;
-  let [cleanBytes, dirtyBytes] = [0, 0];
+  let cleanBytes = 0;
+  let dirtyBytes = 0;
   for (const segment of log.segments.list) {
     if (segment === log.active) break;
     if (segment.baseOffset < log.firstDirtyOffset) cleanBytes += segment.sizeBytes;

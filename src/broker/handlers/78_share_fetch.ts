@@ -170,7 +170,10 @@ async function fetch(broker: BrokerContext, asked: Asked): Promise<FetchResult[]
   const unwatch = context.connection.onClose(() => running.finish());
   for (const [share, fetched] of await running.result.finally(unwatch)) {
     const partition = shares.get(share)!;
-    if (request.isSluiceWorker) [fetched.deletedRecords, share.untoldDeleted] = [share.untoldDeleted, 0];
+    if (request.isSluiceWorker) {
+      fetched.deletedRecords = share.untoldDeleted;
+      share.untoldDeleted = 0;
+    }
     add(partition, fetched);
     // A partition that has given records comes last in the next request, so that it cannot starve the others.
     const key = partitionKey(partition.topicId, partition.index);

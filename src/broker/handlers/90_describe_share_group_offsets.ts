@@ -54,7 +54,8 @@ function* describe(
       if (topicId !== ZERO_UUID) return offsetsOf(broker, { groupId, topicId, partition: index });
       return isAllowed ? unknown(index) : {
         ...unknown(index),
-        ...{ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorMessage: "Topic authorization failed." },
+        errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+        errorMessage: "Topic authorization failed.",
       };
     });
     topics.push({ topicName, topicId, partitions });

@@ -28,7 +28,10 @@ export function alterShareGroupOffsetsHandler(broker: BrokerContext): Handler {
           : NO_ERROR;
       };
       const places = partitions.map(({ partitionIndex: partition, startOffset }) => ({
-        ...{ topicId, partition, startOffset, key: partitionKey(topicId, partition) },
+        topicId,
+        partition,
+        startOffset,
+        key: partitionKey(topicId, partition),
         error: errorOf(partition, startOffset),
       }));
       return { topicName, topicId, places };

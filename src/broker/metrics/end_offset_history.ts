@@ -95,7 +95,8 @@ function merged(moves: readonly Moved[]): Moved[] {
   const half = CAPACITY / 2;
   const older: Moved[] = [];
   for (let index = 0; index < half; index += 2) {
-    const [first, second] = [moves[index]!, moves[index + 1]!];
+    const first = moves[index]!;
+    const second = moves[index + 1]!;
     older.push({ endOffset: second.endOffset, fromMs: first.fromMs, toMs: second.toMs });
   }
   return [...older, ...moves.slice(half)];

@@ -132,7 +132,8 @@ async function fromStore(partition: Partition, range: OffsetRange): Promise<Repa
 /** Returns the copy of the first offsets of `range` in another replica's response; "lost" if that replica has lost them. */
 export function copyIn(partition: Partition, answer: ReplicaAnswer, range: OffsetRange): RepairBatches {
   const held = holdingOf(partition, answer, range);
-  const [origin, source] = [`broker ${answer.id}`, sourceOf(partition, answer)];
+  const origin = `broker ${answer.id}`;
+  const source = sourceOf(partition, answer);
   if (held.kind === "batches") return { ...held, kind: "found", origin, source };
   if (held.kind === "gap") return { ...noRecords(held.to, origin), source };
   return { kind: held.kind === "placeholder" ? "lost" : "unknown", to: held.to };

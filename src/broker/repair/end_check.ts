@@ -105,7 +105,8 @@ async function takeStart(partition: Partition, answers: readonly ReplicaAnswer[]
 function continuationOf(partition: Partition, other: ReplicaAnswer): number | null {
   const own = historyOf(partition);
   const { logStartOffset, logEndOffset } = partition.log;
-  const [ownEpoch, otherEpoch] = [lastEpochOf(own), lastEpochOf(other)];
+  const ownEpoch = lastEpochOf(own);
+  const otherEpoch = lastEpochOf(other);
   if (otherEpoch < Math.max(ownEpoch, deletedEpochOf(partition)) || otherEpoch > partition.leaderEpoch) {
     return null;
   }

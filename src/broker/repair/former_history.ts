@@ -28,9 +28,11 @@ export function withinFormerHistory(log: PartitionLog, answer: ReplicaAnswer): R
 function divergenceFromFormer({ isShort, integrity }: PartitionLog, other: ReplicaAnswer): number {
   const former = { epochs: integrity.formerEpochs, logEndOffset: integrity.expectedEnd };
   if (!isShort || lastEpochOf(other) >= lastEpochOf(former)) return Infinity;
-  const [ours, theirs] = [new LeaderEpochCache(former.epochs), new LeaderEpochCache(other.epochs)];
+  const ours = new LeaderEpochCache(former.epochs);
+  const theirs = new LeaderEpochCache(other.epochs);
   const differs = (offset: number) => {
-    const [own, their] = [ours.epochAt(offset), theirs.epochAt(offset)];
+    const own = ours.epochAt(offset);
+    const their = theirs.epochAt(offset);
     return own >= 0 && their >= 0 && own !== their;
   };
   return Math.min(

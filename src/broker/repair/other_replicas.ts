@@ -112,11 +112,11 @@ export class OtherReplicas {
       partitionMaxBytes: maxBytes,
     };
     const request = {
-      ...{
-        replicaId: DEBUGGING_REPLICA_ID,
-        replicaState: { replicaId: DEBUGGING_REPLICA_ID, replicaEpoch: -1 },
-      },
-      ...{ isRepair: true, maxWaitMs: 0, minBytes: 0 },
+      replicaId: DEBUGGING_REPLICA_ID,
+      replicaState: { replicaId: DEBUGGING_REPLICA_ID, replicaEpoch: -1 },
+      isRepair: true,
+      maxWaitMs: 0,
+      minBytes: 0,
       leavingId: partition.isMovedAway ? partition.localId : NO_NODE,
       topics: [{ topic: partition.topic, topicId: partition.topicId, partitions: [wanted] }],
     };
@@ -131,17 +131,15 @@ export class OtherReplicas {
       }
       const { logStartOffset, highWatermark } = data;
       return {
-        ...{
-          id,
-          logStartOffset,
-          highWatermark,
-          missingTo: response.missingTo,
-          deletionsEnd: response.deletionsEnd,
-          compactedTo: data.compaction?.compactedTo,
-          isLossAccepted: response.isLossAccepted,
-          lacksRecords: response.lacksRecords,
-          acceptedLosses: response.acceptedLosses ?? [],
-        },
+        id,
+        logStartOffset,
+        highWatermark,
+        missingTo: response.missingTo,
+        deletionsEnd: response.deletionsEnd,
+        compactedTo: data.compaction?.compactedTo,
+        isLossAccepted: response.isLossAccepted,
+        lacksRecords: response.lacksRecords,
+        acceptedLosses: response.acceptedLosses ?? [],
         // Kafka and older Sluice releases report neither the log end offset nor the epochs. The high watermark and an
         // empty list are used instead.
         logEndOffset: Math.max(response.logEndOffset, highWatermark),

@@ -47,7 +47,8 @@ function translate(topic: TopicConfig): LogConfig {
 function retentionOf(
   topic: TopicConfig,
 ): Pick<LogConfig, "retentionMs" | "retentionBytes" | "tier" | "deletesStored"> {
-  const [retentionMs, retentionBytes] = [topic["retention.ms"], topic["retention.bytes"]];
+  const retentionMs = topic["retention.ms"];
+  const retentionBytes = topic["retention.bytes"];
   if (!topic["remote.storage.enable"]) {
     return { retentionMs, retentionBytes, tier: null, deletesStored: topic["remote.log.delete.on.disable"] };
   }

@@ -123,7 +123,9 @@ export class ForwardLink {
     this.#ping?.cancel();
     connection?.close();
     for (const flow of [...this.#flows.values()]) this.#giveBack(flow);
-    [this.#begun, this.#ended, this.#lastId] = [[], [], 0];
+    this.#begun = [];
+    this.#ended = [];
+    this.#lastId = 0;
   }
 
   close(): void {
@@ -251,7 +253,8 @@ export class ForwardLink {
     }
     this.#changed.clear();
     const request = { replicaId, brokerEpoch, begun: this.#begun, progress, ended: this.#ended, isPing };
-    [this.#begun, this.#ended] = [[], []];
+    this.#begun = [];
+    this.#ended = [];
     this.#connection?.post(forward, request);
   }
 

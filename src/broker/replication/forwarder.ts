@@ -96,7 +96,13 @@ export class Forwarder {
       this.#sendSoon();
     };
     const flow: Flow = {
-      ...{ id, partition, leaderEpoch, replicaId, maxBytes, sentOffset: offset, isWaiting: false },
+      id,
+      partition,
+      leaderEpoch,
+      replicaId,
+      maxBytes,
+      sentOffset: offset,
+      isWaiting: false,
       onReadable: wake,
       onMoved: this.#parts.isEager ? wake : () => void this.#moved.add(flow),
       finish: wake,

@@ -263,7 +263,8 @@ export class DeadLetterWriter {
     }
     let bytes = 0;
     for (const { view } of batches.filter(({ view }) => !view.isControl)) {
-      const [payload, compression] = [yield* outcomeOf(payloadOf(view, this.#work)), compressionOf(view)];
+      const payload = yield* outcomeOf(payloadOf(view, this.#work));
+      const compression = compressionOf(view);
       for (const record of recordsOf(view, { payload })) {
         originals.set(record.offset, { record, compression });
       }

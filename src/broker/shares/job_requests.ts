@@ -36,7 +36,8 @@ export function* listJobs(
   { offset, maxJobs, states }: Wanted,
 ): Steps<JobList | RequestError> {
   const jobs: JobList["jobs"] = [];
-  const [wanted, requested] = [new Set(states), offset];
+  const wanted = new Set(states);
+  const requested = offset;
   const wasDelivered = wanted.size > 0 && states.every((state) => DELIVERED_STATES.includes(state));
   const until = (nextOffset: number) => ({ ...NO_ERROR, jobs, nextOffset });
   for (let reads = 0; reads < MAX_READS; reads++) {

@@ -40,7 +40,12 @@ const NOWHERE = { host: "", port: -1 };
 
 /** The pseudo connection for requests that this broker sends to itself. */
 const SELF: ConnectionInfo = {
-  ...{ id: -1, listener: "", local: NOWHERE, remote: NOWHERE, principal: NODE, gate: null },
+  id: -1,
+  listener: "",
+  local: NOWHERE,
+  remote: NOWHERE,
+  principal: NODE,
+  gate: null,
   sendsFiles: false,
   closed: false,
   close() {},

@@ -302,7 +302,8 @@ export class LedShare {
    * metadata, which tells whether the change is planned. If it is not, the handover drops the locks then.
    */
   #resign(): void {
-    const [state, { partition }] = [this.#state, this];
+    const state = this.#state;
+    const { partition } = this;
     const isReplaced = partition.role.name === "handing-over" || partition.role.name === "following";
     const leadsOn = partition.isLeader && partition.state.leaderRecoveryState === 0;
     this.#isHandingOver = state !== null && (leadsOn || isReplaced);

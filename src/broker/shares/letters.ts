@@ -35,7 +35,12 @@ export function letterOf(
   const { key: { groupId, partition }, partition: { topic, topicId }, config: { hasWholeLetters } } = share;
   const message = isRejected ? "Offset rejected by client." : "Offset delivery count exceeded the threshold.";
   const facts = {
-    ...{ topic, partition, offset, group: groupId, deliveryCount: count, message },
+    topic,
+    partition,
+    offset,
+    group: groupId,
+    deliveryCount: count,
+    message,
     ...hasWholeLetters && original && { origin: `${topicId} ${original.record.timestamp}` },
     ...hasWholeLetters && reason !== null && { reason },
   };
@@ -65,7 +70,8 @@ export function* packed(letters: readonly Letter[], maxBytes: number): Generator
     const more = empty.uncompressedBytesWith(letter.record) - empty.uncompressedBytes;
     if (pack.length > 0 && bytes + more > maxBytes) {
       yield pack;
-      [pack, bytes] = [[], empty.uncompressedBytes];
+      pack = [];
+      bytes = empty.uncompressedBytes;
     }
     pack.push(letter);
     bytes += more;

@@ -124,7 +124,9 @@ export class LockHandover {
       const { topicId, index, groups } = kept;
       this.#replace(kept, []);
       return groups.map(({ locks, ...group }) => ({
-        ...{ topicId, index, ...group },
+        topicId,
+        index,
+        ...group,
         locks: locks.map(({ dueMs, key, ...lock }) => ({
           ...lock,
           key: key ?? 0,
@@ -141,7 +143,8 @@ export class LockHandover {
     const wanted = new Map<NodeId, LedPlace[]>();
     for (const { id: topicId, before: old, after: now, partitions } of topics.values()) {
       for (const index of partitions) {
-        const [before, after] = [old?.partitions[index], now?.partitions[index]];
+        const before = old?.partitions[index];
+        const after = now?.partitions[index];
         if (before === undefined || before.leaderEpoch === after?.leaderEpoch) continue;
         const isKept = after !== undefined && keepsLocks(before, after);
         if (isKept && (before.leader === nodeId || before.leader === after.leader)) continue;

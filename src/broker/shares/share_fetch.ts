@@ -156,7 +156,8 @@ export class ShareFetch implements ShareWaiter {
   *#hasMinBytes(): Steps<boolean> {
     let missing = this.#limits.minBytes;
     for (const share of this.#shares) {
-      const [offset, end] = [share.stateToFetch?.nextOffset ?? Infinity, share.readableEnd];
+      const offset = share.stateToFetch?.nextOffset ?? Infinity;
+      const end = share.readableEnd;
       if (offset >= end) continue;
       const { batches } = yield* share.reader.read({ offset, maxBytes: missing });
       for (const { view } of batches) missing -= view.sizeBytes;
@@ -189,12 +190,14 @@ export class ShareFetch implements ShareWaiter {
       if (isError && fetched.byteLength === 0) fetched.error = { errorCode, errorMessage: null };
       return false;
     }
-    const [first, last] = [batches[0]!, batches.at(-1)!];
+    const first = batches[0]!;
+    const last = batches.at(-1)!;
     const readBytes = sum(batches.map(({ view }) => view.sizeBytes));
     share.bytesPerRecord = readBytes / Math.max(1, last.lastOffset - first.firstOffset + 1);
     const before = { records: acquisition.count, bytes: fetched.byteLength, missing: acquisition.missing };
     const hasSpace = yield* this.#offer(share, batches, { acquisition, fetched, isCurrent });
-    const [records, bytes] = [acquisition.count - before.records, fetched.byteLength - before.bytes];
+    const records = acquisition.count - before.records;
+    const bytes = fetched.byteLength - before.bytes;
     this.#records += records;
     this.#broker.shares.counters.acquired += records;
     this.#broker.replicas.counters.onRead(partition.traffic, {

@@ -59,7 +59,9 @@ export class ShareReader {
     const { topic, topicId, index } = partition;
     const readCommitted = !wasDelivered && this.#readsCommitted();
     const reader: PartitionReadOptions["reader"] = {
-      ...{ isReplica: false, mayReadFollowers: false, readCommitted },
+      isReplica: false,
+      mayReadFollowers: false,
+      readCommitted,
       endOf: () => readCommitted ? partition.lastStableOffset : partition.highWatermark,
       onFetch: () => ErrorCode.NONE,
       onAhead: () => false,
@@ -69,19 +71,20 @@ export class ShareReader {
     const { errorCode, records, abortedTransactions } = yield* outcomeOf(readPartition(
       this.#broker,
       {
-        ...{
-          topic,
-          topicId,
-          index,
-          fetchOffset: offset,
-          maxBytes,
-          currentLeaderEpoch: -1,
-          lastFetchedEpoch: -1,
-          compactedTo: 0,
-          isStale: false,
-          isDiskBehind: false,
-        },
-        ...{ logStartOffset: -1, toldHighWatermark: -1, toldLogStartOffset: -1, order: 0 },
+        topic,
+        topicId,
+        index,
+        fetchOffset: offset,
+        maxBytes,
+        currentLeaderEpoch: -1,
+        lastFetchedEpoch: -1,
+        compactedTo: 0,
+        isStale: false,
+        isDiskBehind: false,
+        logStartOffset: -1,
+        toldHighWatermark: -1,
+        toldLogStartOffset: -1,
+        order: 0,
       },
       { reader, replica: partition, maxBytes, minOneBatch: true, byTopicId: true, isFirst: true },
     ));

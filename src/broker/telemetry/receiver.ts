@@ -81,22 +81,27 @@ export class TelemetryReceiver {
     const nowMs = clock.monotonicMs();
     if (nowMs < Math.max(instance.askedAtMs, instance.pushedAtMs) + intervalMs && !instance.mayAskAgain) {
       return {
-        ...{ errorCode: ErrorCode.THROTTLING_QUOTA_EXCEEDED, clientInstanceId: ZERO_UUID, subscriptionId: 0 },
-        ...{ acceptedCompressionTypes: [], pushIntervalMs: 0, telemetryMaxBytes: 0 },
-        ...{ deltaTemporality: false, requestedMetrics: [] },
+        errorCode: ErrorCode.THROTTLING_QUOTA_EXCEEDED,
+        clientInstanceId: ZERO_UUID,
+        subscriptionId: 0,
+        acceptedCompressionTypes: [],
+        pushIntervalMs: 0,
+        telemetryMaxBytes: 0,
+        deltaTemporality: false,
+        requestedMetrics: [],
       };
     }
     instance.askedAtMs = nowMs;
     instance.mayAskAgain = false;
     return {
-      ...{
-        errorCode: ErrorCode.NONE,
-        clientInstanceId: id,
-        subscriptionId,
-        acceptedCompressionTypes: CODECS,
-      },
-      ...{ pushIntervalMs: intervalMs, telemetryMaxBytes: config.get("telemetry.max.bytes") },
-      ...{ deltaTemporality: true, requestedMetrics: [...requested] },
+      errorCode: ErrorCode.NONE,
+      clientInstanceId: id,
+      subscriptionId,
+      acceptedCompressionTypes: CODECS,
+      pushIntervalMs: intervalMs,
+      telemetryMaxBytes: config.get("telemetry.max.bytes"),
+      deltaTemporality: true,
+      requestedMetrics: [...requested],
     };
   }
 
@@ -166,9 +171,16 @@ export class TelemetryReceiver {
     if (isSame && known.connection === connection) return known;
     if (known !== undefined) this.#forget(known);
     const instance: Instance = {
-      ...{ askedAtMs: -Infinity, pushedAtMs: -Infinity, mayAskAgain: false, isTerminated: false },
+      askedAtMs: -Infinity,
+      pushedAtMs: -Infinity,
+      mayAskAgain: false,
+      isTerminated: false,
       ...isSame && known,
-      ...{ id, connection, wanted, report: NO_REPORT, unwatch: () => {} },
+      id,
+      connection,
+      wanted,
+      report: NO_REPORT,
+      unwatch: () => {},
       clientId: (context.clientId ?? "").slice(0, MAX_CLIENT_ID_LENGTH).toWellFormed(),
     };
     const others = this.#ofConnection.get(connection) ?? new Set();
@@ -195,8 +207,11 @@ export class TelemetryReceiver {
 function traitsOf(id: Uuid, { clientId, connection: { activity, remote } }: RequestContext): Traits {
   const [name = "unknown", version = "unknown"] = activity?.software?.split(" ") ?? [];
   return {
-    ...{ client_instance_id: id, client_id: clientId ?? "" },
-    ...{ client_software_name: name, client_software_version: version },
-    ...{ client_source_address: remote.host, client_source_port: String(remote.port) },
+    client_instance_id: id,
+    client_id: clientId ?? "",
+    client_software_name: name,
+    client_software_version: version,
+    client_source_address: remote.host,
+    client_source_port: String(remote.port),
   };
 }

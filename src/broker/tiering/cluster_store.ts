@@ -50,12 +50,18 @@ export class ClusterStore {
     const { platform, logger, config, metadata: { image: { clusterId } }, replicas } = parts;
     this.#beganMs = platform.clock.monotonicMs();
     this.#marked = new MarkedStore({
-      ...{ store: parts.store, url: parts.url, note: parts.note, clusterId },
+      store: parts.store,
+      url: parts.url,
+      note: parts.note,
+      clusterId,
       whyNotMark: () => this.#whyNotMark(),
       onNoted: parts.tellController,
     });
     this.store = new WriterStore({
-      ...{ store: this.#marked, clusterId, platform, logger },
+      store: this.#marked,
+      clusterId,
+      platform,
+      logger,
       isCopy: parts.note.isElsewhere,
       history: () => this.#history,
       isInTouch: () => this.isInTouch,

@@ -124,7 +124,9 @@ export class StoreFollower implements StoreRights {
       "cleared a local log that did not match remote storage; the log now starts after the last record " +
         "in remote storage",
       {
-        ...{ partition: log.name, logEndOffset, offset },
+        partition: log.name,
+        logEndOffset,
+        offset,
       },
     );
   }
@@ -152,7 +154,8 @@ async function mustRestart(
 }
 
 async function append(partition: Partition, tier: PartitionTier, store: ObjectStore): Promise<void> {
-  const [{ log }, { inForce }] = [partition, tier];
+  const { log } = partition;
+  const { inForce } = tier;
   const endOffset = inForce.at(-1)?.to ?? 0;
   const loader = new StretchLoader({
     store,

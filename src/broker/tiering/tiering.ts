@@ -101,7 +101,15 @@ export class Tiering {
     const copyTurn = (bytes: number) => limits.copies.take(bytes);
     const { retentionClock } = parts.replicas;
     this.#context = {
-      ...{ store, rights, times, platform, retentionClock, logger, memory, brokerId: nodeId, copyTurn },
+      store,
+      rights,
+      times,
+      platform,
+      retentionClock,
+      logger,
+      memory,
+      brokerId: nodeId,
+      copyTurn,
       cachedStore: limits.store,
       isFollowing: rights instanceof StoreFollower,
       isEncoding: config.get("rsm.config.compression.enabled") || config.get("rsm.config.encryption.enabled"),

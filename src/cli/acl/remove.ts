@@ -27,7 +27,8 @@ export const removeCommand = defineCommand({
   run(options, context) {
     const permission = options.allow === options.deny ? undefined : options.deny ? "deny" : "allow";
     return runChange(removeAcls, { ...options, user: options.subject, permission }, {
-      ...{ options, context },
+      options,
+      context,
       show: (removed) => printRules(context, removed),
     });
   },

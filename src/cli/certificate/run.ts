@@ -47,7 +47,8 @@ function nameOf(text: string): string {
 
 async function authorityIn(directory: string, context: CliContext): Promise<Identity> {
   const { disk, clock } = context.platform;
-  const [certificatePath, keyPath] = [`${directory}/ca.pem`, `${directory}/ca.key`];
+  const certificatePath = `${directory}/ca.pem`;
+  const keyPath = `${directory}/ca.key`;
   if (disk.exists(keyPath)) {
     return { certificate: readTextFile(disk, certificatePath), key: readTextFile(disk, keyPath) };
   }

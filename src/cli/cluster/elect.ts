@@ -63,7 +63,8 @@ export const electCommand = defineCommand({
       type: preferred ? "preferred" : "unclean",
       partitions: all ? undefined : [...partitions, ...await chosenPartitions(cluster, topics, [])],
     }), {
-      ...{ options, context },
+      options,
+      context,
       show: (leaders) =>
         leaders.length === 0 && !context.isJson
           ? tell(context, "no partition needed a new leader")

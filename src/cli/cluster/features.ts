@@ -37,7 +37,9 @@ export const upgradeCommand = defineCommand({
   ],
   run: (options, context) =>
     runChange(upgradeFeatures, { levels: options.levels.length > 0 ? options.levels : undefined }, {
-      ...{ options, context, showsDryRun: true },
+      options,
+      context,
+      showsDryRun: true,
       async show(changes) {
         await printResult(context, changes, {
           FEATURE: (one) => one.name,

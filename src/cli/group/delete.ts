@@ -47,7 +47,9 @@ export const deleteCommand = defineCommand({
         }
       }
       return await runPlan(planOf(...steps), {
-        ...{ cluster, context, dryRun },
+        cluster,
+        context,
+        dryRun,
         ignoredCode: ifExists && ErrorCode.GROUP_ID_NOT_FOUND,
         said: ({ kind, name }) => `deleted ${kind} ${name}`,
       });

@@ -52,7 +52,9 @@ export const resetCommand = defineCommand({
     const target = to.at === "shift" ? { shift: to.by } : { to };
     const topics = options.allTopics ? undefined : options.topics;
     await runChange(resetGroup, { group, topics, share, ...target }, {
-      ...{ options, context, showsDryRun: true },
+      options,
+      context,
+      showsDryRun: true,
       async show({ moves, warnings }) {
         // A dry run has printed them as the caveats of its plan.
         if (!options.dryRun) await warn(context, warnings);

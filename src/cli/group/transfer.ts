@@ -76,7 +76,8 @@ export const cloneCommand = defineCommand({
   examples: [["sluice group clone billing --to billing-test", "A new group that continues where billing is"]],
   run: (options, context) =>
     runChange(cloneGroup, { group: options.name, to: options.to }, {
-      ...{ options, context },
+      options,
+      context,
       show: () => tell(context, `created group ${options.to}`),
     }),
 });

@@ -133,7 +133,8 @@ export class TestSchemas {
 
   /** Asks the cluster's registry. Resolves with null if there is none, or if it has failed. */
   async #ask<T>(question: (remote: SchemaRegistry) => Promise<T | null>): Promise<T | null> {
-    const [options, context] = [this.#options, this.#context];
+    const options = this.#options;
+    const context = this.#context;
     try {
       if (this.#hasFailed || !(this.#mayAsk ||= await isNamed(options, context))) return null;
       this.#remote ??= clientOf(options, context).then(({ client }) => {

@@ -30,7 +30,9 @@ export const acceptLossCommand = defineCommand({
       const plan = await acceptLoss.plan(cluster, { partitions });
       await warn(context, plan.facts);
       return await runPlan(plan, {
-        ...{ cluster, context, dryRun: options.dryRun },
+        cluster,
+        context,
+        dryRun: options.dryRun,
         show: (accepted) =>
           printResult(context, accepted, {
             TOPIC: (one) => one.topic,

@@ -47,7 +47,9 @@ export const deleteCommand = defineCommand({
         return `delete ${counted(changes.length, "topic")}`;
       }, context);
       return await runPlan(plan, {
-        ...{ cluster, context, dryRun },
+        cluster,
+        context,
+        dryRun,
         ignoredCode: ifExists && ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
         said: ({ name }) => `deleted topic ${name}`,
       });

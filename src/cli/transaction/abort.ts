@@ -39,7 +39,9 @@ export const abortCommand = defineCommand({
         const plan = await abortHangingTransactions.plan(cluster, {});
         await warn(context, plan.facts);
         return await runPlan(plan, {
-          ...{ cluster, context, dryRun: options.dryRun },
+          cluster,
+          context,
+          dryRun: options.dryRun,
           show: ({ transactions }) =>
             tell(
               context,

@@ -39,7 +39,11 @@ export async function describeCluster(
   mustSucceed("cannot describe the cluster", response);
   const brokers = response.brokers
     .map(({ brokerId: id, host, port, rack, isFenced, machine }) => ({
-      ...{ id, host, port, rack, isFenced },
+      id,
+      host,
+      port,
+      rack,
+      isFenced,
       // Falls back to the host, because Kafka's brokers do not report their machine.
       machine: machine || host,
     }))

@@ -51,7 +51,8 @@ export async function startingPoints(
     position.at === "time" ? at(position.timestampMs < 0 ? 0 : position.timestampMs) : [],
   ]);
   const points = partitions.map(({ topic, partition }, index) => {
-    const [startOffset, endOffset] = [starts[index]!, ends[index]!];
+    const startOffset = starts[index]!;
+    const endOffset = ends[index]!;
     const offset = offsetOf(position, startOffset, endOffset, found[index] ?? -1);
     return { topic, partition, startOffset, endOffset, offset };
   });
@@ -73,7 +74,8 @@ export async function askPosition(
   }
   if (position.at === "time") {
     // The end is asked for first. A record that comes between the two requests is then not skipped.
-    const [ends, found] = [await at(LATEST), await at(position.timestampMs < 0 ? 0 : position.timestampMs)];
+    const ends = await at(LATEST);
+    const found = await at(position.timestampMs < 0 ? 0 : position.timestampMs);
     return found.map((one, index) => one?.errorCode === ErrorCode.NONE && one.result < 0 ? ends[index] : one);
   }
   const points = await startingPoints(cluster, places, position, isolation);

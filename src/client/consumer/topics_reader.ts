@@ -115,7 +115,8 @@ export class TopicsReader implements RecordSource {
     );
     for (const { topic, partition } of chosen) addTo(assigned, topic, partition);
     const [start, owned] = this.#owned === null ? [startAt, new Map()] : [START, this.#owned];
-    const [revoked, added] = [minus(owned, assigned), minus(assigned, owned)];
+    const revoked = minus(owned, assigned);
+    const added = minus(assigned, owned);
     if (revoked.size > 0) await listener.onRevoked?.(revoked);
     for (const place of flatten(revoked)) this.#fetcher.remove(place);
     const starts = new Map(chosen.map((one) => [keyOf(one), one.start]));

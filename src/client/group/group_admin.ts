@@ -230,7 +230,8 @@ export class GroupAdmin {
       find: (place: TopicPartition) => { errorCode: number } | undefined,
     ) =>
       places.map(({ topic, partition }) => ({
-        ...{ topic, partition },
+        topic,
+        partition,
         errorCode: errorCode || (find({ topic, partition })?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR),
       }));
     if (protocolType !== SHARE_PROTOCOL) {

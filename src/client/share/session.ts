@@ -215,7 +215,8 @@ export class ShareSession {
     { maxRecords, maxWaitMs }: FetchLimits,
     sent: readonly Acknowledgement[],
   ): Promise<Lock[]> {
-    const [before, wanted] = [this.#named, this.wanted];
+    const before = this.#named;
+    const wanted = this.wanted;
     const onlyIn = (one: typeof wanted, other: typeof wanted) =>
       one === other ? [] : [...one].filter(([key]) => !other.has(key)).map(([, place]) => place);
     this.#sent = sent;

@@ -166,7 +166,10 @@ export class TopicFeed {
     for (const brokerId of wanted.keys()) {
       if (this.#sessions.has(brokerId)) continue;
       const session = new ShareSession(this.#cluster, {
-        ...{ brokerId, groupId: this.groupId, memberId: this.#membership.memberId, rank: this.#options.rank },
+        brokerId,
+        groupId: this.groupId,
+        memberId: this.#membership.memberId,
+        rank: this.#options.rank,
         onStale: () => void this.#lookups.run(),
         onDoubt: () => (this.#moveLocks(), this.#options.onChange()),
         isAssigned: ({ partition }) => this.#assigned!.partitions.includes(partition),

@@ -76,7 +76,8 @@ function boundsProblem(settings: RequestedSettings, bound: Bound): string | null
     // Drops the prefix `num.`, because the limit of `num.standby.replicas` is named `max.standby.replicas`.
     const what = rest.join(".").replace(/^num\./, "");
     const [min, max] = ["min", "max"].map((end) => `group.${protocol}.${end}.${what}`);
-    const [least, most] = [bound(min!), bound(max!)];
+    const least = bound(min!);
+    const most = bound(max!);
     const value = Number(text);
     if (least !== null && value < least) return `${name} must be greater than or equal to ${min} (${least})`;
     if (most !== null && value > most) return `${name} must be less than or equal to ${max} (${most})`;
@@ -89,7 +90,8 @@ function boundsProblem(settings: RequestedSettings, bound: Bound): string | null
  */
 function heartbeatProblem(settings: RequestedSettings, bound: Bound): string | null {
   for (const protocol of ["consumer", "share", "streams"]) {
-    const [session, heartbeat] = [`${protocol}.session.timeout.ms`, `${protocol}.heartbeat.interval.ms`];
+    const session = `${protocol}.session.timeout.ms`;
+    const heartbeat = `${protocol}.heartbeat.interval.ms`;
     if (!settings.has(session) && !settings.has(heartbeat)) continue;
     const valueOf = (name: string) => Number(settings.get(name) ?? bound(`group.${name}`));
     if (valueOf(session) <= valueOf(heartbeat)) return `${session} must be greater than ${heartbeat}`;

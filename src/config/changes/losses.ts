@@ -90,7 +90,8 @@ export function lossesOf(edit: ConfigEdit, now: readonly ConfigEntry[]): string[
     }
     const deletes = LIMITS.find(([names]) => names.test(name))?.[1];
     if (deletes === undefined || lacks(delaysCompaction(name) ? "compact" : "delete")) return [];
-    const [from, to] = [limitOf(before(name)), limitOf(after(name))];
+    const from = limitOf(before(name));
+    const to = limitOf(after(name));
     if (to === Infinity || to >= from) return [];
     if (Number.isNaN(from + to)) return `${name} may become lower, which would delete ${deletes}`;
     return `${name} is lowered from ${limitText(name, from)} to ${
@@ -114,7 +115,8 @@ export function loweredLimits(edit: ConfigEdit, now: readonly ConfigEntry[]): Re
     const to = inEffect(name, (one) => settingAfter(one, now, edit));
     return Number.isNaN(to) || to >= from ? Infinity : to;
   };
-  const [ms, bytes] = [lowered("retention.ms"), lowered("retention.bytes")];
+  const ms = lowered("retention.ms");
+  const bytes = lowered("retention.bytes");
   return Math.min(ms, bytes) === Infinity ? null : { ms, bytes };
 }
 

@@ -48,7 +48,8 @@ type Unit = "bytes" | "ms";
 /** Local retention must not exceed the topic's retention. -2 uses the topic's value, and -1 means no limit. */
 function excess(topic: TopicConfig, unit: Unit): string | null {
   const [local, total] = [`local.retention.${unit}`, `retention.${unit}`] as const;
-  const [value, most] = [topic[local], topic[total]];
+  const value = topic[local];
+  const most = topic[total];
   if (value === -2 || most === -1 || (value !== -1 && value <= most)) return null;
   const reason = value === -1
     ? `Value must not be -1 as ${total} value is set as ${most}.`

@@ -62,7 +62,8 @@ function usersOf([names, passwords]: readonly [string, string], fallback: string
     const text = valueOf(name, sources);
     return text === undefined ? null : name.endsWith("S") ? text.trim().split(/[,;\s]+/) : [text];
   };
-  const [given, secrets] = [listOf(names), listOf(passwords) ?? []];
+  const given = listOf(names);
+  const secrets = listOf(passwords) ?? [];
   const users = given ?? (secrets.length > 0 ? [fallback] : []);
   if (users.length !== secrets.length) {
     throw new UsageError(

@@ -52,7 +52,8 @@ function urlOf(found: ReadonlyMap<string, string>): string | null {
   if (prefix !== "" && !prefix.endsWith("/")) {
     throw new UsageError(`rsm.config.key.prefix: invalid value "${prefix}"; it must end with a slash`);
   }
-  const [bucket, folder] = [found.get("storage.s3.bucket.name"), found.get("storage.root")];
+  const bucket = found.get("storage.s3.bucket.name");
+  const folder = found.get("storage.root");
   if (bucket !== undefined) return `s3://${bucket}/${prefix.slice(0, -1)}`;
   if (folder !== undefined) return `file://${folder.replace(/\/$/, "")}/${prefix.slice(0, -1)}`;
   const backend = found.get("storage.backend.class");

@@ -51,7 +51,8 @@ export class DiskLimits {
 
   /** Each replica counts with the size that its leader has reported. */
   #read(id: NodeId): BrokerDisks {
-    const [image, { loads, topicDefaults }] = [this.#image, this.#reports];
+    const image = this.#image;
+    const { loads, topicDefaults } = this.#reports;
     const defaults = new Map(topicDefaults.get(id)?.map(({ name, value }) => [name, value]));
     const disks = loads.disksOf(id).map(({ directoryId, totalBytes }) => ({
       id: directoryId,

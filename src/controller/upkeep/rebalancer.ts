@@ -210,7 +210,8 @@ function partitionsOf({ topics }: MetadataImage): PartitionImage[] {
 function hasFinishedMove({ topics }: MetadataChange): boolean {
   return [...topics.values()].some(({ before, after, partitions }) =>
     partitions.some((index) => {
-      const [old, now] = [before?.partitions[index], after?.partitions[index]];
+      const old = before?.partitions[index];
+      const now = after?.partitions[index];
       return old !== undefined && isReassigning(old) && (now === undefined || !isReassigning(now));
     })
   );

@@ -59,7 +59,8 @@ export class DelayedRecords {
   /** Takes the first record if it is due at `wallMs`. */
   takeDue(wallMs: number): { readonly offset: number; readonly key: number | null } | undefined {
     while (this.#length > 0 && this.nextDueMs <= wallMs) {
-      const [offset, key] = [this.nextOffset, this.#keyAt(0) || null];
+      const offset = this.nextOffset;
+      const key = this.#keyAt(0) || null;
       this.#removeTop();
       if (this.offsets.delete(offset)) return { offset, key };
     }
@@ -74,7 +75,8 @@ export class DelayedRecords {
 
   #removeTop(): void {
     const length = --this.#length;
-    const [due, offset] = [this.#dueAt(length), this.#offsetAt(length)];
+    const due = this.#dueAt(length);
+    const offset = this.#offsetAt(length);
     let at = 0;
     for (let child = 1; child < length; at = child, child = 2 * at + 1) {
       const right = child + 1;

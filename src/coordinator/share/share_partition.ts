@@ -280,7 +280,8 @@ export class SharePartition {
    */
   takeWrite(): StateWrite | null {
     if (!this.hasWrite) return null;
-    [this.#isWriting, this.#mustWrite] = [true, false];
+    this.#isWriting = true;
+    this.#mustWrite = false;
     const window = this.#window;
     const { startOffset, endOffset, runs } = window;
     const changed = runs.filter(({ next }) => next !== NO_CHANGE);

@@ -136,7 +136,9 @@ export class StateShard {
       neededFrom,
       cut: this.#cut,
     };
-    [this.#replies, this.#appends, this.#cut] = [[], [], null];
+    this.#replies = [];
+    this.#appends = [];
+    this.#cut = null;
     return effects;
   }
 
@@ -198,9 +200,15 @@ export class StateShard {
       const epoch = this.#sources.topics().byId.get(key.topicId)!.partitions[key.partition]!.leaderEpoch;
       const value = {
         epochs: startOffset > 0 ? [{ epoch, startOffset }] : [],
-        ...{ snapshotEpoch: (state?.snapshotEpoch ?? -1) + 1, stateEpoch, leaderEpoch: 0, startOffset },
-        ...{ deliveryCompleteCount: startOffset === -1 ? -1 : 0, stateBatches: [], checkpoint: null },
-        ...{ createTimestamp: wallMs, writeTimestamp: wallMs },
+        snapshotEpoch: (state?.snapshotEpoch ?? -1) + 1,
+        stateEpoch,
+        leaderEpoch: 0,
+        startOffset,
+        deliveryCompleteCount: startOffset === -1 ? -1 : 0,
+        stateBatches: [],
+        checkpoint: null,
+        createTimestamp: wallMs,
+        writeTimestamp: wallMs,
       };
       return { type: "snapshot", key, value };
     }
@@ -215,7 +223,8 @@ export class StateShard {
       const whole = { startOffset, deliveryCompleteCount, checkpoint, stateBatches: state.batches.toArray() };
       const cut = cutToLog({ ...state, ...whole }, log);
       if (cut !== null) this.#cut = { key, offset: cut.offset };
-      const [latest, known] = [log.epochs.at(-1), state.epochs.at(-1)];
+      const latest = log.epochs.at(-1);
+      const known = state.epochs.at(-1);
       // An epoch begins later than before if its leader has got the lost end of its log back from another replica.
       if (cut !== null || latest?.epoch !== known?.epoch || latest?.startOffset !== known?.startOffset) {
         const epochs = log.epochs.slice(-KEPT_EPOCHS);
@@ -253,8 +262,13 @@ export class StateShard {
   ): StateRecord {
     const { checkpoint, startOffset } = value;
     const snapshot = {
-      ...{ ...value, stateBatches: [...value.stateBatches], snapshotEpoch: snapshotEpoch + 1, stateEpoch },
-      ...{ createTimestamp: this.#now.wallMs, writeTimestamp: this.#now.wallMs, epochs },
+      ...value,
+      stateBatches: [...value.stateBatches],
+      snapshotEpoch: snapshotEpoch + 1,
+      stateEpoch,
+      createTimestamp: this.#now.wallMs,
+      writeTimestamp: this.#now.wallMs,
+      epochs,
       checkpoint: checkpoint !== null && checkpoint.endOffset > startOffset ? checkpoint : null,
     };
     return { type: "snapshot", key, value: snapshot };
@@ -367,7 +381,11 @@ function describe(state: State, withBatches: boolean): StateResponse {
   const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount, checkpoint } = state;
   return {
     ...stateError(ErrorCode.NONE),
-    ...{ stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount, checkpoint },
+    stateEpoch,
+    leaderEpoch,
+    startOffset,
+    deliveryCompleteCount,
+    checkpoint,
     stateBatches: withBatches ? state.batches.toArray() : [],
   };
 }

@@ -107,7 +107,8 @@ export function* mapInGroups<T, R>(items: readonly T[], make: (item: T) => R | P
     one.catch(() => {});
     if (++waiting < size) continue;
     for (const value of yield* waitFor(Promise.all(group))) made.push(value);
-    [group, waiting] = [[], 0];
+    group = [];
+    waiting = 0;
   }
   const rest = waiting > 0 ? yield* waitFor(Promise.all(group)) : group as R[];
   return made.length === 0 ? rest : made.concat(rest);

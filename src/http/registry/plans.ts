@@ -52,10 +52,8 @@ async function planOfRequest(
   if (!isFields(body)) return null;
   const hasOnly = (...names: string[]) => Object.keys(body).every((name) => names.includes(name));
   const subjectIn = (pattern: RegExp) => pattern.exec(url.pathname)?.slice(1).map(decodeURIComponent)[0];
-  const [registered, configured] = [
-    subjectIn(/^\/subjects\/([^/]+)\/versions$/),
-    subjectIn(/^\/config\/([^/]+)$/),
-  ];
+  const registered = subjectIn(/^\/subjects\/([^/]+)\/versions$/);
+  const configured = subjectIn(/^\/config\/([^/]+)$/);
   if (method === "POST" && registered !== undefined && hasOnly("schema", "schemaType", "references")) {
     const schema = { schemaType: "AVRO", ...body } as SchemaBody;
     const plan = await planRegistration(registry, { subject: registered, body: schema, normalize: false });

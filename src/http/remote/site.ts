@@ -64,7 +64,12 @@ export class Site {
     const cluster = new Cluster(options);
     const { clock, timers, random, logger } = options;
     const context: RemoteContext = {
-      ...{ config, load, clock, timers, random, logger },
+      config,
+      load,
+      clock,
+      timers,
+      random,
+      logger,
       cluster: () => cluster,
       clientOptions: () => options,
       stopping: this.#stopping.signal,

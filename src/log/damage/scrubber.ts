@@ -114,7 +114,8 @@ export class Scrubber {
   }
 
   *#paced(log: PartitionLog, segment: Segment, bytesPerMs: number): Steps<SegmentFindings> {
-    let [position, pausedAt] = [0, 0];
+    let position = 0;
+    let pausedAt = 0;
     const check = checkSegment(log, segment, { onProgress: (reached) => position = reached });
     for (let step = check.next();;) {
       if (step.done === true) return step.value;

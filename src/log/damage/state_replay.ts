@@ -68,7 +68,9 @@ export class StateReplay {
     );
     const entries = [...noted.values()].filter(({ lastOffset }) => this.#hasHole(lastOffset, lastOffset + 1));
     yield* replayProducers(this.producers, this.#log.segments.list, {
-      ...{ from, to, onDamage: this.#onDamage },
+      from,
+      to,
+      onDamage: this.#onDamage,
       onBatch: (batch, aborted) => {
         if (isPlaceholder(batch)) return;
         this.#skipTo(batch.baseOffset);
@@ -97,7 +99,8 @@ export class StateReplay {
     let isRight = [...this.producers.entries()].every(({ producerId }) => saved.find(producerId));
     const merged = [...saved.entries()].map((entry) => {
       const own = this.producers.find(entry.producerId);
-      const [noted, replayed] = [entry.currentTxnFirstOffset, own?.currentTxnFirstOffset ?? -1];
+      const noted = entry.currentTxnFirstOffset;
+      const replayed = own?.currentTxnFirstOffset ?? -1;
       const isBehind = own !== undefined && hasLaterBatch(own, entry);
       const holds = !(isBehind && noted < 0) &&
         this.#holds(entry.producerId, { noted, replayed }, this.#offset);

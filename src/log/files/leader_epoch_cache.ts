@@ -51,7 +51,8 @@ export class LeaderEpochCache {
   isUnsaved(logEndOffset = Infinity): boolean {
     const written = (entries: readonly EpochEntry[]) =>
       entries.filter(({ startOffset }) => startOffset < logEndOffset);
-    const [now, saved] = [written(this.#entries), written(this.#saved)];
+    const now = written(this.#entries);
+    const saved = written(this.#saved);
     return now.length !== saved.length ||
       now.some(({ epoch, startOffset }, index) =>
         epoch !== saved[index]!.epoch || startOffset !== saved[index]!.startOffset

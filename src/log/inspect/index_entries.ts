@@ -115,7 +115,8 @@ export function txnIndexEntries(bytes: Uint8Array): IndexEntries<TxnIndexEntry> 
     entryBytes: TXN_INDEX_ENTRY_BYTES,
     read: (reader) => {
       const version = reader.readInt16();
-      const [producerId, firstOffset] = [reader.readLong(), reader.readInt64()];
+      const producerId = reader.readLong();
+      const firstOffset = reader.readInt64();
       return {
         version,
         producerId,

@@ -32,7 +32,8 @@ export function textEntries(kind: FileKind, bytes: Uint8Array): TextEntry[] {
 function epochEntries(bytes: Uint8Array): TextEntry[] {
   let before: { epoch: number; startOffset: number } | null = null;
   return decodeCheckpoint(bytes, 2).map(([epochText, offsetText]) => {
-    const [epoch, startOffset] = [checkpointNumber(epochText), checkpointNumber(offsetText)];
+    const epoch = checkpointNumber(epochText);
+    const startOffset = checkpointNumber(offsetText);
     if (before !== null && (epoch <= before.epoch || startOffset <= before.startOffset)) {
       throw new DecodeError(
         `cannot read checkpoint: the epochs are out of order (epoch ${epoch} at offset ${startOffset} ` +

@@ -118,7 +118,14 @@ async function verifySegments(
     const isUnfinished = (isLive && (next === undefined || isCompacted)) ||
       (options.isUnclean && (next === undefined || next > recoveryPoint));
     const found = await verifySegment({
-      ...{ disk, report, directory, baseOffset, epochs, isLive, isUnfinished, deep },
+      disk,
+      report,
+      directory,
+      baseOffset,
+      epochs,
+      isLive,
+      isUnfinished,
+      deep,
       lacksEpochs: isLive || options.isUnclean,
       nextOffset: nextOffset ?? baseOffset,
       firstOffset: bases[0]!,

@@ -278,7 +278,8 @@ export class LogOpener {
  * - The one that the checkpoint files of its data directory name.
  */
 function compareLogs(a: Opened, b: Opened): number {
-  const [idOfA, idOfB] = [a.log.topicId, b.log.topicId];
+  const idOfA = a.log.topicId;
+  const idOfB = b.log.topicId;
   if (idOfA !== null && idOfB !== null && idOfA !== idOfB) return topicSavedMs(a) - topicSavedMs(b);
   return a.log.epochs.latestEpoch - b.log.epochs.latestEpoch || a.log.logEndOffset - b.log.logEndOffset ||
     Number(hasMoved(b)) - Number(hasMoved(a)) || Number(a.found.isListed) - Number(b.found.isListed);

@@ -132,7 +132,12 @@ export class OpenLogs {
     const { directory, config, recoveryPoint, logStartOffset, highWatermark, firstDirtyOffset, topicId } =
       log;
     const next = await openLog(log.context, {
-      ...{ directory, config, recoveryPoint, logStartOffset, highWatermark, firstDirtyOffset },
+      directory,
+      config,
+      recoveryPoint,
+      logStartOffset,
+      highWatermark,
+      firstDirtyOffset,
       lastEnd: "unknown",
       lastWriter: this.directoryOf(log).isAdopted ? "sluice" : "other",
       isRepairable: true,

@@ -58,7 +58,8 @@ export function startUpkeep(
     await runSteps(eachLog(logs, task), { loop: context, what: "log: upkeep" });
   };
   // The files of idle logs are checked in turns, so that an idle node with many logs stays idle.
-  let [turn, checks] = [0, 0];
+  let turn = 0;
+  let checks = 0;
   const checkedEnds = new WeakMap<PartitionLog, number>();
   const checkFiles = forEachLog((log) => {
     const isDue = checks++ % IDLE_FILE_CHECK_TURNS === turn % IDLE_FILE_CHECK_TURNS;

@@ -187,7 +187,8 @@ export class FutureLogs {
 
   /** Keeps the marked log `old`, which `next` has replaced, until {@link release}. */
   keep(old: PartitionLog, next: PartitionLog): void {
-    const [from, to] = [this.#logs.directoryOf(old), this.#logs.directoryOf(next)];
+    const from = this.#logs.directoryOf(old);
+    const to = this.#logs.directoryOf(next);
     const released = new Promise<void>((resolve) => this.#left.set(old, resolve));
     void this.#leave(old, next, { from, to, released });
   }

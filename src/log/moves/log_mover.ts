@@ -111,7 +111,8 @@ export class LogMover {
           // Waits for a running compaction, which may still remove the tombstones of records that it has yet to remove.
           await log.rewrite(async () => {
             if (log.isBusy || !this.#isWanted(log, copy)) return;
-            [future.isPrefix, repairs] = [true, log.integrity.repairs];
+            future.isPrefix = true;
+            repairs = log.integrity.repairs;
             await beginAnew(copy, log);
           });
         } else if (copy.logEndOffset < log.logEndOffset) {

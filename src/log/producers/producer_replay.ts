@@ -93,7 +93,8 @@ export function* rebuildProducers(
   const { producers, segments, to, onDamage } = from;
   const firstOffset = segments[0]!.baseOffset;
   const unused = [...from.snapshots];
-  let [snapshot, reached] = [0, -1];
+  let snapshot = 0;
+  let reached = -1;
   /** Brings `producers` to `end`, and replays at least the batches from `begin` on. */
   function* advance(begin: number, end: number): Steps<void> {
     const snapshots = unused.splice(0, partitionPoint(unused.length, (index) => unused[index]! <= begin));

@@ -110,7 +110,8 @@ async function skipEmpty(
 /** Keeps only the last of several empty batches in a row, because kafka-go crashes on two. Changes `bytes`. */
 function withoutEmptyRuns(bytes: Uint8Array): Uint8Array {
   const cursor = new BatchCursor(bytes);
-  let [end, emptyAt] = [0, -1];
+  let end = 0;
+  let emptyAt = -1;
   while (cursor.next()) {
     const { at, nextAt } = cursor;
     const isEmpty = !cursor.isMessage && cursor.recordsCount === 0;

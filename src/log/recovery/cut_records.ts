@@ -118,7 +118,8 @@ export class CutRecords {
  */
 export async function keepRecords(log: LogView, range: OffsetRange): Promise<string | null> {
   const { segments, context } = log;
-  const [from, to] = [Math.max(range.from, log.logStartOffset), range.to];
+  const from = Math.max(range.from, log.logStartOffset);
+  const to = range.to;
   if (from >= to) return null;
   const cut = new CutRecords(context, log.directory);
   let leftBytes = MAX_CUT_BYTES;

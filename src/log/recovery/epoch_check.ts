@@ -51,7 +51,8 @@ function* boundariesAgree(epochs: LeaderEpochCache, log: CheckedLog): Steps<bool
     ...epochs.entries.flatMap(({ startOffset }) => [startOffset - 1, startOffset]),
     logEndOffset - 1,
   ];
-  let [agrees, checkedTo] = [true, logStartOffset];
+  let agrees = true;
+  let checkedTo = logStartOffset;
   for (const offset of offsets) {
     if (offset < checkedTo) continue;
     const index = segments.findLastIndex(({ baseOffset }) => baseOffset <= offset);
@@ -90,7 +91,8 @@ function* readRuns(epochs: LeaderEpochCache, { segments, logStartOffset }: Check
       onFault: skipDamage,
       onBatch: ({ baseOffset, nextOffset: to, partitionLeaderEpoch: epoch }) => {
         if (epoch < 0 || to <= logStartOffset) return;
-        const [last, listed] = [runs.at(-1), epochs.epochAt(to - 1)];
+        const last = runs.at(-1);
+        const listed = epochs.epochAt(to - 1);
         if (last?.epoch === epoch && last.listed === listed) {
           last.to = to;
           last.batches++;

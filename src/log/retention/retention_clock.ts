@@ -70,7 +70,8 @@ export class RetentionClock {
    * example, if the clock is set ahead by a year, the result is a year behind the clock during the next 24 hours.
    */
   look(): number {
-    const [wallMs, monotonicMs] = [this.#clock.wallMs(), this.#clock.monotonicMs()];
+    const wallMs = this.#clock.wallMs();
+    const monotonicMs = this.#clock.monotonicMs();
     const byMs = wallMs - monotonicMs - this.#aheadMs;
     this.#aheadMs += byMs;
     if (byMs < 0) this.#takeBack(-byMs);

@@ -23,7 +23,8 @@ export function* positionBefore(log: IndexedLog, segment: Segment, timestampMs: 
   );
   const entry = times.entryBefore(timestampMs);
   if (entry < 0) return 0;
-  const [offset, timestamp] = [times.offsetAt(entry), times.timestampAt(entry)];
+  const offset = times.offsetAt(entry);
+  const timestamp = times.timestampAt(entry);
   const from = offsets.positionFor(offset);
   if (yield* isConfirmed(segment, { from, offset, timestamp, isLargest: false })) return from;
   if (segment.sealed && !segment.indexesBuilt) {

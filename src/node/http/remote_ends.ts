@@ -102,7 +102,9 @@ export class RemoteEnds {
     });
     for (const one of wanted) {
       const { start = 0, end = -1 } = boundsAt(one) ?? {};
-      [one.startOffset, one.highWatermark, one.wasAsked] = [start, end, true];
+      one.startOffset = start;
+      one.highWatermark = end;
+      one.wasAsked = true;
     }
     const known = wanted.filter((one) => one.highWatermark >= 0);
     this.#history.look(known, this.#parts.clock.wallMs());

@@ -290,9 +290,11 @@ function refuseFixed(config: BrokerConfig, trial: BrokerConfig, among: string): 
     const brokers = configuredListeners(one, "broker").filter(({ name }) => name === among);
     return new Map([...controllers, ...brokers].map((listener) => [listener.name, listener]));
   };
-  const [before, after] = [fixedIn(config), fixedIn(trial)];
+  const before = fixedIn(config);
+  const after = fixedIn(trial);
   for (const name of new Set([...before.keys(), ...after.keys()])) {
-    const [old, now] = [before.get(name), after.get(name)];
+    const old = before.get(name);
+    const now = after.get(name);
     if (old !== undefined && now !== undefined && isSame(old, now)) continue;
     const role = name === among ? "the inter-broker listener" : "a controller listener";
     const advice = old === undefined ? "leave it out" : `keep ${name}://${formatAddress(old.address)}`;

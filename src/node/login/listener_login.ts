@@ -130,7 +130,8 @@ class CurrentLogin implements ListenerLogin {
   }
 
   get #now(): ConfiguredLogin {
-    const [settings, before] = [this.#settings(), this.#made];
+    const settings = this.#settings();
+    const before = this.#made;
     if (settings.every((one, index) => one === before[index])) return this.#current;
     this.#made = settings;
     // Keeps the current login object if no SASL config has changed. A new login object would have to fetch the identity

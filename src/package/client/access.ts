@@ -93,7 +93,11 @@ export async function clientAccess(
     set: await configsOf(options),
     registry: registry && (await import("../../admin/schemas/registry_url.ts")).parseUrl(registry),
     context: undefined,
-    ...{ clientConfig: undefined, ca: undefined, cert: undefined, user: undefined, passwordFile: undefined },
+    clientConfig: undefined,
+    ca: undefined,
+    cert: undefined,
+    user: undefined,
+    passwordFile: undefined,
   };
   const platform = await currentPlatform();
   const logger = warningLogger(options, platform.clock);

@@ -44,17 +44,15 @@ const FIELDS: Readonly<Record<keyof RecordToSend, Rule>> = {
 /** A received record or job also tells where it came from. Its timestamp is -1 if it has none. */
 const RECEIVED_FIELDS: Readonly<Record<string, Rule>> = {
   ...FIELDS,
-  ...{
-    topic: ANY,
-    offset: ANY,
-    rawHeaders: ANY,
-    tombstone: ANY,
-    id: ANY,
-    deliveryCount: ANY,
-    reject: ANY,
-    retryIn: ANY,
-    postpone: ANY,
-  },
+  topic: ANY,
+  offset: ANY,
+  rawHeaders: ANY,
+  tombstone: ANY,
+  id: ANY,
+  deliveryCount: ANY,
+  reject: ANY,
+  retryIn: ANY,
+  postpone: ANY,
   timestamp: timeFrom(-1),
 };
 const HEADER_VALUE: Rule = ["a string, a Uint8Array or null", (value) => value === null || isBytes(value)];
@@ -85,7 +83,8 @@ function encodeReceived(record: RecordToSend, source: Source, encoding: Encoding
   // Retention counts from the timestamp, so a job that is sent again needs a new one.
   const isNewJob = (source.isJob || delay !== undefined) && timestamp === source.timestamp;
   const bytesOfPart = (part: "key" | "value") => {
-    const [now, raw] = [record[part] ?? null, source[part]];
+    const now = record[part] ?? null;
+    const raw = source[part];
     // A named format encodes anew, but must not turn the JSON text null into a tombstone.
     const mayKeep = raw !== null && (encoding.formats[part] === undefined || now === null);
     const isKept = mayKeep &&

@@ -52,8 +52,9 @@ const NO_RETRY_REASON = "the handler asked for a retry";
 const MAX_CAUSES = 5;
 
 /**
- * Rejects, and so stops the worker, if the schema registry refuses it. The way of a job has no async function, because
- * each promise costs Node 20 and 22 up to three calls of the hooks behind `AsyncLocalStorage`.
+ * Decodes a record and runs its job. The promise rejects, which stops the worker, if the schema registry denies access.
+ *
+ * This file avoids async functions: in Node 20 and 22, each promise costs up to three `AsyncLocalStorage` hook calls.
  */
 export function runJob<V, K>(
   delivery: Delivery,
@@ -156,13 +157,13 @@ class JobRun<V, K> {
   }
 }
 
-/** What a handler has chosen before it threw holds. The error gives the reason if the handler gave none. */
+/** If the handler chose an outcome before throwing, that outcome is kept. A retry without a reason gets the error's. */
 function failureOf(error: unknown, chosen: Outcome | null): Ending {
   const hasNoReason = chosen === null || chosen.type === "release" && chosen.reason === NO_RETRY_REASON;
   return { error, outcome: hasNoReason ? { ...chosen, type: "release", reason: reasonOf(error) } : chosen };
 }
 
-/** An outage of the registry is no failure of the job. It would use up the deliveries of all records. */
+/** Handles a decoding error. A registry outage defers the job, because failing it would use up its delivery attempts. */
 function onUnreadable<V, K>(
   error: unknown,
   delivery: Delivery,
@@ -189,13 +190,13 @@ function onUnreadable<V, K>(
   return outcome;
 }
 
-/** Emits the failure of a job and warns of it. Any other end is emitted when the broker has stored it. */
+/** Emits and logs a failure at once. Any other outcome is emitted after the broker has stored it. */
 function report<V, K>(
   { outcome, error }: Ending,
   { delivery, lock, startMs }: { delivery: Delivery; lock: JobLock; startMs: number | undefined },
   { member, events, platform: { logger, clock } }: JobRunner<V, K>,
 ): void {
-  // The worker has warned of a lost lock. The broker never hears of that outcome.
+  // If the lock is lost, the outcome is not sent to the broker, and the worker has already logged that.
   const isHeld = lock.isHeld();
   const end = outcome.type === "release" ? member.endAtLimit(delivery) : null;
   if (events.isHeard) {
@@ -236,7 +237,7 @@ function reasonOf(thrown: unknown): string {
 }
 
 /**
- * The fields are set one by one, because `Object.assign` would take a tenth of a job's processor time. The functions are
+ * The fields are set one by one, because `Object.assign` would take a tenth of a job's CPU time. The functions are
  * fields too, so that a handler can destructure its job.
  */
 class RunningJob<V, K> implements Job<V, K> {
@@ -268,7 +269,7 @@ class RunningJob<V, K> implements Job<V, K> {
     this.#run = run;
   }
 
-  /** It is created only if the handler reads it, and a copy of the job lacks it. */
+  /** The signal is created on first use. Because this is a getter, `{ ...job }` does not include it. */
   get signal(): AbortSignal {
     return this.#run.lock.signal;
   }
@@ -288,7 +289,10 @@ class RunningJob<V, K> implements Job<V, K> {
 
   #choose(call: string, outcome: Outcome): void {
     const { hasEnded, delivery, runner: { platform } } = this.#run;
-    if (!hasEnded) return void (this.#run.chosen = outcome);
+    if (!hasEnded) {
+      this.#run.chosen = outcome;
+      return;
+    }
     platform.logger.warn(`${call} has no effect after the job has ended`, {
       reason: `${
         keyOf(delivery)

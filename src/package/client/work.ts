@@ -150,7 +150,8 @@ function retriesOf(options: WorkOptions<unknown, unknown>): RetryChoices {
     checkValue(`work: ${name} in ms`, ms, integer(0, MAX_RETRY_AFTER_MS));
     return ms;
   };
-  const [backoffMs, maxBackoffMs] = [pauseMs("backoff"), pauseMs("maxBackoff")];
+  const backoffMs = pauseMs("backoff");
+  const maxBackoffMs = pauseMs("maxBackoff");
   if ((backoffMs ?? 0) > (maxBackoffMs ?? Infinity)) {
     throw new UsageError(
       `work: maxBackoff is ${maxBackoffMs} ms; expected at least the backoff of ${backoffMs} ms`,

@@ -38,7 +38,9 @@ export const awsProviders: AwsProviders = {
   async ofWebIdentity({ roleArn, sessionName, token }, { endpoint, region }) {
     const { fromWebToken } = await import("@aws-sdk/credential-provider-web-identity");
     return await fromWebToken({
-      ...{ roleArn, roleSessionName: sessionName, webIdentityToken: token },
+      roleArn,
+      roleSessionName: sessionName,
+      webIdentityToken: token,
       clientConfig: {
         requestHandler: await requestHandler(),
         ...(endpoint === null ? {} : { endpoint }),

@@ -17,8 +17,11 @@ function real<Name extends keyof typeof globalThis>(name: Name): (typeof globalT
   return (faker?.[`_${name}`] ?? globalThis[name]) as (typeof globalThis)[Name];
 }
 
-const [setTimeout, clearTimeout] = [real("setTimeout"), real("clearTimeout")];
-const [setImmediate, performance, Date] = [real("setImmediate"), real("performance"), real("Date")];
+const setTimeout = real("setTimeout");
+const clearTimeout = real("clearTimeout");
+const setImmediate = real("setImmediate");
+const performance = real("performance");
+const Date = real("Date");
 
 /** The machine's clocks. */
 export const systemClock: Clock = {

@@ -120,7 +120,8 @@ export class MemoryNetwork implements Network {
     const listener = this.#listeners.get(address.port);
     if (listener === undefined) return Promise.reject(refused(address, "nobody listens"));
     const local = { host: address.host, port: this.#takePort() };
-    const [there, back] = [new Pipe(), new Pipe()];
+    const there = new Pipe();
+    const back = new Pipe();
     const theirs = { local: listener.address, remote: local };
     const ours = { local, remote: listener.address };
     if (!listener.offer(new MemoryConnection(theirs, { incoming: there, outgoing: back }))) {

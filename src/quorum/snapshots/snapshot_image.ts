@@ -88,7 +88,8 @@ export function loadNewestImage(
   clusterId: string,
   log: MetadataLog,
 ): { readonly snapshot: SnapshotContent | null; readonly image: MetadataImage } {
-  const [id, snapshot] = [log.newestSnapshot, log.loadNewestSnapshot()];
+  const id = log.newestSnapshot;
+  const snapshot = log.loadNewestSnapshot();
   const isEmpty = id === null || snapshot === null;
   return { snapshot, image: isEmpty ? emptyImage(clusterId) : imageOfSnapshot(clusterId, id, snapshot) };
 }

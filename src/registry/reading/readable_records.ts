@@ -148,7 +148,8 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     const known = new KnownSchemas<Found>(this.#maxJsonBytes);
     const grouped = { ...reading, known: isChosen || reading.namesMessages ? null : known };
     const pause = async () => (await reading.onProgress?.(), true);
-    let [group, bytes] = [[] as Held<Found>[], 0];
+    let group = [] as Held<Found>[];
+    let bytes = 0;
     // The number of records to decode at once. It starts small and grows, so that a caller that needs only a few
     // records gets them quickly.
     let size = 1;
@@ -188,7 +189,8 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
       if (known !== undefined) put(records[one.record]!, one.part, known);
       return known === undefined;
     });
-    let [done, shown] = [0, 0];
+    let done = 0;
+    let shown = 0;
     const showReady = () => {
       for (const end = pending[done]?.record ?? records.length; shown < end; shown++) {
         const record = records[shown]!;

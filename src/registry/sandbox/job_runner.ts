@@ -63,7 +63,8 @@ export class JobRunner {
   #onRecords(task: RecordTask, schemas: readonly Schema[], body: Uint8Array): Message<Reply> {
     const { nowMs, place } = this.#parts;
     const works = schemas.map((schema, index) => workOf(task, schema, index));
-    const [items, data] = [new ByteReader(body), new ByteReader(body)];
+    const items = new ByteReader(body);
+    const data = new ByteReader(body);
     // Reuses the output buffer, because allocating new memory costs more than the decoding.
     const output = this.#output = this.#output.capacity > 4 * TURN_BYTES ? new JsonOutput() : this.#output;
     output.reset();

@@ -32,7 +32,8 @@ export function tagsIn(schema: Schema): EntityTags[] {
 export function withEditedTags(schema: Schema, { toAdd, toRemove, inherited }: TagEdit): string {
   const keyOf = ({ path, type }: EntityName) => `${type} ${path}`;
   const byName = (list: readonly EntityTags[]) => Map.groupBy(list, ({ entity }) => keyOf(entity));
-  const [added, removed] = [byName([...inherited, ...toAdd]), byName(toRemove)];
+  const added = byName([...inherited, ...toAdd]);
+  const removed = byName(toRemove);
   const missing = byName([...toAdd, ...toRemove]);
   const text = schema.withTags(({ names, tags }) => {
     const keys = names.map(keyOf);

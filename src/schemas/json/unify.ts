@@ -92,7 +92,8 @@ class Unifier {
     from: ScopedSchema,
     { path, isDynamic }: { path: string; isDynamic: boolean },
   ): number {
-    let [next, place] = [reference, from];
+    let next = reference;
+    let place = from;
     for (let hops = 0; hops < MAX_HOPS; hops++) {
       if (typeof next !== "string") throw wrong(`${path}/$ref`, next, "the URI of a schema");
       try {

@@ -74,7 +74,8 @@ class Comparison {
   }
 
   #message(path: string, reader: DescMessage, writer: DescMessage): void {
-    const [readers, writers] = [byNumber(reader), byNumber(writer)];
+    const readers = byNumber(reader);
+    const writers = byNumber(writer);
     this.#oneofs(path, reader, writer);
     for (const [number, field] of writers) {
       const read = readers.get(number);

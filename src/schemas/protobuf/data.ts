@@ -107,7 +107,8 @@ function messageOfJson(type: DescMessage, json: JsonValue, types: Registry): Mes
   const restore = (one: ReflectMessage): void => {
     if (one.desc.typeName !== "google.protobuf.Any") return childrenOf(one).forEach(restore);
     const any = one.message as Any;
-    const [url, known] = [urls.get(nameIn(any.typeUrl)), types.getMessage(nameIn(any.typeUrl))];
+    const url = urls.get(nameIn(any.typeUrl));
+    const known = types.getMessage(nameIn(any.typeUrl));
     if (known !== undefined) {
       const inner = fromBinary(known, any.value);
       restore(reflect(known, inner));
@@ -174,7 +175,8 @@ function childrenOf(message: ReflectMessage): ReflectMessage[] {
 
 /** Like {@link encodeData}, for a typed value. */
 export function encodeTyped(type: DescMessage, value: unknown, onRounding?: OnRounding): Uint8Array {
-  const [writer, typed] = [writerFor(type), new TypedWriter(onRounding)];
+  const writer = writerFor(type);
+  const typed = new TypedWriter(onRounding);
   typed.message(type, value);
   writer.writeRaw(typed.writer.finish());
   return writer.toBytes();

@@ -132,7 +132,8 @@ class Resolver implements Scan {
   #value(to: Field, from: Field, ranges: Ranges): void {
     if (isNumber(from)) return this.#number(to, from, ranges.at(-1)!);
     const { writer } = this;
-    const [wanted, written] = [partsOf(to), partsOf(from)];
+    const wanted = partsOf(to);
+    const written = partsOf(from);
     // The occurrences of a message are merged. Of text and bytes, the last one counts.
     const used = written === undefined ? ranges.slice(-1) : ranges;
     if (wanted !== undefined && from.scalar !== Scalar.STRING) {

@@ -127,7 +127,8 @@ function skipValue(wireType: WireType, { reader, path }: Scan): Range {
     return { from: reader.pos, to: reader.pos += length };
   }
   while (wireType === WireType.StartGroup) {
-    const [end, [number, inner]] = [reader.pos, reader.tag()];
+    const end = reader.pos;
+    const [number, inner] = reader.tag();
     if (inner === WireType.EndGroup) return { from, to: end };
     reader.skip(inner, number);
   }

@@ -35,7 +35,8 @@ export class ClientLimits {
       const limit = limits.get(kind);
       if (limit === undefined) continue;
       const part = (type: string) => entity.find(({ entityType }) => entityType === type)?.entityName;
-      const [user, clientId] = [part("user"), part("client-id")];
+      const user = part("user");
+      const clientId = part("client-id");
       if (user !== undefined || clientId !== undefined) this.#limits.set(keyOf(user, clientId), limit);
     }
   }

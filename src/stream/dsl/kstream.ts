@@ -206,7 +206,8 @@ export class KStream<K, V> {
 
   /** The records of both streams, in the order of their arrival. */
   merge(other: KStream<K, V>): KStream<K, V> {
-    const [one, two] = [this[parts], other[parts]];
+    const one = this[parts];
+    const two = other[parts];
     const hasSameKeys = one.keySerde === two.keySerde;
     const hasSame = hasSameKeys && one.valueSerde === two.valueSerde;
     const node = one.program.add([one.node, two.node], {

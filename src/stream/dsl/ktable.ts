@@ -336,7 +336,8 @@ export class KTable<K, V> {
     if (mayLack !== "none") left.sendPrevious(true);
     if (mayLack === "both") right.sendPrevious(true);
     const state = this.#state("join", serdes, options);
-    const [ofLeft, ofRight] = [left.view(), right.view()];
+    const ofLeft = left.view();
+    const ofRight = right.view();
     const viewed = [...ofLeft.stores, ...ofRight.stores];
     const isRelated = program.nodes.some((node) =>
       node.stores.some((store) => viewed.includes(store) && !node.reads?.includes(store)) &&

@@ -85,7 +85,8 @@ export class OrderPlan {
 
   #plan(topic: string, isInternal: boolean): InputPlan {
     const flow = this.#flow;
-    const [ancestors, descendants] = [flow.ancestorsOf(topic), flow.descendantsOf(topic)];
+    const ancestors = flow.ancestorsOf(topic);
+    const descendants = flow.descendantsOf(topic);
     const isInLoop = flow.isInLoop(topic);
     const isTable = this.#lookUpsOf(topic).length > 0;
     const matters = isInLoop

@@ -15,7 +15,8 @@ import { joinedWith, type StoreDescription, type Subtopology, topicOf, type Topo
 function groupsOf(nodes: readonly Node[], nameOf: (topic: TopicName) => string): Node[][] {
   const groupOf = new Map<Node, Node[]>(nodes.map((node) => [node, [node]]));
   const join = (one: Node, other: Node) => {
-    const [into, from] = [groupOf.get(one)!, groupOf.get(other)!];
+    const into = groupOf.get(one)!;
+    const from = groupOf.get(other)!;
     if (into === from) return;
     into.push(...from);
     for (const node of from) groupOf.set(node, into);

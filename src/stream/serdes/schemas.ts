@@ -157,7 +157,8 @@ function roundTripOf(
   { typed = false, message }: Pick<SchemaChoice, "typed"> & Pick<PlacingSchema, "message">,
 ): RoundTrip {
   const encoderFor = (typed: boolean) => valueEncoderOf(schema, { typed, message }, () => {});
-  const [ofTyped, ofJson] = [encoderFor(true), encoderFor(false)];
+  const ofTyped = encoderFor(true);
+  const ofJson = encoderFor(false);
   if (!typed) return (key) => decodeValue(schema, ofJson(key), () => {});
   return (key) => {
     try {

@@ -35,7 +35,8 @@ export function inBothForms(task: TaskParts, keys: ReadKeys | undefined) {
 export const rereadingView = (view: View, keys: ReadKeys | undefined): View => ({
   stores: view.stores,
   open(task) {
-    const [look, find] = [view.open(task), inBothForms(task, keys)];
+    const look = view.open(task);
+    const find = inBothForms(task, keys);
     return find === null ? look : (key, asOfMs) => find(key, (one) => look(one, asOfMs));
   },
 });

@@ -69,7 +69,8 @@ export const reading = (serdes: ReadingOptions): Pick<Node, "make" | "missingFor
 
 const deserializing = (serdes: ReadingOptions): MakeStep => (task, next) => {
   const { keySerde, valueSerde, timestampOf } = serdes;
-  const [readKey, readValue] = [readerOf(task, keySerde), readerOf(task, valueSerde)];
+  const readKey = readerOf(task, keySerde);
+  const readValue = readerOf(task, valueSerde);
   return (keyBytes, valueBytes, ownTimestamp, headers) => {
     if (timestampOf === undefined) task.see(ownTimestamp);
     const key = keyBytes === null ? null : readKey(keyBytes as Uint8Array, headers);

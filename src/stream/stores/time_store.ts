@@ -174,8 +174,12 @@ export class TimeStore<K, V> implements Store {
     const isTaken = (second: number) => this.#rows.get(this.#idOf(keyId, time, second)) !== null;
     // Finds the first free sequence number with a binary search. This works because rows with the same key and time are
     // numbered from 0 without gaps.
-    let [taken, free] = [-1, 0];
-    while (isTaken(free)) [taken, free] = [free, 2 * free + 1];
+    let taken = -1;
+    let free = 0;
+    while (isTaken(free)) {
+      taken = free;
+      free = 2 * free + 1;
+    }
     while (free - taken > 1) {
       const middle = (taken + free) >>> 1;
       if (isTaken(middle)) taken = middle;

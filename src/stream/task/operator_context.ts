@@ -75,12 +75,10 @@ export class OperatorContext implements TaskParts {
     state: TaskState,
     { subtopology, partition, host, wallMs, globals }: TaskOptions,
   ) {
-    [this.topology, this.subtopology, this.partition, this.wallMs] = [
-      topology,
-      subtopology,
-      partition,
-      wallMs,
-    ];
+    this.topology = topology;
+    this.subtopology = subtopology;
+    this.partition = partition;
+    this.wallMs = wallMs;
     [this.#host, this.#state, this.#globals] = [host, state, globals ?? new GlobalTables(topology)];
     this.source = noRecord(wallMs);
     this.keyForm = topology.keyForm;

@@ -42,7 +42,8 @@ const NOT_UTF8 =
 /** The number of digits of the smallest integer that a double cannot represent exactly. */
 const LONG_DIGITS = 16;
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|[\d.eE+-]+/g;
-const [QUOTE, POINT] = [0x22, 0x2e];
+const QUOTE = 0x22;
+const POINT = 0x2e;
 
 /** Returns a warning text if deserializing `bytes` to `value` lost information; otherwise null. */
 type LossCheck = (bytes: Uint8Array, value: unknown) => string | null;
@@ -68,7 +69,8 @@ const isDigit = (byte: number | undefined) => byte !== undefined && byte >= 0x30
 function hasLongDigits(bytes: Uint8Array): boolean {
   for (let at = LONG_DIGITS - 1; at < bytes.length; at += LONG_DIGITS) {
     if (!isDigit(bytes[at])) continue;
-    let [from, to] = [at, at + 1];
+    let from = at;
+    let to = at + 1;
     while (from > 0 && isDigit(bytes[from - 1])) from--;
     while (to < bytes.length && isDigit(bytes[to])) to++;
     if (to - from >= LONG_DIGITS && bytes[from - 1] !== POINT && bytes[from - 1] !== QUOTE) return true;

@@ -34,7 +34,9 @@ export class Task {
     this.state.marks.takeCommitted(marks);
     this.context = new OperatorContext(topology, this.state, options);
     this.#steps = new TaskSteps(this.context);
-    [this.subtopology, this.partition, this.work] = [subtopology, partition, this.context.work];
+    this.subtopology = subtopology;
+    this.partition = partition;
+    this.work = this.context.work;
   }
 
   get streamTimeMs(): number {

@@ -122,7 +122,8 @@ export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
   const epochs = Object.entries(metadata.fields("segmentLeaderEpochs").all)
     .map(([epoch, startOffset]) => ({ epoch: wholeNumber(epoch), startOffset: wholeNumber(startOffset) }))
     .sort((a, b) => a.epoch - b.epoch);
-  const [baseOffset, lastOffset] = [metadata.number("startOffset"), metadata.number("endOffset")];
+  const baseOffset = metadata.number("startOffset");
+  const lastOffset = metadata.number("endOffset");
   if (lastOffset < baseOffset || epochs.length === 0) {
     throw new DecodeError("cannot read manifest: the segment is empty");
   }

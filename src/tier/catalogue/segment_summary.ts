@@ -74,7 +74,8 @@ export function isLedByKafka(newer: readonly SegmentEntry[]): boolean {
 
 function decodeSummary(bytes: Uint8Array): Summary {
   const fields = ManifestFields.parse(bytes);
-  const [starts, segments] = [fields.value("starts"), fields.value("segments")];
+  const starts = fields.value("starts");
+  const segments = fields.value("segments");
   if (fields.value("version") !== 1 || !Array.isArray(starts) || !Array.isArray(segments)) {
     throw new DecodeError(
       'cannot read the segment summary: expected version 1 with the arrays "starts" and "segments"',

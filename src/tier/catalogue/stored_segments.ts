@@ -204,7 +204,8 @@ export class StoredSegments {
    * cluster is replaced by a restored copy, the copy has a different list.
    */
   #followHistory(): void {
-    const [before, { history }] = [this.#history, this.#parts.rights];
+    const before = this.#history;
+    const { history } = this.#parts.rights;
     this.#history = history;
     if (history.continues(before)) return;
     for (const known of [this.#byKey, this.#starts, this.#notes, this.incomplete]) known.clear();

@@ -42,7 +42,8 @@ export function contentBytesOf({ chunkBytes, totalBytes }: ChunkIndex, chunk: nu
 
 /** Decodes and validates the chunk index of a manifest. Throws DecodeError. */
 export function decodeChunkIndex(fields: ManifestFields): ChunkIndex {
-  const [chunkBytes, totalBytes] = [fields.number("originalChunkSize"), fields.number("originalFileSize")];
+  const chunkBytes = fields.number("originalChunkSize");
+  const totalBytes = fields.number("originalFileSize");
   if (chunkBytes === 0 || chunkBytes > MAX_CHUNK_BYTES) {
     throw new DecodeError(
       `cannot read manifest: invalid chunk size of ${chunkBytes} bytes, expected 1 to ${MAX_CHUNK_BYTES}`,
@@ -70,7 +71,9 @@ export function encodeChunkIndex(index: ChunkIndex, isCompressed: boolean): obje
   const last = sizes.at(-1) ?? 0;
   const overhead = last - contentBytesOf(index, sizes.length - 1);
   return {
-    ...{ type: "fixed", ...original, transformedChunkSize: index.chunkBytes + overhead },
+    type: "fixed",
+    ...original,
+    transformedChunkSize: index.chunkBytes + overhead,
     finalTransformedChunkSize: last,
   };
 }
@@ -86,7 +89,8 @@ export function encodeChunkIndex(index: ChunkIndex, isCompressed: boolean): obje
  * If there is only one chunk, only the first and the last field are written.
  */
 function encodeSizes(sizes: readonly number[]): string {
-  const [last, others] = [sizes.at(-1) ?? 0, sizes.slice(0, -1)];
+  const last = sizes.at(-1) ?? 0;
+  const others = sizes.slice(0, -1);
   if (others.length === 0) return compressed(int32s(sizes.length, ...sizes));
   const base = others.reduce((least, size) => Math.min(least, size));
   const width = others.reduce((most, size) => Math.max(most, widthOf(size - base)), 1);
@@ -120,7 +124,8 @@ function decodeSizes(text: string, count: number): number[] {
       throw new DecodeError(`the list of chunk sizes has ${view.getInt32(0)} chunks, expected ${count}`);
     }
     if (count <= 1) return count === 1 ? [view.getInt32(4)] : [];
-    const [base, width] = [view.getInt32(4), view.getInt8(8)];
+    const base = view.getInt32(4);
+    const width = view.getInt8(8);
     const sizes: number[] = [];
     for (let at = 9; sizes.length < count - 1; at += width) {
       let difference = 0;

@@ -190,7 +190,8 @@ export class EncodedStore extends StoreLayer {
 
   async #readChunk(key: string, encoding: KnownSegment, chunk: number): Promise<Uint8Array> {
     const { chunks, isCompressed, cipher } = encoding;
-    const [position, end] = [chunks.positions[chunk]!, chunks.positions[chunk + 1]!];
+    const position = chunks.positions[chunk]!;
+    const end = chunks.positions[chunk + 1]!;
     const stored = await this.below.get(key, { position, byteLength: end - position });
     const options = { loop: this.#parts.loop, contentBytes: contentBytesOf(chunks, chunk) };
     return await decodeChunk(stored, { isCompressed, cipher: cipher() }, options);

@@ -39,26 +39,24 @@ export async function recordLoss(
   const none = new Uint8Array(0);
   const epochs = [{ epoch: lastEpoch(before), startOffset: from }];
   const { indexes, ranges } = joinIndexes({
-    ...{ offset: none, timestamp: none, transaction: none },
+    offset: none,
+    timestamp: none,
+    transaction: none,
     producerSnapshot: new ProducerSnapshotWriter(0).toBytes(),
     leaderEpoch: new LeaderEpochCache(epochs).encode(),
   });
   const segment: TieredSegment = {
-    ...{
-      id: stored.newId(),
-      baseOffset: from,
-      endOffset: to,
-      sizeBytes: 0,
-      epochs,
-      brokerId,
-      indexes: ranges,
-    },
-    ...{
-      maxTimestampMs: before.maxTimestampMs,
-      copiedMs: clock.wallMs(),
-      hasAborted: false,
-      isEncoded: parts.isEncoding,
-    },
+    id: stored.newId(),
+    baseOffset: from,
+    endOffset: to,
+    sizeBytes: 0,
+    epochs,
+    brokerId,
+    indexes: ranges,
+    maxTimestampMs: before.maxTimestampMs,
+    copiedMs: clock.wallMs(),
+    hasAborted: false,
+    isEncoded: parts.isEncoding,
   };
   const key = stored.keyOf(segment);
   await store.put(key + LOG, contentOf(none));

@@ -63,10 +63,13 @@ export class BatchSurvey {
   ): Promise<{ readonly survey: BatchSurvey; readonly segment: SegmentEntry }> {
     const decodedBytes = hasManifest ? null : await store.openWithoutManifest?.(key) ?? null;
     const sizeBytes = decodedBytes ?? storedBytes;
-    const [baseOffset, id] = [baseOffsetOf(key), idOfKey(key)];
+    const baseOffset = baseOffsetOf(key);
+    const id = idOfKey(key);
     const survey = new BatchSurvey(baseOffset);
     const scan = scanSegment(new ObjectFile(store, key + LOG, sizeBytes), {
-      ...{ from: 0, to: sizeBytes, checkCrc: true },
+      from: 0,
+      to: sizeBytes,
+      checkCrc: true,
       order: { nextOffset: baseOffset, endOffset: baseOffset + MAX_RELATIVE_OFFSET + 1 },
       onBatch: (batch, position) => survey.#take(batch, position),
       onMisplaced: () => false,
@@ -82,12 +85,14 @@ export class BatchSurvey {
     }
     survey.times.maybeAppend(survey.#newest.timestamp, survey.#newest.offset);
     const segment = {
-      ...{ id, baseOffset, sizeBytes, endOffset: survey.#nextOffset, epochs: survey.epochs.entries },
-      ...{
-        maxTimestampMs: toNumber(survey.#newest.timestamp),
-        hasAborted: false,
-        isEncoded: decodedBytes !== null,
-      },
+      id,
+      baseOffset,
+      sizeBytes,
+      endOffset: survey.#nextOffset,
+      epochs: survey.epochs.entries,
+      maxTimestampMs: toNumber(survey.#newest.timestamp),
+      hasAborted: false,
+      isEncoded: decodedBytes !== null,
     };
     return { survey, segment };
   }
@@ -111,7 +116,8 @@ export class BatchSurvey {
    */
   takeMarker(batch: BatchView): void {
     const { producerId, lastOffset } = batch;
-    const [marker, firstOffset] = [endTxnMarkerOf(batch), this.open.get(producerId)];
+    const marker = endTxnMarkerOf(batch);
+    const firstOffset = this.open.get(producerId);
     if (marker === null || firstOffset === undefined) return;
     this.open.delete(producerId);
     // The real last stable offset is unknown, because earlier segments may have open transactions. 0 is a safe

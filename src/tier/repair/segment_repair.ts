@@ -54,9 +54,11 @@ export async function repairSegment(parts: RepairParts, damaged: SegmentToRepair
     transaction: TxnIndex.of(survey.aborted).encode(),
   });
   const repaired = {
-    ...{ brokerId, copiedMs: log.context.clock.wallMs() },
+    brokerId,
+    copiedMs: log.context.clock.wallMs(),
     ...segment,
-    ...{ indexes: ranges, hasAborted: ranges.transaction !== null },
+    indexes: ranges,
+    hasAborted: ranges.transaction !== null,
   };
   // A reader must never combine the old manifest with the new indexes, or the new manifest with the old indexes. So
   // replacing a valid manifest takes three writes: empty indexes, then the new manifest, then the new indexes.

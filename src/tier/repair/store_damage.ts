@@ -66,14 +66,16 @@ export class StoreDamage {
     select: (segments: readonly SegmentEntry[]) => SegmentInForce[],
     logStartOffset: number,
   ): SegmentInForce[] {
-    let [rest, inForce] = [segments, select(segments)];
+    let rest = segments;
+    let inForce = select(segments);
     for (const key of this.#faults.keys()) {
       const part = inForce.find(({ segment }) => this.#parts.stored.keyOf(segment) === key);
       if (part === undefined) continue;
       const others = rest.filter((one) => one !== part.segment);
       const without = select(others);
       if (gapsIn(without, part).every(({ from }) => from >= logStartOffset)) {
-        [rest, inForce] = [others, without];
+        rest = others;
+        inForce = without;
       }
     }
     return inForce;

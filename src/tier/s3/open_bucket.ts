@@ -40,7 +40,10 @@ export function openBucket(settings: BucketSettings, platform: Platform, { autho
   const { host: bucket, pathname } = new URL(settings.url);
   const credentials = new CredentialFinder(settings.credentials, { ...platform, aws, logger });
   const client = new S3Client({
-    ...{ ...platform, bucket, credentials, isPathStyle: settings.isPathStyle },
+    ...platform,
+    bucket,
+    credentials,
+    isPathStyle: settings.isPathStyle,
     http: authorities === null ? http : { fetch: (request) => http.fetch(request, { authorities }) },
     async locate() {
       const profile = await credentials.profile();

@@ -195,7 +195,8 @@ export class S3Client {
     // proxies may change them.
     const fresh = method === "GET" ? { "cache-control": "no-cache" } : {};
     return new Request(url, {
-      ...{ method, body: body ?? null },
+      method,
+      body: body ?? null,
       headers: { ...signed, ...fresh, "accept-encoding": "identity" },
     });
   }

@@ -47,7 +47,8 @@ export class UnfinishedUploads {
         throw new StoreError(`cannot list uploads of ${prefix}: the response is not a listing`);
       }
       return sectionsIn(page, "Upload").flatMap((xml) => {
-        const [[key], [uploadId]] = [elementsIn(xml, "Key"), elementsIn(xml, "UploadId")];
+        const [key] = elementsIn(xml, "Key");
+        const [uploadId] = elementsIn(xml, "UploadId");
         return key?.startsWith(prefix) && uploadId !== undefined ? [{ key, uploadId }] : [];
       });
     } catch (error) {

@@ -28,7 +28,10 @@ export class Stalls {
       (this.#cluster.known(topic)?.partitions[partition]?.leaderId ?? 0) < 0
     );
     const progress = open.map(({ movedBytes }) => movedBytes).join();
-    if (progress !== this.#progress) [this.#progress, this.#sinceMs] = [progress, nowMs];
+    if (progress !== this.#progress) {
+      this.#progress = progress;
+      this.#sinceMs = nowMs;
+    }
     const stalled = nowMs - this.#sinceMs < STALL_MS
       ? []
       : untold.filter(({ leaderBytes }) => leaderBytes !== null);

@@ -80,7 +80,8 @@ export function withImageDefaults(
     statics.delete("advertised.listeners");
   }
   // These gave the address before Kafka had listeners. As there, `advertised.listeners` wins.
-  const [host, port] = [environment["KAFKA_ADVERTISED_HOST_NAME"], environment["KAFKA_ADVERTISED_PORT"]];
+  const host = environment["KAFKA_ADVERTISED_HOST_NAME"];
+  const port = environment["KAFKA_ADVERTISED_PORT"];
   const plain = configuredListeners(config, "broker").find(({ name }) => name === "PLAINTEXT");
   const advertised = statics.get("advertised.listeners");
   if ((host || port) && plain && (advertised === undefined || advertised.origin === "file" && !file)) {

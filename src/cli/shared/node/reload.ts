@@ -28,7 +28,8 @@ export class Reload {
   readonly onReady: () => void;
 
   constructor(running: LoadedConfig, parts: ReloadParts) {
-    const [ready, requested] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
+    const ready = Promise.withResolvers<void>();
+    const requested = Promise.withResolvers<string>();
     this.onReady = ready.resolve;
     this.requested = requested.promise;
     this.release = parts.process.onSignal("SIGHUP", () =>

@@ -16,7 +16,8 @@ import type { CliContext } from "../../context.ts";
 export function openSandbox({ platform, process }: CliContext): Sandbox {
   const limit = (name: "schema.job.max.ms" | "schema.job.max.memory.bytes") => {
     const variable = `SLUICE_${name.replaceAll(".", "_").toUpperCase()}`;
-    const [definition, text] = [schemaRegistryConfigs[name], process.env(variable)];
+    const definition = schemaRegistryConfigs[name];
+    const text = process.env(variable);
     if (!text) return definition.fallback;
     const parsed = parseHumanValue(name, definition, text);
     if (!parsed.ok) throw new UsageError(`${variable}: ${parsed.problem}`);

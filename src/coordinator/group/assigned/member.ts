@@ -63,8 +63,14 @@ export const NOTHING_YET = {
 /** The common fields of a member that has not sent a heartbeat yet. */
 export function newMember(memberId: string) {
   return {
-    ...{ memberId, instanceId: null, rackId: null, clientId: "", clientHost: "" },
-    ...{ rebalanceTimeoutMs: -1, classic: null, ...NOTHING_YET },
+    memberId,
+    instanceId: null,
+    rackId: null,
+    clientId: "",
+    clientHost: "",
+    rebalanceTimeoutMs: -1,
+    classic: null,
+    ...NOTHING_YET,
   };
 }
 

@@ -30,7 +30,8 @@ export function sameAssignment<Key>(one: Target<Key>, other: Target<Key>): boole
  * Kafka computes a different hash. The only effect is one extra assignment when a group moves between Kafka and Sluice.
  */
 export function hashOf(names: ReadonlySet<string>, topics: TopicsImage): Long {
-  let [high, low] = [0xcbf29ce4, 0x84222325];
+  let high = 0xcbf29ce4;
+  let low = 0x84222325;
   let count = 0;
   for (const name of [...names].sort()) {
     const topic = topics.byName.get(name);

@@ -252,7 +252,10 @@ export class ClassicGroup implements Group {
     let selected = "";
     let most = 0;
     for (const [name, count] of votes) {
-      if (count > most) [selected, most] = [name, count];
+      if (count > most) {
+        selected = name;
+        most = count;
+      }
     }
     return selected;
   }

@@ -61,7 +61,11 @@ function describeMember(
     }
   }
   return {
-    ...{ memberId, instanceId, rackId, clientId, clientHost },
+    memberId,
+    instanceId,
+    rackId,
+    clientId,
+    clientHost,
     memberEpoch: member.epoch,
     subscribedTopicNames: [...member.topicNames],
     subscribedTopicRegex: member.pattern,

@@ -24,7 +24,10 @@ export function stepDescribeShareGroup(
     assignmentEpoch: group.assignmentEpoch,
     assignorName: "simple",
     members: Array.from(group.members.values(), ({ memberId, rackId, clientId, clientHost, ...member }) => ({
-      ...{ memberId, rackId, clientId, clientHost },
+      memberId,
+      rackId,
+      clientId,
+      clientHost,
       memberEpoch: member.epoch,
       subscribedTopicNames: [...member.topicNames],
       assignment: named(member.assigned, shard.topics!),

@@ -108,7 +108,9 @@ function stay(shard: GroupShardState, group: ShareGroup, before: ShareMember, ev
   // does not resend the assignment in this case, and the member keeps its old partitions.
   const isTold = isChanged || request.memberEpoch !== before.epoch || request.subscribedTopicNames !== null;
   const response: ShareHeartbeatResponse = {
-    ...{ errorCode: ErrorCode.NONE, memberId, memberEpoch },
+    errorCode: ErrorCode.NONE,
+    memberId,
+    memberEpoch,
     heartbeatIntervalMs: shard.config.share.heartbeatIntervalMs(groupId),
     assignment: isTold ? { topicPartitions: listOf(assigned) } : null,
     ...plan.initialize && { initialize: plan.initialize },

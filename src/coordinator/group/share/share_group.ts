@@ -29,8 +29,14 @@ export interface ShareMember {
 /** A member without a subscription or an assignment. */
 export function blankMember(memberId: string): ShareMember {
   return {
-    ...{ memberId, rackId: null, clientId: "", clientHost: "", topicNames: [] },
-    ...{ epoch: 0, previousEpoch: -1, assigned: NO_PARTITIONS },
+    memberId,
+    rackId: null,
+    clientId: "",
+    clientHost: "",
+    topicNames: [],
+    epoch: 0,
+    previousEpoch: -1,
+    assigned: NO_PARTITIONS,
   };
 }
 

@@ -57,7 +57,8 @@ export function stepShareState(
 ): void {
   const answer = (stateEpoch: number, partitions: readonly StartingPartition[]) => ({
     ...stateChangeError(ErrorCode.NONE),
-    ...{ stateEpoch, partitions },
+    stateEpoch,
+    partitions,
   });
   if (change.type === "list") {
     const { initialized } = shard.groupOf(groupId, "share")?.partitions ?? NO_STATE;

@@ -35,7 +35,11 @@ function describe(group: StreamsGroup, topics: TopicsImage | null): DescribedStr
   const { groupId, state, epoch, assignmentEpoch, topology } = group;
   const layout = topology && topics && layoutOf(topology, topics);
   return {
-    ...{ errorCode: ErrorCode.NONE, groupId, groupState: state, groupEpoch: epoch, assignmentEpoch },
+    errorCode: ErrorCode.NONE,
+    groupId,
+    groupState: state,
+    groupEpoch: epoch,
+    assignmentEpoch,
     assignorName: "sticky",
     topology: topology && describeTopology(topology, layout),
     ...problemsOf(group, layout),
@@ -43,8 +47,17 @@ function describe(group: StreamsGroup, topics: TopicsImage | null): DescribedStr
       const { memberId, instanceId, rackId, clientId, clientHost } = member;
       const { topologyEpoch, processId, userEndpoint, clientTags } = member;
       return {
-        ...{ memberId, memberEpoch: member.epoch, instanceId, rackId, clientId, clientHost },
-        ...{ topologyEpoch, processId, userEndpoint, clientTags, isClassic: false },
+        memberId,
+        memberEpoch: member.epoch,
+        instanceId,
+        rackId,
+        clientId,
+        clientHost,
+        topologyEpoch,
+        processId,
+        userEndpoint,
+        clientTags,
+        isClassic: false,
         ...group.taskOffsets.get(memberId) ?? { taskOffsets: [], taskEndOffsets: [] },
         assignment: toLists(withoutEpochs(member.assigned)),
         targetAssignment: toLists(group.targets.get(memberId) ?? []),

@@ -70,8 +70,12 @@ export function streamsHeartbeatError(
 }
 
 const EMPTY_RESPONSE = {
-  ...{ memberId: "", memberEpoch: 0, heartbeatIntervalMs: 0, taskOffsetIntervalMs: 0 },
-  ...{ endpointInformationEpoch: 0, status: [] },
+  memberId: "",
+  memberEpoch: 0,
+  heartbeatIntervalMs: 0,
+  taskOffsetIntervalMs: 0,
+  endpointInformationEpoch: 0,
+  status: [],
 };
 
 /** A joining member creates the group. An empty classic group is replaced, and its offsets stay. */

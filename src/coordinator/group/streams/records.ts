@@ -72,8 +72,15 @@ export function memberRecord(groupId: string, member: StreamsMember): StreamsGro
     type: "streamsMember",
     key: { groupId, memberId },
     value: {
-      ...{ instanceId, rackId, clientId, clientHost, rebalanceTimeoutMs },
-      ...{ topologyEpoch, processId, userEndpoint, clientTags },
+      instanceId,
+      rackId,
+      clientId,
+      clientHost,
+      rebalanceTimeoutMs,
+      topologyEpoch,
+      processId,
+      userEndpoint,
+      clientTags,
     },
   };
 }

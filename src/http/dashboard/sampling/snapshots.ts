@@ -52,7 +52,9 @@ export async function groupsOf(cluster: Cluster, before: readonly GroupSnapshot[
         assignor: description?.protocol ?? "",
         coordinator,
         members: description?.members.map(({ memberId, clientId, host, assigned, tasks }) => ({
-          ...{ memberId, clientId, host },
+          memberId,
+          clientId,
+          host,
           assigned: assigned ?? [],
           ...tasks && { tasks },
         })) ?? [],
@@ -108,7 +110,11 @@ export async function storageOf(cluster: Cluster): Promise<StorageSnapshot> {
     })),
     replicas: directories.flatMap(({ replicas }) => replicas)
       .map(({ brokerId, topic, partition, sizeBytes, offsetLag, remote }) => ({
-        ...{ broker: brokerId, topic, partition, sizeBytes, lag: offsetLag },
+        broker: brokerId,
+        topic,
+        partition,
+        sizeBytes,
+        lag: offsetLag,
         ...remote && { remote: { ...remote, failure: remote.failure ?? "" } },
       })),
   };

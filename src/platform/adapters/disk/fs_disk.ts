@@ -43,7 +43,8 @@ function openFilesLimit(): number {
 
 /** macOS begins with 256. Whatever the limit says, a process gets at most 10,240 on some of its releases. */
 function darwinFilesLimit(): number {
-  const [RLIMIT_NOFILE, OPEN_MAX] = [8, 10_240];
+  const RLIMIT_NOFILE = 8;
+  const OPEN_MAX = 10_240;
   const limits = new BigUint64Array(2);
   const calls = loadLibc<{ getrlimit(resource: number, limits: BigUint64Array): number }>({
     getrlimit: { args: ["i32", "ptr"], returns: "i32" },

@@ -33,15 +33,15 @@ import { isAlwaysPlain, isPlain } from "./unions.ts";
 /** Reads one value and writes its JSON. */
 type Transcoder = (reader: ByteReader, output: JsonOutput) => void;
 
-const [NULL, TRUE, FALSE] = [new Label("null"), new Label("true"), new Label("false")];
-const [COMMA, COLON, OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [
-  0x2c,
-  0x3a,
-  0x5b,
-  0x5d,
-  0x7b,
-  0x7d,
-];
+const NULL = new Label("null");
+const TRUE = new Label("true");
+const FALSE = new Label("false");
+const COMMA = 0x2c;
+const COLON = 0x3a;
+const OPEN_ARRAY = 0x5b;
+const CLOSE_ARRAY = 0x5d;
+const OPEN_OBJECT = 0x7b;
+const CLOSE_OBJECT = 0x7d;
 
 /** Each record type is compiled once, however many paths lead to it. */
 const recordCopiers = new WeakMap<RecordType, Transcoder>();

@@ -158,6 +158,7 @@ function unscaledOf(text: string, scale: number): bigint | null {
   const fraction = parts[3] ?? "";
   const shift = scale - fraction.length + Number(parts[4] ?? 0);
   if (shift > MAX_DIGITS) return null;
-  const [digits, factor] = [BigInt(`${parts[1]}${parts[2]}${fraction}`), 10n ** BigInt(Math.abs(shift))];
+  const digits = BigInt(`${parts[1]}${parts[2]}${fraction}`);
+  const factor = 10n ** BigInt(Math.abs(shift));
   return shift >= 0 ? digits * factor : digits % factor === 0n ? digits / factor : null;
 }

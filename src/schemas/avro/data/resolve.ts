@@ -39,7 +39,8 @@ function meaningOf(type: AvroType): string | null {
 
 /** Whether the types match, apart from their parts. The same number in another unit or scale would be another value. */
 function matches(reader: AvroType, writer: AvroType): boolean {
-  const [wanted, given] = [meaningOf(reader), meaningOf(writer)];
+  const wanted = meaningOf(reader);
+  const given = meaningOf(writer);
   if (wanted !== null && given !== null && wanted !== given) return false;
   // Avro promotes text to bytes and back, but the bytes of a decimal are a number, not its digits.
   if (reader.kind !== writer.kind && (wanted ?? given)?.startsWith("decimal")) return false;

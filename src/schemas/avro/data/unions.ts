@@ -102,15 +102,16 @@ function classOf(type: AvroType): string {
 }
 
 const CLASSES = {
-  ...{
-    null: "Null",
-    boolean: "Boolean",
-    float: "Number",
-    double: "Number",
-    string: "String",
-    enum: "String",
-  },
-  ...{ array: "Array", map: "Map", record: "Object", union: "" },
+  null: "Null",
+  boolean: "Boolean",
+  float: "Number",
+  double: "Number",
+  string: "String",
+  enum: "String",
+  array: "Array",
+  map: "Map",
+  record: "Object",
+  union: "",
 };
 
 const bareClasses = new WeakMap<UnionType, readonly (string | null)[]>();

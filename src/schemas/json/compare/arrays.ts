@@ -13,7 +13,8 @@ import {
 import { compareMembers, type Members } from "./members.ts";
 
 export function compareArrays(writer: Fields, reader: Fields, compare: Compare): Findings {
-  const [before, after] = [partsOf(writer), partsOf(reader)];
+  const before = partsOf(writer);
+  const after = partsOf(reader);
   const isAdded = before.items === true && after.items !== true;
   return [
     ...below("items", isAdded ? finding("SCHEMA_ADDED") : compare(before.items, after.items)),

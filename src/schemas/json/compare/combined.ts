@@ -8,7 +8,8 @@ type Combined = Shape & { readonly kind: "combined" };
 
 export function compareCombined(writer: Combined, reader: Combined, compare: Compare): Findings {
   if (!isSameOrWider(writer, reader)) return finding("COMBINED_TYPE_CHANGED");
-  const [before, after] = [writer.parts, reader.parts];
+  const before = writer.parts;
+  const after = reader.parts;
   const pairs = pairUp(before, after, (part, other) => compare(part, other).length === 0);
   const isExtended = before.length < after.length && reader.criterion === "allOf";
   const isNarrowed = before.length > after.length && writer.criterion !== "allOf";
@@ -36,7 +37,8 @@ function compareInOrder(writer: Combined, reader: Combined, compare: Compare): F
  * With a single subschema, all three keywords mean the same.
  */
 function isSameOrWider(writer: Combined, reader: Combined): boolean {
-  const [isSingle, willBeSingle] = [writer.parts.length === 1, reader.parts.length === 1];
+  const isSingle = writer.parts.length === 1;
+  const willBeSingle = reader.parts.length === 1;
   return writer.criterion === reader.criterion || reader.criterion === "anyOf" ||
     isSingle && (willBeSingle || reader.criterion === "oneOf") ||
     willBeSingle && writer.criterion === "allOf";

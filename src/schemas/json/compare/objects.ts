@@ -16,7 +16,8 @@ import { compareMembers, type Members } from "./members.ts";
 type Names = readonly string[];
 
 export function compareObjects(writer: Fields, reader: Fields, compare: Compare): Findings {
-  const [before, after] = [propertiesOf(writer), propertiesOf(reader)];
+  const before = propertiesOf(writer);
+  const after = propertiesOf(reader);
   return [
     ...below("properties", compareMembers(before, after, { noun: "PROPERTY", compare })),
     ...Array.from(after.needed).flatMap((name) => compareNeed(name, before, after)),

@@ -5,7 +5,8 @@ import { compareLimits, finding, type Findings, NOTHING } from "./finding.ts";
 import type { Shape } from "./shapes.ts";
 
 export function compareStrings(writer: Fields, reader: Fields): Findings {
-  const [before, after] = [writer["pattern"], reader["pattern"]];
+  const before = writer["pattern"];
+  const after = reader["pattern"];
   return [
     ...compareLimits(writer, reader, ["maxLength", "minLength"]),
     ...after === undefined || after === before
@@ -39,7 +40,8 @@ function isMultiple(number: number, of: number): boolean {
 type Values = Shape & { readonly kind: "enum" };
 
 export function compareValues(writer: Values, reader: Values): Findings {
-  const [before, after] = [Array.from(writer.values), Array.from(reader.values)];
+  const before = Array.from(writer.values);
+  const after = Array.from(reader.values);
   if (before.every((value) => reader.values.has(value))) return NOTHING;
   const isNarrowed = after.every((value) => writer.values.has(value));
   return finding(isNarrowed ? "ENUM_ARRAY_NARROWED" : "ENUM_ARRAY_CHANGED", reader.keyword);

@@ -77,7 +77,8 @@ export function bearerLogin(
 ): ClientLogin {
   const pairs = extensionsText(extensions);
   let token = "";
-  let [renewMs, endMs] = [-Infinity, -Infinity];
+  let renewMs = -Infinity;
+  let endMs = -Infinity;
   const renew = async (nowMs: number, server: Address | undefined) => {
     const answer = (await retrieve(server)).trim();
     if (!/^[-_~+/.a-zA-Z0-9]+=*$/.test(answer)) throw new Error("the token is malformed");

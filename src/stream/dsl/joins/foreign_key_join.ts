@@ -47,13 +47,15 @@ export function joinByForeignKey(
     name: `${name}-response`,
     repartition: { partitions: null, hasPartitioner: true },
   };
-  const [keySerde, valueSerde] = [innerOf(left.keySerde), innerOf(left.valueSerde)];
+  const keySerde = innerOf(left.keySerde);
+  const valueSerde = innerOf(left.valueSerde);
   const foreignKeySerde = innerKeyOf(right.keySerde);
   const askedSerdes = { keySerde: foreignKeySerde, valueSerde: subscriptionSerde(keySerde) };
   const answeredSerdes = { keySerde, valueSerde: answerSerde(innerValueOf(right.valueSerde)) };
   const store = subscriptionStore({ name, foreignKeySerde, keySerde });
   for (const table of [left, right]) table.sendPrevious(true);
-  const [ofLeft, ofRight] = [left.view(), right.view()];
+  const ofLeft = left.view();
+  const ofRight = right.view();
 
   const kind = join.isLeft ? "leftJoin" : "join";
   const subscriptions = program.add([left.node], {

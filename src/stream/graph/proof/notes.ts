@@ -44,7 +44,8 @@ export interface Assumptions {
 
 /** Says of each operator whose results may differ from run to run what it needs, why that is uncertain, and what helps. */
 export function orderNotes(topology: Topology, assumed: Assumptions = {}): string[] {
-  const [flow, plan] = [new Flow(topology), new OrderPlan(topology)];
+  const flow = new Flow(topology);
+  const plan = new OrderPlan(topology);
   const layout = {
     flow,
     plan,

@@ -47,7 +47,8 @@ export class Watermarks {
     }
     const offsets = await endOffsets(this.#parts, asked.map(({ queue }) => queue.input));
     for (const [index, { queue, ends }] of asked.entries()) {
-      const [stages, offset] = [stagesOf.get(queue.input.topic)!, offsets[index]!];
+      const stages = stagesOf.get(queue.input.topic)!;
+      const offset = offsets[index]!;
       const ms = stages.flat().filter(isBehind)
         .reduce((least, { marks }) => Math.min(least, markIn(marks, ORDER_MARK)), Infinity);
       const barrier = this.#barriers.get(queue) ?? { ends, stage: 0, targets: null };

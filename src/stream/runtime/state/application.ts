@@ -302,7 +302,8 @@ export class Application {
     stores: readonly KnownStore[],
     existing: readonly string[],
   ): Promise<void> {
-    const [cluster, { applicationId }] = [this.#cluster, this.#topology];
+    const cluster = this.#cluster;
+    const { applicationId } = this.#topology;
     const positions = await positionsOf(cluster, applicationId);
     // A version whose first start was refused has no state. Older releases noted no ids.
     if (Object.keys(former.ids).length === 0 && positions.length === 0) return;

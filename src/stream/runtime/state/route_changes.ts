@@ -63,7 +63,8 @@ export async function unprocessedIn(
 ): Promise<string | null> {
   await cluster.refresh([topic]);
   if (cluster.known(topic) === undefined) return null;
-  let [count, unread] = [0, 0];
+  let count = 0;
+  let unread = 0;
   for (const range of await rangesOf(cluster, topic)) {
     const position = positions.find((one) => one.topic === topic && one.partition === range.partition);
     const startOffset = Math.max(range.startOffset, Number(position?.offset ?? 0));
@@ -88,7 +89,8 @@ export async function movedKeys(
   { former, topology, stores, positions }: Versions,
 ): Promise<StoreChanges> {
   const [conflicts, notes]: [string[], string[]] = [[], []];
-  const [{ applicationId }, internal] = [topology, internalTopics(topology)];
+  const { applicationId } = topology;
+  const internal = internalTopics(topology);
   const movesRows = ({ from }: Move) => !isOfSource(from) || !isUnread(positions, from.topic);
   for (const store of stores) {
     const { name, topic, placements: now = [] } = store;

@@ -58,7 +58,8 @@ export class TableFill {
     const { startOffset, endOffset } = point!;
     if (startOffset > Math.max(0, logged.ms)) await this.#warnOfLoss(table, startOffset);
     // A recreated topic may end before the task's position.
-    const [from, end] = [Math.max(logged.ms, startOffset), Math.min(input.offset, endOffset)];
+    const from = Math.max(logged.ms, startOffset);
+    const end = Math.min(input.offset, endOffset);
     if (from >= end) return void (logged.ms = input.offset);
     const fetched = await fetchPiece(this.#cluster, input, from);
     for (const record of fetched.records()) if (record.offset < end) this.#state.takeOver(name, record);

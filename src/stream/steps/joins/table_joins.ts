@@ -62,7 +62,8 @@ function joinedRow(
 export const joinedView = (left: View, right: View, options: TableJoin): View => ({
   stores: [...left.stores, ...right.stores],
   open: (task) => {
-    const [ofLeft, ofRight] = [left.open(task), right.open(task)];
+    const ofLeft = left.open(task);
+    const ofRight = right.open(task);
     return (key) => joinedRow(options, key, ofLeft(key), ofRight(key));
   },
 });

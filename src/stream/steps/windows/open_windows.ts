@@ -58,7 +58,8 @@ export function openWindows(
   const closed = task.mark(`${store.name}.closed${suffix}`);
   const firstOpen = () => closed.ms < 0 ? 0 : Math.max(0, closed.ms - spanMs);
   const close: OpenWindows["close"] = (beforeMs) => {
-    const [first, last] = [firstOpen(), beforeMs - 1 - spanMs];
+    const first = firstOpen();
+    const last = beforeMs - 1 - spanMs;
     if (beforeMs <= closed.ms || last < 0) return;
     closed.ms = beforeMs;
     for (const [key, row] of rows.between(first, last)) {

@@ -32,7 +32,8 @@ export const aggregatingSessions = (
     observed.see(timestamp);
     const closedMs = observed.ms - graceMs - gapMs;
     if (onClose) close(closedMs);
-    let [start, end] = [timestamp, timestamp];
+    let start = timestamp;
+    let end = timestamp;
     let aggregate: unknown = first?.() ?? null;
     const merged: TimeRow<unknown>[] = [];
     for (const session of rows.scan(key, timestamp - gapMs, Infinity)) {

@@ -15,7 +15,8 @@ import { roomFor } from "../../serdes/small_bytes.ts";
 const PIECE_BYTES = 4_096;
 /** Matches a text whose JSON is ASCII, and is that text in quotes. */
 const NEEDS_NO_ESCAPE = /^[ !#-[\]-~]*$/;
-const [OPENING_BRACKET, OPENING_BRACE] = [0x5b, 0x7b];
+const OPENING_BRACKET = 0x5b;
+const OPENING_BRACE = 0x7b;
 
 function isAscii(text: string): boolean {
   for (let index = 0; index < text.length; index++) if (text.charCodeAt(index) > 127) return false;

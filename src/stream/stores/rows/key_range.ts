@@ -45,10 +45,12 @@ export function keyRange<K>(keys: KeyCodec<K>, from: K | null, to: K | null): Ke
     return quotedRange(from as string | null, to as string | null);
   }
   if (keys.isJson && first !== last && [from ?? to, to ?? from].every(isDate)) {
-    const [since, until] = [Number(from ?? -Infinity), Number(to ?? Infinity)];
+    const since = Number(from ?? -Infinity);
+    const until = Number(to ?? Infinity);
     return { first: "", end: null, has: (key) => isDate(key) && since <= +key && +key <= until };
   }
-  const [low, high] = [from ?? -Infinity, to ?? Infinity];
+  const low = from ?? -Infinity;
+  const high = to ?? Infinity;
   const isByValue = (keys.isJson || keys.isBinaryNumber) && (from ?? to) !== null && first !== last;
   if (!isByValue || !isNumber(low) || !isNumber(high)) return { first, end, has: () => true };
   const has = (key: K) => isNumber(key) && isAtMost(low, key) && isAtMost(key, high);
@@ -64,7 +66,8 @@ export function keyRange<K>(keys: KeyCodec<K>, from: K | null, to: K | null): Ke
 /** The texts between two others, in a store of JSON. Its quotes and escapes sort "a b" before "a". */
 function quotedRange<K>(from: string | null, to: string | null): KeyRange<K> {
   const idOf = (text: string) => idOfBytes(encodeUtf8(text));
-  const [low, high] = [idOf(from ?? ""), to === null ? null : idOf(to)];
+  const low = idOf(from ?? "");
+  const high = to === null ? null : idOf(to);
   // All of them begin as both bounds do, and JSON writes these letters as they are.
   let length = 0;
   while (low[length] === high?.[length] && /[ !#-[\]-~]/.test(low.charAt(length))) length++;

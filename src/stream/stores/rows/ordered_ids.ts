@@ -16,7 +16,8 @@ const WORD = 2 ** 32;
  */
 export function idOfNumber(number: number): string {
   const bounded = Math.min(Math.max(0, number), Number.MAX_SAFE_INTEGER);
-  const [high, low] = [Math.floor(bounded / WORD), bounded % WORD];
+  const high = Math.floor(bounded / WORD);
+  const low = bounded % WORD;
   return String.fromCharCode(
     high >>> 16,
     high >>> 8 & 255,

@@ -168,7 +168,8 @@ export class Rows {
         yield row;
         from = `${row[0]}\0`;
         if (version === this.#version) continue;
-        [limit, isEnd] = [FIRST_PAGE_ROWS, false];
+        limit = FIRST_PAGE_ROWS;
+        isEnd = false;
         break;
       }
     }

@@ -53,7 +53,8 @@ export function cataloguePartitionOf({ topicId, index }: TieredPartition, count:
   const words = new ByteReader(id);
   // Reproduces Kafka's hash. First computes Java's hash of each 64-bit half of the topic id. Then applies Objects.hash
   // to the lower half, the upper half and the partition index.
-  const [upper, lower] = [words.readInt32() ^ words.readInt32(), words.readInt32() ^ words.readInt32()];
+  const upper = words.readInt32() ^ words.readInt32();
+  const lower = words.readInt32() ^ words.readInt32();
   const key = new ByteWriter(4);
   key.writeInt32([lower, upper, index].reduce((hash, part) => (Math.imul(hash, 31) + part) | 0, 1));
   return partitionOfKey(key.written, count);

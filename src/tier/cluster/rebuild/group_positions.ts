@@ -33,7 +33,8 @@ export interface RebuiltPositions {
 export function rebuildPositions(bytes: Uint8Array, context: PositionsContext): RebuiltPositions {
   const rebuilt: Uint8Array[] = [];
   const groups = new Set<string>();
-  let [count, movedBack] = [0, 0];
+  let count = 0;
+  let movedBack = 0;
   for (const batch of batches(bytes)) {
     const fault = verifyBatch(batch.bytes, batch.at);
     if (fault !== null) throw new DecodeError(`cannot read group offsets: ${fault} at ${batch.at}`);

@@ -35,7 +35,8 @@ export function* recordsAt(
 ): Generator<MetadataRecordDraft> {
   const kept = {
     ...image,
-    ...{ brokers: new Map(), controllers: new Map() },
+    brokers: new Map(),
+    controllers: new Map(),
     nextProducerId: image.nextProducerId + SPARE_PRODUCER_IDS,
   };
   for (const record of snapshotRecords(kept)) {
@@ -66,8 +67,14 @@ function placeAt(
   const others = stable.includes(nodeId) ? stable : [...stable.slice(0, -1), nodeId];
   const replicas = isAlone ? [nodeId] : others;
   return {
-    ...{ replicas, isr: [nodeId], leader: NO_NODE, addingReplicas: [], removingReplicas: [] },
-    ...{ elr: [], lastKnownElr: [], leaderRecoveryState: 0 },
+    replicas,
+    isr: [nodeId],
+    leader: NO_NODE,
+    addingReplicas: [],
+    removingReplicas: [],
+    elr: [],
+    lastKnownElr: [],
+    leaderRecoveryState: 0,
     directories: replicas.map((id) => id === nodeId ? directoryId : UNASSIGNED_DIRECTORY),
     leaderEpoch: Math.max(leaderEpoch, storedEpoch) + 1 as LeaderEpoch,
     partitionEpoch: partitionEpoch + 1,

@@ -77,7 +77,11 @@ export async function recoverPartition(
   const startOffset = Math.min(Math.max(stored.deletedTo, first), endOffset);
   const last = inForce.at(-1)?.segment;
   return {
-    ...{ ...stored, startOffset, endOffset, repairable, unreadable },
+    ...stored,
+    startOffset,
+    endOffset,
+    repairable,
+    unreadable,
     missing: gapsIn(inForce, { from: startOffset, to: endOffset }),
     ...last === undefined
       ? { hasTransactions: false, cutTransactions: [] }
@@ -113,7 +117,8 @@ async function transactionsAtEnd(
       ? new Uint8Array(0)
       : getIfPresent(store, key + INDEXES, range);
   };
-  const [snapshot, index] = [await read("producerSnapshot"), await read("transaction")];
+  const snapshot = await read("producerSnapshot");
+  const index = await read("transaction");
   const aborted = index && TxnIndex.decode(index);
   try {
     if (snapshot === null || aborted === null) {

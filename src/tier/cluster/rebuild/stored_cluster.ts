@@ -105,7 +105,10 @@ export async function findCluster(
   const schemas = newestVersion(objects, schemasFolder(clusterId), history);
   const own = objects.filter(({ key }) => clusterOfBackup(key) === clusterId && history.owns(key));
   return {
-    ...{ clusterId, image, id, partitions },
+    clusterId,
+    image,
+    id,
+    partitions,
     history: history === History.ANY ? historyOfObjects(own, partitions) : history,
     copiedMs: Math.max(...own.map(({ storedMs }) => storedMs)),
     unknownFolders: ofTopics.filter((name) => !isKnown(name)),

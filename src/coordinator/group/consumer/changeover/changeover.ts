@@ -191,7 +191,12 @@ function classicOf(
     const { memberId, clientId, clientHost, rebalanceTimeoutMs, assigned } = member;
     const { sessionTimeoutMs, protocols } = member.classic!;
     const remaining = newMember(classic, {
-      ...{ memberId, clientId, clientHost, sessionTimeoutMs, rebalanceTimeoutMs, protocols },
+      memberId,
+      clientId,
+      clientHost,
+      sessionTimeoutMs,
+      rebalanceTimeoutMs,
+      protocols,
       groupInstanceId: member.instanceId,
       assignment: writeAssignment(assigned, shard.topics!, protocols[0]!.metadata),
     });

@@ -64,7 +64,10 @@ export function joinConsumerGroup(
   const before = admitted.member;
   const updated: ConsumerMember = {
     ...before,
-    ...{ instanceId, clientId: context.clientId, clientHost: context.clientHost, pattern: "" },
+    instanceId,
+    clientId: context.clientId,
+    clientHost: context.clientHost,
+    pattern: "",
     rackId: subscription.rackId,
     topicNames: subscriptionOf(subscription.topics, { group, member: before }),
     rebalanceTimeoutMs: context.apiVersion < 1 ? request.sessionTimeoutMs : request.rebalanceTimeoutMs,

@@ -53,7 +53,11 @@ export function memberRecord(groupId: string, member: ConsumerMember): ConsumerG
     type: "member",
     key: { groupId, memberId },
     value: {
-      ...{ instanceId, rackId, clientId, clientHost, rebalanceTimeoutMs },
+      instanceId,
+      rackId,
+      clientId,
+      clientHost,
+      rebalanceTimeoutMs,
       subscribedTopicNames: [...member.topicNames],
       subscribedTopicRegex: member.pattern,
       serverAssignor: member.assignor,
@@ -136,7 +140,11 @@ function applyMember(
     // Starts from a blank member if the member does not exist yet. In a compacted log, a member's records can come in
     // any order.
     ...group.members.get(memberId) ?? group.blankMember(memberId),
-    ...{ instanceId, rackId, clientId, clientHost, rebalanceTimeoutMs },
+    instanceId,
+    rackId,
+    clientId,
+    clientHost,
+    rebalanceTimeoutMs,
     topicNames: value.subscribedTopicNames,
     pattern: value.subscribedTopicRegex ?? "",
     assignor: value.serverAssignor,

@@ -71,7 +71,8 @@ const userLink = (user: string) => <a href={hrefOf(["access", "check"], { user }
 
 /** The dialog that creates a user, or changes the password of `user` if one is given. */
 function PasswordDialog({ user, onDone, onClose }: DialogProps & { user?: string }) {
-  const [name, password] = [useSignal(user ?? ""), useSignal("")];
+  const name = useSignal(user ?? "");
+  const password = useSignal("");
   const save = () =>
     request(user === undefined ? "POST" : "PATCH", path("users", name.value), { password: password.value })
       .then(onDone);
@@ -135,13 +136,11 @@ function Users({ find }: { find: string }) {
 }
 
 function AclDialog({ onDone, onClose }: DialogProps) {
-  const [user, operations, resource, host, deny] = [
-    useSignal(""),
-    useSignal("read"),
-    useSignal(""),
-    useSignal(""),
-    useSignal(false),
-  ];
+  const user = useSignal("");
+  const operations = useSignal("read");
+  const resource = useSignal("");
+  const host = useSignal("");
+  const deny = useSignal(false);
   const body = {
     ...filled({ user: user.value, host: host.value }),
     operations: operations.value.split(","),
@@ -219,13 +218,11 @@ function Acls({ find }: { find: string }) {
 }
 
 function QuotaDialog({ onDone, onClose }: DialogProps) {
-  const [user, clientId, ip, name, limit] = [
-    useSignal(""),
-    useSignal(""),
-    useSignal(""),
-    useSignal(QUOTAS[0]!),
-    useSignal(""),
-  ];
+  const user = useSignal("");
+  const clientId = useSignal("");
+  const ip = useSignal("");
+  const name = useSignal(QUOTAS[0]!);
+  const limit = useSignal("");
   const body = {
     ...filled({ user: user.value, clientId: clientId.value, ip: ip.value }),
     limits: { [name.value]: Number(limit.value) },
@@ -295,7 +292,8 @@ function Quotas({ find }: { find: string }) {
 function Decisions() {
   const { query } = route.value;
   const asked = filled({ user: query.get("user"), resource: query.get("resource") });
-  const [user, resource] = [useSignal(asked["user"] ?? ""), useSignal(asked["resource"] ?? "")];
+  const user = useSignal(asked["user"] ?? "");
+  const resource = useSignal(asked["resource"] ?? "");
   const isAsked = Object.keys(asked).length > 0;
   const decisions = useAnswer<OutputOf<typeof explainAccess>>(
     isAsked ? `/acls/decisions?${new URLSearchParams(asked)}` : null,

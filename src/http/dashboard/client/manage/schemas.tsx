@@ -181,7 +181,8 @@ export function Subject({ subject }: { subject: string }) {
     real === subject ? null : configOf(real),
   );
   const config = real === subject ? own : behind;
-  const [chosen, compared] = [useAddress("version"), useAddress("compare")];
+  const chosen = useAddress("version");
+  const compared = useAddress("compare");
   const numbers = versions.answer?.map(String) ?? [];
   const useVersion = (version: string | undefined) =>
     useAnswer<Version>(version ? path("subjects", subjectSegment(subject), "versions", version) : null);

@@ -113,7 +113,9 @@ const limits = [["latest", "all records"], ["time", "records before a time"], [
 export function TrimDialog(
   { topic, partitions, onClose }: { topic: string; partitions: number; onClose: () => void },
 ) {
-  const [kind, limit, partition] = [useSignal("latest"), useSignal(""), useSignal("")];
+  const kind = useSignal("latest");
+  const limit = useSignal("");
+  const partition = useSignal("");
   const positions: Readonly<Record<string, () => string>> = {
     latest: () => "latest",
     time: () => `@${new Date(limit.value).getTime()}`,

@@ -135,7 +135,8 @@ const unfinished = new Map<string, BulkSend>();
 /** Counts the committed matches when the dialog opens. */
 function useCountedMatches(search: RecordSearch) {
   const { forEach, stop, status } = useAllMatches(search, "read_committed");
-  const [counted, problem] = [useSignal<CountedMatches | null>(null), useSignal<string | null>(null)];
+  const counted = useSignal<CountedMatches | null>(null);
+  const problem = useSignal<string | null>(null);
   useEffect(() => {
     if (search.isEdited) return;
     const matches = new CountedMatches();

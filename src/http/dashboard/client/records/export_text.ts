@@ -58,7 +58,8 @@ export const exportFormats: Readonly<Record<string, ExportFormat>> = {
     head: (columns) => `\uFEFF${rowOf([...FIRST_COLUMNS, ...columns, ...LAST_COLUMNS])}`,
     line(json, columns) {
       const record = storedRecord(json);
-      const [key, value] = [cellsOf(record, "key"), cellsOf(record, "value")];
+      const key = cellsOf(record, "key");
+      const value = cellsOf(record, "value");
       return rowOf([
         ...[record.partition, record.offset, record.timestamp].map(String),
         key.text,

@@ -7,7 +7,8 @@ export function withLineEnds(edited: string, original: string): string {
   const usual = [...Map.groupBy(ends, (end) => end).values()].sort((a, b) => b.length - a.length)[0]?.[0] ??
     "\n";
   const shorter = Math.min(before.length, after.length);
-  let [head, tail] = [0, 0];
+  let head = 0;
+  let tail = 0;
   while (head < shorter && before[head] === after[head]) head++;
   while (head + tail < shorter && before.at(-1 - tail) === after.at(-1 - tail)) tail++;
   const added = after.length - before.length;

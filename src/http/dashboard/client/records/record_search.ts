@@ -291,7 +291,8 @@ export class RecordSearch {
     if (from !== "time") {
       return { order: "oldest", from: from === "offset" ? this.offset.value || "0" : "earliest" };
     }
-    const [since, until] = [msOf(this.time.value), msOf(this.until.value)];
+    const since = msOf(this.time.value);
+    const until = msOf(this.until.value);
     return {
       order: "oldest",
       ...since !== null && { since: String(since) },

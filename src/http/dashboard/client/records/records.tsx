@@ -121,7 +121,8 @@ function Nothing({ search: { isBusy, arrived, progress, problem, topic } }: { se
 
 /** Shows buttons for the previous and next page when a search has more matches than the table displays. */
 function Pager({ search }: { search: RecordSearch }) {
-  const [first, total] = [search.firstDrawn.value, search.found.value.length];
+  const first = search.firstDrawn.value;
+  const total = search.found.value.length;
   if (total <= MAX_DRAWN) return null;
   return (
     <div class="more actions">

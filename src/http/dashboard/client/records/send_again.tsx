@@ -78,7 +78,11 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
   /** Stores copies of records, with the fields in `edits` replaced. */
   const store = async (records: readonly StoredRecord[], edits: object = {}) => {
     const copies = records.map(({ key, keyBase64, value, valueBase64, headers, ...rest }) => ({
-      ...{ key, keyBase64, value, valueBase64, headers },
+      key,
+      keyBase64,
+      value,
+      valueBase64,
+      headers,
       // With these, another cluster tells whether a schema id means the same there.
       ...cluster.value && {
         decodedKey: rest.keySchema && jsonOf(rest.decodedKey!),
@@ -159,11 +163,13 @@ function usePart(record: StoredRecord, part: "key" | "value") {
 }
 
 export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onClose: () => void }) {
-  const [key, value] = [usePart(record, "key"), usePart(record, "value")];
+  const key = usePart(record, "key");
+  const value = usePart(record, "value");
   const target = useTarget(record.topic, { first: record.topic, isKeyEdited: key.isEdited });
   const headers = useSignal<readonly Header[]>(record.headers);
   const wasTombstone = record.value === null;
-  const [isTombstone, commits] = [useSignal(wasTombstone), useSignal(false)];
+  const isTombstone = useSignal(wasTombstone);
+  const commits = useSignal(false);
   const sentTo = useSignal<string | null>(null);
   const send = async () => {
     const sendsNull = isTombstone.value && !(wasTombstone && value.isEdited);

@@ -20,7 +20,8 @@ const targets = [
 
 /** The fields that choose one topic of a group, and one of its partitions. */
 function usePlaces({ topics, committed }: GroupView, { offersAll }: { readonly offersAll: boolean }) {
-  const [topic, partition] = [useSignal(offersAll ? ALL : topics[0] ?? ""), useSignal(ALL)];
+  const topic = useSignal(offersAll ? ALL : topics[0] ?? "");
+  const partition = useSignal(ALL);
   // With one topic, its partitions can be chosen at once.
   const named = topic.value === ALL && topics.length === 1 ? topics[0]! : topic.value;
   const numbers = committed.filter((one) => one.topic === named).map((one) => String(one.partition))
@@ -48,7 +49,10 @@ function usePlaces({ topics, committed }: GroupView, { offersAll }: { readonly o
 
 export function ResetGroup({ group, onClose }: { group: GroupView; onClose: () => void }) {
   const { groupId } = group;
-  const [to, offset, time, shift] = [useSignal("earliest"), useSignal("0"), useSignal(""), useSignal("")];
+  const to = useSignal("earliest");
+  const offset = useSignal("0");
+  const time = useSignal("");
+  const shift = useSignal("");
   const { topic, partitions, fields } = usePlaces(group, { offersAll: true });
   const entered: Readonly<Record<string, object | false>> = {
     offset: offset.value !== "" && { to: offset.value },
