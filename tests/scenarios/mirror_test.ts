@@ -165,7 +165,12 @@ mirrorTest("offsets follow a reset at the source, and never undo local progress"
     lab.eventually(async () => assert.deepEqual(await lab.target.committed("billing"), [offset]));
   await lab.source.commit("billing", "orders", 100);
   await untilCommitted(2);
-  await lab.source.commit("billing", "orders", 0);
+  await lab.source.commit("billing", "orders", 1);
+  await untilCommitted(1);
+  await Promise.all([
+    lab.restart(lab.target.cluster.nodes[0]!, "process"),
+    lab.source.commit("billing", "orders", 0),
+  ]);
   await untilCommitted(0);
   await lab.target.commit("billing", "orders", 1);
   await untilProblem(lab, /"billing" on topic "orders": its offsets in this cluster are ahead/);

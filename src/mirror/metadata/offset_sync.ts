@@ -15,6 +15,7 @@ import { mirroredPartition, type Range } from "../../metadata/mirrors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { MirrorNotice } from "../../protocol/own/mirrors.ts";
 import { isRecreated, type MirrorContext } from "../context.ts";
+import { lazily } from "../../core/work/lazily.ts";
 
 const GROUPS_AT_ONCE = 16;
 const HAS_MEMBERS: readonly number[] = [ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.NON_EMPTY_GROUP];
@@ -34,7 +35,7 @@ interface Pass {
 export class OffsetSync {
   readonly #mirror: MirrorContext;
   readonly #local: Cluster;
-  /** The offsets that were copied last, by group and partition. Only those may be moved backwards. */
+  /** The offsets that were copied last, by group and partition. Any other local offset is a local commit. */
   readonly #copied = new Map<string, Map<string, number>>();
 
   constructor(mirror: MirrorContext, local: Cluster) {
@@ -97,6 +98,12 @@ export class OffsetSync {
     const local = new Map((await committedOrNone(admin, protocolType)).map((one) => [keyOf(one), one]));
     const copied = this.#copied.get(name) ?? new Map<string, number>();
     this.#copied.set(name, copied);
+    // After a restart, `copied` is empty. A group without a protocol type has never had a member in this cluster.
+    const described = lazily(() => admin.describe());
+    const isLocalProgress = async (current: CommittedOffset) =>
+      copied.has(keyOf(current))
+        ? current.offset !== copied.get(keyOf(current))
+        : (await described()).protocolType !== "";
     const mirroring = this.#mirror.mirroringTopics();
     const commits = [];
     for (const { topic, partition, metadata, offset: sourceOffset } of offsets) {
@@ -109,7 +116,7 @@ export class OffsetSync {
       const offset = Math.max(range.from, Math.min(Number(sourceOffset), range.to));
       const current = local.get(key);
       if (current?.offset === offset && current.metadata === metadata) copied.set(key, offset);
-      else if (current !== undefined && current.offset > offset && current.offset !== copied.get(key)) {
+      else if (current !== undefined && current.offset > offset && await isLocalProgress(current)) {
         const reason = "its offsets in this cluster are ahead of the source's, and are kept";
         pass.notify({ name, topic, reason, blocksPromotion: false });
       } else if (mirroring.has(topic)) commits.push({ topic, partition, offset, metadata });

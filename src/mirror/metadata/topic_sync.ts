@@ -51,7 +51,7 @@ async function startOffsetsOf(
   );
   if (fromMs < 0) return await reachableOffsets(source, places, EARLIEST);
   // The ends come first, so that a record that arrives between the two requests is not skipped.
-  const ends = await reachableOffsets(source, places, LATEST);
+  const ends = await reachableOffsets(source, places, LATEST, "read_committed");
   const found = await reachableOffsets(source, places, fromMs);
   return new Map([...found].map(([key, offset]) => [key, offset >= 0 ? offset : ends.get(key) ?? -1]));
 }
