@@ -11,6 +11,7 @@ import type { PartitionLog } from "../../log/partition_log.ts";
 import { directoryOf } from "../../metadata/directories.ts";
 import type { PartitionImage } from "../../metadata/image.ts";
 import { type FollowerFetch, FollowerProgress } from "./follower_progress.ts";
+import { assert } from "../../core/assert.ts";
 
 /** The cluster state that the leader needs. */
 export interface LeaderContext {
@@ -89,6 +90,7 @@ export class LeaderState {
    * not cancel a pending ISR change request.
    */
   update(state: PartitionImage, options: { readonly endOffset: number; readonly nowMs: number }): void {
+    assert(state.partitionEpoch >= this.#state.partitionEpoch, "a leader never returns to an older ISR");
     if (state.leaderEpoch !== this.#state.leaderEpoch) {
       this.epochStartOffset = options.endOffset;
       this.#followers = [];
@@ -239,7 +241,24 @@ export class LeaderState {
     if (isSame && leaderRecoveryState !== RECOVERING && !hasNews) return null;
     this.#proposed = members;
     this.#recount();
+    this.#assertProposal(members, at);
     return members;
+  }
+
+  #assertProposal(members: readonly IsrMember[], { highWatermark }: LeaderPoint): void {
+    const isMember = (id: NodeId) => members.some(({ brokerId }) => brokerId === id);
+    assert(isMember(this.#context.nodeId), "a leader stays in the ISR that it proposes");
+    for (const { id, counts, endOffset } of this.#followers) {
+      const isInSync = this.#state.isr.includes(id);
+      assert(
+        isInSync || !isMember(id) || endOffset >= highWatermark,
+        "a replica joins the ISR with all committed records",
+      );
+      assert(
+        counts === (isInSync || isMember(id)),
+        "the high watermark waits for both the current and the proposed ISR",
+      );
+    }
   }
 
   #belongs(follower: FollowerProgress, at: LeaderPoint): boolean {

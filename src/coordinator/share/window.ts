@@ -12,6 +12,7 @@ import { partitionPoint, replaceRange } from "../../core/collections/lists.ts";
 import { DelayedRecords } from "./delayed_records.ts";
 import { KeyOrder } from "./key_order.ts";
 import { type Checkpoint, RecordState } from "./types.ts";
+import { assert } from "../../core/assert.ts";
 
 /**
  * A group of records that were acquired together for their first delivery. They are also redelivered together, until
@@ -191,11 +192,17 @@ export class Window {
   /** Replaces the consecutive runs `before`, which must not be empty. */
   replace(before: readonly Run[], after: readonly Run[]): void {
     const index = this.indexAt(before[0]!.first);
+    assert(this.runs[index] === before[0], "only runs of the window are replaced");
     this.runs = replaceRange(this.runs, [index, index + before.length], after);
   }
 
   insert(run: Run): void {
-    this.runs.splice(this.indexAt(run.first), 0, run);
+    const index = this.indexAt(run.first);
+    assert(
+      run.last < (this.runs[index]?.first ?? Infinity),
+      "each record of a share partition has one state",
+    );
+    this.runs.splice(index, 0, run);
   }
 
   /** Joins a run with the one before it, if they differ only in their offsets. */
