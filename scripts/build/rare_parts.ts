@@ -25,8 +25,8 @@ export const rareParts: Plugin = {
   name: "rare parts",
   generateBundle(_, files) {
     const chunks = Object.values(files).filter((file) => file.type === "chunk");
-    for (const { fileName, moduleIds, isDynamicEntry } of chunks) {
-      const part = RARE_PARTS.find(({ module }) => moduleIds.some((id) => module.test(id)));
+    for (const { fileName, facadeModuleId, isDynamicEntry } of chunks) {
+      const part = RARE_PARTS.find(({ module }) => module.test(facadeModuleId ?? ""));
       if (part === undefined || !isDynamicEntry) continue;
       for (const chunk of chunks) {
         chunk.code = chunk.code.replaceAll(`import("./${fileName}")`, hiddenImport(fileName, part));

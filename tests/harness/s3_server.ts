@@ -90,7 +90,11 @@ export async function sendSigned(method: string, url: string, { headers = {}, bo
   readonly body?: string;
 } = {}) {
   const request = { method, url: new URL(url), headers, hasBody: body !== undefined };
-  const signed = signedHeaders(request, { credentials: S3_KEYS, region: "us-east-1", nowMs: Date.now() });
+  const signed = await signedHeaders(request, {
+    credentials: S3_KEYS,
+    region: "us-east-1",
+    nowMs: Date.now(),
+  });
   const answer = await fetch(url, { method, headers: signed, body: body ?? null });
   return { ok: answer.ok, text: await answer.text() };
 }

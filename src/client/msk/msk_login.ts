@@ -24,9 +24,9 @@ const LIFETIME_SECONDS = 900;
 /** Extracts the AWS region from the host name of an MSK broker. */
 const BROKER_NAME = /\.kafka(?:-serverless)?\.([a-z0-9-]+)\.amazonaws\.com(?:\.cn)?$/i;
 
-export function mskToken(options: SigningOptions): string {
+export async function mskToken(options: SigningOptions): Promise<string> {
   const url = new URL(`https://kafka.${options.region}.amazonaws.com/?Action=kafka-cluster:Connect`);
-  const signed = presignedUrl(url, { ...options, service: "kafka-cluster", seconds: LIFETIME_SECONDS });
+  const signed = await presignedUrl(url, { ...options, service: "kafka-cluster", seconds: LIFETIME_SECONDS });
   const token = toBase64(encodeUtf8(`${signed}&${encodeQuery([["User-Agent", `sluice/${VERSION}`]])}`));
   return token.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 }

@@ -190,7 +190,7 @@ export class S3Client {
     else [url.host, url.pathname] = [`${bucket}.${url.host}`, encodeKey(`/${key}`)];
     url.search = encodeQuery(Object.entries(query));
     const request = { method, url, headers, hasBody: body !== undefined };
-    const signed = signedHeaders(request, { credentials, region, nowMs: clock.wallMs() + aheadMs });
+    const signed = await signedHeaders(request, { credentials, region, nowMs: clock.wallMs() + aheadMs });
     // Tells proxies not to compress the response or serve it from a cache. These headers are not signed, because
     // proxies may change them.
     const fresh = method === "GET" ? { "cache-control": "no-cache" } : {};

@@ -1,6 +1,7 @@
 /** Signs requests to S3 and compatible services, and the URLs that MSK uses as tokens (AWS Signature Version 4). */
 
 import { createHash, createHmac } from "node:crypto";
+import { SignatureV4 } from "@smithy/signature-v4";
 
 import { compareTexts } from "../../core/collections/lists.ts";
 import type { AwsCredentials } from "../../platform/aws.ts";
@@ -21,73 +22,69 @@ export interface SigningOptions {
   readonly nowMs: number;
 }
 
-const ALGORITHM = "AWS4-HMAC-SHA256";
 /**
  * The payload hash that leaves the body unsigned. The signed Content-MD5 header already protects the body, and a second
  * hash would double the work.
  */
 const UNSIGNED = "UNSIGNED-PAYLOAD";
-const HASH_OF_NOTHING = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+
+/** The hash in the form that the signer needs. With a secret, it is an HMAC. */
+class Sha256 {
+  readonly #hash;
+
+  constructor(secret?: unknown) {
+    this.#hash = secret === undefined
+      ? createHash("sha256")
+      : createHmac("sha256", secret as string | Uint8Array);
+  }
+
+  update(data: unknown): void {
+    this.#hash.update(data as string | Uint8Array);
+  }
+
+  digest(): Promise<Uint8Array> {
+    return Promise.resolve(this.#hash.digest());
+  }
+}
 
 /** Returns the headers of the request plus the signature headers. */
-export function signedHeaders(request: SignedRequest, options: SigningOptions): Record<string, string> {
-  const { time, credential, sign } = signerOf("s3", options);
-  const token = options.credentials.sessionToken;
-  const headers: Record<string, string> = {
-    ...request.headers,
-    "x-amz-content-sha256": request.hasBody ? UNSIGNED : HASH_OF_NOTHING,
-    "x-amz-date": time,
-    ...(token === undefined ? {} : { "x-amz-security-token": token }),
-  };
-  const signed = Object.entries({ ...headers, host: request.url.host }).sort(byName);
-  const names = signed.map(([name]) => name).join(";");
-  const canonical = [
-    request.method,
-    request.url.pathname,
-    encodeQuery([...request.url.searchParams]),
-    ...signed.map(([name, value]) => `${name}:${value.trim()}`),
-    "",
-    names,
-    headers["x-amz-content-sha256"],
-  ].join("\n");
-  const authorization = `${ALGORITHM} Credential=${credential}, SignedHeaders=${names}, Signature=${
-    sign(canonical)
-  }`;
-  return { ...headers, authorization };
+export async function signedHeaders(
+  { method, url, headers, hasBody }: SignedRequest,
+  options: SigningOptions,
+): Promise<Record<string, string>> {
+  const request = requestOf(method, url, { ...headers, ...hasBody && { "x-amz-content-sha256": UNSIGNED } });
+  const signed = await signerOf("s3", options).sign(request, { signingDate: new Date(options.nowMs) });
+  // The HTTP client sets the host itself.
+  const { host: _, ...others } = signed.headers;
+  return others;
 }
 
 /** Returns a presigned URL that authorizes a GET request to a service for `options.seconds` seconds. */
-export function presignedUrl(
+export async function presignedUrl(
   url: URL,
   options: SigningOptions & { readonly service: string; readonly seconds: number },
-): string {
-  const { time, credential, sign } = signerOf(options.service, options);
-  const token = options.credentials.sessionToken;
-  const query = encodeQuery(Object.entries({
-    ...Object.fromEntries(url.searchParams),
-    "X-Amz-Algorithm": ALGORITHM,
-    "X-Amz-Credential": credential,
-    "X-Amz-Date": time,
-    "X-Amz-Expires": String(options.seconds),
-    ...(token === undefined ? {} : { "X-Amz-Security-Token": token }),
-    "X-Amz-SignedHeaders": "host",
-  }));
-  const canonical = ["GET", url.pathname, query, `host:${url.host}`, "", "host", HASH_OF_NOTHING].join("\n");
-  return `${url.origin}${url.pathname}?${query}&X-Amz-Signature=${sign(canonical)}`;
+): Promise<string> {
+  const validity = { signingDate: new Date(options.nowMs), expiresIn: options.seconds };
+  const { query } = await signerOf(options.service, options).presign(requestOf("GET", url, {}), validity);
+  return `${url.origin}${url.pathname}?${encodeQuery(Object.entries(query as Record<string, string>))}`;
 }
 
-function signerOf(service: string, { credentials, region, nowMs }: SigningOptions) {
-  const time = new Date(nowMs).toISOString().replace(/[-:]|\.\d{3}/g, "");
-  const scope = [time.slice(0, 8), region, service, "aws4_request"];
-  const sign = (canonicalRequest: string) => {
-    const digest = createHash("sha256").update(canonicalRequest).digest("hex");
-    const key = scope.reduce<string | Uint8Array>(
-      (last, part) => hmac(last, part),
-      `AWS4${credentials.secretAccessKey}`,
-    );
-    return hmac(key, [ALGORITHM, time, scope.join("/"), digest].join("\n")).toString("hex");
+function requestOf(method: string, url: URL, headers: Readonly<Record<string, string>>) {
+  const { protocol, host, hostname, pathname: path, searchParams } = url;
+  return {
+    method,
+    protocol,
+    hostname,
+    path,
+    query: Object.fromEntries(searchParams),
+    headers: { ...headers, host },
   };
-  return { time, credential: [credentials.accessKeyId, ...scope].join("/"), sign };
+}
+
+function signerOf(service: string, { credentials: given, region }: SigningOptions): SignatureV4 {
+  const { accessKeyId, secretAccessKey, sessionToken } = given;
+  const credentials = { accessKeyId, secretAccessKey, ...sessionToken !== undefined && { sessionToken } };
+  return new SignatureV4({ service, region, credentials, sha256: Sha256, uriEscapePath: false });
 }
 
 /** Percent-encodes an object key for the path of a URL. */
@@ -112,8 +109,4 @@ function encodePart(text: string): string {
 
 function byName([one]: readonly [string, string], [other]: readonly [string, string]): number {
   return compareTexts(one, other);
-}
-
-function hmac(key: string | Uint8Array, text: string) {
-  return createHmac("sha256", key).update(text).digest();
 }

@@ -77,10 +77,10 @@ Deno.test("client: a function supplies the token, and its failure is reported", 
   });
 });
 
-Deno.test("the token of MSK has the signature that aws-msk-iam-sasl-signer-js 1.0.3 computes", () => {
+Deno.test("the token of MSK has the signature that aws-msk-iam-sasl-signer-js 1.0.3 computes", async () => {
   const credentials = { accessKeyId: "AKIDEXAMPLE", secretAccessKey: "secret", sessionToken: "a/b+c=" };
   const url = urlOf(
-    mskToken({ credentials, region: "eu-west-1", nowMs: Date.parse("2026-01-31T12:00:00Z") }),
+    await mskToken({ credentials, region: "eu-west-1", nowMs: Date.parse("2026-01-31T12:00:00Z") }),
   );
   url.searchParams.delete("User-Agent");
   assert.equal(url.host, "kafka.eu-west-1.amazonaws.com");

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { encodeKey, signedHeaders } from "../../../src/tier/s3/signature.ts";
 import { elementsIn } from "../../../src/tier/s3/xml.ts";
 
-Deno.test("s3: requests have the signatures that Amazon's documentation gives for them", () => {
+Deno.test("s3: requests have the signatures that Amazon's documentation gives for them", async () => {
   const signing = {
     credentials: {
       accessKeyId: "AKIAIOSFODNN7EXAMPLE",
@@ -13,18 +13,18 @@ Deno.test("s3: requests have the signatures that Amazon's documentation gives fo
     region: "us-east-1",
     nowMs: Date.UTC(2013, 4, 24),
   };
-  const signatureOf = (path: string, headers: Readonly<Record<string, string>>) => {
+  const signatureOf = async (path: string, headers: Readonly<Record<string, string>>) => {
     const url = new URL(`https://examplebucket.s3.amazonaws.com${path}`);
-    return signedHeaders({ method: "GET", url, headers, hasBody: false }, signing)["authorization"];
+    return (await signedHeaders({ method: "GET", url, headers, hasBody: false }, signing))["authorization"];
   };
   const scope = "AWS4-HMAC-SHA256 Credential=AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/aws4_request, ";
   assert.equal(
-    signatureOf("/test.txt", { range: "bytes=0-9" }),
+    await signatureOf("/test.txt", { range: "bytes=0-9" }),
     scope + "SignedHeaders=host;range;x-amz-content-sha256;x-amz-date, " +
       "Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41",
   );
   assert.equal(
-    signatureOf("/?prefix=J&max-keys=2", {}),
+    await signatureOf("/?prefix=J&max-keys=2", {}),
     scope + "SignedHeaders=host;x-amz-content-sha256;x-amz-date, " +
       "Signature=34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7",
   );
