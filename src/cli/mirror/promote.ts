@@ -10,13 +10,19 @@ import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { printJson } from "../shared/terminal/output.ts";
 import { anyTopicNames } from "../shared/topic_names.ts";
 import { argument, duration, message, option, optional, string, toggle } from "../shared/values/options.ts";
+import { changesIn } from "../../admin/plan.ts";
 
 const PROGRESS_INTERVAL_MS = 5_000;
 const name = argument(string({ metavar: "MIRROR" }));
 
-async function showPromoted(output: OutputOf<typeof promoteMirror>, context: CliContext): Promise<void> {
+/** `announced` is the warning of the plan, which has been printed already. */
+async function showPromoted(
+  output: OutputOf<typeof promoteMirror>,
+  context: CliContext,
+  announced = "",
+): Promise<void> {
   if (context.isJson) await printJson(context, output);
-  await warn(context, output.warnings);
+  await warn(context, output.warnings?.filter((text) => !announced.includes(text)));
   await tell(context, ...output.topics.map((topic) => `Topic ${topic} is now writable.`));
 }
 
@@ -64,7 +70,7 @@ export const promoteCommand = defineCommand({
         cluster,
         context,
         dryRun,
-        show: (output) => showPromoted(output, context),
+        show: (output) => showPromoted(output, context, changesIn(plan)[0]!.warning),
       });
     });
   },

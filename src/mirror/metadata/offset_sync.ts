@@ -106,14 +106,19 @@ export class OffsetSync {
         : (await described()).protocolType !== "";
     const mirroring = this.#mirror.mirroringTopics();
     const commits = [];
-    for (const { topic, partition, metadata, offset: sourceOffset } of offsets) {
+    for (const committed of offsets) {
+      const { topic, partition, metadata, lag } = committed;
       const key = keyOf({ topic, partition });
       const range = pass.ranges.get(key);
       if (!range) {
         pass.notify({ name, topic, reason: "a local partition has no leader", blocksPromotion: true });
         continue;
       }
-      const offset = Math.max(range.from, Math.min(Number(sourceOffset), range.to));
+      const offset = localOffset(committed, range);
+      if (pass.isFinal && lag !== undefined && offset + lag < range.to) {
+        const reason = "it has finished records beyond its start offset, which are delivered again";
+        pass.notify({ name, topic, reason, blocksPromotion: false });
+      }
       const current = local.get(key);
       if (current?.offset === offset && current.metadata === metadata) copied.set(key, offset);
       else if (current !== undefined && current.offset > offset && await isLocalProgress(current)) {
@@ -131,6 +136,11 @@ export class OffsetSync {
     for (const result of results) mustSucceed("cannot commit its offsets in this cluster", result);
     for (const commit of commits) copied.set(keyOf(commit), commit.offset);
   }
+}
+
+/** The stored start offset of a share group trails its progress, but a lag of 0 shows that all records are finished. */
+function localOffset({ offset, lag }: CommittedOffset, { from, to }: Range): number {
+  return lag === 0 ? to : Math.max(from, Math.min(Number(offset), to));
 }
 
 async function committedOrNone(admin: GroupAdmin, protocolType: string): Promise<CommittedOffset[]> {
@@ -169,7 +179,7 @@ async function reportActiveMembers(
   const { members } = await new GroupAdmin(source, name).describe();
   const assigned = members.flatMap((member) => [...member.assigned ?? []])
     .flatMap(([topic, partitions]) => partitions.map((partition) => ({ topic, partition })));
-  const committed = new Map(offsets.map((one) => [keyOf(one), one.offset]));
+  const committed = new Map(offsets.map((one) => [keyOf(one), one.lag === 0 ? Infinity : one.offset]));
   // During a rebalance, the members have no assignment.
   for (const place of assigned.length > 0 || members.length === 0 ? assigned : offsets) {
     const range = ranges.get(keyOf(place));

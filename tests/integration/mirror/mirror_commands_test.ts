@@ -6,6 +6,7 @@ import { runCommand } from "../../harness/command.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";
 import { startNode, type TestNode } from "../../harness/node.ts";
 import { Rest } from "../../harness/rest.ts";
+import { runSluice } from "../../harness/sluice_command.ts";
 
 const PASSWORD = "source-password";
 const CONFIGS = {
@@ -16,9 +17,9 @@ const CONFIGS = {
 
 function commandsFor({ address }: TestNode) {
   const run = (line: string, input = "") =>
-    runCommand([...line.split(" "), "-b", bootstrapOf(address)], {
+    runCommand(line.split(" "), {
       input,
-      env: { SLUICE_SOURCE_PASSWORD: PASSWORD },
+      env: { SLUICE_BOOTSTRAP: bootstrapOf(address), SLUICE_SOURCE_PASSWORD: PASSWORD },
     });
   const done = async (line: string, input = "") => {
     const { code, stdout, stderr } = await run(line, input);
@@ -81,6 +82,22 @@ Deno.test("a mirror copies records, offsets and schemas over SASL, and never sho
   assert.equal((await targetRest.done("GET", `/schemas/ids/${id}`)).schema, '"long"');
   await done("produce orders", "d\n");
   assert.equal(await done("consume orders --group billing --exit"), "c\nd\n");
+});
+
+Deno.test("a share group that has finished its queue repeats no job after the promotion", async () => {
+  const configs = { ...CONFIGS, "share.coordinator.state.topic.num.partitions": 1 };
+  await using source = await startNode(configs);
+  await using target = await startNode(configs);
+  const { done } = commandsFor(target);
+  await commandsFor(source).done("produce jobs", "a\nb\nc\n");
+  await commandsFor(source).done("group reset workers --share --topic jobs --to start");
+  const work = ({ address }: TestNode) =>
+    runSluice(`work jobs --group workers --exit -b ${bootstrapOf(address)} --timeout 30s -- cat`.split(" "));
+  assert.equal((await work(source)).stdout, "abc");
+  await done(`mirror create production --source ${bootstrapOf(source.address)}`);
+  await done("mirror promote production --yes --quiet-period 0");
+  await done("produce jobs", "d\n");
+  assert.equal((await work(target)).stdout, "d");
 });
 
 Deno.test("a cluster file creates and changes a mirror, and leaves its topics to it", async () => {
