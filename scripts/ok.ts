@@ -15,6 +15,7 @@ import { layerCheck } from "./checks/layers.ts";
 import { oldestRuntimeCheck } from "./checks/oldest_runtime.ts";
 import { runChecks } from "./checks/run_checks.ts";
 import { formatCheck, lintCheck } from "./checks/style.ts";
+import { terminologyCheck } from "./checks/terminology.ts";
 import { typeCheck } from "./checks/types.ts";
 import { changedTests } from "./testing/changed_tests.ts";
 import { NO_TESTS, summaryLine, type TestCounts } from "./testing/deno_test_process.ts";
@@ -46,6 +47,7 @@ const ownChecks: readonly Check[] = [
   configUseCheck,
   floatingPromiseCheck,
   oldestRuntimeCheck,
+  terminologyCheck,
 ];
 
 /** Checks that are programs. */

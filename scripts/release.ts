@@ -1,6 +1,7 @@
 /**
  * `deno task release TAG [URL]`: puts exactly the files of a release into dist/release, so that a workflow only uploads
- * them. URL is the folder from which they will be downloaded, for the install script. Needs Linux and dpkg-deb.
+ * them. URL is the folder from which they will be downloaded, for the install script. It defaults to the release
+ * page of the repository in package.json. Needs Linux and dpkg-deb.
  */
 
 import { rmSync } from "node:fs";
@@ -10,6 +11,7 @@ import { VERSION } from "../src/core/version.ts";
 import { root, runProgram } from "./checks/check.ts";
 import { ALL_TARGETS, compile, executableName, writeChecksums } from "./compile.ts";
 import { buildDeb } from "./package_deb.ts";
+import { repositoryUrl } from "./repository.ts";
 import { BUN_VERSION } from "./runtimes.ts";
 
 /** Debian's names for the processors that get a package. */
@@ -83,6 +85,7 @@ if (import.meta.main) {
     console.error(problem);
     Deno.exit(2);
   }
-  await buildRelease(`${root}dist/release`, url);
+  const repository = repositoryUrl();
+  await buildRelease(`${root}dist/release`, url ?? (repository && `${repository}/releases/download/${tag}`));
   console.log(`dist/release: ${RELEASE_FILES.length} files and their checksums`);
 }

@@ -86,6 +86,25 @@ jobs:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
 
+  # Publishes the tested tarballs, if the secret NPM_TOKEN is set. They are prebuilt, so installing them builds nothing.
+  npm:
+    needs: publish
+    runs-on: ubuntu-latest
+    env:
+      NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: release
+          path: dist/release
+      - if: env.NODE_AUTH_TOKEN != ''
+        run: |
+          registry=$(npm config get registry)
+          npm config set "${registry#*:}:_authToken" "$NODE_AUTH_TOKEN"
+          for name in sluice sluice-client; do
+            npm publish "./dist/release/$name-${GITHUB_REF_NAME#v}.tgz"
+          done
+
   # One archive for `docker load` for each processor. If the variable IMAGE names a repository, it also gets an image
   # for both.
   image:

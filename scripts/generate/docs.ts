@@ -1,11 +1,13 @@
 /**
- * Writes what is generated in the documentation: the references of configs and metrics, and what Grafana and Prometheus
- * load. `--check` only says what is stale.
+ * Writes the generated documentation: the references of commands, configs and metrics, and the files for Grafana and
+ * Prometheus. `--check` only reports stale files.
  */
 
 import { configReference } from "../../src/config/document.ts";
 import { metricsReference } from "../../src/metrics/document.ts";
 import { metricAreas } from "../../src/node/http/metric_areas.ts";
+import { cliReference } from "./cli_reference.ts";
+import { installationPage } from "./download_commands.ts";
 import { writeOrCheck } from "./generated_files.ts";
 import { withRecoveryTables } from "./recovery_tables.ts";
 import { monitoringFiles } from "../monitoring/files.ts";
@@ -13,6 +15,8 @@ import { monitoringFiles } from "../monitoring/files.ts";
 if (import.meta.main) {
   writeOrCheck(
     new Map([
+      installationPage(),
+      ["src/manual/cli.md", await cliReference()],
       ["src/manual/configs.md", configReference()],
       ["src/manual/metrics.md", metricsReference(metricAreas)],
       ...monitoringFiles(),

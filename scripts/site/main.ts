@@ -13,6 +13,7 @@ import process from "node:process";
 import { manualPages, manualSections } from "../../src/manual/pages.ts";
 import { buildPackage } from "../build/package.ts";
 import { root } from "../checks/check.ts";
+import { repositoryUrl } from "../repository.ts";
 
 const WORK = join(root, "dist/site-sources");
 const PAGES = join(WORK, "pages");
@@ -20,33 +21,45 @@ const LIBRARIES = {
   client: "src/package/client/index.d.cts",
   stream: "src/package/stream.d.cts",
 };
-const { SITE_BASE: base = "/", SITE_SOURCES: sources } = process.env;
+const repository = repositoryUrl();
+const { SITE_BASE: base = "/", SITE_SOURCES: sources = repository && `${repository}/blob/main` } =
+  process.env;
+/** The files of the repository that VitePress needs, by their path among the pages. */
+const SUPPORT_FILES = {
+  "public/icon.svg": "src/http/dashboard/client/icon.svg",
+  "diagrams": "scripts/site/diagrams",
+  ".vitepress/config.js": "scripts/site/config.js.template",
+  ".vitepress/search_ranking.ts": "src/manual/search_ranking.ts",
+  ".vitepress/theme/index.js": "scripts/site/theme.js.template",
+  ".vitepress/theme/style.css": "scripts/site/style.css",
+};
 
 const FRONT_PAGE = {
   layout: "home",
   hero: {
     name: "Sluice",
-    text: "A message broker for Kafka's clients, in one file",
+    text: "A Kafka-compatible message broker in a single executable",
     tagline: "No JVM and nothing to set up. From a test on your laptop to a replicated cluster.",
     actions: [
       { theme: "brand", text: "Start the tutorial", link: "/tutorial" },
+      { theme: "alt", text: "Install", link: "/installation" },
       { theme: "alt", text: "Compare it", link: "/compared" },
     ],
   },
   features: [
     {
-      title: "Your clients stay",
-      details: "It speaks Kafka's protocol and writes Kafka's files.",
+      title: "Works with Kafka clients",
+      details: "Sluice implements Kafka's wire protocol and on-disk format.",
       link: "/clients",
     },
     {
-      title: "The tools are inside",
-      details: "Dashboard, schema registry, REST, queues and stream programs.",
+      title: "Tools included",
+      details: "Dashboard, schema registry, REST, job queues and stream processing.",
       link: "/concepts",
     },
     {
-      title: "Tested through failures",
-      details: "A simulator crashes its clusters and damages their disks.",
+      title: "Tested with fault injection",
+      details: "A simulator crashes clusters and corrupts their disks.",
       link: "/safety",
     },
   ],
@@ -56,12 +69,44 @@ function run(program: string, ...args: string[]): void {
   execFileSync(program, args, { cwd: WORK, stdio: "inherit" });
 }
 
-/** Points the links to other files of the repository at `sources`, or makes them text. */
-function withSourceLinks(page: string): string {
-  return page.replaceAll(
-    /\[([^\]]+)\]\((\.\.\/[^)]+)\)/g,
-    (_, text: string, path: string) =>
-      sources === undefined ? text : `[${text}](${sources}/${posix.join("src/manual", path)})`,
+/**
+ * Resolves the links to other files of the repository. `directory` is that of the page. Images are copied into the site.
+ * Other links point at `sources`; without that address, each file becomes a page of the site.
+ */
+function withSourceLinks(page: string, directory: string): string {
+  return page.replaceAll(/\]\((\.\.\/[^)#]+)(#[^)]*)?\)/g, (_, target: string, anchor = "") => {
+    const path = posix.join(directory, target);
+    const name = `file-${path.replaceAll(/\W/g, "-")}`;
+    const extension = posix.extname(path).slice(1);
+    if (extension === "png" || extension === "svg") {
+      cpSync(join(root, path), join(PAGES, `${name}.${extension}`));
+      return `](./${name}.${extension})`;
+    }
+    if (sources !== undefined) return `](${sources}/${path}${anchor})`;
+    writePage(name, sourcePage(path), { search: false });
+    return `](${name}.md${anchor})`;
+  });
+}
+
+/** Shows a file of the repository as a page. Its own relative links become text. */
+function sourcePage(path: string): string {
+  const text = readFileSync(join(root, path), "utf8");
+  if (path.endsWith(".md")) return text.replaceAll(/!?\[([^\]]+)\]\((?!http)[^)]+\)/g, "$1");
+  return `# ${path}\n\n~~~${posix.extname(path).slice(1)}\n${text}~~~`;
+}
+
+/** Replaces each text diagram that follows `<!-- diagram NAME: DESCRIPTION -->` with diagrams/NAME.svg. */
+function withDiagrams(page: string): string {
+  return page.replaceAll(/<!-- diagram (\w+): (.*) -->\s+```text[^]*?```/g, "![$2](./diagrams/$1.svg)");
+}
+
+/** The terminal session comes from the README, whose commands a test runs. */
+function frontPage(): string {
+  const [session] = /```console[^]*?```/.exec(readFileSync(join(root, "README.md"), "utf8"))!;
+  const page = readFileSync(join(root, "scripts/site/front_page.md"), "utf8");
+  return withSourceLinks(
+    page.replace("<!-- the terminal session of the README -->", () => session),
+    "scripts/site",
   );
 }
 
@@ -69,9 +114,10 @@ function pageOf(name: string): string {
   return readFileSync(join(root, `src/manual/${name}.md`), "utf8");
 }
 
-/** Vue would take `{{ }}` in a page for an expression. */
-function writePage(name: string, text: string): void {
-  writeFileSync(join(PAGES, `${name}.md`), `::: v-pre\n\n${text}\n\n:::\n`);
+/** `v-pre` keeps Vue from evaluating `{{ }}`. It would also keep Vite from bundling images, so their pages omit it. */
+function writePage(name: string, text: string, frontMatter: object = {}): void {
+  const body = /^!\[/m.test(text) ? text : `::: v-pre\n\n${text}\n\n:::`;
+  writeFileSync(join(PAGES, `${name}.md`), `---\n${JSON.stringify(frontMatter)}\n---\n\n${body}\n`);
 }
 
 function writeReference(name: string, declarations: string): void {
@@ -86,31 +132,23 @@ function writeReference(name: string, declarations: string): void {
     JSON.stringify({ compilerOptions, files: [join(root, declarations)] }),
   );
   const options = {
-    ...{
-      entryPoints: [join(root, declarations)],
-      name: `sluice/${name}`,
-      out: name,
-      readme: "none",
-    },
-    ...{
-      plugin: ["typedoc-plugin-markdown"],
-      router: "module",
-      entryFileName: "index",
-      hidePageHeader: true,
-    },
-    ...{
-      disableSources: true,
-      excludeExternals: true,
-      skipErrorChecking: true,
-      sanitizeComments: true,
-      validation: false,
-    },
-    ...{
-      useCodeBlocks: true,
-      parametersFormat: "table",
-      interfacePropertiesFormat: "table",
-      typeDeclarationFormat: "table",
-    },
+    entryPoints: [join(root, declarations)],
+    name: `sluice/${name}`,
+    out: name,
+    readme: "none",
+    plugin: ["typedoc-plugin-markdown"],
+    router: "module",
+    entryFileName: "index",
+    hidePageHeader: true,
+    disableSources: true,
+    excludeExternals: true,
+    skipErrorChecking: true,
+    sanitizeComments: true,
+    validation: false,
+    useCodeBlocks: true,
+    parametersFormat: "table",
+    interfacePropertiesFormat: "table",
+    typeDeclarationFormat: "table",
     groupOrder: ["Functions", "Classes", "Interfaces", "*"],
     tableColumnSettings: {
       hideModifiers: true,
@@ -146,12 +184,10 @@ function siteConfig() {
     })),
   );
   return {
-    ...{
-      title: "Sluice",
-      description: FRONT_PAGE.hero.text,
-      base,
-      outDir: join(root, "dist/site"),
-    },
+    title: "Sluice",
+    description: FRONT_PAGE.hero.text,
+    base,
+    outDir: join(root, "dist/site"),
     head: [["link", { rel: "icon", href: `${base}icon.svg` }]],
     // The pages link to the reader's own broker.
     ignoreDeadLinks: "localhostLinks",
@@ -160,7 +196,6 @@ function siteConfig() {
       nav,
       sidebar,
       outline: [2, 3],
-      search: { provider: "local" },
     },
   };
 }
@@ -172,22 +207,15 @@ for (const name of ["package.json", "package-lock.json"]) {
   cpSync(join(root, "scripts/site/generators", name), join(WORK, name));
 }
 run("npm", "ci", "--no-audit", "--no-fund");
-cpSync(
-  join(root, "src/http/dashboard/client/icon.svg"),
-  join(PAGES, "public/icon.svg"),
-);
-writeFileSync(
-  join(PAGES, "index.md"),
-  `---\n${JSON.stringify(FRONT_PAGE)}\n---\n`,
-);
+for (const [target, source] of Object.entries(SUPPORT_FILES)) {
+  cpSync(join(root, source), join(PAGES, target), { recursive: true });
+}
+writePage("index", frontPage(), { ...FRONT_PAGE, search: false });
 for (const { name } of manualPages) {
-  writePage(name, withSourceLinks(pageOf(name)));
+  writePage(name, withDiagrams(withSourceLinks(pageOf(name), "src/manual")));
 }
 for (const [name, declarations] of Object.entries(LIBRARIES)) {
   writeReference(name, declarations);
 }
-writeFileSync(
-  join(PAGES, ".vitepress/config.js"),
-  `export default ${JSON.stringify(siteConfig())};\n`,
-);
+writeFileSync(join(PAGES, ".vitepress/site.json"), JSON.stringify(siteConfig()));
 run("npx", "--no-install", "vitepress", "build", "pages");

@@ -28,10 +28,14 @@ export function parseMarkdown(text: string): Block[] {
   return blocksOf(text.replaceAll(/<!--.*?-->/gs, "").split("\n"));
 }
 
+/** Returns a text without its formatting. */
+export function plainText(text: Text): string {
+  return text.map((span) => span.text).join("");
+}
+
 /** Returns the name under which links reach a heading, as on GitHub. */
 export function anchorOf(heading: Text): string {
-  const text = heading.map((span) => span.text).join("");
-  return text.toLowerCase().replaceAll(/[^\w\- ]/g, "").replaceAll(" ", "-");
+  return plainText(heading).toLowerCase().replaceAll(/[^\w\- ]/g, "").replaceAll(" ", "-");
 }
 
 function blocksOf(lines: readonly string[]): Block[] {

@@ -14,6 +14,11 @@ export interface ManualPage {
 
 const start: readonly ManualPage[] = [
   {
+    name: "installation",
+    brief: "Install Sluice on Linux, macOS or Windows",
+    load: () => import("./installation.md", { with: { type: "text" } }),
+  },
+  {
     name: "tutorial",
     brief: "From one broker to three nodes in fifteen minutes",
     load: () => import("./tutorial.md", { with: { type: "text" } }),
@@ -33,8 +38,13 @@ const concepts: readonly ManualPage[] = [
   },
   {
     name: "safety",
-    brief: "Which faults lose nothing, and how that is tested",
+    brief: "Durability guarantees, and how they are tested",
     load: () => import("./safety.md", { with: { type: "text" } }),
+  },
+  {
+    name: "faq",
+    brief: "Frequently asked questions",
+    load: () => import("./faq.md", { with: { type: "text" } }),
   },
   {
     name: "compared",
@@ -45,9 +55,19 @@ const concepts: readonly ManualPage[] = [
 
 const building: readonly ManualPage[] = [
   {
+    name: "managing-topics",
+    brief: "Create, change and delete topics",
+    load: () => import("./managing-topics.md", { with: { type: "text" } }),
+  },
+  {
     name: "typescript",
     brief: "Sending, consuming and working with sluice/client",
     load: () => import("./typescript.md", { with: { type: "text" } }),
+  },
+  {
+    name: "client-guides",
+    brief: "Complete examples for sluice/client",
+    load: () => import("./client-guides.md", { with: { type: "text" } }),
   },
   {
     name: "scripting",
@@ -61,17 +81,17 @@ const building: readonly ManualPage[] = [
   },
   {
     name: "searching",
-    brief: "Filters, export, and sending records again",
+    brief: "Filter, export and resend records",
     load: () => import("./searching.md", { with: { type: "text" } }),
   },
   {
     name: "consumer-groups",
-    brief: "Sharing partitions, lag, and reading again",
+    brief: "Lag, offset resets and rebalancing",
     load: () => import("./consumer-groups.md", { with: { type: "text" } }),
   },
   {
     name: "queues",
-    brief: "Share groups: workers, retries, due times and dead letters",
+    brief: "Share groups: retries, delays and dead-letter topics",
     load: () => import("./queues.md", { with: { type: "text" } }),
   },
   {
@@ -81,22 +101,22 @@ const building: readonly ManualPage[] = [
   },
   {
     name: "retention",
-    brief: "Which records stay: retention and compaction",
+    brief: "Retention and log compaction",
     load: () => import("./retention.md", { with: { type: "text" } }),
   },
   {
     name: "exactly-once",
-    brief: "Transactions, and what to do when one stays open",
+    brief: "Idempotent producers and transactions",
     load: () => import("./exactly-once.md", { with: { type: "text" } }),
   },
   {
     name: "streams",
-    brief: "Process streams with programs in TypeScript",
+    brief: "Stream processing in TypeScript",
     load: () => import("./streams.md", { with: { type: "text" } }),
   },
   {
     name: "schema-values",
-    brief: "Typed values, older records and keys with schemas in programs",
+    brief: "Avro, Protobuf and JSON Schema in applications",
     load: () => import("./schema-values.md", { with: { type: "text" } }),
   },
   {
@@ -124,8 +144,13 @@ const operating: readonly ManualPage[] = [
   },
   {
     name: "clustering",
-    brief: "Form, grow and balance a cluster",
+    brief: "Create a cluster, add and decommission brokers",
     load: () => import("./clustering.md", { with: { type: "text" } }),
+  },
+  {
+    name: "production",
+    brief: "A checklist for production clusters",
+    load: () => import("./production.md", { with: { type: "text" } }),
   },
   {
     name: "sizing",
@@ -134,7 +159,7 @@ const operating: readonly ManualPage[] = [
   },
   {
     name: "remote-storage",
-    brief: "Keep old records in an S3 bucket or a folder",
+    brief: "Tiered storage in an S3 bucket or a directory",
     load: () => import("./remote-storage.md", { with: { type: "text" } }),
   },
   {
@@ -144,7 +169,7 @@ const operating: readonly ManualPage[] = [
   },
   {
     name: "security",
-    brief: "TLS, logins, permissions and quotas",
+    brief: "TLS, authentication, ACLs and quotas",
     load: () => import("./security.md", { with: { type: "text" } }),
   },
   {
@@ -154,17 +179,17 @@ const operating: readonly ManualPage[] = [
   },
   {
     name: "damage",
-    brief: "How damaged records are found and repaired, and what to do about a loss",
+    brief: "Detect and repair data corruption",
     load: () => import("./damage.md", { with: { type: "text" } }),
   },
   {
     name: "backup",
-    brief: "Copy a node or a topic, and restore it",
+    brief: "Back up and restore clusters and topics",
     load: () => import("./backup.md", { with: { type: "text" } }),
   },
   {
     name: "upgrading",
-    brief: "Install another release, and go back to the one before",
+    brief: "Rolling upgrades and rollbacks",
     load: () => import("./upgrading.md", { with: { type: "text" } }),
   },
   {
@@ -186,8 +211,18 @@ const operating: readonly ManualPage[] = [
 
 const reference: readonly ManualPage[] = [
   {
+    name: "cli",
+    brief: "Every command with its options",
+    load: () => import("./cli.md", { with: { type: "text" } }),
+  },
+  {
+    name: "other-tools",
+    brief: "Equivalents of kcat, rpk and Kafka commands",
+    load: () => import("./other-tools.md", { with: { type: "text" } }),
+  },
+  {
     name: "stream-reference",
-    brief: "Operators, stores, time and configs of stream programs",
+    brief: "Operators, stores and configs of stream applications",
     load: () => import("./stream-reference.md", { with: { type: "text" } }),
   },
   {
@@ -197,7 +232,7 @@ const reference: readonly ManualPage[] = [
   },
   {
     name: "limits",
-    brief: "What is bounded, and by which config",
+    brief: "Size and resource limits, and their configs",
     load: () => import("./limits.md", { with: { type: "text" } }),
   },
   {

@@ -108,6 +108,8 @@ eventually() { for _ in $(seq 300); do "$@" >/dev/null 2>&1 && return; sleep 0.2
 
 function lineFor({ text, output }: PageCommand): string {
   if (output !== null) return `shows ${quoted(text)} ${quoted(output)}`;
+  // The page itself manages a command that it starts in the background.
+  if (text.endsWith(" &")) return text;
   // A node that does not join takes the place of those that run.
   if (/^sluice broker\b/.test(text)) return `${text.includes("--join") ? "" : "stop\n"}serve ${quoted(text)}`;
   if (/^sluice (demo|dashboard)\b/.test(text)) return `(nodes=(); serve ${quoted(text)}; stop)`;

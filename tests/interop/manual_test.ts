@@ -3,9 +3,10 @@
  * topic `orders`; a scene adds what a page assumes, and names each command that cannot run here.
  */
 
-import { root } from "../../scripts/checks/check.ts";
+import { root, runProgram } from "../../scripts/checks/check.ts";
 import { hasProgram } from "../../scripts/runtimes.ts";
 import { manualPages } from "../../src/manual/pages.ts";
+import { temporaryDirectory } from "../harness/broker.ts";
 import { commandsIn, hasNamespaces, runPage, type Scene } from "../harness/manual_script.ts";
 import { javaClassPath } from "./clients/java.ts";
 
@@ -13,7 +14,6 @@ const BROKER = "serve 'sluice broker'";
 const ORDERS =
   `sluice topic create orders -p 3; echo '{"customer":"ann","total":250}' | sluice produce orders`;
 const AVRO = `echo '{"type":"record","name":"Order","fields":[{"name":"id","type":"long"}]}' >order.avsc`;
-const SEGMENT = "sluice-data/orders-0/00000000000000000000.log";
 const THREE_NODES = `${BROKER}
   for n in 2 3; do serve "sluice broker --listen 127.0.0.1:909$((n * 2)) --data-dir node-$n --join 127.0.0.1:9092"; done`;
 /** For pages that show the id of a broker, or that need a single node. */
@@ -41,26 +41,32 @@ const STORED =
 
 const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   README: {
-    setup:
-      `${AVRO}; echo 'import { stream } from "sluice/stream"; stream("orders", { value: "text" }).to("payments");' >large.ts`,
     skip: [[/^npm install/, "install/git_test.ts runs it"], [/task ok/, "it runs this test"], [
       /task start/,
       "it is `sluice broker` from the sources",
     ]],
-    replace: [[/FILE/g, SEGMENT], [/--cores all/g, "--cores 2 --data-dir two"]],
+    replace: [[/--cores all/g, "--cores 2 --data-dir two"]],
   },
   tutorial: {
     env: ONE_BROKER,
     setup: `mkdir node_modules; ln -s ${root} node_modules/sluice`,
     before: [[
-      /^kill/,
+      /^kill -9/,
       `eventually sh -c 'test "$(sluice cluster quorum -o json | grep -c "isVoter.*true")" = 3'`,
     ]],
-    // The list of nodes begins with the last one.
-    replace: [[/"\$\(pgrep .*/g, "$nodes"]],
+    // A reader sees the node's ready line before typing the next command.
+    replace: [[/^echo \$! >(node-\d)\.pid/g, "$&; eventually grep -q serves $1.log"], [
+      /^rm -r/g,
+      "stop; wait; $&",
+    ]],
+    skip: [[/^np[mx] /, "install/tarball_test.ts packs and installs the package"]],
   },
   clients: clientsScene,
   typescript: { setup: `${BROKER}; mkdir node_modules; ln -s ${root} node_modules/sluice` },
+  "client-guides": clientGuidesScene,
+  "managing-topics": { setup: BROKER },
+  "other-tools": { setup: BROKER, replace: [[/^sluice produce/g, "echo ann:tea | $&"]] },
+  installation: { skip: [[/^(?!sluice )/, "builds or installs Sluice; see the tests in install/"]] },
   workers: { setup: BROKER },
   scripting: { setup: BROKER },
   console: { setup: BROKER },
@@ -203,6 +209,21 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   },
 };
 
+/** Installs OpenTelemetry beforehand, because the commands of a page have no network. */
+async function clientGuidesScene(): Promise<Scene> {
+  const directory = temporaryDirectory();
+  const packages = ["@opentelemetry/api@1.9.0", "@opentelemetry/sdk-trace-node@2.12.2"];
+  const { success, output } = await runProgram("npm", [
+    "install",
+    "--no-audit",
+    "--prefix",
+    directory,
+    ...packages,
+  ], { cwd: directory });
+  if (!success) throw new Error(output);
+  return { setup: `${BROKER}; mv ${directory}/node_modules .; ln -s ${root} node_modules/sluice` };
+}
+
 /** Installs nothing: the clients are those of the other tests. */
 async function clientsScene(): Promise<Scene> {
   const jars = hasProgram("mvn") ? await javaClassPath() : "";
@@ -236,8 +257,8 @@ const ignore = !hasNamespaces();
 
 for (const name of ["README", ...manualPages.map(({ name }) => name)]) {
   const page = Deno.readTextFileSync(name === "README" ? `${root}README.md` : `${root}src/manual/${name}.md`);
-  // The reference names commands only in its explanations.
-  if (name === "configs" || commandsIn(page).length === 0) continue;
+  // The generated references have independent examples, which pages_test.ts parses.
+  if (name === "configs" || name === "cli" || commandsIn(page).length === 0) continue;
   Deno.test(`the commands of ${name} run`, { ignore }, async () => {
     const given = SCENES[name] ?? { setup: `${BROKER}; ${ORDERS}` };
     const scene = typeof given === "function" ? await given() : given;

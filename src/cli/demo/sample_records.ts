@@ -1,4 +1,4 @@
-/** The records of the sample traffic: orders of a shop, their payments, and sensor readings. */
+/** The records of the sample traffic: orders of a shop, their payments and emails, and sensor readings. */
 
 import type { Random } from "../../platform/platform.ts";
 
@@ -7,6 +7,7 @@ export const sampleTopics = {
   "orders": { partitions: 6, perSecond: 30 },
   "payments": { partitions: 3, perSecond: 12 },
   "sensor-readings": { partitions: 8, perSecond: 60 },
+  "emails": { partitions: 1, perSecond: 3 },
 } as const;
 
 export type SampleTopic = keyof typeof sampleTopics;
@@ -51,6 +52,10 @@ const makers: Readonly<Record<SampleTopic, (random: Random, nowMs: number) => Sa
         at: new Date(nowMs).toISOString(),
       },
     };
+  },
+  emails(random) {
+    const order = orderId(random);
+    return { key: order, value: { order, template: "confirmation" } };
   },
   "sensor-readings"(random, nowMs) {
     const sensor = `sensor-${1 + random.below(40)}`;

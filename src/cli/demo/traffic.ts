@@ -1,8 +1,9 @@
-/** Sample traffic: a shop and its sensors, read by two groups, one of which cannot always keep up. */
+/** Sample traffic: a shop and its sensors, read by two groups, one of which cannot always keep up, and a job queue. */
 
 import { Cluster } from "../../client/cluster.ts";
 import { GroupConsumer } from "../../client/group/member/group_consumer.ts";
 import { Producer } from "../../client/producer/producer.ts";
+import { ShareWorker } from "../../client/share/worker.ts";
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { messageOf } from "../../core/errors.ts";
 import { silentLogger } from "../../core/logger.ts";
@@ -19,6 +20,9 @@ const TICK_MS = 250;
 /** The period of the wave in which the traffic rises and falls, in milliseconds. */
 const WAVE_MS = 60_000;
 const RETRY_MS = 1_000;
+const JOB_MS = 400;
+/** The fraction of job attempts that fail, so that the queue shows retries. */
+const JOB_FAILURE_RATE = 0.2;
 
 interface SampleGroup {
   readonly groupId: string;
@@ -38,6 +42,7 @@ export class Traffic {
   readonly #bootstrap: readonly Address[];
   readonly #replicas: number;
   readonly #clusters: Cluster[] = [];
+  #worker: ShareWorker | null = null;
   #isOver = false;
 
   constructor(platform: Platform, bootstrap: readonly Address[], replicas: number) {
@@ -60,6 +65,7 @@ export class Traffic {
     }
     await deploySampleProgram(admin, { http: this.#platform.http!, registry, replicas: this.#replicas });
     void this.#keepOn(() => this.#produce());
+    void this.#keepOn(() => this.#work());
     for (const group of groups) {
       for (let member = 1; member <= group.members; member++) {
         void this.#keepOn(() => this.#consume(group, member));
@@ -70,6 +76,7 @@ export class Traffic {
   /** Stops at once; unfinished requests are dropped. */
   stop(): void {
     this.#isOver = true;
+    this.#worker?.stop();
     for (const cluster of this.#clusters) cluster.close();
   }
 
@@ -130,6 +137,27 @@ export class Traffic {
       }
     } finally {
       producer.abort();
+      this.#disconnect(cluster);
+    }
+  }
+
+  async #work(): Promise<void> {
+    const cluster = this.#connect("mailer");
+    const { timers, random } = this.#platform;
+    this.#worker = new ShareWorker(cluster, {
+      topic: "emails" satisfies SampleTopic,
+      parallel: 4,
+      stopsWhenEmpty: false,
+      async handle() {
+        await timers.sleep(JOB_MS);
+        return random.next() < JOB_FAILURE_RATE
+          ? { type: "release", reason: "the mail server is busy" }
+          : { type: "accept" };
+      },
+    });
+    try {
+      await this.#worker.run();
+    } finally {
       this.#disconnect(cluster);
     }
   }

@@ -2,7 +2,13 @@
 
 import type { Group } from "../command_tree.ts";
 import type { Command } from "../command.ts";
-import { type ArgumentDocs, docsOf, type OptionDocs, plainText } from "../shared/parser_docs.ts";
+import {
+  type ArgumentDocs,
+  type CommandDocs,
+  docsOf,
+  type OptionDocs,
+  plainText,
+} from "../shared/parser_docs.ts";
 import type { Style } from "../shared/terminal/style.ts";
 import { lineOf, plainWords, wrapped } from "./wrap.ts";
 
@@ -30,12 +36,7 @@ export interface PageOptions {
 /** Formats the help page of a command. */
 export function commandHelp(name: string, command: Command, { width, style }: PageOptions): string {
   const docs = docsOf(command);
-  const usage = [
-    name,
-    ...docs.arguments.map(argumentUsage),
-    ...docs.sections.flatMap(({ options }) => options.filter((one) => one.isRequired)).map(optionUsage),
-    ...(docs.sections.length > 0 ? ["[OPTION]..."] : []),
-  ].map((plain) => ({ plain, styled: plain }));
+  const usage = usageWords(name, docs).map((plain) => ({ plain, styled: plain }));
   const indent = " ".repeat("Usage: ".length);
   const examples = command.examples.map(([line, effect]) => `  ${style.dim(`# ${effect}`)}\n  ${line}`);
   const parts = [
@@ -69,6 +70,21 @@ export function groupHelp(name: string, group: Group, { style }: PageOptions): s
   return parts.join("\n\n") + "\n";
 }
 
+/** The parts of a command's usage line. */
+export function usageWords(name: string, docs: CommandDocs): string[] {
+  return [
+    name,
+    ...docs.arguments.map(argumentUsage),
+    ...docs.sections.flatMap(({ options }) => options.filter((one) => one.isRequired)).map(optionUsage),
+    ...(docs.sections.length > 0 ? ["[OPTION]..."] : []),
+  ];
+}
+
+/** The description of an option, with its allowed values. */
+export function optionDescription({ description, choices }: OptionDocs): string {
+  return choices.length > 0 ? `${description} One of ${choices.join(", ")}.` : description;
+}
+
 function argumentUsage({ metavar, isOptional, repeats, choices }: ArgumentDocs): string {
   const word = choices.length > 0 ? choices.join("|") : metavar;
   const term = repeats ? `${word}...` : word;
@@ -79,12 +95,12 @@ function optionUsage({ names, metavar }: OptionDocs): string {
   return [names.at(-1), metavar].filter((part) => part !== undefined).join(" ");
 }
 
-function optionLines({ names, metavar, description, choices }: OptionDocs, width: number): string[] {
+function optionLines(option: OptionDocs, width: number): string[] {
+  const { names, metavar } = option;
   const hasShort = names.some((one) => !one.startsWith("--"));
   const indent = hasShort ? "  " : "      ";
   const term = `${indent}${names.join(", ")}${metavar === undefined ? "" : ` ${metavar}`}`;
-  const values = choices.length > 0 ? ` One of ${choices.join(", ")}.` : "";
-  const text = linesOf(description + values, width - TERM_WIDTH);
+  const text = linesOf(optionDescription(option), width - TERM_WIDTH);
   const lines = text.map((line) => " ".repeat(TERM_WIDTH) + line);
   if (term.length + 2 > TERM_WIDTH) return [term, ...lines];
   return [term.padEnd(TERM_WIDTH) + (text[0] ?? ""), ...lines.slice(1)];

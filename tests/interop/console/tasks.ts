@@ -144,6 +144,9 @@ async function programs(page: Page): Promise<void> {
 }
 
 async function manual(page: Page): Promise<void> {
+  await go(page, "#/manual");
+  await page.getByLabel("Search the manual").fill("decommission");
+  await page.getByRole("link", { name: "Decommission a broker" }).waitFor();
   await go(page, "#/manual/searching");
   assert.equal(await page.locator(".prose .scroll").evaluate((one) => one.scrollWidth - one.clientWidth), 0);
 }

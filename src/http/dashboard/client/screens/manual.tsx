@@ -1,13 +1,16 @@
 /** @jsxImportSource preact */
 /** The Manual screen. It shows the same pages as `sluice help`, loaded from the node that serves the dashboard. */
 
+import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { anchorOf, type Block, type Span, type Text } from "../../../../manual/markdown.ts";
+import { anchorOf, type Block, plainText, type Span, type Text } from "../../../../manual/markdown.ts";
 import { path } from "../api.ts";
 import { Note, PageHead, Panel } from "../parts/basics.tsx";
+import { TextField } from "../parts/fields.tsx";
 import { Table } from "../parts/table.tsx";
 import { useAnswer } from "../state/answer.ts";
 import { hrefOf, route } from "../state/route.ts";
+import { SearchResults } from "./manual_search.tsx";
 
 interface PageEntry {
   readonly name: string;
@@ -65,30 +68,37 @@ function One({ block }: { block: Block }) {
   }
 }
 
-function plainText(text: Text): string {
-  return text.map((span) => span.text).join("");
-}
-
 function Contents() {
   const { answer: pages, problem } = useAnswer<readonly PageEntry[]>("/dashboard/manual");
+  const query = useSignal("");
+  const isSearching = query.value.trim() !== "";
   return (
     <>
       <PageHead title="Manual" lead="The same pages as in a terminal: sluice help PAGE." />
       {problem && <Note tone="bad">{problem}</Note>}
-      {pages && (
-        <Panel flush>
-          <Table label="Pages of the manual">
-            {pages.map(({ name, brief }) => (
-              <tr key={name}>
-                <td>
-                  <a href={hrefOf(["manual", name])}>{name}</a>
-                </td>
-                <td>{brief}</td>
-              </tr>
-            ))}
-          </Table>
-        </Panel>
-      )}
+      <div class="stack">
+        <TextField label="Search the manual" type="search" value={query} />
+        {pages && isSearching && (
+          <SearchResults
+            query={query.value}
+            pageNames={pages.map(({ name }) => name)}
+          />
+        )}
+        {pages && !isSearching && (
+          <Panel flush>
+            <Table label="Pages of the manual">
+              {pages.map(({ name, brief }) => (
+                <tr key={name}>
+                  <td>
+                    <a href={hrefOf(["manual", name])}>{name}</a>
+                  </td>
+                  <td>{brief}</td>
+                </tr>
+              ))}
+            </Table>
+          </Panel>
+        )}
+      </div>
     </>
   );
 }

@@ -1,0 +1,50 @@
+/** Full-text search over the sections of the manual. */
+
+import MiniSearch from "minisearch";
+import { anchorOf, type Block, plainText } from "./markdown.ts";
+import { boostDocument, processTerm, SEARCH_OPTIONS } from "./search_ranking.ts";
+
+export interface Section {
+  readonly page: string;
+  readonly anchor: string;
+  readonly title: string;
+  readonly pageTitle: string;
+}
+
+/** Returns the sections that match a query, best first. */
+export type ManualSearch = (query: string) => Section[];
+
+/** Indexes pages, which are given by name. */
+export function indexManual(pages: ReadonlyMap<string, readonly Block[]>): ManualSearch {
+  const index = new MiniSearch({ fields: ["title", "titles", "text"], processTerm });
+  const sections = new Map<string, Section>();
+  for (const [page, blocks] of pages) {
+    const pageTitle = textOf(blocks[0]!);
+    for (const [at, block] of blocks.entries()) {
+      if (block.kind !== "heading") continue;
+      const next = blocks.findIndex(({ kind }, other) => other > at && kind === "heading");
+      const text = blocks.slice(at + 1, next < 0 ? undefined : next).map(textOf).join(" ");
+      const title = textOf(block);
+      // Two headings of a page may have the same anchor.
+      const id = `${page}#${at}`;
+      sections.set(id, { page, anchor: anchorOf(block.text), title, pageTitle });
+      index.add({ id, title, titles: pageTitle, text });
+    }
+  }
+  return (query) =>
+    index.search(query, { ...SEARCH_OPTIONS, boostDocument }).map(({ id }) => sections.get(id)!);
+}
+
+function textOf(block: Block): string {
+  switch (block.kind) {
+    case "heading":
+    case "paragraph":
+      return plainText(block.text);
+    case "code":
+      return block.text;
+    case "table":
+      return block.rows.flat().map(plainText).join(" ");
+    case "list":
+      return block.items.flat().map(textOf).join(" ");
+  }
+}
