@@ -30,7 +30,7 @@ const DOLLAR = "$";
 function script(): string {
   const [defaults, first, second, third, ...use] = firstCommands(section("clustering", "Form it"));
   const steps = section("security", "From plain text to TLS");
-  const storage = section("remote-storage", "Remote storage");
+  const storage = section("remote-storage", "Tiered storage");
   const [recover] = firstCommands(section("backup", "Rebuild a cluster"));
   // The page has one machine for each node. Here they share one, as in `clustering`, so their ports are two apart.
   const listeners = found(steps, /```properties\n([^]*?) *```/).replaceAll(/^ +/gm, "")
@@ -82,7 +82,7 @@ ${found(storage, /sluice topic create .*/).replace("orders", "archived")} -c seg
 echo stored | sluice produce archived
 
 echo an upgrade
-${firstCommands(section("upgrading", "Raise the version")).join("\n")}
+${firstCommands(section("upgrading", "Finalize the metadata version")).join("\n")}
 test "$(sluice consume orders --from start --exit)" = before
 
 echo a restore

@@ -23,7 +23,10 @@ const IDS = [1, 2, 3];
 const LISTENERS = 2;
 
 const page = Deno.readTextFileSync(new URL("../../../src/manual/security.md", import.meta.url));
-const written = page.slice(page.indexOf("## From plain text to TLS"), page.indexOf("## New certificates"));
+const written = page.slice(
+  page.indexOf("## From plain text to TLS"),
+  page.indexOf("## Renew and rotate certificates"),
+);
 
 /** The configs of the page's block, or of a sentence that begins with `name`. */
 function configsIn(text: string): [string, string][] {
