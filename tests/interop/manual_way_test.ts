@@ -28,7 +28,7 @@ const inFolder = (text: string) => text.replace("s3://archive/kafka", "file://$P
 const DOLLAR = "$";
 
 function script(): string {
-  const [defaults, first, second, third, ...use] = firstCommands(section("clustering", "Form it"));
+  const [defaults, first, second, third, ...use] = firstCommands(section("clustering", "Create a cluster"));
   const steps = section("security", "From plain text to TLS");
   const storage = section("remote-storage", "Tiered storage");
   const [recover] = firstCommands(section("backup", "Rebuild a cluster"));
@@ -37,7 +37,7 @@ function script(): string {
     .replaceAll(/0\.0\.0\.0|node-1(?=:)/g, "127.0.0.1")
     .replaceAll(/:(\d+)/g, ":$(($1 + 2 * (n - 1)))")
     .replace(/\/etc\/sluice\/node-1/g, "certificates/127.0.0.1").replace("/etc/sluice/", "");
-  const controllerPort = found(section("clustering", "Form it"), /--controller-listen [\d.]+:(\d+)/);
+  const controllerPort = found(section("clustering", "Create a cluster"), /--controller-listen [\d.]+:(\d+)/);
   const securePort = found(steps, /Move the clients to port (\d+)/);
   return String.raw`
 directories=("" sluice-data node-2 node-3)
