@@ -95,7 +95,7 @@ export const listPrograms = operation({
   name: "listPrograms",
   route: "GET /programs",
   tag: "Streams",
-  summary: "Lists the deployed programs with their state",
+  summary: "Lists the deployed applications with their state",
   description: `The user needs READ on the topic \`${PROGRAMS_TOPIC}\`.`,
   needs: [],
   input: {},
@@ -118,7 +118,7 @@ export const programLogs = operation({
   name: "programLogs",
   route: "GET /programs/{program}/logs",
   tag: "Streams",
-  summary: "Reads the output of a deployed program",
+  summary: "Reads the output of a deployed application",
   description: `The user needs READ on the topic \`${PROGRAM_LOGS_TOPIC}\`.`,
   needs: [],
   input: {
@@ -279,7 +279,11 @@ export const pauseProgram = programChange(
 );
 
 export const resumeProgram = programChange(
-  { name: "resumeProgram", route: "POST /programs/{program}/resume", summary: "Runs a paused program again" },
+  {
+    name: "resumeProgram",
+    route: "POST /programs/{program}/resume",
+    summary: "Runs a paused application again",
+  },
   { action: "change", details: ["resume"] },
   ({ name }) => [pause(name, false)],
 );

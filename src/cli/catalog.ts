@@ -68,7 +68,7 @@ export const catalog: Group = {
       command("trim", "Remove old records", () => import("./topic/trim.ts")),
       {
         name: "accept-loss",
-        brief: "Accept the loss of damaged records",
+        brief: "Accept the loss of corrupt records",
         load: async () => (await import("./topic/accept_loss.ts")).acceptLossCommand,
       },
     ]),
@@ -86,7 +86,7 @@ export const catalog: Group = {
       command("delete", "Delete groups without members", () => import("./group/delete.ts")),
       operation(
         "redrive",
-        "Send the dead letters of a share group back",
+        "Requeue the dead-letter records of a share group",
         async () => (await import("../admin/groups/redrive.ts")).redriveGroup,
         [
           ["sluice group redrive workers --dry-run", "Count the dead letters that were not sent back yet"],
@@ -101,7 +101,7 @@ export const catalog: Group = {
           ["sluice group jobs workers", "The first hundred"],
           [
             "sluice group jobs workers --state retrying --state dead",
-            "Those that have failed, with their reasons",
+            "Failed jobs, with their reasons",
           ],
         ],
       ),
@@ -217,16 +217,16 @@ export const catalog: Group = {
     group("quota", "Limit the throughput and requests of clients", [
       command(
         "list",
-        "List the limits of users, client ids and addresses",
+        "List the quotas of users, client ids and addresses",
         () => import("./quota/list.ts"),
       ),
-      command("add", "Set limits", () => import("./quota/add.ts")),
-      command("remove", "Remove limits", () => import("./quota/remove.ts")),
+      command("add", "Set quotas", () => import("./quota/add.ts")),
+      command("remove", "Remove quotas", () => import("./quota/remove.ts")),
     ]),
     group("cluster", "Show and manage a cluster: state, quorum, replicas, leaders, brokers", [
       command(
         "status",
-        "Show controllers, brokers, missing replicas and running moves",
+        "Show controllers, brokers, replication and reassignments",
         () => import("./cluster/status.ts"),
       ),
       command(
@@ -235,7 +235,7 @@ export const catalog: Group = {
         () => import("./cluster/quorum.ts"),
       ),
       command("connections", "List the clients that are connected", () => import("./cluster/connections.ts")),
-      command("reassign", "Move partitions to other brokers", () => import("./cluster/reassign.ts")),
+      command("reassign", "Reassign partitions to other brokers", () => import("./cluster/reassign.ts")),
       command(
         "disks",
         "Show the disks of brokers, and move replicas between them",
@@ -243,7 +243,7 @@ export const catalog: Group = {
       ),
       command("elect", "Elect leaders of partitions", () => import("./cluster/elect.ts")),
       command("drain", "Move all replicas off a broker", () => import("./cluster/drain.ts")),
-      command("remove", "Remove a node from the cluster permanently", () => import("./cluster/remove.ts")),
+      command("remove", "Decommission a node: remove it permanently", () => import("./cluster/remove.ts")),
       command(
         "recover",
         "Recover a cluster that has lost most of its controllers",
@@ -256,7 +256,7 @@ export const catalog: Group = {
       ),
       command(
         "balance",
-        "Balance replicas and leaders over the brokers",
+        "Rebalance replicas and leaders across the brokers",
         () => import("./cluster/balance.ts"),
       ),
       command(
@@ -292,33 +292,37 @@ export const catalog: Group = {
         () => import("./log/verify/command.ts"),
       ),
     ]),
-    group("stream", "Process streams with programs in TypeScript", [
+    group("stream", "Run stream applications written in TypeScript", [
       command(
         "run",
-        "Run a program on this machine against a cluster",
+        "Run an application on this machine against a cluster",
         () => import("./stream/run_command.ts"),
       ),
       command(
         "test",
-        "Run a program over a file of records, without a broker",
+        "Run an application over a file of records, without a broker",
         () => import("./stream/test.ts"),
       ),
       command(
         "deploy",
-        "Deploy a program to the brokers of a cluster",
+        "Deploy an application to the brokers of a cluster",
         () => import("./stream/deployed/deploy_command.ts"),
       ),
-      command("query", "Query a state store of a running program", () => import("./stream/query.ts")),
+      command("query", "Query a state store of a running application", () => import("./stream/query.ts")),
       command("reset", "Delete the state of an application", () => import("./stream/reset.ts")),
       command(
         "list",
-        "List the deployed programs and their status",
+        "List the deployed applications and their status",
         () => import("./stream/deployed/list.ts"),
       ),
-      command("logs", "Print the logs of a deployed program", () => import("./stream/deployed/logs.ts")),
-      command("pause", "Pause a deployed program", () => import("./stream/deployed/change.ts")),
-      command("resume", "Resume a paused program", () => import("./stream/deployed/change.ts")),
-      command("remove", "Stop and remove a deployed program", () => import("./stream/deployed/change.ts")),
+      command("logs", "Print the logs of a deployed application", () => import("./stream/deployed/logs.ts")),
+      command("pause", "Pause a deployed application", () => import("./stream/deployed/change.ts")),
+      command("resume", "Resume a paused application", () => import("./stream/deployed/change.ts")),
+      command(
+        "remove",
+        "Stop and remove a deployed application",
+        () => import("./stream/deployed/change.ts"),
+      ),
     ]),
     command(
       "dashboard",

@@ -53,7 +53,7 @@ export function defineCommand<
   const parser = merge(
     object("Options", options),
     object(section?.title ?? "More", section?.options ?? {}),
-    object("Everywhere", sharedOptions),
+    object("Common options", sharedOptions),
   );
   return { ...command, parser };
 }

@@ -60,26 +60,26 @@ const HEAD = `<!-- deno-fmt-ignore-file -->
 
 # Configs
 
-The names are Kafka's. Sluice adds those under Sluice, \`retention.disk.percent\`, and the configs of groups for
-[back-off, due times, order by key and whole dead letters](queues.md).
+Configs have the same names as in Kafka. Sluice adds the section "Sluice", \`retention.disk.percent\`, and group configs for
+[backoff, delayed delivery, ordering by key and complete dead-letter records](queues.md).
 
-A value is looked for in this order: flags (\`--set log.segment.bytes=64MiB\`), environment variables
+The sources, from highest to lowest precedence, are flags (\`--set log.segment.bytes=64MiB\`), environment variables
 (\`SLUICE_LOG_SEGMENT_BYTES\`), the variables of Kafka's container images (\`KAFKA_LOG_SEGMENT_BYTES\`), the config file
 (\`--config\`), a second file that \`SLUICE_CONFIG\` names, and the defaults. The files are in Kafka's own format
-(\`name=value\`) or YAML with flat or nested names; the content tells which.
+(\`name=value\`) or YAML with flat or nested names; the format is detected automatically.
 
 Durations can be written as \`500ms\`, \`5s\`, \`10m\`, \`12h\`, \`7d\` or \`2w\`, sizes as \`512B\`, \`64KiB\`, \`10MiB\` or \`1GiB\`
 (\`kB\`, \`MB\` and \`GB\` are thousands). Over Kafka's protocol values are plain numbers.
 
-The column \`changes\` says when a new value takes effect: topics and groups at any time; of the other configs
-\`cluster-wide\` ones for all brokers at once, \`per-broker\` ones also for a single broker, and the rest when the
-broker starts.
+The column \`changes\` says when a new value takes effect. Topic and group configs can change at any time.
+\`cluster-wide\` configs can change at run time for all brokers, and \`per-broker\` configs also for a single broker. All other configs require a
+restart.
 `;
 
 const WITHOUT_EFFECT = `## Configs without effect
 
-Sluice accepts these configs of Kafka, keeps them and shows them to clients, but does not act on them yet. A broker
-names those that are set when it starts.
+Sluice accepts these Kafka configs, stores them and reports them to clients, but does not act on them yet. A broker
+lists any that are set at startup.
 `;
 
 /** The reference of all configs as Markdown; configs without an effect are listed separately. */

@@ -9,9 +9,9 @@ const HEAD = `<!-- deno-fmt-ignore-file -->
 
 Each node serves its metrics at \`/metrics\`, in Prometheus' text format or in OpenMetrics, whichever the client accepts.
 They cover the partitions that the node leads, the replicas on its disks and the groups that it coordinates; Prometheus
-adds them up over the cluster. \`metrics.max.partitions\` and \`metrics.max.group.partitions\` bound the number of lines.
+adds them up over the cluster. \`metrics.max.partitions\` and \`metrics.max.group.partitions\` limit the number of series.
 
-The last column names the MBean with which Apache Kafka reports the same, or most of it.
+The last column gives the closest equivalent JMX MBean of Apache Kafka.
 `;
 
 /** Returns the reference of all metrics as Markdown, with one table for each area. */

@@ -74,7 +74,7 @@ export const listJobs = operation({
     group: groupId,
     state: optional(list(oneOf(STATES), { description: `Only jobs in this state: ${STATES.join(", ")}.` })),
     limit: withDefault(
-      integer({ description: "The most jobs to return.", minimum: 1, maximum: 100_000 }),
+      integer({ description: "The maximum number of jobs to return.", minimum: 1, maximum: 100_000 }),
       100,
     ),
   },
@@ -104,7 +104,7 @@ export const cancelJob = jobChange("cancel", {
   name: "cancelJob",
   route: "POST /consumer-groups/{group}/jobs/cancel",
   summary: "Cancels a job of a share group that is not running",
-  description: "The group never runs it, and it gets no dead letter. Its record stays in the topic.",
+  description: "The group never runs it, and it is not dead-lettered. Its record stays in the topic.",
 });
 
 export const runJobNow = jobChange("runNow", {

@@ -59,8 +59,8 @@ export const redriveGroup = changeOperation({
   tag: "Consumer groups",
   summary: "Sends the dead letters of a share group back to their topics",
   description: "Each is appended as a new record, which all readers of the topic see. The consumer group " +
-    "`GROUP.redrive` keeps the position in the dead-letter topic. The user needs READ on that group and on " +
-    "both topics, WRITE on the original topic, and DESCRIBE_CONFIGS on the share group. It stops with an error at a letter that it cannot send.",
+    "`GROUP.redrive` tracks the offset in the dead-letter topic. The user needs READ on that group and on " +
+    "both topics, WRITE on the original topic, and DESCRIBE_CONFIGS on the share group. It stops with an error at a record that it cannot send.",
   needs: [GroupRight.DESCRIBE_CONFIGS],
   input: {
     group: groupId,
@@ -71,7 +71,7 @@ export const redriveGroup = changeOperation({
     ),
     skipUnsendable: withDefault(
       boolean({
-        description: "Pass over letters whose topic is missing or refuses them, and count them as gone.",
+        description: "Skip records whose topic is missing or rejects them, and count them as gone.",
       }),
       false,
     ),

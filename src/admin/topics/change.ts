@@ -160,7 +160,7 @@ export const cloneTopic = changeOperation({
   route: "POST /topics/{topic}/clone",
   tag: "Topics",
   summary: "Creates an empty topic with the partitions, replication factor and configs of another",
-  description: "The user also needs the right to create the new topic.",
+  description: "The user also needs permission to create the new topic.",
   needs: [TopicRight.DESCRIBE, TopicRight.DESCRIBE_CONFIGS],
   input: {
     topic: topicName,

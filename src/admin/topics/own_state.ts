@@ -16,7 +16,9 @@ const CONTENTS: ReadonlyMap<string, string> = new Map([
 
 /** The input field that turns the guard off. */
 export const force = withDefault(
-  boolean({ description: "Allow it even if it destroys the cluster's own state, such as `_schemas`." }),
+  boolean({
+    description: "Allow the change even if it destroys the cluster's own state, such as `_schemas`.",
+  }),
   false,
 );
 

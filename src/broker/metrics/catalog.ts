@@ -57,7 +57,7 @@ export const replicationMetrics: Metrics<BrokerView> = [
   }),
   gauge("sluice_broker_damaged_records", {
     help:
-      "Number of offsets in each damaged range of a replica. The state is missing while a copy may exist, " +
+      "Number of offsets in each corrupt range of a replica. The state is missing while a copy may exist, " +
       "then lost.",
     labels: ["topic", "partition", "first_offset", "last_offset", "state"],
     read: ({ totals }) =>
@@ -169,7 +169,7 @@ export const transactionMetrics: Metrics<BrokerView> = [
 
 export const programMetrics: Metrics<BrokerView> = [
   gauge("sluice_stream_program_failing", {
-    help: "Whether a deployed stream program is failing on this broker; 0 while it starts or runs.",
+    help: "Whether a deployed stream application is failing on this broker; 0 while it starts or runs.",
     read: ({ broker }) =>
       [...broker?.replicas.counters.programs ?? []].map(([name, is]) => [name, Number(is)] as const),
     labels: ["program"],

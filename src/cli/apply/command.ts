@@ -36,7 +36,7 @@ export const applyCommand = defineCommand({
   examples: [
     ["sluice apply cluster.yaml --plan", "Show the difference between the file and the cluster"],
     ["sluice apply cluster.yaml", "Create and change; nothing is deleted"],
-    ["sluice apply cluster.yaml --prune", "Also delete what the file does not name"],
+    ["sluice apply cluster.yaml --prune", "Also delete resources that are not in the file"],
     ["sluice apply billing.yaml --prune --scope 'billing-*'", "Prune only what belongs to one team"],
   ],
   run: async (options, context) => await (await import("./run.ts")).runApply(options, context),

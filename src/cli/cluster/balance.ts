@@ -19,7 +19,7 @@ export const balanceCommand = defineCommand({
   },
   sharedOptions: resultFlags,
   description:
-    message`Moves replicas and leaders to balance replica counts, stored bytes and traffic across the brokers, with as few moves as possible. Also spreads replicas over racks and machines. With --throttle the command waits for the moves to finish and then restores the earlier throttle.`,
+    message`Moves replicas and leaders to balance replica counts, stored bytes and traffic across the brokers, with as few reassignments as possible. Also spreads replicas over racks and machines. With --throttle the command waits for the reassignments to finish and then restores the earlier throttle.`,
   examples: [
     ["sluice cluster balance --plan", "Show the plan"],
     ["sluice cluster balance --throttle 50MiB", "Balance at up to 50 MiB/s per broker"],

@@ -23,7 +23,7 @@ export const connectionsCommand = defineCommand({
       description: message`Only connections whose user, client id, host or software contains this text.`,
     })),
     limit: optional(option("--limit", integer({ metavar: "N", min: 1 }), {
-      description: message`The most connections to list (default: 1000).`,
+      description: message`The maximum number of connections (default: 1000).`,
     })),
     metrics: option("--metrics", {
       description: message`List the metrics that the clients report, with one total for each client.`,
@@ -34,7 +34,7 @@ export const connectionsCommand = defineCommand({
     message`Lists the open connections of Sluice's brokers with their user, client id and traffic. The connection with the most bytes comes first.`,
   examples: [
     ["sluice cluster connections", "All connected clients"],
-    ["sluice cluster connections --match librdkafka", "Those that use one library"],
+    ["sluice cluster connections --match librdkafka", "Clients that use one library"],
   ],
   async run(options, context) {
     const { broker, match, limit, metrics } = options;

@@ -42,7 +42,7 @@ export const disksCommand = defineCommand({
   },
   sharedOptions: resultFlags,
   description:
-    message`Shows the disks of the brokers, and moves replicas from one disk of a broker to another. The replica stays in use until its copy is complete. With --throttle the command waits for the moves to finish and then restores the earlier throttle.`,
+    message`Shows the disks of the brokers, and moves replicas from one disk of a broker to another. The replica stays in use until its copy is complete. With --throttle the command waits for the reassignments to finish and then restores the earlier throttle.`,
   examples: [
     ["sluice cluster disks", "Show disk usage"],
     ["sluice cluster disks -m orders:0=1:/disk2 --wait", "Move a replica on broker 1 to /disk2"],

@@ -34,7 +34,7 @@ const flags = {
     description: message`Read the partitions from a JSON file in the format of kafka-reassign-partitions.`,
   })),
   execute: toggle("--execute", message`Execute the plan instead of only showing it.`),
-  cancel: toggle("--cancel", message`Cancel running moves: those of the named partitions, or all.`),
+  cancel: toggle("--cancel", message`Cancel running reassignments: those of the named partitions, or all.`),
   ...moveFlags,
   dryRun: dryRunFlag,
 };
@@ -45,7 +45,7 @@ export const reassignCommand = defineCommand({
   options: flags,
   sharedOptions: resultFlags,
   description:
-    message`Moves partitions to other brokers. Shows only the plan unless you pass --execute. The old replicas stay until the new ones are in sync, so partitions remain available. With --throttle the command waits for the moves to finish and then restores the earlier throttle.`,
+    message`Moves partitions to other brokers. Shows only the plan unless you pass --execute. The old replicas stay until the new ones are in sync, so partitions remain available. With --throttle the command waits for the reassignments to finish and then restores the earlier throttle.`,
   examples: [
     ["sluice cluster reassign -p orders:0=1,2,3", "Show the plan"],
     [
@@ -56,7 +56,7 @@ export const reassignCommand = defineCommand({
       "sluice cluster reassign -f plan.json --execute --wait",
       "Execute a plan from kafka-reassign-partitions",
     ],
-    ["sluice cluster reassign --cancel", "Cancel all running moves"],
+    ["sluice cluster reassign --cancel", "Cancel all running reassignments"],
   ],
   async run(options, context) {
     const planned = readPlan(options, context);

@@ -12,7 +12,7 @@ const flags = {
   ...drainFlags,
   yes: toggle(
     "--yes",
-    message`Remove the node even if it has the only copy of some partitions. Their records are lost.`,
+    message`Remove the node even if it has the only replica of some partitions. Their records are lost.`,
   ),
   cancel: toggle("--cancel", message`Admit a removed node again; do nothing else.`),
 };

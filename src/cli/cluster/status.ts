@@ -21,7 +21,7 @@ export const statusCommand = defineCommand({
   options: flags,
   sharedOptions: resultFlags,
   description:
-    message`Shows the state of a cluster: controllers, brokers, under-replicated and offline partitions, and the progress of moves. In a pipe, each line begins with its type: cluster, controller, broker, removed (a removed node that is still running), problem (a failed query), total or move. Exits with 1 when there is no active controller.`,
+    message`Shows the state of a cluster: controllers, brokers, under-replicated and offline partitions, and the progress of reassignments. In a pipe, each line begins with its type: cluster, controller, broker, removed (a removed node that is still running), problem (a failed query), total or move. Exits with 1 when there is no active controller.`,
   examples: [
     ["sluice cluster status", "Show the state of the cluster"],
     ["sluice cluster status --watch 2s", "Every two seconds"],

@@ -29,7 +29,7 @@ const flags = {
   login: toggle("--login", message`Require a login even on a loopback address, for example behind a proxy.`),
   noLogin: toggle(
     "--no-login",
-    message`Never ask for a login: everybody acts with the login of this command.`,
+    message`Never ask for a login: all visitors use the credentials of this command.`,
   ),
   readOnly: toggle("--read-only", message`Refuse every request that could change something.`),
   registry: optional(option("--registry", valueOf("URL", parseUrl), {

@@ -22,7 +22,7 @@ const flags = {
     description:
       message`The address of the dashboard (default: 127.0.0.1:8080, or a free port if that is in use).`,
   })),
-  idle: toggle("--idle", message`Start without the sample traffic, schema and stream program.`),
+  idle: toggle("--idle", message`Start without the sample traffic, schema and stream application.`),
   logs: toggle("--logs", message`Show the logs of the nodes on standard error.`),
 };
 
@@ -31,7 +31,7 @@ export type DemoOptions = ValuesOf<typeof flags>;
 export const demoCommand = defineCommand({
   options: flags,
   description:
-    message`Runs a cluster on this machine with sample traffic, a schema, a stream program and a dashboard that can also stop, kill, freeze and disconnect its nodes. Ctrl-C stops it and deletes its data.`,
+    message`Runs a cluster on this machine with sample traffic, a queue, a schema, a stream application and a dashboard that can also stop, kill, freeze and disconnect its nodes. Ctrl-C stops it and deletes its data.`,
   examples: [
     ["sluice demo", "Three nodes, and a dashboard at http://127.0.0.1:8080"],
     ["sluice demo --brokers 5 --idle", "Five nodes without traffic, for your own clients"],

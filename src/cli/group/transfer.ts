@@ -17,7 +17,7 @@ export const exportCommand = defineCommand({
   options: { names: groupNames },
   sharedOptions: connectionFlags,
   description:
-    message`Prints the committed offsets of groups, one partition per line, in the format that import reads. Of a share group it prints the start offsets, so the finished records after them are delivered again. "sluice export" prints the configs of groups.`,
+    message`Prints the committed offsets of groups, one partition per line, in the format that import reads. For a share group, it prints the start offsets, so the finished records after them are delivered again. "sluice export" prints the configs of groups.`,
   examples: [
     ["sluice group export billing > billing.jsonl", "Save the offsets of a group"],
     [

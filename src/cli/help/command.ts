@@ -15,7 +15,7 @@ export function helpCommand(root: Group): Command {
       message`Explains a command, or prints a page of the manual. Without a name it lists all of them.`,
     examples: [
       ["sluice help topic create", "The same as sluice topic create --help"],
-      ["sluice help security", "How to set up TLS, logins and permissions"],
+      ["sluice help security", "How to set up TLS, authentication and ACLs"],
     ],
     async run({ words }, context) {
       const pages = root.pages ?? [];

@@ -91,7 +91,7 @@ const flags = {
   ),
   delayMs: optional(option("--delay", delay, {
     description:
-      message`Make each record due after this time, such as 5m. Workers of "sluice work" wait for it; ordinary consumers see the record at once.`,
+      message`Delay each record by this duration, such as 5m. Workers of "sluice work" wait for it; ordinary consumers see the record at once.`,
   })),
   ...producerFlags,
   transaction: toggle(

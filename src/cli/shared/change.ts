@@ -28,7 +28,7 @@ import { withCaveats } from "../../admin/access/caveats.ts";
 export const dryRunFlag = toggle("--dry-run", message`Only show what would change.`);
 export const forceFlag = toggle(
   "--force",
-  message`Allow it even if it destroys the cluster's own state, such as _schemas.`,
+  message`Allow the change even if it destroys the cluster's own state, such as _schemas.`,
 );
 
 /** What a command shows of a change. */

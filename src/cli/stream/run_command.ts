@@ -35,7 +35,7 @@ export const programFlags = {
   ),
   deadLetterTopic: optional(option("--dead-letter-topic", string({ metavar: "TOPIC" }), {
     description:
-      message`The topic for records that cannot be parsed or make the program throw, with the reason in headers. Without it, the first such record stops the program.`,
+      message`The topic for records that cannot be parsed or make the application throw, with the reason in headers. Without it, the first such record stops the application.`,
   })),
   lateTopic: optional(option("--late-topic", string({ metavar: "TOPIC" }), {
     description:
@@ -55,7 +55,7 @@ export const programFlags = {
   })),
   standbyReplicas: optional(option("--standby-replicas", integer({ metavar: "N", min: 0 }), {
     description:
-      message`The number of standby copies of each store on other instances, for fast failover (default: 0). Use the same number on all instances.`,
+      message`The number of standby replicas of each store on other instances, for fast failover (default: 0). Use the same number on all instances.`,
   })),
   registry: registryFlag,
 };

@@ -47,7 +47,8 @@ const flags = {
     description: message`Read the records of a file instead of standard input.`,
   })),
   topic: optional(option("--topic", string({ metavar: "TOPIC" }), {
-    description: message`The topic for records that have none. Optional if the program reads only one topic.`,
+    description:
+      message`The topic for records that have none. Optional if the application reads only one topic.`,
   })),
   advance: withDefault(
     option("--advance", duration, {
@@ -78,9 +79,9 @@ export const testCommand = defineCommand({
   options: flags,
   sharedOptions: connectionFlags,
   description:
-    message`Runs a program over records, one JSON object per line as sluice consume --format json prints them, and prints what it writes to topics. No broker is needed. Schemas come from --schema, or from the cluster or registry that you name. The clock follows the timestamp of the newest record. Exits with 1 when the program fails on a record.`,
+    message`Runs an application over records, one JSON object per line as sluice consume --format json prints them, and prints what it writes to topics. No broker is needed. Schemas come from --schema, or from the cluster or registry that you name. The clock follows the timestamp of the newest record. Exits with 1 when the application fails on a record.`,
   examples: [
-    ["sluice stream test app.ts --input orders.jsonl", "Run the program on records from a file"],
+    ["sluice stream test app.ts --input orders.jsonl", "Run the application on records from a file"],
     ["sluice stream test app.ts --order", "Explain what may depend on the order of records"],
     [
       "sluice consume orders --format json --exit | sluice stream test app.ts",

@@ -19,7 +19,7 @@ export const acceptLossCommand = defineCommand({
   },
   sharedOptions: resultFlags,
   description:
-    message`Accepts the loss of the damaged records that "sluice doctor" reports. Records that a running broker has are still repaired; the partition stops waiting for brokers that are down. This cannot be undone.`,
+    message`Accepts the loss of the corrupt records that "sluice doctor" reports. Records that a running broker has are still repaired; the partition stops waiting for brokers that are down. This cannot be undone.`,
   examples: [
     ["sluice topic accept-loss orders", "All partitions of a topic"],
     ["sluice topic accept-loss orders --partition 3", "One partition"],

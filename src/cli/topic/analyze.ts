@@ -22,7 +22,7 @@ export const analyzeCommand = defineCommand({
     names: topicNames,
     lastMs: withDefault(
       option("--last", duration, {
-        description: message`The period before now, by the records' timestamps (default: 1m).`,
+        description: message`How far back to look, based on record timestamps (default: 1m).`,
       }),
       60_000,
     ),

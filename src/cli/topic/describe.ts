@@ -30,7 +30,7 @@ export const describeCommand = defineCommand({
   options: flags,
   sharedOptions: resultFlags,
   description:
-    message`Shows the partitions of topics with their replicas, offsets and sizes. On a terminal and in JSON, also shows the configs that are set, and the hash that has placed the keys.`,
+    message`Shows the partitions of topics with their replicas, offsets and sizes. On a terminal and in JSON, also shows the configs that are set, and the partitioner of the keys.`,
   examples: [
     ["sluice topic describe orders", "Everything about a topic"],
     ["sluice topic describe 'orders-*'", "All topics that match a pattern"],

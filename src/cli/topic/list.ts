@@ -19,7 +19,7 @@ export const listCommand = defineCommand({
     message`Lists the topics of a cluster with their partition count, replication factor and number of under-replicated partitions.`,
   examples: [
     ["sluice topic list", "List all topics"],
-    ["sluice topic list 'orders-*' '^(eu|us)-'", "Those that match wildcards, or a regular expression"],
+    ["sluice topic list 'orders-*' '^(eu|us)-'", "Topics that match a wildcard or regular expression"],
     ["sluice topic list | cut -f1", "Only the names"],
     ["sluice topic list -o json | jq '.[] | select(.leaderless > 0)'", "Topics that cannot be written"],
   ],

@@ -70,20 +70,21 @@ const flags = {
     description: message`Start at most this many jobs in any such period, as in 10/s or 500/15m.`,
   })),
   attempts: optional(option("--attempts", integer({ metavar: "N", min: 1, max: 1_000 }), {
-    description: message`Give a job up after this many attempts. Saved for the whole group (new group: 5).`,
+    description:
+      message`Fail a job permanently after this many attempts. Saved for the whole group (new group: 5).`,
   })),
   backoff: optional(option("--backoff", pause, {
     description:
-      message`The pause before the first retry; it doubles each time. Saved for the whole group (new group: 1s).`,
+      message`The backoff before the first retry; it doubles each time. Saved for the whole group (new group: 1s).`,
   })),
   maxBackoff: optional(option("--max-backoff", pause, {
-    description: message`The longest pause before a retry. Saved for the whole group (new group: 5m).`,
+    description: message`The maximum backoff before a retry. Saved for the whole group (new group: 5m).`,
   })),
   rejectCode: optional(option("--reject-code", integer({ metavar: "N", min: 1, max: 599 }), {
     description: message`The exit code or HTTP status that rejects a record (default: 65, or 422).`,
   })),
   postpone: optional(option("--postpone", pause, {
-    description: message`Let exit code 75 give a job back for this long, without using an attempt.`,
+    description: message`Let exit code 75 postpone a job for this long, without using an attempt.`,
   })),
   exit: toggle(
     ["-e", "--exit"],
@@ -100,10 +101,10 @@ export const workCommand = defineCommand({
   description:
     message`Runs a command for each record of a topic, as a member of a share group. The command gets the value on standard input, and the key and headers in SLUICE_KEY and SLUICE_HEADER_NAME. Exit code 0 accepts the record, 65 rejects it, and any other retries it. On SIGTERM or Ctrl-C the running jobs finish first. SIGUSR2 pauses the worker, and SIGCONT resumes it.`,
   examples: [
-    ["sluice work jobs -- ./resize.sh", "One job after the other"],
+    ["sluice work jobs -- ./resize.sh", "Run one job at a time"],
     ["sluice work jobs --parallel 8 --timeout 5m --exit -- ./resize.sh", "Process the backlog, then exit"],
     ["sluice work urgent,bulk --rate 10/s --attempts 20 -- ./mail.sh", "Urgent jobs first, and more retries"],
-    ["sluice work jobs --post http://127.0.0.1:3000/resize", "Let a service do the jobs"],
+    ["sluice work jobs --post http://127.0.0.1:3000/resize", "Send each job to an HTTP service"],
   ],
   run: async (options, context) => await (await import("./run.ts")).runWork(options, context),
 });

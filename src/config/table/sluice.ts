@@ -23,7 +23,7 @@ export const sluiceConfigs = {
   "controller.listen": text(
     "The host:port of this node's controller, if listeners has no controller listener. Default: the host " +
       "of the first listener and a free port, which is reused on restart. A single node uses loopback if its " +
-      "clients need logins or rights and the controller listener has no login.",
+      "clients need authentication or ACLs and the controller listener has no authentication.",
     null,
     { acts: true, own: true },
   ),
@@ -159,18 +159,18 @@ export const sluiceConfigs = {
     { min: 100, acts: true, own: true },
   ),
   "stream.deploy.enable": boolean(
-    "Whether this broker runs the stream programs deployed to its cluster. They execute user code on this " +
+    "Whether this broker runs the stream applications deployed to its cluster. They execute user code on this " +
       "machine.",
     false,
     { acts: true, own: true },
   ),
   "stream.deploy.max.memory.bytes": long(
-    "The memory limit of a deployed program; its process is killed above it.",
+    "The memory limit of a deployed application; its process is killed above it.",
     1_073_741_824,
     { min: 134_217_728, acts: true, own: true },
   ),
   "stream.deploy.max.busy.ms": long(
-    "How much CPU time a deployed program may use without yielding to its event loop before it is killed.",
+    "How much CPU time a deployed application may use without yielding to its event loop before it is killed.",
     10_000,
     { min: 1_000, acts: true, own: true },
   ),

@@ -42,7 +42,7 @@ export const dumpCommand = defineCommand({
   options: flags,
   sharedOptions: rawOutputFlags,
   description:
-    message`Prints the contents of files in a data directory of Sluice or Apache Kafka: segments, indexes, producer snapshots, metadata snapshots, checkpoints and the other small files. No broker is needed, and a running broker is not affected. If a file is damaged, prints its valid parts and exits with 1.`,
+    message`Prints the contents of files in a data directory of Sluice or Apache Kafka: segments, indexes, producer snapshots, metadata snapshots, checkpoints and the other small files. No broker is needed, and a running broker is not affected. If a file is corrupt, prints its valid parts and exits with 1.`,
   examples: [
     ["sluice log dump sluice-data/orders-0/*.log", "The records of a partition"],
     ["sluice log dump --batches sluice-data/orders-0/*.log", "Only its batches"],

@@ -18,7 +18,7 @@ export const accessFlags = {
   })),
   user: optional(option("--user", string({ metavar: "NAME" }), {
     description:
-      message`Log in as this user, with the mechanism that the cluster offers. The password comes from --password-file or SLUICE_PASSWORD; otherwise the command prompts for it.`,
+      message`Authenticate as this user, with a mechanism that the cluster offers. The password comes from --password-file or SLUICE_PASSWORD; otherwise the command prompts for it.`,
   })),
   passwordFile: optional(option("--password-file", file, {
     description: message`Read the password from the first line of a file; - is standard input.`,

@@ -8,5 +8,5 @@ export const moveFlags = {
     description:
       message`Bytes per second that each broker may copy, such as 10MiB; capped by its rebalance.throttle.bytes.per.second.`,
   })),
-  wait: toggle("--wait", message`Wait for the moves to finish, and show their progress.`),
+  wait: toggle("--wait", message`Wait for the reassignments to finish, and show their progress.`),
 };

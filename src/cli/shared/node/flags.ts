@@ -37,7 +37,7 @@ export const nodeFlags = {
   })),
   users: optional(option("--users", string({ metavar: "FILE" }), {
     description:
-      message`Require authentication from clients, other nodes and HTTP users. The file lists the initial users of a new cluster, one NAME:PASSWORD per line; nodes log in as the first user.`,
+      message`Require authentication from clients, other nodes and HTTP users. The file lists the initial users of a new cluster, one NAME:PASSWORD per line; nodes authenticate as the first user.`,
   })),
   controllerListen: optional(option("--controller-listen", address, {
     description:

@@ -29,17 +29,18 @@ function changeCommand(
 }
 
 export const pauseCommand = changeCommand(pauseProgram, {
-  description: message`Stops a deployed program on all brokers until it is resumed. Its offsets are kept.`,
-  examples: [["sluice stream pause orders", "Pause a program"]],
+  description:
+    message`Stops a deployed application on all brokers until it is resumed. Its offsets are kept.`,
+  examples: [["sluice stream pause orders", "Pause an application"]],
 });
 
 export const resumeCommand = changeCommand(resumeProgram, {
-  description: message`Resumes a paused program from its committed offsets.`,
-  examples: [["sluice stream resume orders", "Resume a program"]],
+  description: message`Resumes a paused application from its committed offsets.`,
+  examples: [["sluice stream resume orders", "Resume an application"]],
 });
 
 export const removeCommand = changeCommand(removeProgram, {
   description:
-    message`Stops a deployed program on all brokers and removes it. Its group and topics are kept, so it resumes if you deploy it again.`,
-  examples: [["sluice stream remove orders", "Remove a program from the cluster"]],
+    message`Stops a deployed application on all brokers and removes it. Its group and topics are kept, so it resumes if you deploy it again.`,
+  examples: [["sluice stream remove orders", "Remove an application from the cluster"]],
 });

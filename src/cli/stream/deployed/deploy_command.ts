@@ -10,7 +10,7 @@ const flags = {
   file: argument(string({ metavar: "FILE" })),
   name: optional(option("--name", string({ metavar: "NAME" }), {
     description:
-      message`The name of the program in the cluster, which is also its application id. Default: the file name without its extension.`,
+      message`The name of the deployment, which is also its application id. Default: the file name without its extension.`,
   })),
   ...programFlags,
   dryRun: dryRunFlag,
@@ -22,7 +22,7 @@ export const deployCommand = defineCommand({
   options: flags,
   sharedOptions: connectionFlags,
   description:
-    message`Deploys a TypeScript stream program and its imports to the cluster. The brokers run it and share the work. Deploying it again replaces it.`,
+    message`Deploys a TypeScript stream application and its imports to the cluster. The brokers run it and share the work. Deploying it again replaces it.`,
   examples: [
     ["sluice stream deploy orders.ts", "Run orders.ts on the cluster"],
     ["sluice stream deploy orders.ts --name orders-eu", "Run it under another name"],

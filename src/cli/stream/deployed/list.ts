@@ -10,9 +10,9 @@ import { resultFlags } from "../../shared/connection/connect.ts";
 export const listCommand = defineCommand({
   sharedOptions: resultFlags,
   description:
-    message`Lists the deployed programs of a cluster: their status (running, paused or failing, with the reason) and who deployed them.`,
+    message`Lists the deployed applications of a cluster: their status (running, paused or failing, with the reason) and who deployed them.`,
   examples: [
-    ["sluice stream list", "List all programs"],
+    ["sluice stream list", "List all applications"],
     ["sluice stream list -o json", "The same with the tasks that each broker runs"],
   ],
   async run(options, context) {

@@ -32,7 +32,7 @@ export const logsCommand = defineCommand({
   },
   sharedOptions: connectionFlags,
   description:
-    message`Prints the standard output, standard error and exit reasons of a deployed program, from all brokers.`,
+    message`Prints the standard output, standard error and exit reasons of a deployed application, from all brokers.`,
   examples: [
     ["sluice stream logs orders", "The last 100 lines"],
     ["sluice stream logs orders -n 0 --follow", "Only new output"],
