@@ -55,15 +55,15 @@ function figure(page: Page, label: string) {
 
 async function overviewMoves({ page, bytes }: WatchedPage, url: string): Promise<void> {
   await page.goto(url);
-  await shows(page, ".side footer", "All well");
-  await becomes(() => figure(page, "Brokers serving").innerText(), "3\u00a0of 3");
+  await shows(page, ".side footer", "Healthy");
+  await becomes(() => figure(page, "Brokers online").innerText(), "3\u00a0of 3");
   await page.waitForFunction(
     () => {
       const items = [...document.querySelectorAll(".figures div")];
       const figure = (label: string) =>
         items.find((one) => one.textContent?.startsWith(label))?.querySelector("dd");
       const moves = (label: string) => parseFloat(figure(label)?.textContent ?? "0") > 0;
-      return moves("Records in") && moves("Records to groups");
+      return moves("Records in") && moves("Records consumed");
     },
     undefined,
     { timeout: MOVES_WITHIN_MS },
@@ -312,7 +312,7 @@ async function everyScreenFits({ page }: WatchedPage): Promise<void> {
 /** Only the demo has this page. */
 async function laboratoryIsSound({ page }: WatchedPage): Promise<void> {
   await go(page, "#/laboratory");
-  await shows(page, 'article[aria-label="Node 3"]', "Runs");
+  await shows(page, 'article[aria-label="Node 3"]', "Running");
   await isSound(page);
 }
 
@@ -342,7 +342,7 @@ async function chartsBeginBefore({ page }: WatchedPage, url: string): Promise<vo
   // A pixel may stand for some seconds.
   const early = times.slice(0, 5).map((time) => new Date(time * 1_000).toTimeString().slice(0, 8));
   await page.goto(url);
-  await shows(page, ".side footer", "All well");
+  await shows(page, ".side footer", "Healthy");
   await page.locator("figure .u-over").first().hover({ position: { x: 1, y: 20 } });
   await shows(page, "figure .legend", new RegExp(`at (${early.join("|")})`));
 }
@@ -359,7 +359,7 @@ async function worksBelowAPrefix({ page }: WatchedPage, url: string): Promise<vo
   await page.goto(`http://127.0.0.1:${proxy.addr.port}/tools/sluice/#/topics/orders/records`);
   await page.locator("tr.record").first().waitFor();
   await go(page, "#/laboratory");
-  await shows(page, 'article[aria-label="Node 1"]', "Runs");
+  await shows(page, 'article[aria-label="Node 1"]', "Running");
   await page.goto("about:blank");
 }
 
@@ -373,7 +373,7 @@ async function act(page: Page, node: string, action: string): Promise<void> {
 /** Kills the node that leads the quorum and serves the page, and sees the others take over. */
 async function failuresAreSeen({ page }: WatchedPage): Promise<void> {
   await go(page, "#/brokers");
-  await shows(page, ".side footer", "All well");
+  await shows(page, ".side footer", "Healthy");
   const active = page.getByRole("article").filter({ hasText: "Active controller" }).getByRole("heading");
   const id = (await active.innerText()).replace("Broker ", "");
   await go(page, "#/laboratory");
@@ -381,7 +381,7 @@ async function failuresAreSeen({ page }: WatchedPage): Promise<void> {
   await dialog(page).waitFor();
   await page.keyboard.press("Escape");
   await dialog(page).waitFor({ state: "detached" });
-  await shows(page, `article[aria-label="Node ${id}"]`, "Runs");
+  await shows(page, `article[aria-label="Node ${id}"]`, "Running");
   await act(page, id, "Kill");
   await shows(page, `article[aria-label="Node ${id}"]`, "Stopped");
   await shows(page, `article[aria-label="Node ${id}"]`, "Fenced");
@@ -398,8 +398,8 @@ async function failuresAreSeen({ page }: WatchedPage): Promise<void> {
   );
   await becomes(() => page.locator(".map .gate.leader").count(), PARTITIONS);
   await act(page, id, "Start");
-  await shows(page, ".side footer", "All well");
-  await shows(page, `article[aria-label="Node ${id}"]`, "Serves");
+  await shows(page, ".side footer", "Healthy");
+  await shows(page, `article[aria-label="Node ${id}"]`, "Ready");
 }
 
 /** Cuts the active controller off, then lets a node stand still: both are fenced, and come back. */
@@ -419,8 +419,8 @@ async function isolationAndPausesAreSeen({ page }: WatchedPage): Promise<void> {
     await shows(page, `article[aria-label="Node ${node}"]`, state);
     await shows(page, `article[aria-label="Node ${node}"]`, "Fenced");
     await act(page, node, remedy);
-    await shows(page, `article[aria-label="Node ${node}"]`, "Serves");
-    await shows(page, ".side footer", "All well");
+    await shows(page, `article[aria-label="Node ${node}"]`, "Ready");
+    await shows(page, ".side footer", "Healthy");
   }
 }
 

@@ -33,7 +33,7 @@ const REFUSED = /may not|AUTHORIZATION_FAILED/;
 
 const visits = ({ isKafka }: Target): readonly Visit[] => [
   ["#/", /Open transactions.*onerror.*Busiest.*by lag.*onerror/, /Busiest.*pages.*by lag.*onerror/],
-  ["#/brokers", /Broker 1.*Serves/, /Broker 1/],
+  ["#/brokers", /Broker 1.*Ready/, /Broker 1/],
   [
     "#/brokers/connections",
     isKafka ? /broker 1 are missing/ : /onerror.*ANONYMOUS/,
@@ -127,7 +127,7 @@ export async function checkPages(t: Deno.TestContext, browser: TestBrowser, targ
   await using _ = { [Symbol.asyncDispose]: () => page.close() };
   const enter = async (name: string, password: string) => {
     await logIn(page, name, password);
-    await shows(page, ".side", "All well");
+    await shows(page, ".side", "Healthy");
   };
 
   await step("the login page", async () => {

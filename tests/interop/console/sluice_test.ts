@@ -120,7 +120,7 @@ Deno.test(
       await page.getByText("2 partitions to change").waitFor();
       assert.equal(await replicasOn2(), before);
       await click("Start");
-      assert.match(await page.locator("dialog .note").innerText(), /The moves have begun/);
+      assert.match(await page.locator("dialog .note").innerText(), /The reassignments have started/);
       await becomes(replicasOn2, after);
       await becomes(async () => (await rest.done("GET", "/cluster/status")).totals.reassigning, 0);
       await click("Close");

@@ -60,8 +60,8 @@ async function records(page: Page, rest: Rest): Promise<void> {
 
 async function topic(page: Page, rest: Rest): Promise<void> {
   await go(page, "#/topics/pages/clients");
-  await shows(page, '[aria-label="Readers"] tr', /onerror.*120/);
-  await shows(page, '[aria-label="Writers"] tr', "0, 1");
+  await shows(page, '[aria-label="Consumer groups"] tr', /onerror.*120/);
+  await shows(page, '[aria-label="Producers"] tr', "0, 1");
   await page.getByRole("link", { name: /onerror/ }).press("Enter");
   await shows(page, "h1:focus", "onerror");
   await go(page, "#/topics/pages");

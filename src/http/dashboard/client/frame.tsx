@@ -83,8 +83,8 @@ function Verdict() {
   if (connection.value === "lost") return <Chip tone="warn">No connection</Chip>;
   if (connection.value === "connecting") return <Chip>Connecting</Chip>;
   const [worst] = troubles.value;
-  if (worst === undefined) return <Chip tone="good">All well</Chip>;
-  return <Chip tone={worst.tone}>{worst.tone === "bad" ? "Trouble" : "Degraded"}</Chip>;
+  if (worst === undefined) return <Chip tone="good">Healthy</Chip>;
+  return <Chip tone={worst.tone}>{worst.tone === "bad" ? "Unhealthy" : "Degraded"}</Chip>;
 }
 
 function FollowersNote() {

@@ -52,7 +52,9 @@ function MovesDialog(
       )}
       {!hasStarted.value && view}
       {hasStarted.value && (
-        <Note tone="good">The moves have begun. The Brokers page shows where the replicas are.</Note>
+        <Note tone="good">
+          The reassignments have started. The Brokers page shows where the replicas are.
+        </Note>
       )}
     </FormDialog>
   );

@@ -31,7 +31,7 @@ function Readers({ topic }: { topic: string }) {
   if (rows.length === 0) return <Empty title="No group reads this topic" />;
   return (
     <ColumnTable
-      label="Readers"
+      label="Consumer groups"
       rows={rows}
       keyOf={({ groupId }) => groupId}
       columns={[
@@ -62,7 +62,7 @@ function Writers({ producers }: OutputOf<typeof listProducers>) {
   if (rows.length === 0) return <Empty title="No known producer has written to this topic" />;
   return (
     <ColumnTable
-      label="Writers"
+      label="Producers"
       rows={rows.slice(0, MAX_WRITERS)}
       keyOf={({ id }) => id}
       columns={[
@@ -82,7 +82,7 @@ export function TopicClients({ topic }: { topic: string }) {
   return (
     <div class="stack">
       <Panel
-        title="Readers"
+        title="Consumer groups"
         flush
         aside={
           <a href={hrefOf(["access", "check"], { resource: `topic:${topic}` })}>who may use this topic</a>
@@ -93,7 +93,7 @@ export function TopicClients({ topic }: { topic: string }) {
       <Loaded of={producers}>
         {(answer) => (
           <Panel
-            title="Writers"
+            title="Producers"
             flush
             aside={`the latest ${MAX_WRITERS}; brokers track only idempotent and transactional producers`}
           >

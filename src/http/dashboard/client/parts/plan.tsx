@@ -122,7 +122,8 @@ function PlanView({ shown: { plan, results, problem, hasBegun } }: { shown: Show
       {problem !== undefined && <Note tone="bad">{problem}</Note>}
       {hasBegun && plan?.input !== undefined && (
         <Note>
-          Another try keeps the targets of the first, which may have been made in part. Preview plans anew.
+          The first attempt may have partly succeeded, so a retry uses the same targets. Preview makes a new
+          plan.
         </Note>
       )}
       {[...warnings].map((text) => <Note key={text} tone="warn">{`Warning: ${text}.`}</Note>)}

@@ -225,7 +225,7 @@ export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClo
       {target.note}
       {bulk && bulk.repeatable > 0 && (
         <Check
-          label="Also send those that may be stored; they may then be there twice"
+          label="Also send unconfirmed records, which may create duplicates"
           value={repeatsUnknown}
         />
       )}

@@ -66,8 +66,8 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
         label="To partition"
         value={chosen}
         options={[
-          ["", "where its key belongs"],
-          ...to >= from ? [["same", "that of the original"] as const] : [],
+          ["", "chosen by key"],
+          ...to >= from ? [["same", "same as the original"] as const] : [],
           ["key", "as for a new record"],
         ]}
       />

@@ -14,7 +14,7 @@ const NO_RACK = "No rack";
 export function BrokerState({ broker: { isFenced, isStopping } }: { broker: BrokerView }) {
   if (isFenced) return <Chip tone="bad">Fenced</Chip>;
   if (isStopping) return <Chip tone="warn">Leaving</Chip>;
-  return <Chip tone="good">Serves</Chip>;
+  return <Chip tone="good">Ready</Chip>;
 }
 
 /**

@@ -90,7 +90,7 @@ function NodeState({ node }: { node: DemoNode }) {
   if (!node.isRunning) return <Chip tone="bad">Stopped</Chip>;
   if (node.actions.includes("unfence")) return <Chip tone="warn">Frozen</Chip>;
   if (node.isIsolated) return <Chip tone="warn">Isolated</Chip>;
-  return <Chip tone="good">Runs</Chip>;
+  return <Chip tone="good">Running</Chip>;
 }
 
 function Bench({ node, choose }: { node: DemoNode; choose: (action: DemoAction) => void }) {

@@ -55,22 +55,22 @@ function Totals() {
     <Figures
       items={[
         {
-          label: "Brokers serving",
+          label: "Brokers online",
           value: serving,
           unit: `of ${brokers}`,
           tone: serving < brokers ? "warn" : undefined,
         },
         { label: "Records in", value: rate(latestRate("in")) },
-        { label: "Records to groups", value: rate(latestRate("out")) },
+        { label: "Records consumed", value: rate(latestRate("out")) },
         {
           label: mayHideGroups.value ? "Lag of the groups you may see" : "Lag of all groups",
           value: lagText({ lag, isLagComplete }, compact),
         },
         {
-          label: "Stored, one copy",
+          label: "Size per replica",
           value: totalBytes(topics.flatMap(({ partitions }) => partitions.map(({ sizeBytes }) => sizeBytes))),
         },
-        ...now?.local ? [{ label: "Clients here", value: count(now.local.totals.connections) }] : [],
+        ...now?.local ? [{ label: "Node connections", value: count(now.local.totals.connections) }] : [],
       ]}
     />
   );
@@ -117,7 +117,7 @@ interface Shown extends ChartProps {
 
 const charts: readonly Shown[] = [
   {
-    title: "Records a second",
+    title: "Records per second",
     aside: () => "whole cluster",
     format: rate,
     lines: [
@@ -126,7 +126,7 @@ const charts: readonly Shown[] = [
     ],
   },
   {
-    title: "Bytes a second",
+    title: "Bytes per second",
     aside: (node) => `broker ${node}`,
     format: byteRate,
     steps: "binary",
@@ -136,7 +136,7 @@ const charts: readonly Shown[] = [
     ],
   },
   {
-    title: "Time to produce",
+    title: "Produce latency",
     aside: (node) => `broker ${node}`,
     format: duration,
     filled: false,
@@ -146,7 +146,7 @@ const charts: readonly Shown[] = [
     ],
   },
   {
-    title: "Time to fetch",
+    title: "Fetch latency",
     aside: (node) => `broker ${node}, including the wait for records`,
     format: duration,
     filled: false,

@@ -59,7 +59,7 @@ export function PartitionMap() {
       </div>
       {topics.length === 0
         ? (
-          <Empty title={troubled.value ? "No partition is in trouble" : "No topics yet"}>
+          <Empty title={troubled.value ? "All partitions are healthy" : "No topics yet"}>
             {!internal.value && <p class="quiet">Internal topics are shown when "Internal" is ticked.</p>}
           </Empty>
         )

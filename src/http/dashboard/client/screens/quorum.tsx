@@ -134,7 +134,7 @@ export function Quorum() {
             { label: "High watermark", value: count(quorum?.highWatermark) },
             ...pulse.value?.metadataOffset === -1
               ? []
-              : [{ label: "Applied here", value: count(pulse.value?.metadataOffset) }],
+              : [{ label: "Applied on this node", value: count(pulse.value?.metadataOffset) }],
           ]}
         />
         <Panel title="Voters and observers" flush>

@@ -163,7 +163,7 @@ function GroupBody({ group }: { group: GroupView }) {
       {answer?.problems?.map((text) => <Note key={text} tone="bad">{text}</Note>)}
       {throttled > 0 && (
         <Note>
-          A quota holds back {plural(throttled, "member")} of this group.{" "}
+          A quota throttles {plural(throttled, "member")} of this group.{" "}
           <a href="#/access/quotas">See the quotas</a>
         </Note>
       )}

@@ -111,7 +111,7 @@ export function DeleteOffsets({ group, onClose }: { group: GroupView; onClose: (
       onClose={onClose}
     >
       <p>
-        The group forgets where it was in a topic that none of its members reads. It keeps its other offsets.
+        Deletes the committed offsets of a topic that no member consumes. The group keeps its other offsets.
       </p>
       <div class="row">{fields}</div>
     </ChangeDialog>

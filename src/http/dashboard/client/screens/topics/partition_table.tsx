@@ -54,7 +54,7 @@ const sizeOf = ({ sizeBytes }: PartitionView) => bytes(sizeBytes);
 const tieredColumns: readonly Column<PartitionView>[] = [
   { head: "On disk", class: "number", cell: sizeOf },
   { head: "In remote storage", class: "number", cell: ({ remote }) => bytes(remote?.sizeBytes) },
-  { head: "Not copied yet", class: "number", cell: ({ remote }) => bytes(remote?.copyLagBytes) },
+  { head: "Upload pending", class: "number", cell: ({ remote }) => bytes(remote?.copyLagBytes) },
 ];
 
 export function PartitionTable({ topic: { name, partitions } }: { topic: TopicView }) {

@@ -32,9 +32,9 @@ function Partitions({ topic }: { topic: TopicView }) {
   const readers = groupViews.value.filter(({ topics }) => topics.includes(topic.name));
   return (
     <div class="stack">
-      <Panel title="Records a second" aside={<SpanChoice />}>
+      <Panel title="Records per second" aside={<SpanChoice />}>
         <Chart
-          title={`Records a second of ${topic.name}`}
+          title={`Records per second of ${topic.name}`}
           format={(value) => rate(value)}
           height={130}
           lines={[
@@ -160,7 +160,7 @@ export function Topic() {
           <Figures
             items={[
               { label: "Records, at most", value: compact(topic.records) },
-              { label: "Size, one copy", value: bytes(topic.sizeBytes) },
+              { label: "Size per replica", value: bytes(topic.sizeBytes) },
               { label: "Partitions", value: topic.partitions.length },
               { label: "Replicas", value: topic.replication },
               { label: "In", value: rate(latestRate(`in:${name}`)) },
