@@ -29,6 +29,7 @@ export const metricAreas: readonly (readonly [string, readonly Metric[]])[] = [
   ["Groups", [groupsByState!, ...groupMetrics, ...catalog.groupPartitionMetrics, ...groupCounts]],
   ["Share groups", shareMetrics],
   ["Transactions", transactionMetrics],
+  ["Mirrors", mirrorMetrics],
   ["Stream applications", programMetrics],
   ["Metadata quorum", catalog.quorumMetrics],
   ["Gossip between nodes", catalog.gossipMetrics],
