@@ -73,8 +73,8 @@ async function overviewMoves({ page, bytes }: WatchedPage, url: string): Promise
   assert(sent > 10_000 && sent < 150_000, `the page took ${sent} bytes`);
 }
 
-/** 17 of the sample traffic, 3 of revenue, 14 of the topics that its program makes, and 1 of _schemas. */
-const PARTITIONS = 35;
+/** 18 of the sample traffic, 1 of dead letters, 3 of revenue, 14 of the stream application, and 1 of _schemas. */
+const PARTITIONS = 37;
 
 async function brokersShowWhoLeads({ page }: WatchedPage): Promise<void> {
   await go(page, "#/brokers");

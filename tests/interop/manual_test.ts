@@ -257,7 +257,7 @@ const ignore = !hasNamespaces();
 
 for (const name of ["README", ...manualPages.map(({ name }) => name)]) {
   const page = Deno.readTextFileSync(name === "README" ? `${root}README.md` : `${root}src/manual/${name}.md`);
-  // The generated references have independent examples, which pages_test.ts parses.
+  // The generated references have only independent examples, which unit tests parse.
   if (name === "configs" || name === "cli" || commandsIn(page).length === 0) continue;
   Deno.test(`the commands of ${name} run`, { ignore }, async () => {
     const given = SCENES[name] ?? { setup: `${BROKER}; ${ORDERS}` };

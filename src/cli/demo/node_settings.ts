@@ -46,6 +46,7 @@ function clusterConfigs(brokers: number): Record<string, string> {
     "num.partitions": "3",
     "offsets.topic.replication.factor": replicas,
     "offsets.topic.num.partitions": "6",
+    "share.coordinator.state.topic.num.partitions": "1",
     "broker.cores": "1",
     "log.retention.bytes": String(64 * 1024 * 1024),
     "log.segment.bytes": String(16 * 1024 * 1024),

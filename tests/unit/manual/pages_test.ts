@@ -56,6 +56,8 @@ Deno.test("links lead to pages, headings and files that there are", () => {
 Deno.test("commands are ones that their parsers take", async () => {
   let count = 0;
   for (const [name, blocks] of [...pages, ...others]) {
+    // main_test.ts parses the examples from which this page is generated.
+    if (name === "cli") continue;
     const texts = blocksIn(blocks).flatMap((block) => {
       if (block.kind === "code") return [block.text];
       const spans = block.kind === "table" ? spansIn(block) : [];
