@@ -163,10 +163,10 @@ export function Topics() {
   return (
     <>
       <PageHead title="Topics" lead={`${withInternal("topic", all)}.`}>
-        <a class="button" href={hrefOf(["mirrors"])}>Mirrors</a>
         <button type="button" class="button changes main-action" onClick={() => creating.value = true}>
           Create a topic
         </button>
+        <a class="button" href={hrefOf(["mirrors"])}>Mirrors</a>
       </PageHead>
       {creating.value && <CreateTopic onClose={() => creating.value = false} />}
       <div class="stack">
