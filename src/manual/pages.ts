@@ -251,8 +251,8 @@ const reference: readonly ManualPage[] = [
 export const manualSections: readonly { readonly title: string; readonly pages: readonly ManualPage[] }[] = [
   { title: "Start", pages: start },
   { title: "Concepts", pages: concepts },
-  { title: "Tasks for developers", pages: building },
-  { title: "Tasks for operators", pages: operating },
+  { title: "Develop", pages: building },
+  { title: "Operate", pages: operating },
   { title: "Reference", pages: reference },
 ];
 

@@ -51,6 +51,10 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
     env: ONE_BROKER,
     setup: `mkdir node_modules; ln -s ${root} node_modules/sluice`,
     before: [[
+      // The service has left no lag.
+      /--data-dir node-2/,
+      `test "$(sluice group list | awk '$1 == "shipping" { print $NF }')" = 0`,
+    ], [
       /^kill -9/,
       `eventually sh -c 'test "$(sluice cluster quorum -o json | grep -c "isVoter.*true")" = 3'`,
     ]],
