@@ -58,11 +58,12 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
       /^kill -9/,
       `eventually sh -c 'test "$(sluice cluster quorum -o json | grep -c "isVoter.*true")" = 3'`,
     ]],
-    // A reader sees the node's ready line before typing the next command.
-    replace: [[/^echo \$! >(node-\d)\.pid/g, "$&; eventually grep -q serves $1.log"], [
-      /^rm -r/g,
-      "stop; wait; $&",
-    ]],
+    // A reader repeats `cluster status` until the nodes have joined, and stops node 1 with Ctrl-C.
+    replace: [
+      [/^echo \$! >(node-\d)\.pid/g, "$&; eventually grep -q serves $1.log"],
+      [/^sluice cluster status/g, "eventually $&"],
+      [/^rm -r/g, "stop; wait; $&"],
+    ],
     skip: [[/^np[mx] /, "install/tarball_test.ts packs and installs the package"]],
   },
   clients: clientsScene,
