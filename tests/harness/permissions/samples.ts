@@ -12,6 +12,8 @@ import type { Grant, SecuredNodes } from "./secured_nodes.ts";
 
 export interface Sample {
   readonly query?: string;
+  /** Queries with which the route sends other Kafka requests, or none. They need the same permissions. */
+  readonly otherQueries?: readonly string[];
   readonly body?: object;
   /** Values for the parameters of the path. The default is the name of the sample's own topic and group. */
   readonly params?: Readonly<Record<string, string>>;
@@ -105,12 +107,14 @@ export const SAMPLES: Readonly<Record<string, Prepare>> = {
   }),
   "POST /topics/{topic}/trim": () => ({ body: { before: "latest" } }),
   "PATCH /topics/{topic}/configs": configs("retention.ms", -1),
-  "POST /topics/{topic}/produce": () => ({ body: { value: 1 }, lines: 0 }),
+  "POST /topics/{topic}/produce": () => ({ body: { value: 1 }, otherQueries: ["acks=0"], lines: 0 }),
   "POST /transactions": (name) => ({
     body: { topics: { [name]: [{ value: 1 }] } },
     needs: [[TopicRight.WRITE, name], [ClusterRight.ALTER]],
     lines: 0,
   }),
+  "GET /topics/{topic}/partitions/{partition}/consume": () => ({ otherQueries: ["offset=latest"] }),
+  "GET /topics/{topic}/records": () => ({ otherQueries: ["from=latest"] }),
   "GET /topics/{topic}/stream": () => ({ query: "from=earliest&limit=1" }),
 
   "POST /consumer-groups/{group}/reset": (name) => ({

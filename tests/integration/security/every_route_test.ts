@@ -64,7 +64,8 @@ async function checkEndpoint(
   const sample = await SAMPLES[`${method} ${pattern}`]?.(name, nodes) ?? {};
   const params: Record<string, string> = { broker: "1", partition: "0", ...sample.params };
   const path = filled(pattern, (param) => params[param] ?? name);
-  const request = () => send(nodes, method, sample.query ? `${path}?${sample.query}` : path, sample.body);
+  const request = (query = sample.query) =>
+    send(nodes, method, query ? `${path}?${query}` : path, sample.body);
   const declared = needsOf(method, path).map(({ right, name }): Grant =>
     name === null ? [right] : [right, name]
   );
@@ -73,9 +74,11 @@ async function checkEndpoint(
 
   for (const missing of needs.filter(([right]) => !sample.filtersBy?.includes(right))) {
     await nodes.setAcls(needs, [missing]);
-    const { status, text, lines } = await request();
-    const what = `without ${grantText(missing)}: ${status}, ${lines} lines, ${text}`;
-    assert(status === 403 && (lines === 0 || sample.stopsPartway), what);
+    for (const query of [sample.query, ...sample.otherQueries ?? []]) {
+      const { status, text, lines } = await request(query);
+      const what = `without ${grantText(missing)} (query: ${query}): ${status}, ${lines} lines, ${text}`;
+      assert(status === 403 && (lines === 0 || sample.stopsPartway), what);
+    }
   }
 
   // As in Kafka, DESCRIBE on the cluster allows listing all groups.
