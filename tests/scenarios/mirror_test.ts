@@ -160,7 +160,7 @@ mirrorTest(
   { targetNodes: 3 },
 );
 
-mirrorTest("offsets follow a reset at the source, and never undo local progress", async (lab) => {
+mirrorTest("offsets follow a reset at the source, unless the group has had local members", async (lab) => {
   const untilCommitted = (offset: number) =>
     lab.eventually(async () => assert.deepEqual(await lab.target.committed("billing"), [offset]));
   await lab.source.commit("billing", "orders", 100);
@@ -173,6 +173,10 @@ mirrorTest("offsets follow a reset at the source, and never undo local progress"
   ]);
   await untilCommitted(0);
   await lab.target.commit("billing", "orders", 1);
+  await untilCommitted(0);
+  await lab.target.joinAndLeave("billing");
+  await lab.target.commit("billing", "orders", 1);
+  await lab.restart(lab.target.cluster.nodes[0]!, "process");
   await untilProblem(lab, /"billing" on topic "orders": its offsets in this cluster are ahead/);
   await untilCommitted(1);
 });

@@ -35,8 +35,6 @@ interface Pass {
 export class OffsetSync {
   readonly #mirror: MirrorContext;
   readonly #local: Cluster;
-  /** The offsets that were copied last, by group and partition. Any other local offset is a local commit. */
-  readonly #copied = new Map<string, Map<string, number>>();
 
   constructor(mirror: MirrorContext, local: Cluster) {
     this.#mirror = mirror;
@@ -50,8 +48,6 @@ export class OffsetSync {
     const { source } = await this.#mirror.refreshedSource("metadata", topics);
     const groups = (await listGroups(source))
       .filter(({ groupId }) => patterns.some((pattern) => matchesWildcard(pattern, groupId)));
-    const listed = new Set(groups.map(({ groupId }) => groupId));
-    for (const groupId of this.#copied.keys()) if (!listed.has(groupId)) this.#copied.delete(groupId);
     const notices = new Map<string, MirrorNotice>();
     const notify: Pass["notify"] = (notice) =>
       notices.set(JSON.stringify(notice), { kind: "group", ...notice });
@@ -96,14 +92,8 @@ export class OffsetSync {
     if (offsets.length === 0) return;
     const admin = new GroupAdmin(this.#local, name);
     const local = new Map((await committedOrNone(admin, protocolType)).map((one) => [keyOf(one), one]));
-    const copied = this.#copied.get(name) ?? new Map<string, number>();
-    this.#copied.set(name, copied);
-    // After a restart, `copied` is empty. A group without a protocol type has never had a member in this cluster.
-    const described = lazily(() => admin.describe());
-    const isLocalProgress = async (current: CommittedOffset) =>
-      copied.has(keyOf(current))
-        ? current.offset !== copied.get(keyOf(current))
-        : (await described()).protocolType !== "";
+    // Commits alone give a consumer group no protocol type; its first member does.
+    const hasHadMembers = lazily(async () => (await admin.describe()).protocolType !== "");
     const mirroring = this.#mirror.mirroringTopics();
     const commits = [];
     for (const committed of offsets) {
@@ -120,8 +110,8 @@ export class OffsetSync {
         pass.notify({ name, topic, reason, blocksPromotion: false });
       }
       const current = local.get(key);
-      if (current?.offset === offset && current.metadata === metadata) copied.set(key, offset);
-      else if (current !== undefined && current.offset > offset && await isLocalProgress(current)) {
+      if (current?.offset === offset && current.metadata === metadata) continue;
+      if (current !== undefined && current.offset > offset && await hasHadMembers()) {
         const reason = "its offsets in this cluster are ahead of the source's, and are kept";
         pass.notify({ name, topic, reason, blocksPromotion: false });
       } else if (mirroring.has(topic)) commits.push({ topic, partition, offset, metadata });
@@ -134,7 +124,6 @@ export class OffsetSync {
       return;
     }
     for (const result of results) mustSucceed("cannot commit its offsets in this cluster", result);
-    for (const commit of commits) copied.set(keyOf(commit), commit.offset);
   }
 }
 

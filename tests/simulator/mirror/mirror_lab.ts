@@ -8,6 +8,9 @@ import { createMissingTopics } from "../../../src/client/admin/topics.ts";
 import { Cluster } from "../../../src/client/cluster.ts";
 import { fetchOnce } from "../../../src/client/consumer/fetch_once.ts";
 import { startingPoints } from "../../../src/client/consumer/positions.ts";
+import { CoordinatorClient } from "../../../src/client/group/coordinator_client.ts";
+import { joinGroup } from "../../../src/protocol/messages/11_join_group.ts";
+import { leaveGroup } from "../../../src/protocol/messages/13_leave_group.ts";
 import { GroupAdmin } from "../../../src/client/group/group_admin.ts";
 import type { TopicPartition } from "../../../src/client/leaders.ts";
 import type { Isolation } from "../../../src/client/offsets.ts";
@@ -144,6 +147,24 @@ export class Side {
   async commit(group: string, topic: string, offset: number): Promise<void> {
     const [result] = await new GroupAdmin(this.client, group).commit([{ topic, partition: 0, offset }]);
     assert.equal(result!.errorCode, 0);
+  }
+
+  /** Gives a group a member, which leaves at once. */
+  async joinAndLeave(groupId: string): Promise<void> {
+    const coordinator = new CoordinatorClient(this.client, groupId, { shared: true });
+    const protocols = [{ name: "range", metadata: new Uint8Array(10) }];
+    const request = {
+      groupId,
+      memberId: "",
+      sessionTimeoutMs: 10_000,
+      rebalanceTimeoutMs: 10_000,
+      protocolType: "consumer",
+      protocols,
+    };
+    // From version 4 on, a new member must send a second request.
+    const { memberId, errorCode } = await coordinator.ask(joinGroup, request, { version: 3 });
+    assert.equal(errorCode, 0);
+    await coordinator.ask(leaveGroup, { groupId, members: [{ memberId }] });
   }
 
   async committed(group: string): Promise<number[]> {
