@@ -13,7 +13,7 @@ import { registryRoutes } from "../../../src/http/registry/routes/routes.ts";
 import { MEMORY_HOST } from "../../../src/platform/network/compose_networks.ts";
 import { impersonate } from "../../../src/protocol/own/impersonate.ts";
 import { AclOperation, nameOf, ResourceType } from "../../../src/security/acl/names.ts";
-import { ClusterRight, rightTo, TopicRight } from "../../../src/security/acl/rights.ts";
+import { ClusterRight, GroupRight, rightTo, TopicRight } from "../../../src/security/acl/rights.ts";
 import { asUser, clientOf } from "../../harness/client.ts";
 import { SAMPLES } from "../../harness/permissions/samples.ts";
 import {
@@ -142,7 +142,7 @@ Deno.test("each route of the schema registry needs a permission on the subject's
     );
     const what = `${method} ${path}: ${status} ${text}`;
     assert.equal(lines, 0, what);
-    if (isChange || path.includes("{subject}")) assert.equal(status, 403, what);
+    if (isChange || /\{subject\}|^\/(config|mode)$/.test(path)) assert.equal(status, 403, what);
     else assert.doesNotMatch(text, new RegExp(`${SECRET}|string`), what);
   }
   await nodes.setAcls([[TopicRight.WRITE]]);
@@ -204,5 +204,18 @@ Deno.test("a failing health check names a topic only to a user who may describe 
     const response = await new Rest(nodes.httpAddress, login).request("GET", "/health");
     const isNamed = (await response.text()).includes(SECRET);
     assert.deepEqual([response.status, isNamed], [503, login === "admin:admin"], login);
+  }
+});
+
+Deno.test("the metrics of a coordinator name a group only to a user who may describe it", async () => {
+  await using nodes = await startSecuredNodes();
+  const user = new Rest(nodes.httpAddress, `${USER}:${USER}`);
+  await nodes.admin.done("POST", `/consumer-groups/payroll/topics/${SECRET}/partitions/0/commit`, {
+    offset: 0,
+  });
+  for (const isDenied of [false, true]) {
+    await nodes.setAcls(EVERYTHING, isDenied ? [[GroupRight.DESCRIBE, "payroll"]] : []);
+    const response = await user.request("GET", "/metrics");
+    assert.deepEqual([response.status, (await response.text()).includes("payroll")], [200, !isDenied]);
   }
 });

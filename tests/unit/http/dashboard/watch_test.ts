@@ -100,3 +100,10 @@ Deno.test("a user with few rights gets the history of their topics and groups on
   assert.deepEqual(names.filter(seriesFilter(seesB, names)), ["in:b", "end:b/0", "out:b>b"]);
   assert.deepEqual(names.filter(seriesFilter(anybody, names)), names);
 });
+
+Deno.test("a user who may describe all topics but not the cluster gets no cluster data", () => {
+  const sender: Sender = { ...anybody, has: (right) => right !== ClusterRight.DESCRIBE };
+  assert.equal(seenBy(sender, pulse).isQuorumHidden, true);
+  const names = ["bytesIn", "in:a"];
+  assert.deepEqual(names.filter(seriesFilter(sender, names)), ["in:a"]);
+});
