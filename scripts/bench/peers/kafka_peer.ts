@@ -16,7 +16,7 @@ import {
 import { runClient } from "./process.ts";
 
 /** KAFKA_HEAP_OPTS and KAFKA_JVM_PERFORMANCE_OPTS of kafka-server-start and kafka-run-class. */
-const JVM = [
+export const KAFKA_JVM = [
   ...["-Xmx1G", "-Xms1G", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20"],
   ...["-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent"],
   "-Djava.awt.headless=true",
@@ -78,7 +78,14 @@ async function writeProperties(node: Node): Promise<string> {
 }
 
 function start(tools: JavaTools, node: Node): PeerProcess {
-  return spawnPeer(["java", ...JVM, "-cp", tools.classPath, "kafka.Kafka", `${node.directory}.properties`], {
+  return spawnPeer([
+    "java",
+    ...KAFKA_JVM,
+    "-cp",
+    tools.classPath,
+    "kafka.Kafka",
+    `${node.directory}.properties`,
+  ], {
     port: node.port,
     logFile: `${node.directory}.log`,
   });
