@@ -32,10 +32,11 @@ function done<T extends Item>(items: readonly T[], nameOf: (item: T, index: numb
 /** Lists the partitions that succeeded, each as `topic-partition`. APIs have different names for the same fields. */
 function donePartitions(topics: readonly Any[] | undefined, metadata: AuditMetadata): string[] {
   return (topics ?? []).flatMap((topic) => {
-    const name = topic.name || topic.topicName || topic.topic || metadata.topicName(topic.topicId);
+    // A refused topic may have neither a name nor an id.
+    const name = () => topic.name || topic.topicName || topic.topic || metadata.topicName(topic.topicId);
     return done<Any>(
       topic.partitions ?? topic.partitionResult,
-      (one) => `${name}-${one.partitionIndex ?? one.partitionId}`,
+      (one) => `${name()}-${one.partitionIndex ?? one.partitionId}`,
     );
   });
 }
