@@ -125,7 +125,7 @@ Deno.test("a trimmed changelog is refused until its loss is accepted", async () 
   await app.counts([1, 1, 2]);
 });
 
-Deno.test("records with a null key are counted in warnings: the first, the tenth and the last", async () => {
+Deno.test("records with a null key are counted in warnings: the first at once, and the total at the end", async () => {
   using cluster = clientOf([shared.address]);
   const id = freshTopic("keyless");
   await createStreamTopics(cluster, { [`${id}-in`]: 1, [`${id}-out`]: 1 });
@@ -141,5 +141,5 @@ Deno.test("records with a null key are counted in warnings: the first, the tenth
       assert.deepEqual(await committedRecords(cluster, `${id}-out`), [["a", "1"]])
     );
   }
-  assert.deepEqual(counts, [1, 10, 12]);
+  assert.deepEqual(counts, [1, 12]);
 });
