@@ -712,9 +712,9 @@ Deno.test("metrics: every one of the catalog has a cause above, or a reason for 
       .concat(onTinyDisk, onFailedDisk, onNewLeader, onBecomingLeader)
       .map(([name]) => name.replace(/_(count|sum|bucket)$/, "")),
   );
-  // There is no remote storage here: see its tests.
+  // Remote storage and mirrors have their own tests.
   const names = allMetrics.map(({ name }) => name).filter((name) =>
-    !name.startsWith("sluice_partition_remote_")
+    !/^sluice_(partition_remote|mirror)_/.test(name)
   );
   const missing = names.filter((name) => !moved.has(name) && !(name in unmoved));
   assert.deepEqual(missing, []);

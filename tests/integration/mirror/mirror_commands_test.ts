@@ -150,3 +150,32 @@ Deno.test("a broker reads a file for a mirror if its config allows that", async 
   const response = await new Rest(target.node.httpAddress!).request("POST", "/mirrors", { body });
   assert.match(await response.text(), /the file is not a PEM file/);
 });
+
+Deno.test("the metrics of a mirror show missed records, lag and an unreachable source", async () => {
+  await using target = await startNode(CONFIGS);
+  const { done } = commandsFor(target);
+  const rest = new Rest(target.node.httpAddress!);
+  const untilPositive = (...names: string[]) =>
+    eventually(async () => {
+      const page = await (await rest.request("GET", "/metrics")).text();
+      for (const name of names) {
+        const value = new RegExp(`^sluice_mirror_${name}\\S+ (\\S+)`, "m").exec(page)?.[1];
+        assert(Number(value) > 0, `${name} is ${value}`);
+      }
+    }, 120_000);
+  {
+    await using source = await startNode(CONFIGS);
+    const atSource = commandsFor(source).done;
+    await atSource("produce orders", "a\n");
+    await done(`mirror create m --source ${bootstrapOf(source.address)} --rate 1KiB`);
+    await untilPositive("copied_bytes_total");
+    await done("mirror pause m");
+    await atSource("produce orders", "b\n");
+    await new Rest(source.node.httpAddress!).done("POST", "/topics/orders/trim", { before: "latest" });
+    await done("mirror resume m");
+    await untilPositive("missed_records");
+    for (let batch = 0; batch < 4; batch++) await atSource("produce orders", `${"x".repeat(900_000)}\n`);
+    await untilPositive("lag_records", "lag_seconds");
+  }
+  await untilPositive("stalled_partitions", "failed_tasks");
+});
