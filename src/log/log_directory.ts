@@ -1,5 +1,5 @@
 /**
- * One data directory: its lock, its checkpoint files and its clean-shutdown marker. The logs in it belong to the log
+ * One data directory: its checkpoint files and its clean-shutdown marker. The logs in it belong to the log
  * manager.
  */
 
@@ -98,7 +98,7 @@ export class LogDirectory {
    */
   isHighWatermarkStale = false;
   /**
-   * Who had kept the directory's notes before this start. Kafka and early releases drop the checksums from the checkpoint
+   * Which program last wrote the checkpoints. Kafka and early releases drop the checksums from the checkpoint
    * files. That of the log start offsets has one only in a directory that was {@link adopt}ed, and must be read first.
    */
   lastWriter: LastWriter = "unknown";
