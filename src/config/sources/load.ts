@@ -49,7 +49,7 @@ export interface LoadedConfig {
 
 /** Environment variables that begin with SLUICE_ but are not broker configs. */
 const otherVariables =
-  /^SLUICE_(BOOTSTRAP|(CLIENT_)?CONFIG|CONTEXT|DEBUG|IMAGE|(NEW_)?PASSWORD|REGISTRY|STATE_DIR)$/;
+  /^SLUICE_(BOOTSTRAP|(CLIENT_)?CONFIG|CONTEXT|DEBUG|IMAGE|(NEW_|SOURCE_)?PASSWORD|REGISTRY|STATE_DIR)$/;
 /** Variables that `sluice work` sets for the command of a job. */
 const jobVariables =
   /^SLUICE_(TOPIC|PARTITION|OFFSET|TIMESTAMP|KEY(_BASE64)?|TOMBSTONE|HEADER_.+|DELIVERY_COUNT|JOB_ID)$/;
