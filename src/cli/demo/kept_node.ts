@@ -59,7 +59,8 @@ export class KeptNode {
     const { process, platform } = this.#parts;
     const environment = {
       [SETTINGS_VARIABLE]: JSON.stringify(this.#plan.settings),
-      SLUICE_STATE_DIR: this.#plan.stateDirectory,
+      // A stream application briefly outlives its killed node, and could write files after the demo has deleted them.
+      SLUICE_STATE_DIR: ":memory:",
     };
     const child = this.#child = process.startAgain(["demo"], environment);
     this.#log = [];

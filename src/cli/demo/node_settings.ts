@@ -26,8 +26,6 @@ export interface PlannedNode {
   readonly settings: DemoNodeSettings;
   readonly client: Address;
   readonly http: Address;
-  /** Where the stream application keeps its stores, instead of the home directory. */
-  readonly stateDirectory: string;
 }
 
 /**
@@ -107,6 +105,6 @@ export function planNodes(
       "http.listen": `${HOST}:${http.port}`,
     };
     const settings = { id, configs, peerPorts: [peerPort, controllerPort] };
-    return { settings, client, http, stateDirectory: `${directory}/state-${id}` };
+    return { settings, client, http };
   });
 }
