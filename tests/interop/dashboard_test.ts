@@ -222,6 +222,8 @@ async function groupsShowLagAndMove({ page, complaints }: WatchedPage, url: stri
   await dialog(page).getByLabel("Type nobody to confirm").fill("nobody");
   await dialog(page).getByRole("button", { name: "Delete permanently" }).click();
   await page.getByRole("heading", { name: "Groups", level: 1 }).waitFor();
+  // The group's page may refresh itself between the deletion and its response.
+  complaints.splice(0, complaints.length, ...complaints.filter((one) => !one.includes("404")));
 }
 
 /** The new plan of a stale shift starts at the group's new offset, and does not keep the old target. */
