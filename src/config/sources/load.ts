@@ -122,11 +122,13 @@ class Layers {
   }
 
   /**
-   * Adds the configs from the AWS environment variables if remote storage is on S3. Configs that are already set are
-   * kept.
+   * Adds the configs from the AWS environment variables if remote storage is on S3, or if mirrors may use them.
+   * Configs that are already set are kept.
    */
   addAwsVariables(environment: NonNullable<ConfigSources["environment"]>): void {
-    if (this.settings.get("remote.storage.url")?.text.startsWith("s3:") !== true) return;
+    const usesAws = this.settings.get("remote.storage.url")?.text.startsWith("s3:") ||
+      this.settings.get("mirror.credential.sources")?.text.includes("aws");
+    if (!usesAws) return;
     const isKeySet = this.settings.has("remote.storage.access.key.id");
     const isOfKey = (name: string) => /\.(secret\.access\.key|session\.token)$/.test(name);
     const unset = awsSettings(environment)

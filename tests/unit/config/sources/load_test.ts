@@ -330,3 +330,16 @@ Deno.test("the variables that the manual names, and those of Kafka's scripts, ar
   });
   assert.deepEqual(warnings, []);
 });
+
+Deno.test("a broker without remote storage reads the AWS variables only if mirrors may use them", async () => {
+  for (const [sources, region] of [["files", null], ["files,aws", "eu-west-1"]] as const) {
+    const { config, warnings } = await loadConfig({
+      environment: {
+        SLUICE_MIRROR_CREDENTIAL_SOURCES: sources,
+        AWS_REGION: "eu-west-1",
+        AWS_EC2_METADATA_DISABLED: "true",
+      },
+    });
+    assert.deepEqual([config.get("remote.storage.region"), warnings], [region, []]);
+  }
+});
