@@ -3,6 +3,7 @@
  * unread are limited, so that a slow reader slows its writer.
  */
 
+import { concatenate } from "../../../src/core/bytes/bytes.ts";
 import { extendCrc32c } from "../../../src/records/checksums/crc32c.ts";
 import { Deque } from "../../../src/core/collections/deque.ts";
 import type { ScheduledEvent, Scheduler } from "../scheduler.ts";
@@ -13,6 +14,8 @@ import { GIVE_UP_US, type Link } from "./link.ts";
 interface Segment {
   readonly bytes: Uint8Array | null;
   readonly arrivesUs: number;
+  /** Whether this is the first piece of a write, which the reader must get without the rest. */
+  readonly isSplit: boolean;
 }
 
 /** A write that does not fit: the rest is sent when there is room. */
@@ -89,19 +92,19 @@ export class Flow {
     const end = Math.min(bytes.length, from + WINDOW_BYTES - this.#heldBytes);
     if (end <= from) return from;
     const split = from + this.#link.splitAt(end - from);
-    if (split > from) this.#depart(copyOf(bytes, from, split));
+    if (split > from) this.#depart(copyOf(bytes, from, split), true);
     this.#depart(copyOf(bytes, split, end));
     return end;
   }
 
-  #depart(bytes: Uint8Array | null): void {
+  #depart(bytes: Uint8Array | null, isSplit = false): void {
     this.#heldBytes += bytes?.length ?? 0;
     const arrivesUs = Math.max(
       this.#scheduler.nowUs + this.#link.latencyUs(bytes?.length ?? 0),
       this.#lastArrivalUs,
     );
     this.#lastArrivalUs = arrivesUs;
-    this.#underWay.pushLast({ bytes, arrivesUs });
+    this.#underWay.pushLast({ bytes, arrivesUs, isSplit });
     if (this.#arrival === null) this.#expect();
   }
 
@@ -118,12 +121,11 @@ export class Flow {
     this.#arrival = null;
     if (this.#scheduler.nowUs < this.#stalledUntilUs) return this.#await(this.#stalledUntilUs);
     if (this.#link.cut || !this.#ends.reachable()) return this.#sendAgain();
-    const segment = this.#underWay.takeFirst()!;
+    const bytes = this.#takeDue();
     if (!this.#ends.accepts()) {
       this.#underWay.clear();
       return this.#ends.onRefused();
     }
-    const { bytes } = segment;
     const cut = this.#cut;
     if (cut !== null && bytes !== null) {
       this.#cut = null;
@@ -144,6 +146,20 @@ export class Flow {
     }
     this.#expect();
     this.#wake();
+  }
+
+  /** Joins the writes that are due together, as TCP does. One read can therefore return several requests. */
+  #takeDue(): Uint8Array | null {
+    let last = this.#underWay.takeFirst()!;
+    if (last.bytes === null) return null;
+    const parts = [last.bytes];
+    while (!last.isSplit) {
+      const next = this.#underWay.first();
+      if (next === undefined || next.bytes === null || next.arrivesUs > this.#scheduler.nowUs) break;
+      parts.push(next.bytes);
+      last = this.#underWay.takeFirst()!;
+    }
+    return parts.length === 1 ? parts[0]! : concatenate(parts);
   }
 
   #sendAgain(): void {
