@@ -20,7 +20,7 @@ const mutations: readonly Mutation[] = [
   },
   {
     name: "a follower acknowledges forwarded records before their flush",
-    in: "ForwardLink.#onResponse",
+    in: "ForwardLink.#append",
     find: "partition.needsFlush",
     replace: "false",
     and: [{

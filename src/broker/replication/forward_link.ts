@@ -13,10 +13,12 @@ import type { Logger } from "../../core/logger.ts";
 import { type Address, NetworkError } from "../../platform/network/network.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { forward } from "../../protocol/own/forward.ts";
-import type { Decoded, Encodable } from "../../protocol/schema.ts";
+import type { Encodable } from "../../protocol/schema.ts";
 import { BatchCursor } from "../../records/batch.ts";
+import { joinBatches } from "../../records/join_batches.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { FollowedPartition } from "./followed_partition.ts";
+import { type ForwardedRun, forwardedRuns, type ForwardResponse } from "./forwarded_runs.ts";
 
 export interface ForwardLinkParts {
   readonly leaderId: NodeId;
@@ -150,7 +152,7 @@ export class ForwardLink {
     this.#connection = connection;
     this.#brokerEpoch = this.#parts.self().epoch;
     this.#silentMs = 0;
-    connection.listen(forward, (response) => this.#onResponse(response), (reason) => {
+    connection.listen(forward, (responses) => this.#onResponses(responses), (reason) => {
       if (this.#connection === connection) this.#onLost(reason);
     });
     this.#pingLater();
@@ -169,25 +171,34 @@ export class ForwardLink {
     this.disconnect();
   }
 
-  #onResponse({ flows, ended }: Decoded<typeof forward.response>): void {
+  #onResponses(responses: readonly ForwardResponse[]): void {
     this.#silentMs = 0;
     this.#isFailing = false;
-    for (const news of flows) {
-      const flow = this.#find(news.id);
-      if (flow === undefined) continue;
-      const { followed, followed: { partition, partition: { log } } } = flow;
-      const { logStartOffset } = log;
-      const isAppendable = log.logEndOffset === flow.endOffset && this.#isPlain(partition) &&
-        this.#leavesNoGap(flow, news.records);
-      const taken = isAppendable ? followed.take(news) : "retry";
-      if (taken === "retry" || taken === "failed") this.#giveBack(flow);
-      else if (log.logEndOffset > flow.endOffset || log.logStartOffset > logStartOffset) {
-        flow.endOffset = log.logEndOffset;
-        if (partition.needsFlush) void this.#flush(flow);
-        else this.tell(followed);
-      }
+    for (const run of forwardedRuns(responses, this.#freeBytes)) this.#append(run);
+    for (const { ended } of responses) for (const id of ended) this.#giveBack(this.#find(id));
+  }
+
+  readonly #freeBytes = (id: number): number => {
+    const log = this.#flows.get(id)?.followed.partition.log;
+    if (log === undefined || log.isBusy) return 0;
+    return Math.min(log.config.segmentBytes, log.segmentBytesLimit) - log.active.sizeBytes;
+  };
+
+  #append({ id, parts, highWatermark, logStartOffset }: ForwardedRun): void {
+    const flow = this.#find(id);
+    if (flow === undefined) return;
+    const { followed, followed: { partition, partition: { log } } } = flow;
+    const startBefore = log.logStartOffset;
+    const records = parts.length === 0 ? null : joinBatches(parts);
+    const isAppendable = log.logEndOffset === flow.endOffset && this.#isPlain(partition) &&
+      this.#leavesNoGap(flow, records);
+    const taken = isAppendable ? followed.take({ records, highWatermark, logStartOffset }) : "retry";
+    if (taken === "retry" || taken === "failed") this.#giveBack(flow);
+    else if (log.logEndOffset > flow.endOffset || log.logStartOffset > startBefore) {
+      flow.endOffset = log.logEndOffset;
+      if (partition.needsFlush) void this.#flush(flow);
+      else this.tell(followed);
     }
-    for (const id of ended) this.#giveBack(this.#find(id));
   }
 
   /** Returns undefined for a flow that this side has ended meanwhile. */

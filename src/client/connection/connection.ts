@@ -105,6 +105,8 @@ interface Pending {
 interface Listener {
   readonly buffer: ResponseBuffer;
   onPushed(reader: ByteReader): void;
+  /** Hands over the responses that were pushed since the last call. */
+  deliver(): void;
   onClosed(reason: unknown): void;
 }
 
@@ -236,16 +238,26 @@ export class ClientConnection {
     this.send(api, request, { version: 0, noResponse: true }).catch((error) => this.close(error));
   }
 
-  /** Receives the responses of version 0 that the other side pushes. Their bytes are valid only during the call. */
+  /**
+   * Receives the responses of version 0 that the other side pushes. Responses that arrive together are passed in one
+   * call, and their bytes are valid only during that call.
+   */
   listen<A extends Api>(
     api: A,
-    onPushed: (response: Decoded<A["response"]>) => void,
+    onPushed: (responses: readonly Decoded<A["response"]>[]) => void,
     onClosed: (reason: unknown) => void,
   ): void {
     const codec = codecOf(api.response, 0);
+    let received: Decoded<A["response"]>[] = [];
     this.#listener = {
       buffer: new ResponseBuffer(),
-      onPushed: (reader) => onPushed(codec.decode(reader) as Decoded<A["response"]>),
+      onPushed: (reader) => void received.push(codec.decode(reader) as Decoded<A["response"]>),
+      deliver: () => {
+        const responses = received;
+        if (responses.length === 0) return;
+        received = [];
+        onPushed(responses);
+      },
       onClosed,
     };
     if (this.closed) onClosed(this.#closed);
@@ -466,6 +478,8 @@ export class ClientConnection {
       allocate: (length) =>
         (this.#pending[0] ?? this.#listener?.buffer)?.allocate?.(length) ?? new Uint8Array(length),
       onFrame: (frame) => this.#onResponse(new ByteReader(frame)),
+      borrowsFrame: () => this.#listener !== null && this.#pending.length === 0,
+      afterFrames: () => this.#listener?.deliver(),
     }).catch((error) => this.close(error));
   }
 

@@ -1,4 +1,4 @@
-/** Splits the stream of a connection into response frames. Each byte is copied once, into the buffer of its frame. */
+/** Splits the stream of a connection into response frames. Each byte is copied at most once, into the buffer of its frame. */
 
 import { DecodeError } from "../../core/errors.ts";
 import { type Connection, NetworkError } from "../../platform/network/network.ts";
@@ -24,7 +24,11 @@ export interface FrameReceiver {
   /** Returns a buffer of exactly `length` bytes for the next frame. */
   allocate(length: number): Uint8Array<ArrayBuffer>;
   /** Called with the content of each frame. If it throws, reading ends with that error. */
-  onFrame(frame: Uint8Array<ArrayBuffer>): void;
+  onFrame(frame: Uint8Array): void;
+  /** Whether the next frame is needed only until {@link afterFrames}. If it has arrived whole, it is then not copied. */
+  borrowsFrame?(): boolean;
+  /** Called after the complete frames of each read, and before each call of {@link allocate}. */
+  afterFrames?(): void;
 }
 
 /**
@@ -68,7 +72,7 @@ async function readInto(stream: Connection, frames: FrameAssembler): Promise<voi
     const count = await stream.read(space ?? buffer);
     if (count === 0) return;
     if (space === null) frames.accept(buffer, count);
-    else frames.onFilled(count);
+    else frames.onRead(count);
   }
 }
 
@@ -86,20 +90,28 @@ class FrameAssembler {
     this.#receiver = receiver;
   }
 
-  /** Consumes the first `count` bytes of `bytes` as the next bytes of the stream. They are copied. */
+  /** Consumes the first `count` bytes of `bytes` as the next bytes of the stream. */
   accept(bytes: Uint8Array, count: number): void {
     this.hasRead = true;
     for (let at = 0; at < count;) {
       if (this.#frame === null) {
         this.#length = this.#length << 8 | bytes[at++]!;
-        if (++this.#lengthBytes === LENGTH_BYTES) this.#begin();
+        if (++this.#lengthBytes < LENGTH_BYTES) continue;
+        const length = this.#checkedLength();
+        if (length <= count - at && this.#receiver.borrowsFrame?.() === true) {
+          this.#deliver(bytes.subarray(at, at += length));
+        } else {
+          this.#receiver.afterFrames?.();
+          this.#frame = this.#receiver.allocate(Math.min(length, TRUSTED_BYTES));
+        }
         continue;
       }
       const frame = this.#withSpace(this.#frame);
       const part = Math.min(count - at, frame.length - this.#filled);
       frame.set(bytes.subarray(at, at += part), this.#filled);
-      this.onFilled(part);
+      this.#onFilled(part);
     }
+    this.#receiver.afterFrames?.();
   }
 
   /** Returns the buffer for the next bytes of the current frame; null between two frames. */
@@ -107,17 +119,24 @@ class FrameAssembler {
     return this.#frame === null ? null : this.#withSpace(this.#frame).subarray(this.#filled);
   }
 
-  /** Called when `count` more bytes are in the buffer of the current frame. */
-  onFilled(count: number): void {
+  /** Called when `count` bytes were read into {@link space}. */
+  onRead(count: number): void {
+    this.#onFilled(count);
+    this.#receiver.afterFrames?.();
+  }
+
+  #onFilled(count: number): void {
     this.#filled += count;
-    if (this.#filled < this.#length) return;
-    const frame = this.#frame!;
+    if (this.#filled === this.#length) this.#deliver(this.#frame!);
+  }
+
+  #deliver(frame: Uint8Array): void {
     this.#frame = null;
     this.#length = this.#lengthBytes = this.#filled = 0;
     this.#receiver.onFrame(frame);
   }
 
-  #begin(): void {
+  #checkedLength(): number {
     const length = this.#length;
     const { maxFrameBytes } = this.#receiver;
     // A TLS listener responds to plain text with a TLS alert of version 3.x, which begins with these bytes.
@@ -127,7 +146,7 @@ class FrameAssembler {
     if (length < 4 || length > maxFrameBytes) {
       throw new DecodeError(`cannot read response: invalid length ${length}; expected 4 to ${maxFrameBytes}`);
     }
-    this.#frame = this.#receiver.allocate(Math.min(length, TRUSTED_BYTES));
+    return length;
   }
 
   /** Returns the buffer of the current frame, after doubling it if it is full. */
