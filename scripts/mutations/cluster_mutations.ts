@@ -90,10 +90,9 @@ const raft: readonly Mutation[] = [
 const replication: readonly Mutation[] = [
   {
     name: "replication: acknowledge before the followers have it",
-    in: "Partition.replicated",
-    find:
-      "if (this.highWatermark >= endOffset) return true; if (!this.isLeader) return Promise.resolve(false);",
-    replace: "if (this.isLeader) return true;",
+    in: "Partition.whenReplicated",
+    find: "this.highWatermark >= waiter.offset",
+    replace: "this.isLeader",
   },
   {
     name: "replication: acknowledge whatever the followers have lost",

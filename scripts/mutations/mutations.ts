@@ -81,13 +81,28 @@ const disks: readonly Mutation[] = [
     replace: "if (this.isLeader) this.#advance(); return true;",
   },
   {
+    name: "group writes: acknowledge the batches of a failed write",
+    exactly: ["disk-full"],
+    seeds: 60,
+    in: "WriteGroup.write",
+    find: "failure === undefined",
+    replace: "true",
+  },
+  {
+    name: "group writes: take a retry for a new batch",
+    seeds: 60,
+    in: "StagedBatches.continuesProducer",
+    find: "batch.baseSequence ===",
+    replace: "batch.baseSequence <=",
+  },
+  {
     name: "acknowledge before the append",
     in: "tryAppend",
     find:
-      "const result = verdict ?? partition.append(offer.records, { guard: offer.guard, checked: offer.checked });",
+      "const result = staged ?? partition.append(offer.records, { guard: offer.guard, checked: offer.checked });",
     replace: "const { logEndOffset, logStartOffset } = partition.log; " +
-      "void broker.platform.timers.sleep(1).then(() => partition.append(offer.records.slice())); " +
-      "const result = { error: null, baseOffset: logEndOffset, lastOffset: logEndOffset - 1, logAppendTimeMs: -1, " +
+      "if (!staged) void broker.platform.timers.sleep(1).then(() => partition.append(offer.records.slice())); " +
+      "const result = staged ?? { error: null, baseOffset: logEndOffset, lastOffset: logEndOffset - 1, logAppendTimeMs: -1, " +
       "logStartOffset, duplicate: false } as AppendResult;",
   },
   {

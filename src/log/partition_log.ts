@@ -31,7 +31,7 @@ import type { Long } from "../core/bytes/long.ts";
 import { runSteps } from "../core/work/runner.ts";
 import type { Steps } from "../core/work/steps.ts";
 import { DiskError } from "../platform/disk.ts";
-import type { AppendOptions, AppendResult } from "./append/append_result.ts";
+import type { AppendOptions, AppendRefused, AppendResult } from "./append/append_result.ts";
 import { type BatchSource, CompactionBounds, type SavedBounds } from "./compaction/compaction_bounds.ts";
 import type { KnownIntegrity } from "./damage/integrity.ts";
 import { rangeText } from "./offset_range.ts";
@@ -301,6 +301,25 @@ export class PartitionLog {
    */
   append(sent: Uint8Array, options: AppendOptions): AppendResult {
     return this.#appender.append(sent, options);
+  }
+
+  /**
+   * Checks one batch of a client and gives it its offsets, like {@link append}, but does not write it. The caller must
+   * leave the bytes unchanged, and call {@link writeStaged} before it yields or changes the log in another way.
+   *
+   * Returns null for a batch that needs {@link append}, such as a retry or the first batch of a segment.
+   */
+  stage(sent: Uint8Array, options: AppendOptions): AppendResult | null {
+    return this.#appender.stage(sent, options);
+  }
+
+  get stagedBytes(): number {
+    return this.#appender.stagedBytes;
+  }
+
+  /** Appends the staged batches with one write. If that fails, they are all discarded, and the error is returned. */
+  writeStaged(): AppendRefused | null {
+    return this.#appender.writeStaged();
   }
 
   /**

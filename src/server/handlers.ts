@@ -62,6 +62,14 @@ export interface ConnectionInfo {
    * - Closing the connection frees the bytes early, so check {@link closed} before reading them.
    */
   keepRequest?(): () => void;
+  /**
+   * Lets the pipelined requests of one API that have arrived together share a `task`. Returns false, and does nothing, if
+   * the current request has arrived alone or its handler has yielded. Only socket connections have this method.
+   *
+   * The task runs once, synchronously after the last of these handlers has returned or yielded. Until then the bytes of
+   * the requests stay valid, and their responses are not encoded, so the task can still change them.
+   */
+  deferToLastPipelined?(task: () => void): boolean;
   /** Replaces the principal and the remote host. Only socket connections have this method. */
   impersonate?(principal: Principal, host: string): void;
   /** Stops reading requests for `durationMs`, to throttle the client. Responses are still sent. */

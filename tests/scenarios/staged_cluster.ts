@@ -29,6 +29,7 @@ import { silentLogger } from "../../src/core/logger.ts";
 const TIMEOUT_US = 60e6;
 const AGAIN_MS = 200;
 const TRIES = 100;
+const CLIENT_HOST = "10.0.1.1";
 
 export const BOTH: readonly NodeRole[] = ["broker", "controller"];
 
@@ -81,7 +82,7 @@ export class StagedCluster {
       return new SimNode(this.world, this.world.addMachine(each.host), { plan: each, newConfig, bucket });
     });
     this.cluster = new SimCluster(this.world, plan, nodes, { losesDisks: true, bucket });
-    this.#client = this.world.addMachine("10.0.1.1").boot().platform;
+    this.#client = this.world.addMachine(CLIENT_HOST).boot().platform;
   }
 
   node(id: number): SimNode {
@@ -166,6 +167,22 @@ export class StagedCluster {
   }
 
   async send<A extends Api>(id: number, api: A, request: Encodable<A["request"]>) {
+    const connection = await this.#connectionTo(id);
+    return await this.#until<Decoded<A["response"]>>(connection.send(api, request));
+  }
+
+  /** Runs `task`, and holds up the requests that it sends at once, so that they reach the node together. */
+  async sendTogether<T>(id: number, task: (connection: ClientConnection) => Promise<T>): Promise<T> {
+    const connection = await this.#connectionTo(id);
+    const link = this.world.fabric.link(CLIENT_HOST, this.node(id).plan.host);
+    link.cut = true;
+    const result = task(connection);
+    await this.wait(10);
+    link.cut = false;
+    return await this.#until(result);
+  }
+
+  async #connectionTo(id: number): Promise<ClientConnection> {
     const node = this.node(id);
     if (this.#link?.node !== node || this.#link.starts !== node.starts) {
       const options = { ...this.#client, clientId: "test", softwareVersion: "1", requestTimeoutMs: 30_000 };
@@ -173,7 +190,7 @@ export class StagedCluster {
       const open = await this.#until(ClientConnection.open(node.address, options));
       this.#link = { node, starts: node.starts, open };
     }
-    return await this.#until<Decoded<A["response"]>>(this.#link.open.send(api, request));
+    return this.#link.open;
   }
 
   /** Creates a topic of one partition. The first replica leads it. */

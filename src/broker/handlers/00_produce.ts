@@ -15,6 +15,8 @@
  *
  * Transactional records are first verified with the transaction coordinator (KIP-890).
  *
+ * Pipelined requests that arrive together share one write for each partition; see write_group.ts.
+ *
  * A long request lets other connections run between its partitions. The next request on the same connection waits until
  * everything is appended.
  */
@@ -28,13 +30,12 @@ import { TransactionRight } from "../../security/acl/rights.ts";
 import { type Handler, handler, NO_RESPONSE, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { CurrentLeaders } from "../current_leaders.ts";
+import { ACKS_ALL } from "../produce/admission.ts";
+import type { PartitionResult } from "../produce/partition_result.ts";
+import type { PendingAcks } from "../produce/pending_acks.ts";
+import { WriteGroup } from "../produce/write_group.ts";
 import { LongBatches } from "../produce/long_batches.ts";
-import {
-  appendBatch,
-  type Attempt,
-  type PartitionResult,
-  type ProducedTopic,
-} from "../produce/produced_batches.ts";
+import { appendBatch, type Attempt, type ProducedTopic } from "../produce/produced_batches.ts";
 import { RefusedBatches } from "../produce/refused_batches.ts";
 import { admitTransaction, topicNameIn } from "../transactions/produce_gate.ts";
 
@@ -51,6 +52,7 @@ const FIRST_LEADER_VERSION = 10;
 export function produceHandler(broker: BrokerContext): Handler {
   const longBatches = new LongBatches(broker.platform, produce.name);
   const refusedBatches = new RefusedBatches();
+  const writeGroup = new WriteGroup();
   return handler(produce, (request, context) => {
     if (broker.access.isRestricted && !mayTransact(broker, request, context)) {
       return refuseAll(request, context);
@@ -61,7 +63,8 @@ export function produceHandler(broker: BrokerContext): Handler {
       admissions: undefined,
       longBatches,
       refusedBatches,
-      waits: [],
+      writeGroup,
+      pendingAcks: null,
     };
     return hasOneBatch(request) ? appendOnly(broker, attempt) : appendAll(broker, attempt);
   }, { advertisedMin: 0, overlap: "same" });
@@ -147,9 +150,10 @@ function refuseAll(request: ProduceRequest, { connection }: RequestContext) {
  */
 function answerTo(
   broker: BrokerContext,
-  { request, context, waits }: Attempt,
+  attempt: Attempt,
   response: Answers,
 ): Answer | Promise<ProduceResponse> {
+  const { request, context, pendingAcks } = attempt;
   if (request.acks === 0) {
     const failed = response.responses.some((topic) =>
       topic.partitionResponses.some((one) => one.errorCode !== 0)
@@ -157,20 +161,20 @@ function answerTo(
     if (failed) context.connection.close();
     return NO_RESPONSE;
   }
-  return waits.length === 0
+  return pendingAcks === null || pendingAcks.isSettled
     ? tellLeaders(broker, response, context)
-    : answerAfter(broker, waits, response, context);
+    : answerAfter(broker, pendingAcks, response, attempt);
 }
 
 async function answerAfter(
   broker: BrokerContext,
-  waits: readonly Promise<void>[],
+  pendingAcks: PendingAcks,
   response: Answers,
-  context: RequestContext,
+  { request, context }: Attempt,
 ): Promise<ProduceResponse> {
   const { counters } = broker.replicas;
   counters.waitingProduces++;
-  await Promise.all(waits);
+  await pendingAcks.settled(broker.platform.timers, request.acks === ACKS_ALL ? request.timeoutMs : null);
   counters.waitingProduces--;
   return tellLeaders(broker, response, context);
 }

@@ -13,6 +13,7 @@ import { PROGRAMS_TOPIC } from "../../protocol/records/stream_programs.ts";
 import { BatchCursor, verifyBatch } from "../../records/batch.ts";
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import type { Access } from "../../server/access/access.ts";
+import type { AuditLog } from "../../server/access/audit_log.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
 import type { DiskGuard } from "../disks/disk_guard.ts";
 import type { SchemaChecks } from "./schema_checks.ts";
@@ -28,6 +29,7 @@ import { hasScramCredential } from "../../metadata/users.ts";
 export interface AdmissionParts {
   readonly config: BrokerConfig;
   readonly access: Access;
+  readonly audit: AuditLog;
   readonly metadata: { readonly image: MetadataImage };
   readonly replicas: ReplicaManager;
   readonly diskGuard: DiskGuard;
@@ -36,6 +38,7 @@ export interface AdmissionParts {
 }
 
 export const ACKS_ALL = -1;
+export const NO_RECORDS: Uint8Array = new Uint8Array(0);
 /** The first version in which zstd may be used (KIP-110). */
 const FIRST_ZSTD_VERSION = 7;
 const ZSTD = 4;

@@ -1,8 +1,8 @@
-/** The purgatory of Produce with acks=all: promises that settle when a partition's high watermark passes an offset. */
+/** The purgatory of Produce with acks=all: requests that wait until a partition's high watermark passes an offset. */
 
 import { Deque } from "../../core/collections/deque.ts";
 
-interface Waiter {
+export interface OffsetWaiter {
   readonly offset: number;
   settle(reached: boolean): void;
 }
@@ -12,7 +12,7 @@ interface Waiter {
  * happen in offset order.
  */
 export class OffsetWaiters {
-  readonly #waiters = new Deque<Waiter>();
+  readonly #waiters = new Deque<OffsetWaiter>();
 
   get size(): number {
     return this.#waiters.size;
@@ -23,7 +23,11 @@ export class OffsetWaiters {
    * partition's leadership first.
    */
   wait(offset: number): Promise<boolean> {
-    return new Promise((settle) => this.#waiters.pushLast({ offset, settle }));
+    return new Promise((settle) => this.add({ offset, settle }));
+  }
+
+  add(waiter: OffsetWaiter): void {
+    this.#waiters.pushLast(waiter);
   }
 
   /** Called when all records below `offset` are sufficiently replicated. */

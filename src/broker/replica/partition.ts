@@ -21,7 +21,7 @@ import { BatchCursor, setPartitionLeaderEpoch } from "../../records/batch.ts";
 import type { PartitionTier } from "../../tier/partition_tier.ts";
 import { WaitingFetches } from "../fetch/waiting_fetches.ts";
 import { Traffic } from "../../metrics/traffic.ts";
-import { OffsetWaiters } from "./offset_waiters.ts";
+import { type OffsetWaiter, OffsetWaiters } from "./offset_waiters.ts";
 import type {
   IsrProposal,
   PartitionContext,
@@ -257,6 +257,18 @@ export class Partition {
     return this.#append(records, { leaderEpoch: this.leaderEpoch, origin, guard, checked });
   }
 
+  /** See {@link PartitionLog.stage}. Call it only on the leader. */
+  stage(records: Uint8Array, checked: AppendOptions["checked"]): AppendResult | null {
+    assert(this.#settings.mirror === undefined, "only its mirror appends to a mirrored topic");
+    if (this.log.stagedBytes === 0) this.#beforeAppend();
+    return this.log.stage(records, {
+      leaderEpoch: this.leaderEpoch,
+      origin: undefined,
+      guard: null,
+      checked,
+    });
+  }
+
   /** Appends the marker that ends a transaction. Only to be called on the leader. */
   appendMarker(batch: Uint8Array, marker: MarkerOptions): AppendResult {
     return this.#append(batch, { leaderEpoch: this.leaderEpoch, origin: "coordinator", marker });
@@ -291,17 +303,21 @@ export class Partition {
   }
 
   #afterAppend(records: Uint8Array, result: AppendResult): AppendResult {
-    if (result.error !== null || result.duplicate) return result;
+    if (result.error === null && !result.duplicate) this.onWritten(records.length);
+    return result;
+  }
+
+  /** Called when the leader's log has grown. Moves the high watermark, and wakes consumers and followers. */
+  onWritten(bytes: number): void {
     // Marks the local log as complete, so that this broker stops looking for lost records on other replicas. Lost
     // records could not be restored any more, because the new records now use their offsets.
     this.#log.repair.onEndProven();
-    this.fetches.onAppended(records.length);
+    this.fetches.onAppended(bytes);
     if (!this.log.mustFlushForAck) this.#advance();
     // Starts a flush even if the producer does not wait for it (acks=0), because consumers can read the records only
     // after the flush.
-    else void this.flushed(result.lastOffset + 1);
-    this.fetches.replicas.onReadable(records.length);
-    return result;
+    else void this.flushed(this.log.logEndOffset);
+    this.fetches.replicas.onReadable(bytes);
   }
 
   /** Whether an acknowledgement must wait for the disk (`flush.messages=1`). */
@@ -329,15 +345,20 @@ export class Partition {
   /** Resolves with true when every in-sync replica has all records below `endOffset`. */
   replicated(endOffset: number): true | Promise<boolean> {
     if (this.highWatermark >= endOffset) return true;
-    if (!this.isLeader) return Promise.resolve(false);
-    const reached = this.#waiters.wait(endOffset);
+    return new Promise((settle) => this.whenReplicated({ offset: endOffset, settle }));
+  }
+
+  /** Like {@link replicated}, with a callback. It may be called before this method returns. */
+  whenReplicated(waiter: OffsetWaiter): void {
+    if (this.highWatermark >= waiter.offset) return waiter.settle(true);
+    if (!this.isLeader) return waiter.settle(false);
+    this.#waiters.add(waiter);
     // Starts a flush. The request waits for the high watermark, which advances only after the flush.
     if (this.acksNeedFlush) {
-      void this.flushed(endOffset).then((durable) => {
+      void this.flushed(waiter.offset).then((durable) => {
         if (!durable) this.#waiters.onLost();
       });
     }
-    return reached;
   }
 
   /** How long a producer must wait before it writes more, because the disk of a replica in sync is behind. */

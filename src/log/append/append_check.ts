@@ -94,7 +94,22 @@ export class AppendCheck {
     return records.length === 0 ? refused("invalid-record", "append: missing record batch") : null;
   }
 
-  #refuseFault(fault: BatchFault, cursor: BatchCursor): AppendRefused {
+  /**
+   * Checks one batch of a client, but not against the state of its producer. Sets {@link maxTimestamp} and
+   * {@link rewritten}.
+   */
+  runOnContent(batch: BatchView, options: AppendOptions, nowMs: number): AppendRefused | null {
+    const fault = verifyBatch(batch.bytes, batch.at, this.#verify);
+    const problem = fault === null
+      ? this.#checkBatch(batch, options, nowMs)
+      : this.#refuseFault(fault, batch);
+    const sent = options.checked ?? this.#sent;
+    this.rewritten = sent.rewritten;
+    this.maxTimestamp = sent.maxTimestamp;
+    return problem;
+  }
+
+  #refuseFault(fault: BatchFault, cursor: BatchView): AppendRefused {
     const error = errorOfFault[fault] ?? "corrupt-message";
     const wanted = fault === "too large"
       ? `, expected at most ${this.#config.maxMessageBytes} bytes (max.message.bytes)`

@@ -8,11 +8,13 @@ import type { Long } from "../../core/bytes/long.ts";
 import { DiskError } from "../../platform/disk.ts";
 import {
   BatchCursor,
+  type BatchView,
   NO_TIMESTAMP,
   setBaseOffset,
   setMaxTimestamp,
   setPartitionLeaderEpoch,
 } from "../../records/batch.ts";
+import { joinBatches } from "../../records/join_batches.ts";
 import { AppendCheck, checkFollowerBatches, refused } from "./append_check.ts";
 import type { AppendOptions, AppendRefused, AppendResult } from "./append_result.ts";
 import type { LogConfig } from "../log_config.ts";
@@ -22,6 +24,7 @@ import type { BatchSource } from "../compaction/compaction_bounds.ts";
 import { MAX_RELATIVE_OFFSET } from "../segments/offset_index.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { mustRoll, RollClock } from "./roll_policy.ts";
+import { StagedBatches } from "./staged_batches.ts";
 
 export class LogAppender {
   readonly #context: LogContext;
@@ -29,6 +32,7 @@ export class LogAppender {
   readonly #parts: LogParts;
   readonly #check: AppendCheck;
   readonly #rollClock: RollClock;
+  readonly #staged = new StagedBatches();
 
   constructor(log: PartitionLog, parts: LogParts) {
     this.#context = log.context;
@@ -64,26 +68,79 @@ export class LogAppender {
     }
     const baseOffset = this.#parts.state.logEndOffset;
     const lastOffset = baseOffset + check.offsetsTaken - 1;
-    const asLogAppendTime = this.#log.config.messageTimestampType === "LogAppendTime";
     const refusal = this.#refuseTooLarge(records.length) ??
-      this.#makeRoom(records.length, lastOffset, asLogAppendTime ? nowMs : check.maxTimestamp);
+      this.#makeRoom(records.length, lastOffset, this.#usesAppendTime ? nowMs : check.maxTimestamp);
     if (refusal !== null) return refusal;
     cursor.restart();
     let offset = baseOffset;
     while (cursor.next()) {
-      const isFenced = cursor.producerId >= 0 && this.#parts.producers.isStaleEpoch(cursor);
-      assert(!isFenced, "a leader appends no batch of a fenced producer");
-      setBaseOffset(records, cursor.at, offset);
-      setPartitionLeaderEpoch(records, cursor.at, options.leaderEpoch);
-      if (asLogAppendTime) {
-        setMaxTimestamp(records, cursor.at, { type: "LogAppendTime", maxTimestampMs: nowMs });
-      }
+      this.#stamp(cursor, offset, options, nowMs);
       offset += cursor.lastOffsetDelta + 1;
     }
     assert(offset === lastOffset + 1, "the batches take the offsets that the producer is told");
     cursor.restart();
     return this.#write(cursor) ??
       this.#appended({ baseOffset, lastOffset, appendedAtMs: nowMs, duplicate: false });
+  }
+
+  /** See {@link PartitionLog.stage}. */
+  stage(sent: Uint8Array, options: AppendOptions): AppendResult | null {
+    const { producers, segments, state } = this.#parts;
+    const staged = this.#staged;
+    // The first batch of a segment decides when the segment rolls, so later batches can be checked only after it.
+    if (this.#log.isBusy || segments.active.sizeBytes === 0) return null;
+    const batch = new BatchCursor(sent);
+    if (!batch.next() || batch.nextAt < sent.length || !staged.continuesProducer(batch, producers)) {
+      return null;
+    }
+    this.#context.activity.operations++;
+    const check = this.#check;
+    const nowMs = this.#context.clock.wallMs();
+    const problem = check.runOnContent(batch, options, nowMs);
+    if (problem !== null) return problem;
+    if (check.rewritten !== null) return null;
+    const baseOffset = state.logEndOffset + staged.offsetsTaken;
+    const lastOffset = baseOffset + batch.lastOffsetDelta;
+    try {
+      if (this.#needsRoll(sent.length, lastOffset, this.#usesAppendTime ? nowMs : check.maxTimestamp)) {
+        return null;
+      }
+    } catch (error) {
+      return refuseFailure(this.#log, error);
+    }
+    this.#stamp(batch, baseOffset, options, nowMs);
+    staged.add(batch);
+    return this.#appended({ baseOffset, lastOffset, appendedAtMs: nowMs, duplicate: false });
+  }
+
+  get stagedBytes(): number {
+    return this.#staged.sizeBytes;
+  }
+
+  /** See {@link PartitionLog.writeStaged}. */
+  writeStaged(): AppendRefused | null {
+    const batches = new BatchCursor(joinBatches(this.#staged.take()));
+    const { offline } = this.#log;
+    if (offline !== null) return this.#refuseOffline(offline);
+    assert(
+      !this.#log.isBusy && batches.baseOffset === this.#parts.state.logEndOffset,
+      "a log does not change while it has staged batches",
+    );
+    return this.#write(batches);
+  }
+
+  get #usesAppendTime(): boolean {
+    return this.#log.config.messageTimestampType === "LogAppendTime";
+  }
+
+  /** Sets the fields of a batch that the leader assigns. */
+  #stamp(batch: BatchView, baseOffset: number, { leaderEpoch }: AppendOptions, nowMs: number): void {
+    const isFenced = batch.producerId >= 0 && this.#parts.producers.isStaleEpoch(batch);
+    assert(!isFenced, "a leader appends no batch of a fenced producer");
+    const { bytes, at } = batch;
+    setBaseOffset(bytes, at, baseOffset);
+    setPartitionLeaderEpoch(bytes, at, leaderEpoch);
+    if (this.#usesAppendTime) setMaxTimestamp(bytes, at, { type: "LogAppendTime", maxTimestampMs: nowMs });
   }
 
   /** See {@link PartitionLog.appendAsFollower}. */
@@ -138,8 +195,7 @@ export class LogAppender {
     of: { baseOffset: number; lastOffset: number; appendedAtMs: number; duplicate: boolean },
   ): AppendResult {
     const { baseOffset, lastOffset, appendedAtMs, duplicate } = of;
-    const hasAppendTime = this.#log.config.messageTimestampType === "LogAppendTime";
-    const logAppendTimeMs = hasAppendTime ? appendedAtMs : NO_TIMESTAMP;
+    const logAppendTimeMs = this.#usesAppendTime ? appendedAtMs : NO_TIMESTAMP;
     return {
       error: null,
       baseOffset,
@@ -162,16 +218,24 @@ export class LogAppender {
   /** Rolls the active segment if it cannot take these batches. */
   #makeRoom(bytes: number, lastOffset: number, maxTimestamp: Long): AppendRefused | null {
     assert(!this.#log.isBusy, "nothing is appended to a log that is closed or being cut");
-    const { active } = this.#parts.segments;
+    assert(this.stagedBytes === 0, "staged batches are written before later ones");
     try {
-      const { config, segmentBytesLimit } = this.#log;
-      const isFull = active.sizeBytes + bytes > segmentBytesLimit && active.sizeBytes > 0 ||
-        mustRoll(active, config, { bytes, lastOffset });
-      if (isFull || this.#rollClock.isDue(active, maxTimestamp)) this.roll();
+      if (this.#needsRoll(bytes, lastOffset, maxTimestamp)) this.roll();
       return null;
     } catch (error) {
       return refuseFailure(this.#log, error);
     }
+  }
+
+  /** Whether the active segment cannot take these batches after the staged ones. Throws DiskError. */
+  #needsRoll(addedBytes: number, lastOffset: number, maxTimestamp: Long): boolean {
+    const { active } = this.#parts.segments;
+    const { config, segmentBytesLimit } = this.#log;
+    const bytes = this.#staged.sizeBytes + addedBytes;
+    const indexEntries = this.#staged.parts.length + 1;
+    if (active.sizeBytes > 0 && active.sizeBytes + bytes > segmentBytesLimit) return true;
+    return mustRoll(active, config, { bytes, lastOffset, indexEntries }) ||
+      this.#rollClock.isDue(active, maxTimestamp);
   }
 
   /** See {@link PartitionLog.rollIfOld}. */

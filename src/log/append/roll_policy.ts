@@ -12,14 +12,14 @@ import { TIME_INDEX_ENTRY_BYTES } from "../segments/time_index.ts";
 export function mustRoll(
   active: Segment,
   config: LogConfig,
-  batches: { readonly bytes: number; readonly lastOffset: number },
+  batches: { readonly bytes: number; readonly lastOffset: number; readonly indexEntries: number },
 ): boolean {
   if (batches.lastOffset - active.baseOffset > MAX_RELATIVE_OFFSET) return true;
   if (active.sizeBytes === 0) return false;
   if (active.sizeBytes + batches.bytes > config.segmentBytes) return true;
   const { offsets, times } = active.indexes!;
-  return offsets.sizeBytes + OFFSET_INDEX_ENTRY_BYTES > config.segmentIndexBytes ||
-    times.sizeBytes + TIME_INDEX_ENTRY_BYTES > config.segmentIndexBytes;
+  return offsets.sizeBytes + batches.indexEntries * OFFSET_INDEX_ENTRY_BYTES > config.segmentIndexBytes ||
+    times.sizeBytes + batches.indexEntries * TIME_INDEX_ENTRY_BYTES > config.segmentIndexBytes;
 }
 
 /**

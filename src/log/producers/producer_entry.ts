@@ -30,6 +30,10 @@ function firstSequenceOf(batch: WrittenBatch): number {
   return first < 0 ? first + SEQUENCES : first;
 }
 
+export function sequenceAfter(sequence: number): number {
+  return (sequence + 1) % SEQUENCES;
+}
+
 export class ProducerEntry {
   readonly producerId: Long;
   producerEpoch = -1;
@@ -53,7 +57,7 @@ export class ProducerEntry {
 
   /** True if `firstSequence` directly follows the last sequence. */
   isNext(firstSequence: number): boolean {
-    return firstSequence === (this.lastSequence + 1) % SEQUENCES;
+    return firstSequence === sequenceAfter(this.lastSequence);
   }
 
   /** If `batch` is a duplicate of a remembered batch, returns the remembered batch. Otherwise returns null. */

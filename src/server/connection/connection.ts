@@ -118,6 +118,9 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
    */
   #requestReaders = 0;
   #isDropLate = false;
+  /** Whether requests of one API that arrived together are being started, and the task that runs after the last one. */
+  #isPipelined = false;
+  #deferred: (() => void) | null = null;
   #onRoom: (() => void) | undefined;
   /** The throttle that a quota imposes; undefined when there is none. */
   #muted: { readonly untilMs: number; readonly timer: Timer } | undefined;
@@ -174,6 +177,16 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
    * If more data follows immediately, set `isLast` to false. Finished responses are then sent later instead of now.
    */
   handleFrames(isLast = true): boolean {
+    try {
+      if (!this.#startRequests()) return false;
+    } finally {
+      this.#endPipelined();
+    }
+    if (isLast) this.#responses.flush();
+    return true;
+  }
+
+  #startRequests(): boolean {
     if (this.#isDropLate && !this.closed) {
       if (this.#requestReaders > 0) return this.#waitFor("reading");
       this.#isDropLate = false;
@@ -191,15 +204,30 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
       if (!hasTurn && !this.#takeTurn()) return this.#waitFor("turn");
       hasTurn = true;
       this.#granted = null;
+      const { isSameApiNext } = this.#received;
+      this.#isPipelined ||= isSameApiNext;
       this.#handleFrame(this.#received.frame);
+      if (!isSameApiNext) this.#endPipelined();
       if (this.#requestReaders > 0) {
         this.#isDropLate = true;
         return this.#waitFor("reading");
       }
-      this.#reader.dropFrame();
+      if (this.#deferred === null) this.#reader.dropFrame();
+      else this.#reader.skipFrame();
     }
-    if (isLast) this.#responses.flush();
     return true;
+  }
+
+  deferToLastPipelined(task: () => void): boolean {
+    if (this.#isPipelined) this.#deferred = task;
+    return this.#isPipelined;
+  }
+
+  #endPipelined(): void {
+    const task = this.#deferred;
+    this.#deferred = null;
+    this.#isPipelined = false;
+    task?.();
   }
 
   get #maxInFlight(): number {

@@ -51,6 +51,7 @@ export class ReceiveBuffer {
   #maxFrameBytes: number;
   #from = 0;
   #to = 0;
+  #hasSkipped = false;
   /** How many bytes the last read returned, and whether it filled the buffer. */
   #lastRead = 0;
   #lastReadFilled = false;
@@ -160,8 +161,11 @@ export class ReceiveBuffer {
 
   /** The length field of the first frame. Valid only if at least four bytes have been received. */
   get frameLength(): number {
+    return this.#lengthAt(this.#from);
+  }
+
+  #lengthAt(at: number): number {
     const { bytes } = this;
-    const at = this.#from;
     return (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
   }
 
@@ -177,9 +181,26 @@ export class ReceiveBuffer {
     this.#maxFrameBytes = max;
   }
 
+  /** Whether a second complete frame follows the first one, and has the same API key. */
+  get isSameApiNext(): boolean {
+    const { bytes } = this;
+    const first = this.#from;
+    const next = first + 4 + this.frameLength;
+    const available = this.#to - next - 4;
+    return available >= MIN_FRAME_BYTES && available >= this.#lengthAt(next) &&
+      bytes[next + 4] === bytes[first + 4] && bytes[next + 5] === bytes[first + 5];
+  }
+
+  /** Moves on to the second frame. The bytes of the first one stay valid until a frame is dropped or more bytes arrive. */
+  skipFrame(): void {
+    this.#from += 4 + this.frameLength;
+    this.#hasSkipped = true;
+  }
+
   /** Drops the frame at the front. */
   dropFrame(): void {
-    const from = this.#from;
+    const from = this.#hasSkipped ? 0 : this.#from;
+    this.#hasSkipped = false;
     this.#from += 4 + this.frameLength;
     if (debugging.overwritesRequests) this.bytes.fill(OVERWRITTEN, from, this.#from);
     if (this.#from !== this.#to) return;

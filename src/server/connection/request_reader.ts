@@ -110,6 +110,12 @@ export class RequestReader implements Sender {
     this.#releaseMemory();
   }
 
+  /** Like {@link dropFrame}, for a frame whose bytes are still needed while the next one is handled. */
+  skipFrame(): void {
+    this.#received.skipFrame();
+    this.#releaseMemory();
+  }
+
   /**
    * Called when the connection closes. Releases the memory reservation and wakes the reader if it is waiting for
    * memory.

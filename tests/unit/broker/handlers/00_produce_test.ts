@@ -10,6 +10,7 @@ import { batch } from "../../../harness/batches.ts";
 import { plainAdmission } from "../../../harness/replica.ts";
 import { answerOf } from "../../../harness/handler.ts";
 import { noQuotas, openAccess } from "../../../harness/access.ts";
+import type { OffsetWaiter } from "../../../../src/broker/replica/offset_waiters.ts";
 
 const FAST_DISK = { diskDelayMs: () => 0 };
 
@@ -25,6 +26,7 @@ function connect(options: BrokerState) {
     hasEnoughInSync: true,
     tier: null,
     settings,
+    state: { replicas: [1, 2] },
     traffic: new Traffic(),
     ...options.partition,
   };
@@ -59,6 +61,11 @@ function connect(options: BrokerState) {
   return { partition, state, send };
 }
 
+/** A wait for replicas that ends after the handler has returned. */
+function endingIn(isReplicated: boolean) {
+  return (waiter: OffsetWaiter) => queueMicrotask(() => waiter.settle(isReplicated));
+}
+
 function codeOf(options: BrokerState): Promise<number> {
   return connect(options).send(batch(["a"]));
 }
@@ -74,7 +81,7 @@ function codeAfterLostWait(offline: Error | null): Promise<number> {
     duplicate: false,
   });
   return codeOf({
-    partition: { log: { offline, active: FAST_DISK }, append, replicated: () => Promise.resolve(false) },
+    partition: { log: { offline, active: FAST_DISK }, append, whenReplicated: endingIn(false) },
   });
 }
 
@@ -121,10 +128,12 @@ Deno.test("the batches in flight behind a refused one get its error, and a real 
 });
 
 /** A leader whose log does not know the producer, and so takes any sequence. `stored` counts what it took. */
-function connectAsUnknown(replicated: () => true | Promise<boolean> = () => true) {
+function connectAsUnknown(isReplicated = true) {
   const log = { offline: null, stored: 0, active: FAST_DISK, producers: { find: () => undefined } };
   const append = () => ({ error: null, baseOffset: log.stored, lastOffset: log.stored++, duplicate: false });
-  const { partition, state, send } = connect({ partition: { log, append, replicated } });
+  const { partition, state, send } = connect({
+    partition: { log, append, whenReplicated: endingIn(isReplicated) },
+  });
   const sendAt = (baseSequence: number) =>
     send(batch(["a"], { producerId: 7, producerEpoch: 0, baseSequence }));
   return { log, partition, state, sendAt };
@@ -143,7 +152,7 @@ Deno.test("no batch overtakes a producer's refused first batch, which librdkafka
 });
 
 Deno.test("no batch overtakes a first batch that another leader has cut from the log", async () => {
-  const { log, sendAt } = connectAsUnknown(() => Promise.resolve(false));
+  const { log, sendAt } = connectAsUnknown(false);
   assert.equal(await sendAt(0), ErrorCode.NOT_LEADER_OR_FOLLOWER);
   assert.equal(await sendAt(1), ErrorCode.NOT_LEADER_OR_FOLLOWER);
   assert.equal(log.stored, 1);

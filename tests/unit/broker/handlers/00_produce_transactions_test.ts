@@ -31,7 +31,7 @@ function partitionOn(log: PartitionLog) {
     settings: { admission: plainAdmission },
     traffic: new Traffic(),
     append: (records: Uint8Array, options: AppendOptions) => log.append(records, { ...options, ...leader }),
-    replicated: () => true,
+    state: { replicas: [1] },
   };
 }
 

@@ -1,0 +1,75 @@
+/**
+ * Writes the batches of pipelined Produce requests with one system call for each partition.
+ *
+ * A group holds the requests that one read from a socket has returned. It is filled and written without yielding, and
+ * before any of its responses is encoded. So no request waits for a later one to arrive, and no other code runs while a
+ * log has staged batches.
+ */
+
+import type { AppendRefused, AppendResult } from "../../log/append/append_result.ts";
+import type { Partition } from "../replica/partition.ts";
+import type { Offer } from "./admission.ts";
+
+/** For a larger batch, the copy that joins it with others costs more than a system call of its own. */
+const MAX_BATCH_BYTES = 64 * 1024;
+/** These limits bound how long the writes of one group block the event loop. */
+const MAX_GROUP_BYTES = 1024 * 1024;
+const MAX_PARTITIONS = 128;
+
+/** A batch that is staged in the log of its partition. */
+export interface GroupMember {
+  readonly partition: Partition;
+  onWritten(): void;
+  onWriteFailed(failure: AppendRefused): void;
+}
+
+export class WriteGroup {
+  #partitions: Partition[] = [];
+  #members: GroupMember[] = [];
+  #sizeBytes = 0;
+
+  get isEmpty(): boolean {
+    return this.#members.length === 0;
+  }
+
+  /** Stages a batch, or returns null if it cannot join the group. After a success, the caller must call {@link add}. */
+  stage({ partition, records, checked }: Offer): AppendResult | null {
+    const isFirst = partition.log.stagedBytes === 0;
+    if (records.length > MAX_BATCH_BYTES || this.#sizeBytes + records.length > MAX_GROUP_BYTES) return null;
+    if (isFirst && this.#partitions.length === MAX_PARTITIONS) return null;
+    const result = partition.stage(records, checked);
+    if (result?.error === null) {
+      this.#sizeBytes += records.length;
+      if (isFirst) this.#partitions.push(partition);
+    }
+    return result;
+  }
+
+  add(member: GroupMember): void {
+    this.#members.push(member);
+  }
+
+  /** Writes all staged batches. If the write of a partition fails, all its batches in the group fail. */
+  readonly write = (): void => {
+    const partitions = this.#partitions;
+    const members = this.#members;
+    this.#partitions = [];
+    this.#members = [];
+    this.#sizeBytes = 0;
+    const sizes = partitions.map(({ log }) => log.stagedBytes);
+    let failures: Map<Partition, AppendRefused> | undefined;
+    for (const partition of partitions) {
+      const failure = partition.log.writeStaged();
+      if (failure !== null) (failures ??= new Map()).set(partition, failure);
+    }
+    // Readers are woken only after the last write, because a reader may append to another log of the group.
+    partitions.forEach((partition, index) => {
+      if (partition.isLeader && failures?.has(partition) !== true) partition.onWritten(sizes[index]!);
+    });
+    for (const member of members) {
+      const failure = failures?.get(member.partition);
+      if (failure === undefined) member.onWritten();
+      else member.onWriteFailed(failure);
+    }
+  };
+}
