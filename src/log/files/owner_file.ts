@@ -30,7 +30,8 @@ export function saveOwner(disk: Disk, directory: string, topicId: Uuid, saved: O
   try {
     const file = disk.open(join(directory, OWNER), { create: true });
     try {
-      file.truncate(0);
+      // ext4 flushes a truncated file when it is closed, which would wait for a busy disk for each new partition.
+      if (file.size > 0) file.truncate(0);
       file.write(encodeChecked(`${topicId} ${name}\n`), 0);
     } finally {
       file.close();
