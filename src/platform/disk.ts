@@ -147,6 +147,8 @@ export interface Disk {
    */
   writeFileAtomic(path: string, bytes: Uint8Array): Promise<void>;
   exists(path: string): boolean;
+  /** Like {@link exists}, without blocking the event loop. A name that is not cached waits for other users of its directory. */
+  existsAside(path: string): Promise<boolean>;
   /** The entries of a directory, sorted by name. Fails with "not-found" when absent. */
   list(path: string): DirectoryEntry[];
   /** The size of a file in bytes. */

@@ -106,6 +106,7 @@ export const diskCases: readonly Case[] = [
       disk.rename(from, to);
       assert.equal(textOf(disk.readFile(to)), "new");
       assert.equal(disk.exists(from), false);
+      assert.deepEqual([await disk.existsAside(from), await disk.existsAside(to)], [false, true]);
       disk.makeDirectory(`${directory}/topic-0`);
       await disk.writeFileAtomic(`${directory}/topic-0/log`, bytesOf("records"));
       disk.rename(`${directory}/topic-0`, `${directory}/topic-0.deleted`);

@@ -57,10 +57,10 @@ export class LogDisk implements Disk {
     this.#quiet = null;
   };
 
-  async #run(work: Promise<void>): Promise<void> {
+  async #run<T>(work: Promise<T>): Promise<T> {
     this.#uses++;
     try {
-      await work;
+      return await work;
     } finally {
       this.#onUsed();
     }
@@ -104,6 +104,9 @@ export class LogDisk implements Disk {
   }
   exists(path: string): boolean {
     return !this.#isGone && this.#disk.exists(this.realPath(path));
+  }
+  async existsAside(path: string): Promise<boolean> {
+    return !this.#isGone && await this.#run(this.#disk.existsAside(this.realPath(path)));
   }
   list(path: string): DirectoryEntry[] {
     return this.#disk.list(this.#at(path));

@@ -466,7 +466,7 @@ export class Segment implements Poolable, GrowingFile {
     if (abortedTxns === null) return;
     // An empty index needs no file. But if the file exists, it must be overwritten, because its old entries are
     // outdated.
-    if (abortedTxns.count === 0 && !this.#disk.exists(this.path(TXN_INDEX_SUFFIX))) return;
+    if (abortedTxns.count === 0 && !await this.#disk.existsAside(this.path(TXN_INDEX_SUFFIX))) return;
     await this.#saveIndex(TXN_INDEX_SUFFIX, abortedTxns.encode(), options.sync);
   }
 

@@ -131,6 +131,10 @@ export abstract class MediumDisk implements Disk {
     return this.#medium.entryAt(path) !== undefined;
   }
 
+  existsAside(path: string): Promise<boolean> {
+    return Promise.resolve(this.exists(path));
+  }
+
   list(path: string): DirectoryEntry[] {
     this.begin("read", "list", path);
     return this.#directoryAt("list", path).entries()

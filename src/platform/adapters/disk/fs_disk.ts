@@ -214,6 +214,10 @@ export class FsDisk implements Disk, FileTools {
     return fs.existsSync(path);
   }
 
+  existsAside(path: string): Promise<boolean> {
+    return new Promise((resolve) => fs.access(path, (error) => resolve(!error)));
+  }
+
   list(path: string): DirectoryEntry[] {
     const entries = this.#scarce.open(() =>
       onDisk("list", path, () => fs.readdirSync(path, { withFileTypes: true }))
