@@ -130,8 +130,8 @@ export interface Process {
   makeTemporaryDirectory(prefix: string): string;
   memory(): MemoryUse;
   cpu(): CpuUse;
-  /** Keeps the used code of the executable from being evicted, where the system allows that. */
-  keepCodeResident?(): void;
+  /** Keeps the code of the executable from being evicted, where the system allows that. Never rejects. */
+  keepCodeResident?(): Promise<void>;
   /** Ends the start-up phase, in which the executable delays just-in-time compilation (see scripts/compile.ts). */
   endStartUp?(): void;
 }

@@ -88,7 +88,7 @@ async function serve(config: BrokerConfig, run: Run, context: CliContext): Promi
   await print(context, readyLine(ready, { format, isHttpSecure: config.get("http.tls") })).catch(() => {});
   run.onReady(ready);
   process.endStartUp?.();
-  const locking = platform.timers.after(LOCK_CODE_AFTER_MS, () => process.keepCodeResident?.());
+  const locking = platform.timers.after(LOCK_CODE_AFTER_MS, () => void process.keepCodeResident?.());
   const routes = () => kept?.routes ?? routesTo(config, { ready, hostName: process.hostName() });
   const programs = config.get("stream.deploy.enable") && node.roles.includes("broker")
     ? (await import("../programs/host.ts")).startPrograms(
