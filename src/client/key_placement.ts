@@ -58,6 +58,8 @@ export interface Partitioning {
   readonly isConfigured: boolean;
   /** Whether `hashes` is configured, or fits too many keys for a coincidence. */
   readonly isConclusive: boolean;
+  /** Set if the client sees no configured partitioner, and may not read the keys. */
+  readonly isHidden?: true;
 }
 
 export const NO_KEYS: Partitioning = {
@@ -84,6 +86,7 @@ export async function partitioningOf(
   const isConfigured = config !== undefined && config !== "auto";
   const isSampled = sampling.needsSample || (count > 1 && !isConfigured);
   const mayRead = allows?.(AclOperation.READ) !== false;
+  if (!mayRead && !isConfigured) return { ...NO_KEYS, isHidden: true };
   const keys = isSampled && mayRead ? keysOf(await samplePartitions(cluster, topic, sampling)) : [];
   return fitted(keys, count, isConfigured ? config : undefined);
 }

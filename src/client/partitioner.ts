@@ -67,6 +67,11 @@ export class StickyPartitioner {
     return this.#partition;
   }
 
+  /** Lets `add` put up to `maxBytes` of records into the current partition, if there is one. It returns their size. */
+  fill(add: (partition: number, maxBytes: number) => number): void {
+    if (this.#bytesLeft > 0) this.#bytesLeft -= add(this.#partition, this.#bytesLeft);
+  }
+
   /** Chooses another partition for the next record, because the topic's partitions have changed. */
   moveOn(): void {
     this.#bytesLeft = 0;

@@ -56,6 +56,8 @@ interface BatchMark {
   readonly maxTimestamp: Long;
 }
 
+/** The length -1 as a zigzag varint. */
+const NULL_LENGTH = 1;
 const NO_KEYS: readonly Uint8Array[] = [];
 const NO_HEADERS: readonly RecordHeader[] = [];
 /** All builders write their headers here, because a new buffer costs more than the header. */
@@ -162,6 +164,18 @@ export class BatchBuilder {
   /** Appends a record at the next offset. */
   append(record: RecordToAppend): void {
     this.#appendDelta(this.#lastOffsetDelta + 1, record);
+  }
+
+  /** Appends a record without key and headers, whose value is `source` from `from` up to `to`. */
+  appendValue(timestamp: Long, source: Uint8Array, from: number, to: number): void {
+    const length = to - from;
+    // The null key and the number of headers take one byte each.
+    this.#beginRecord(this.#lastOffsetDelta + 1, timestamp, 2 + varintBytes(length) + length);
+    const writer = this.#records;
+    writer.writeInt8(NULL_LENGTH);
+    writer.writeVarint(length);
+    writer.writeRange(source, from, to);
+    writer.writeInt8(0);
   }
 
   /** Appends a record at a given offset, which must be above the last one. */

@@ -14,9 +14,11 @@ import type { Interrupts } from "../shared/terminal/interrupt.ts";
 import type { ProduceOptions } from "./command.ts";
 import { countIfMoved, countWarning, type WarningCounts } from "./warning_counts.ts";
 import type { Placing } from "./placing.ts";
-import type { RecordMaker } from "./records.ts";
+import { bareValue, type RecordMaker } from "./records.ts";
 import type { RecordWriter } from "./schemas.ts";
 import type { Tally } from "./tally.ts";
+import { OPEN_BRACE } from "../../admin/records/input/target.ts";
+import { Pace } from "./pace.ts";
 
 /** The command sends this many input lines, and then yields to the event loop. */
 const LINES_PER_TURN = 5_000;
@@ -56,17 +58,25 @@ class Feeder {
   readonly #sending: Sending;
   readonly #input: Input;
   readonly #send: ReturnType<typeof senderOf>;
-  readonly #startMs: number;
+  readonly #producer: Producer;
+  readonly #pace: Pace | null;
+  readonly #hasBareValues: boolean;
   /** The records that wait to be encoded with a schema, by line number. That is done for many at once. */
   readonly #drafts = new Map<number, Draft>();
   /** The number of the current line. */
   #number = 0;
+  /** The number of the line after which the command yields next. */
+  #yieldAt = LINES_PER_TURN;
 
   constructor(sending: Sending, producer: Producer, input: Input) {
     this.#sending = sending;
     this.#input = input;
     this.#send = senderOf(sending, producer, input);
-    this.#startMs = sending.context.platform.clock.monotonicMs();
+    this.#producer = producer;
+    const { options } = sending;
+    this.#pace = options.rate === undefined ? null : new Pace(options.rate);
+    this.#hasBareValues = input.make === bareValue && input.lines.takeWhile !== undefined &&
+      (options.rate ?? options.delayMs) === undefined;
   }
 
   async run(): Promise<void> {
@@ -90,9 +100,29 @@ class Feeder {
       this.#number++;
       const wait = this.#take(line);
       if (wait !== undefined) return wait;
-      if (this.#number % LINES_PER_TURN === 0) return this.#sending.context.platform.timers.yield();
+      if (this.#hasBareValues) this.#fillOpenBatch();
+      if (this.#number >= this.#yieldAt) {
+        this.#yieldAt = this.#number + LINES_PER_TURN;
+        return this.#sending.context.platform.timers.yield();
+      }
     }
     return undefined;
+  }
+
+  /** Copies the next lines straight into the batch of the previous one, up to a line that needs a check. */
+  #fillOpenBatch(): void {
+    const { tally, options } = this.#sending;
+    const { lines, placing: { checksJson } } = this.#input;
+    this.#producer.fillOpenBatch(options.topic, {
+      takeWhile: (append) =>
+        lines.takeWhile!((buffer, from, to) => {
+          if ((checksJson && buffer[from] === OPEN_BRACE) || !append(buffer, from, to)) return false;
+          this.#number++;
+          tally.underWay++;
+          tally.bytes += to - from;
+          return true;
+        }),
+    });
   }
 
   #take(line: Line): Promise<void> | undefined {
@@ -111,7 +141,7 @@ class Feeder {
       throw error;
     }
     if (record === null) return undefined;
-    if (this.#drafts.size === 0 && isEncoded(record)) return this.#sendInTime(record, this.#number);
+    if (this.#drafts.size === 0 && isEncoded(record)) return this.#sendInTime(record);
     return this.#drafts.set(this.#number, record).size === LINES_PER_TURN ? this.#sendDrafts() : undefined;
   }
 
@@ -149,21 +179,18 @@ class Feeder {
         this.#sending.tally.onFailure(`${lines.unit} ${numbers[index]}: ${record}`);
         continue;
       }
-      const wait = this.#sendInTime(record, numbers[index]!);
+      const wait = this.#sendInTime(record);
       if (wait !== undefined) await wait;
     }
   }
 
-  #sendInTime(record: InputRecord, number: number): Promise<void> | undefined {
-    const { rate } = this.#sending.options;
-    return rate === undefined
-      ? this.#send(record)
-      : this.#sendAt(record, this.#startMs + ((number - 1) * 1000) / rate);
+  #sendInTime(record: InputRecord): Promise<void> | undefined {
+    return this.#pace === null ? this.#send(record) : this.#sendAtPace(record, this.#pace);
   }
 
-  async #sendAt(record: InputRecord, dueMs: number): Promise<void> {
+  async #sendAtPace(record: InputRecord, pace: Pace): Promise<void> {
     const { clock, timers } = this.#sending.context.platform;
-    const waitMs = dueMs - clock.monotonicMs();
+    const waitMs = pace.schedule(clock.monotonicMs());
     if (waitMs > 0) await timers.sleep(waitMs);
     if (!this.#input.interrupts.asked) await this.#send(record);
   }

@@ -72,6 +72,7 @@ function textLines(source: ByteSource, maxBytes: number): Lines {
   return {
     unit: reader.unit,
     fill: () => reader.fill(),
+    takeWhile: (take) => reader.takeWhile(take),
     next() {
       const line = reader.next();
       if (hasNewline || !hasReturn || line === undefined) return line;

@@ -3,7 +3,7 @@
 import { ExportSources, type FileScan } from "../../admin/records/input/export_sources.ts";
 import type { Draft } from "../../admin/records/input/json_part.ts";
 import { isCompacted, isPlainJson, Target } from "../../admin/records/input/target.ts";
-import { findOriginal, type InputRecord } from "../../admin/records/originals.ts";
+import { findOriginal, type InputRecord, withWarning } from "../../admin/records/originals.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { outlast } from "../../client/outlast.ts";
 import type { PartitionerName } from "../../client/partitioner.ts";
@@ -65,6 +65,11 @@ export class Placing {
     this.#isExamined = true;
   }
 
+  /** Whether a value that is a JSON object may need a lookup or a warning. */
+  get checksJson(): boolean {
+    return !this.#isExamined || this.#target.hasSchemas;
+  }
+
   /** Starts the next request that {@link placed} needs for this record. Returns undefined if there is none. */
   lookUp(record: InputRecord): Promise<void> | undefined {
     if (!this.#isExamined && isPlainJson(record)) return this.#examine();
@@ -103,7 +108,12 @@ export class Placing {
       this.#followed = hash;
     }
     this.#kept!.add(given, record);
-    return record;
+    if (!target.isPartitionerHidden || record.key === null || record.partition !== undefined) return record;
+    return withWarning(
+      record,
+      `the key was partitioned by ${hash}, because you may not read the keys of "${this.#parts.options.topic}"; ` +
+        "pass --partitioner NAME, or ask for DESCRIBE_CONFIGS and the topic config key.partitioner",
+    );
   }
 
   /** The lines to print after the last record. */

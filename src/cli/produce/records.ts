@@ -35,6 +35,9 @@ type Headers = NonNullable<ProducerRecord["headers"]>;
  */
 export type RecordMaker = (line: Uint8Array) => Draft | null;
 
+/** The line is the value, and the record has nothing else. */
+export const bareValue: RecordMaker = (line) => ({ key: null, value: line });
+
 export function recordMaker(
   format: LineFormat,
   schemas = NO_SCHEMAS,
@@ -79,7 +82,7 @@ export function recordMaker(
     if (schemas.value) {
       return (line) => isBlank(line) ? null : { ...common, key: null, value: valueOf(line) };
     }
-    if (!hasCommon) return (line) => ({ key: null, value: orNull(line) });
+    if (!hasCommon && format.nullMarker === undefined) return bareValue;
     return (line) => ({ ...common, key: null, value: orNull(line) });
   }
   const separator = encodeUtf8(format.keySeparator);

@@ -46,6 +46,12 @@ export interface HeldRecord {
   readonly ticket: Ticket | undefined;
 }
 
+/** Values that lie in one buffer, such as lines of input. */
+export interface ValueRanges {
+  /** Passes one value after another to `take`. The first value for which it returns false is not consumed. */
+  takeWhile(take: (buffer: Uint8Array, from: number, to: number) => boolean): void;
+}
+
 export class ProducerBatch {
   readonly topic: string;
   readonly partition: number;
@@ -103,6 +109,22 @@ export class ProducerBatch {
     if (ticket !== undefined) this.tickets ??= new Array(this.count).fill(undefined);
     this.tickets?.push(ticket);
     this.count++;
+  }
+
+  /** Appends values without tickets, while the sum of their {@link recordBytes} is at most `maxBytes`. Returns that sum. */
+  appendValues(values: ValueRanges, timestamp: Long, maxBytes: number): number {
+    const builder = this.#builder;
+    assert(builder !== null && this.tickets === null, "values come to an open batch without tickets");
+    let total = 0;
+    values.takeWhile((buffer, from, to) => {
+      const next = total + RECORD_OVERHEAD_BYTES + to - from;
+      if (next > maxBytes) return false;
+      builder.appendValue(timestamp, buffer, from, to);
+      total = next;
+      return true;
+    });
+    this.count = builder.count;
+    return total;
   }
 
   /** Closes the batch and compresses it. Returns the batch's builder, so that the caller can reuse it. */

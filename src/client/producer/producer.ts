@@ -12,7 +12,7 @@ import { BatchBuilder } from "../../records/batch_builder.ts";
 import type { Cluster, TopicMetadata } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
 import type { TopicPartition } from "../leaders.ts";
-import { type HeldRecord, ProducerBatch, recordBytes, type Ticket } from "./batch.ts";
+import { type HeldRecord, ProducerBatch, recordBytes, type Ticket, type ValueRanges } from "./batch.ts";
 import {
   defaultProducerOptions,
   type ProducerOptions,
@@ -95,6 +95,27 @@ export class Producer {
     if (!this.isReadyFor(topic)) return this.#sendLater(topic, record, callback);
     this.#accept(topic, record, callback);
     return undefined;
+  }
+
+  /**
+   * Accepts values as records without keys, as many as fit into the open batch. This avoids the lookups and allocations
+   * that {@link send} has for each record. Pass the next value to `send`, which opens a batch, waits or refuses it.
+   */
+  fillOpenBatch(topic: string, values: ValueRanges): void {
+    assert(!this.#closed, "a record is sent before the producer is closed");
+    const { batchBytes, maxRequestBytes, partitioner, buffer } = this.#options;
+    assert(!partitioner && !buffer, "a custom partitioner and a shared buffer must see each record");
+    if (!this.isReadyFor(topic)) return;
+    const { sticky, queues } = this.#topics.get(topic)!;
+    sticky.fill((partition, stickyBytes) => {
+      const batch = queues[partition]!.open;
+      if (batch === undefined) return 0;
+      const before = batch.sizeBytes;
+      const maxBytes = Math.min(stickyBytes, batchBytes - before, maxRequestBytes);
+      const bytes = batch.appendValues(values, this.#cluster.options.clock.wallMs(), maxBytes);
+      this.#count(batch.sizeBytes - before);
+      return bytes;
+    });
   }
 
   #accept(topic: string, record: ProducerRecord, callback: RecordCallback | undefined): void {

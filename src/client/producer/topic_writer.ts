@@ -20,15 +20,15 @@ export class TopicWriter {
   exists = true;
   /** True after the cluster was replaced, until the topic is found in the new one. */
   isOfFormerCluster = false;
+  readonly sticky: StickyPartitioner;
   readonly #options: ProducerOptions;
-  readonly #sticky: StickyPartitioner;
   /** Partitions that have a leader. */
   #usable: readonly number[] = [];
 
   constructor(name: string, options: ProducerOptions, random: Random) {
     this.name = name;
     this.#options = options;
-    this.#sticky = new StickyPartitioner(random, options.batchBytes);
+    this.sticky = new StickyPartitioner(random, options.batchBytes);
   }
 
   /** Takes over the topic's partitions. Their number shrinks only with a new topic id; otherwise the metadata is stale. */
@@ -37,7 +37,7 @@ export class TopicWriter {
     this.topicId = topicId;
     this.exists = true;
     this.#usable = partitions.filter((one) => one.leaderId >= 0).map((one) => one.index);
-    this.#sticky.moveOn();
+    this.sticky.moveOn();
     while (this.queues.length < this.partitionCount) {
       this.queues.push(new PartitionQueue(this.name, this.queues.length, this.#options));
     }
@@ -52,7 +52,7 @@ export class TopicWriter {
     const chosen = partitioner === undefined
       ? record.key === null ? null : PARTITIONERS[record.hash ?? "java"](record.key, count)
       : partitioner(record, this.name, count);
-    if (chosen === null) return this.#sticky.next(bytes, this.#usable, count);
+    if (chosen === null) return this.sticky.next(bytes, this.#usable, count);
     if (Number.isInteger(chosen) && chosen >= 0 && chosen < count) return chosen;
     throw new UsageError(
       `the partitioner returned ${chosen} for topic "${this.name}"; expected an integer from 0 to ${

@@ -8,6 +8,7 @@ import { encodeUtf8, encodeUtf8Into } from "./utf8.ts";
 import { writeUuid } from "./uuid.ts";
 
 const TWO_POW_32 = 4294967296;
+const MAX_LOOP_BYTES = 96;
 
 /**
  * A source of bytes that writes them directly into the destination buffer. For example, a file range is read directly
@@ -191,6 +192,14 @@ export class ByteWriter {
   writeUuid(value: string): void {
     const at = this.#reserve(16);
     writeUuid(value, this.#bytes, at);
+  }
+
+  /** Copies `source` from `from` up to `to`. For a short range, a loop is cheaper than creating a view. */
+  writeRange(source: Uint8Array, from: number, to: number): void {
+    if (to - from > MAX_LOOP_BYTES) return this.writeRaw(source.subarray(from, to));
+    let at = this.#reserve(to - from);
+    const bytes = this.#bytes;
+    for (let index = from; index < to; index++) bytes[at++] = source[index]!;
   }
 
   writeUvarint(value: number): void {

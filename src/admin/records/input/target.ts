@@ -27,7 +27,7 @@ export const partitionerChoice = optional(oneOf(PARTITIONER_CHOICES, {
     "that of `keyHash`, then `java`. With `keep`, records stay in the partitions that they name.",
 }));
 
-const OPEN_BRACE = 0x7b;
+export const OPEN_BRACE = 0x7b;
 /** Registries count schemas from 1, so bytes that begin with a larger id are other binary data. */
 const MAX_SCHEMA_ID = 2 ** 24;
 
@@ -100,6 +100,16 @@ export class Target {
 
   get isCompacted(): boolean {
     return this.#isCompacted;
+  }
+
+  /** Whether a sampled value has a schema. */
+  get hasSchemas(): boolean {
+    return this.#hasSchemas;
+  }
+
+  /** Whether the client lacks the permissions to find the partitioner. */
+  get isPartitionerHidden(): boolean {
+    return this.#partitioning.isHidden === true;
   }
 
   /** The partitioners that the topic may use. */

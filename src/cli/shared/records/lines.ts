@@ -1,6 +1,7 @@
 /** Splits a stream of bytes into lines, without copying each line. */
 
 import { UsageError } from "../../../core/errors.ts";
+import type { ValueRanges } from "../../../client/producer/batch.ts";
 
 /** Where bytes come from: standard input or a file. */
 export interface ByteSource {
@@ -24,6 +25,8 @@ export interface Lines {
   readonly unit: string;
   next(): Line | undefined;
   fill(): Promise<boolean>;
+  /** Only lines of text have this method. */
+  readonly takeWhile?: ValueRanges["takeWhile"];
 }
 
 /** Adapts an iterator of batches to {@link Lines}. Each `fill` takes the next batch. */
@@ -49,6 +52,11 @@ export async function* chunksOf(source: ByteSource): AsyncGenerator<Uint8Array> 
   for (let count = await source.read(buffer); count > 0; count = await source.read(buffer)) {
     yield buffer.subarray(0, count);
   }
+}
+
+/** The end of a line without its line break. */
+function lineEnd(buffer: Uint8Array, from: number, newlineAt: number): number {
+  return newlineAt > from && buffer[newlineAt - 1] === RETURN ? newlineAt - 1 : newlineAt;
 }
 
 export class LineReader implements Lines {
@@ -87,7 +95,19 @@ export class LineReader implements Lines {
       this.#skipping = false;
       return TOO_LONG;
     }
-    return buffer.subarray(from, at > from && buffer[at - 1] === RETURN ? at - 1 : at);
+    return buffer.subarray(from, lineEnd(buffer, from, at));
+  }
+
+  /** Consumes complete lines while `take` returns true, without a view for each. Leaves a long line to {@link next}. */
+  takeWhile(take: (buffer: Uint8Array, from: number, to: number) => boolean): void {
+    if (this.#skipping) return;
+    const filled = this.#filled;
+    for (;;) {
+      const from = this.#from;
+      const at = filled.indexOf(NEWLINE, this.#searched);
+      if (at < 0 || at - from > this.maxLineBytes || !take(filled, from, lineEnd(filled, from, at))) return;
+      this.#from = this.#searched = at + 1;
+    }
   }
 
   /** Returns the last line of an input that does not end with a line break. */
