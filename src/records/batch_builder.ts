@@ -167,7 +167,7 @@ export class BatchBuilder {
   }
 
   /** Appends a record without key and headers, whose value is `source` from `from` up to `to`. */
-  appendValue(timestamp: Long, source: Uint8Array, from: number, to: number): void {
+  appendValue(timestamp: Long, source: DataView, from: number, to: number): void {
     const length = to - from;
     // The null key and the number of headers take one byte each.
     this.#beginRecord(this.#lastOffsetDelta + 1, timestamp, 2 + varintBytes(length) + length);

@@ -116,7 +116,7 @@ class Feeder {
     this.#producer.fillOpenBatch(options.topic, {
       takeWhile: (append) =>
         lines.takeWhile!((buffer, from, to) => {
-          if ((checksJson && buffer[from] === OPEN_BRACE) || !append(buffer, from, to)) return false;
+          if ((checksJson && buffer.getUint8(from) === OPEN_BRACE) || !append(buffer, from, to)) return false;
           this.#number++;
           tally.underWay++;
           tally.bytes += to - from;

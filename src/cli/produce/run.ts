@@ -3,6 +3,7 @@
 import { readableTopicConfigs } from "../../admin/configs/operations.ts";
 import { expiryOf } from "../../admin/records/expiry.ts";
 import { isCompacted } from "../../admin/records/input/target.ts";
+import type { ProducerOptions } from "../../client/producer/options.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { Delays } from "../../client/share/due_time.ts";
 import { counted, humanBytes, withCommas } from "../../core/text/amounts.ts";
@@ -26,10 +27,11 @@ import { beginTransaction, endTransaction, orAbort } from "./transaction.ts";
 import { checkSchemaIds, keyScanOf } from "./input_file.ts";
 
 /**
- * The producer's batch size. It is larger than the client library's default, because a tool in a pipe needs throughput
- * more than low latency.
+ * The bounds of the producer's batch size. They are above the client library's default, because a tool in a pipe needs
+ * throughput more than low latency.
  */
-const BATCH_BYTES = 131_072;
+const MIN_BATCH_BYTES = 131_072;
+const MAX_BATCH_BYTES = 524_288;
 /** The maximum record size to assume when the topic's `max.message.bytes` is unknown. */
 const MAX_RECORD_BYTES = 1_048_576;
 /**
@@ -130,7 +132,11 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
     if (writer !== null && !interrupts.asked) await interrupts.orAsked(writer.register());
     if (interrupts.asked) return true;
     const lines = "read" in source ? await readLines(source, options, maxLineBytes) : source;
-    return await sendLines(sending, maxRecordBytes, {
+    const sizes = {
+      batchBytes: batchBytesFor(configs),
+      maxRequestBytes: Math.max(maxRecordBytes, MAX_RECORD_BYTES),
+    };
+    return await sendLines(sending, sizes, {
       lines,
       maxLineBytes,
       make: recordMaker(options, schemas, warningCounts),
@@ -149,7 +155,17 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
   }
 }
 
-async function sendLines(sending: Sending, maxRecordBytes: number, input: Input): Promise<boolean> {
+/** Fewer requests take less CPU time. Batches grow only as far as the topic is known to accept them. */
+function batchBytesFor(configs: ReadonlyMap<string, string | null>): number {
+  const limits = ["max.message.bytes", "segment.bytes"].map((name) => Number(configs.get(name) ?? 0));
+  return Math.max(MIN_BATCH_BYTES, Math.min(MAX_BATCH_BYTES, ...limits));
+}
+
+async function sendLines(
+  sending: Sending,
+  sizes: Pick<ProducerOptions, "batchBytes" | "maxRequestBytes">,
+  input: Input,
+): Promise<boolean> {
   const { cluster, options, context, tally } = sending;
   const { interrupts } = input;
   const transaction = options.transaction
@@ -159,8 +175,7 @@ async function sendLines(sending: Sending, maxRecordBytes: number, input: Input)
   const producer = new Producer(cluster, {
     ...producerOptions(options),
     ...(transaction === undefined ? {} : { transaction }),
-    batchBytes: BATCH_BYTES,
-    maxRequestBytes: Math.max(maxRecordBytes, MAX_RECORD_BYTES),
+    ...sizes,
     lingerMs: LINGER_MS,
     onDelivery: tally.onDelivery,
   });

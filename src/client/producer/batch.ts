@@ -49,7 +49,7 @@ export interface HeldRecord {
 /** Values that lie in one buffer, such as lines of input. */
 export interface ValueRanges {
   /** Passes one value after another to `take`. The first value for which it returns false is not consumed. */
-  takeWhile(take: (buffer: Uint8Array, from: number, to: number) => boolean): void;
+  takeWhile(take: (buffer: DataView, from: number, to: number) => boolean): void;
 }
 
 export class ProducerBatch {

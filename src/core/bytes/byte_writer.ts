@@ -8,7 +8,7 @@ import { encodeUtf8, encodeUtf8Into } from "./utf8.ts";
 import { writeUuid } from "./uuid.ts";
 
 const TWO_POW_32 = 4294967296;
-const MAX_LOOP_BYTES = 96;
+const MAX_LOOP_BYTES = 192;
 
 /**
  * A source of bytes that writes them directly into the destination buffer. For example, a file range is read directly
@@ -195,11 +195,17 @@ export class ByteWriter {
   }
 
   /** Copies `source` from `from` up to `to`. For a short range, a loop is cheaper than creating a view. */
-  writeRange(source: Uint8Array, from: number, to: number): void {
-    if (to - from > MAX_LOOP_BYTES) return this.writeRaw(source.subarray(from, to));
-    let at = this.#reserve(to - from);
-    const bytes = this.#bytes;
-    for (let index = from; index < to; index++) bytes[at++] = source[index]!;
+  writeRange(source: DataView, from: number, to: number): void {
+    const length = to - from;
+    if (length < 4 || length > MAX_LOOP_BYTES) {
+      return this.writeRaw(new Uint8Array(source.buffer, source.byteOffset + from, length));
+    }
+    const shift = this.#reserve(length) - from;
+    const view = this.#view;
+    const last = to - 4;
+    for (let at = from; at < last; at += 4) view.setInt32(at + shift, source.getInt32(at, true), true);
+    // The last word may overlap the previous one.
+    view.setInt32(last + shift, source.getInt32(last, true), true);
   }
 
   writeUvarint(value: number): void {

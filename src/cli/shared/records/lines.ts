@@ -99,13 +99,14 @@ export class LineReader implements Lines {
   }
 
   /** Consumes complete lines while `take` returns true, without a view for each. Leaves a long line to {@link next}. */
-  takeWhile(take: (buffer: Uint8Array, from: number, to: number) => boolean): void {
+  takeWhile(take: (buffer: DataView, from: number, to: number) => boolean): void {
     if (this.#skipping) return;
     const filled = this.#filled;
+    const view = new DataView(filled.buffer);
     for (;;) {
       const from = this.#from;
       const at = filled.indexOf(NEWLINE, this.#searched);
-      if (at < 0 || at - from > this.maxLineBytes || !take(filled, from, lineEnd(filled, from, at))) return;
+      if (at < 0 || at - from > this.maxLineBytes || !take(view, from, lineEnd(filled, from, at))) return;
       this.#from = this.#searched = at + 1;
     }
   }
