@@ -3,9 +3,12 @@
 import type { Cluster } from "../../../client/cluster.ts";
 
 const MAX_AGE_MS = 10_000;
+/** An entry that is used this shortly before it expires is renewed in the background. */
+const RENEWAL_MS = 3_000;
 const MAX_TOPICS = 10_000;
 
 interface Entry<T> {
+  /** Infinite during a lookup or a renewal. */
   readonly untilMs: number;
   readonly topicId?: string | undefined;
   readonly config: string | undefined;
@@ -28,7 +31,10 @@ export class TopicCache<T> {
     const nowMs = clock.monotonicMs();
     if (known && known.config === config) {
       if (known.value instanceof Promise) return known.value;
-      if (nowMs < known.untilMs && known.topicId === cluster.known(topic)?.topicId) return known.value;
+      if (nowMs < known.untilMs && known.topicId === cluster.known(topic)?.topicId) {
+        if (nowMs >= known.untilMs - RENEWAL_MS) void this.#renew(cluster, topic, known);
+        return known.value;
+      }
     } else if (known?.value instanceof Promise) {
       return known.value.then(() => this.get(cluster, topic, config));
     }
@@ -48,5 +54,18 @@ export class TopicCache<T> {
     this.#entries.delete(topic);
     this.#entries.set(topic, { untilMs: Infinity, config, value });
     return value;
+  }
+
+  /** A lookup waits for every leader of the topic. Requests use the previous value meanwhile, in case one is frozen. */
+  async #renew(cluster: Cluster, topic: string, known: Entry<T>): Promise<void> {
+    const renewing = { ...known, untilMs: Infinity };
+    this.#entries.delete(topic);
+    this.#entries.set(topic, renewing);
+    const renewed = await this.#lookUp(cluster, topic).then(
+      (value) => ({ ...known, untilMs: cluster.options.clock.monotonicMs() + MAX_AGE_MS, value }),
+      // The next request repeats the lookup, and reports its error.
+      () => ({ ...known, untilMs: 0 }),
+    );
+    if (this.#entries.get(topic) === renewing) this.#entries.set(topic, renewed);
   }
 }
