@@ -84,18 +84,45 @@ interface Match<Entry> {
 export function matcherOf<Entry extends Routed>(
   entries: readonly Entry[],
 ): (method: string, path: string) => Match<Entry> | null {
-  const patterns = entries.map((entry) => ({ entry, parts: entry.path.split("/") }));
-  const byLength = Map.groupBy(patterns, ({ parts }) => parts.length);
+  const patterns = entries.map((entry) => {
+    const segments = entry.path.split("/").map((text, at) => ({ text, at }));
+    const isParam = ({ text }: Segment) => text.startsWith("{");
+    return {
+      entry,
+      length: segments.length,
+      // The last segments differ most often.
+      literals: segments.filter((one) => !isParam(one)).reverse(),
+      params: segments.filter(isParam).map(({ text, at }) => ({ text: text.slice(1, -1), at })),
+    };
+  });
+  const byLength = Map.groupBy(patterns, ({ length }) => length);
   return (method, path) => {
-    const given = path.split("/").map(decodeURIComponent);
-    const found =
-      byLength.get(given.length)?.filter(({ parts }) =>
-        parts.every((part, at) => part.startsWith("{") ? given[at] !== "" : part === given[at])
-      ) ?? [];
-    if (found.length === 0) return null;
-    const { entry = null, parts = [] } =
-      found.find(({ entry }) => entry.method === (method === "HEAD" ? "GET" : method)) ?? {};
-    const params = parts.flatMap((part, at) => part.startsWith("{") ? [[part.slice(1, -1), given[at]!]] : []);
-    return { entry, params: Object.fromEntries(params), methods: found.map(({ entry }) => entry.method) };
+    const given = path.includes("%") ? path.split("/").map(decodeURIComponent) : path.split("/");
+    const wanted = method === "HEAD" ? "GET" : method;
+    const methods: string[] = [];
+    const params: Record<string, string> = {};
+    let entry: Entry | null = null;
+    for (const pattern of byLength.get(given.length) ?? []) {
+      if (!matches(pattern, given)) continue;
+      methods.push(pattern.entry.method);
+      if (entry !== null || pattern.entry.method !== wanted) continue;
+      entry = pattern.entry;
+      for (const { text, at } of pattern.params) params[text] = given[at]!;
+    }
+    return methods.length === 0 ? null : { entry, params, methods };
   };
+}
+
+/** A literal or the name of a parameter, and its position in a path. */
+interface Segment {
+  readonly text: string;
+  readonly at: number;
+}
+
+function matches(
+  pattern: Record<"literals" | "params", readonly Segment[]>,
+  given: readonly string[],
+): boolean {
+  for (const { text, at } of pattern.literals) if (given[at] !== text) return false;
+  return pattern.params.every(({ at }) => given[at] !== "");
 }

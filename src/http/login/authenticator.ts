@@ -35,6 +35,7 @@ export interface AuthenticatorParts {
 const MAX_CHECKS = 100;
 const MAX_REFUSALS_PER_SECOND = 10;
 const MAX_FORM_BYTES = 8_192;
+const UTF8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** The result of authentication: the principal, an error message, or null if the request has no credentials. */
 type Found = Principal | string | null;
@@ -66,12 +67,14 @@ export class Authenticator {
     return typeof found === "string" ? await this.#refuse(request, info, found) : found;
   }
 
-  async #byHeader(request: Request): Promise<Found> {
+  #byHeader(request: Request): Promise<Found> | null {
     const match = /^(basic|bearer) +(\S+)$/i.exec(request.headers.get("authorization") ?? "");
     if (match === null) return null;
-    const [, scheme, value] = match as unknown as [string, string, string];
-    return await this.#check(async () => {
-      if (scheme.toLowerCase() === "basic") return await this.#byPassword(...namePassword(value));
+    const value = match[2]!;
+    if (match[1]!.toLowerCase() === "basic") {
+      return this.#check(() => this.#byPassword(...namePassword(value)));
+    }
+    return this.#check(async () => {
       const { checkToken } = this.#parts;
       if (checkToken === null) return "bearer tokens are not enabled";
       try {
@@ -185,8 +188,11 @@ function ownPath(next: string | null): string {
 
 function namePassword(value: string): [string, string] {
   try {
-    const bytes = Uint8Array.from(atob(value), (sign) => sign.charCodeAt(0));
-    const text = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
+    const latin1 = atob(value);
+    // This runs for every request, and ASCII needs no decoding.
+    const text = /[\x80-\xff]/.test(latin1)
+      ? UTF8.decode(Uint8Array.from(latin1, (sign) => sign.charCodeAt(0)))
+      : latin1;
     const colon = text.indexOf(":");
     return colon < 0 ? ["", ""] : [text.slice(0, colon), text.slice(colon + 1)];
   } catch {

@@ -11,6 +11,9 @@ import { listConnections } from "../../../src/protocol/own/list_connections.ts";
 import { startNode } from "../../harness/node.ts";
 import { logInWith } from "../../harness/secured.ts";
 import { WireClient } from "../../harness/wire.ts";
+import { bootstrapOf } from "../../harness/broker.ts";
+import { runCommand } from "../../harness/command.ts";
+import { Rest } from "../../harness/rest.ts";
 
 Deno.test("a client quota slows down REST produce", async () => {
   await using nodes = await startSecuredNodes();
@@ -115,4 +118,47 @@ Deno.test("a user who may only write gets the topic's partitioner, and no warnin
     assert.deepEqual(stored.filter(({ warning }) => warning), []);
   }
   await user.refused(403, "POST", `/topics/${SECRET}/produce`, { body: records[0] });
+});
+
+Deno.test("REST looks at the source of a copy only for a user who may read it", async () => {
+  await using nodes = await startSecuredNodes();
+  const { admin, user } = nodes;
+  await admin.done("POST", "/topics/source", { partitions: 3, configs: { "key.partitioner": "librdkafka" } });
+  await admin.done("POST", "/topics/target", { partitions: 5 });
+  const record = { key: "k", value: "v" };
+  const { topic, partition, offset } = await admin.done("POST", "/topics/source/produce", record);
+  for (
+    const [right, expected] of [[TopicRight.DESCRIBE_CONFIGS, undefined], [
+      TopicRight.READ,
+      "librdkafka",
+    ]] as const
+  ) {
+    await nodes.setAcls([[TopicRight.WRITE], [TopicRight.DESCRIBE_CONFIGS], [right, topic]]);
+    const stored = await user.done("POST", "/topics/target/produce", { ...record, topic, partition, offset });
+    assert.equal(stored.partitioner, expected);
+  }
+});
+
+Deno.test("sluice produce warns a user who cannot see the partitioner, until the advice is followed", async () => {
+  await using node = await startNode({
+    "listeners": "SASL_PLAINTEXT://127.0.0.1:0",
+    "cluster.first.users": "admin:admin\nwriter:writer",
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "super.users": "User:admin",
+    "http.listen": "127.0.0.1:0",
+    "http.login": true,
+  });
+  const admin = new Rest(node.node.httpAddress!, "admin:admin");
+  const allow = (operation: string) =>
+    admin.done("POST", "/acls", { user: "writer", operations: [operation], resources: ["topic:t"] });
+  const produce = async (...flags: string[]) => {
+    const words = ["produce", "t", "-k", ":", "--user", "writer", "-b", bootstrapOf(node.address), ...flags];
+    return (await runCommand(words, { input: "k:v", env: { SLUICE_PASSWORD: "writer" } })).stderr;
+  };
+  await admin.done("POST", "/topics/t", { partitions: 3, configs: { "key.partitioner": "librdkafka" } });
+  await allow("write");
+  assert.match(await produce(), /partitioned by java, because you may not read/);
+  assert.equal(await produce("--partitioner", "librdkafka"), "");
+  await allow("describe-configs");
+  assert.match(await produce(), /placed by librdkafka's hash/);
 });

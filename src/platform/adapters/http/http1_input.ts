@@ -180,9 +180,12 @@ function headOf(text: string): RequestHead {
   if (version !== "1.1" && version !== "1.0") throw new BadRequestError(505, "expected HTTP/1.1");
   const headers = new Headers();
   for (const line of lines) {
-    const [, name, value] = /^([!#$%&'*+.^_`|~\w-]+):[ \t]*(.*)$/s.exec(line) ?? [];
-    if (name === undefined) throw new BadRequestError(400, "invalid header; expected NAME: VALUE");
-    headers.append(name, value!);
+    const name = line.slice(0, Math.max(0, line.indexOf(":")));
+    if (!/^[!#$%&'*+.^_`|~\w-]+$/.test(name)) {
+      throw new BadRequestError(400, "invalid header; expected NAME: VALUE");
+    }
+    // `Headers` removes the whitespace around the value.
+    headers.append(name, line.slice(name.length + 1));
   }
   const isHttp10 = version === "1.0";
   if (!isHttp10 && !headers.has("host")) throw new BadRequestError(400, "missing Host header");

@@ -128,8 +128,17 @@ async function isOver(next: Promise<{ readonly done: boolean }>): Promise<boolea
 function headOf({ status, headers }: Response, length: string, { isKept }: Sending): Uint8Array {
   let text = `HTTP/1.1 ${status} ${reasons[status] ?? ""}\r\n`;
   for (const [name, value] of headers) if (name !== "connection") text += `${name}: ${value}\r\n`;
-  text += `${length}date: ${new Date().toUTCString()}\r\n${isKept ? "" : "connection: close\r\n"}\r\n`;
+  text += `${length}date: ${currentDate()}\r\n${isKept ? "" : "connection: close\r\n"}\r\n`;
   return Buffer.from(text, "latin1");
+}
+
+let lastDate = { second: NaN, text: "" };
+
+/** The value of the Date header, which is formatted once per second. */
+function currentDate(): string {
+  const second = Math.floor(Date.now() / 1000);
+  if (second !== lastDate.second) lastDate = { second, text: new Date(second * 1000).toUTCString() };
+  return lastDate.text;
 }
 
 function chunkOf(bytes: Uint8Array): Uint8Array {

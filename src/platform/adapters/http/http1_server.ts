@@ -129,7 +129,8 @@ class ServedConnection {
       const url = path.startsWith("/") ? this.#serving.base + path : path;
       const hasBody = method !== "GET" && method !== "HEAD" && body !== null;
       const init = { method, headers, body: hasBody ? body : null, duplex: "half" } as RequestInit;
-      if (!METHODS.has(method) || !URL.canParse(url)) {
+      // Any path is valid after the base, so only an absolute URL is parsed twice.
+      if (!METHODS.has(method) || (url === path && !URL.canParse(url))) {
         return new Response(`${method} ${target} is not supported\n`, { status: 400 });
       }
       return await this.#serving.handler(new Request(url, init), { remote });

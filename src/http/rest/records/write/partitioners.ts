@@ -23,7 +23,7 @@ interface Placed<T> {
 interface Writer {
   readonly chosen: PartitionerChoice | undefined;
   /** Whether the sender may read the target topic. */
-  readonly mayRead: boolean;
+  readonly mayRead: () => boolean;
 }
 
 export class Partitioners {
@@ -51,10 +51,8 @@ export class Partitioners {
       readonly sender: Pick<Sender, "has">;
     },
   ): Placed<T> | Promise<Placed<T>> {
-    const writer = { chosen, mayRead: sender.has(TopicRight.READ, topic) };
-    if (records.some(isExported)) {
-      return this.#placeExport(topic, withoutHiddenSources(records, sender), writer);
-    }
+    const writer = { chosen, mayRead: () => sender.has(TopicRight.READ, topic) };
+    if (records.some(isExported)) return this.#placeExport(topic, records, writer);
     const target = this.#targetFor(topic, records, chosen);
     return target instanceof Promise
       ? target.then((found) => placedIn(found, records, writer))
@@ -94,27 +92,17 @@ export class Partitioners {
 
 const isExported = ({ origin, keyHash }: InputRecord) => origin !== undefined || keyHash !== undefined;
 
-/** A node reads the sources of copies with its own rights, and a partition would tell the sender about their keys. */
-function withoutHiddenSources<T extends InputRecord>(
-  records: readonly T[],
-  sender: Pick<Sender, "has">,
-): T[] {
-  return records.map((one) => {
-    const isHidden = one.origin?.topic !== undefined && !sender.has(TopicRight.READ, one.origin.topic);
-    return isHidden ? { ...one, origin: { ...one.origin, topic: undefined } } : one;
-  });
-}
-
 function placedIn<T extends InputRecord>(
   target: Target,
   given: readonly T[],
   { chosen, mayRead }: Writer,
 ): Placed<T> {
   const newest = target.isCompacted ? new NewestCopies() : null;
+  const seesKeys = target.isCompacted && mayRead();
   const records = given.map((one) => {
     // The producer refuses a new record that names a missing partition, so the sender learns of the mistake.
     const isMistake = !isExported(one) && (one.partition ?? 0) >= target.count;
-    const record = target.checked(isMistake ? one : target.placed(one, chosen, mayRead));
+    const record = target.checked(isMistake ? one : target.placed(one, chosen, seesKeys));
     if (newest === null || record.origin === undefined || record.key === null) return record;
     return newest.isSuperseded(record, target.partitionOf(record))
       ? { ...record, isSuperseded: true }
