@@ -1,6 +1,6 @@
 /** The texts that stand for binary data in exported records. */
 
-import { isFields, membersOf } from "../../core/text/exact_json.ts";
+import { printExact } from "../../core/text/exact_json.ts";
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 
 /**
@@ -31,16 +31,7 @@ export function containsPlaceholder(bytes: Uint8Array): boolean {
 
 /** Returns a placeholder that occurs in any string of a JSON value. */
 export function placeholderIn(json: unknown): string | undefined {
-  const pending = [json];
-  for (const one of pending) {
-    if (typeof one === "string") {
-      const found = TEXTS.find((text) => one.includes(text));
-      if (found !== undefined) return found;
-    } else if (Array.isArray(one)) {
-      for (const item of one) pending.push(item);
-    } else if (isFields(one)) {
-      for (const [name, member] of membersOf(one)) pending.push(name, member);
-    }
-  }
-  return undefined;
+  if (json === undefined) return undefined;
+  const printed = typeof json === "string" ? json : printExact(json);
+  return TEXTS.find((text) => printed.includes(text));
 }

@@ -2,11 +2,13 @@
 
 import type { TopicPartition } from "../../client/leaders.ts";
 import { toBase64 } from "../../core/bytes/base64.ts";
-import { textOf } from "../../core/bytes/bytes.ts";
+import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
 import { decodedFields, type ReadableRecord } from "../../registry/reading/readable_records.ts";
 import type { RecordPart } from "../../schemas/wire_format.ts";
 import { BINARY_PLACEHOLDERS, containsPlaceholder } from "./binary_placeholders.ts";
 import type { KeyHasher } from "./key_hash.ts";
+import { checksumField } from "./export_checksum.ts";
+import { printExact } from "../../core/text/exact_json.ts";
 
 /** The partition that records are exported from. */
 export interface ExportedPartition extends TopicPartition {
@@ -44,16 +46,35 @@ export function recordFields(
     partition,
     offset: record.offset,
     timestamp: record.timestamp,
-    ...partFields("key", record.key, show),
-    ...partFields("value", record.value, show),
+    ...partFields("key", record.key, show, record.decodedKey?.json),
+    ...partFields("value", record.value, show, record.decodedValue?.json),
     ...decodedFields("key", record.decodedKey),
     ...decodedFields("value", record.decodedValue),
-    headers: record.headers.map(({ key, value }) => ({ key, ...showHeader("value", value) })),
+    headers: record.headers.map(({ key, value }) => ({ key, ...partFields("value", value, showHeader) })),
     ...keyHash && { keyHash },
   };
 }
 
-function partFields(part: RecordPart, bytes: Uint8Array | null, show: ShowBytes): object {
+/** `json` is the decoded form that the record shows beside these fields. */
+function partFields(
+  part: RecordPart,
+  bytes: Uint8Array | null,
+  show: ShowBytes,
+  json?: Uint8Array | null,
+): object {
+  const fields = withPlaceholder(part, bytes, show);
+  const hasText = (part === "key" ? fields.keyText : fields.valueText) !== undefined;
+  if (bytes === null || !(json || hasText)) return fields;
+  // Embedded JSON has lost its whitespace.
+  const shown = hasText || typeof fields[part] === "string" ? bytes : encodeUtf8(printExact(fields[part]));
+  return { ...fields, ...checksumField(part, shown, json) };
+}
+
+function withPlaceholder(
+  part: RecordPart,
+  bytes: Uint8Array | null,
+  show: ShowBytes,
+): Readonly<Record<string, unknown>> {
   const fields = show(part, bytes) as Readonly<Record<string, unknown>>;
   const placeholder = BINARY_PLACEHOLDERS[part];
   if (fields[part] === undefined) return { [part]: placeholder, ...fields };

@@ -105,11 +105,13 @@ export function unrounded(original: unknown, sent: unknown): unknown {
   return restored(original, sent);
 }
 
+/** Sorts the fields and rounds the numbers to doubles. The checksums in exports depend on this exact text. */
+export const normalizedJson = (json: string) => printTree(JSON.parse(json), true, JSON.stringify);
+
 /** Ignores the order of fields and the rounding of numbers to doubles, because many JSON libraries change both. */
 export function isSameJson(original: string, sent: string): boolean {
   if (original === sent) return true;
-  const plain = (json: string) => printTree(JSON.parse(json), true, JSON.stringify);
-  if (plain(original) !== plain(sent)) return false;
+  if (normalizedJson(original) !== normalizedJson(sent)) return false;
   // Such libraries drop repeated names, so a text that has one is as its author wrote it.
   const given = printExact(parseGiven(sent));
   if (given.length > printExact(parseDigits(sent)).length) return given === printExact(parseGiven(original));

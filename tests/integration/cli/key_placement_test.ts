@@ -8,8 +8,6 @@ import { Placing } from "../../../src/cli/produce/placing.ts";
 import { UnreachableError } from "../../../src/client/errors.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { Partitioners } from "../../../src/http/rest/records/write/partitioners.ts";
-import { TargetLookup } from "../../../src/http/rest/records/write/target_lookup.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { type CommandOptions, runCommand } from "../../harness/command.ts";
@@ -213,22 +211,6 @@ Deno.test("a partition that is named by hand is kept, although some hash may exp
   await assertPlaced("named", (key) => home("java", key, 50), 2);
 });
 
-Deno.test("REST looks at the source of a copy only for a sender who may read it", async () => {
-  await fill("secret", (key) => home("librdkafka", key, 3));
-  await sluice("topic create open -p 5");
-  using cluster = clientOf([shared.address]);
-  const guess = KEYS.find((key) => home("librdkafka", key, 3) === 0)!;
-  const origin = { topic: "secret", partition: 0, offset: 0, timestamp: undefined };
-  const copy = { key: encodeUtf8(guess), value: null, partition: 0, origin };
-  for (const [mayRead, partition] of [[true, undefined], [false, 0]] as const) {
-    const by = { chosen: undefined, sender: { has: () => mayRead } };
-    const lookup = new TargetLookup(() => cluster.options);
-    const { records } = await new Partitioners(() => cluster, lookup).place("open", [copy], by);
-    lookup.close();
-    assert.equal(records[0]!.partition, partition);
-  }
-});
-
 /** The export of a topic that is gone, one partition after the other. */
 const exportOf = (count: number, partitionOf: (key: string) => number) =>
   Array.from({ length: count }, (_, offset) => {
@@ -419,7 +401,7 @@ Deno.test("an export whose value was set to null beside its bytes is refused, an
     [{ value: null }, false],
     [{ value: null, valueBase64: undefined }, true],
   ] as const;
-  const conflict = /conflicts with the exported value; to store it, remove .*"decodedValue"/;
+  const conflict = /conflicts with the exported value; edit "decodedValue" instead/;
   for (const [edit, hasSchema] of edits) {
     const flag = hasSchema ? " --schema binary-value" : "";
     const line = `produce binary --format json -b ${bootstrapOf(shared.address)}${flag}`;

@@ -124,7 +124,14 @@ Deno.test("a record is stored and read again as it was", async () => {
   });
   const { records, nextOffset } = await done("GET", `/topics/${topic}/partitions/1/consume?format=json`);
   assert.equal(nextOffset, 1);
-  assert.deepEqual(records, [{ ...sent, topic, offset: 0, keyHash: { name: "librdkafka", partition: 1 } }]);
+  const headers = [sent.headers[0], { ...sent.headers[1], value: "<binary: see valueBase64>" }];
+  assert.deepEqual(records, [{
+    ...sent,
+    headers,
+    topic,
+    offset: 0,
+    keyHash: { name: "librdkafka", partition: 1 },
+  }]);
   const raw = await done("GET", `/topics/${topic}/partitions/1/consume?format=base64`);
   assert.equal(atob(raw.records[0].valueBase64), JSON.stringify(sent.value));
 });

@@ -11,19 +11,12 @@ import {
   schemaDataOf,
 } from "../../../schemas/wire_format.ts";
 import { InvalidValue } from "../../schema.ts";
-import { placeholderIn } from "../binary_placeholders.ts";
-import {
-  decodedField,
-  fieldsOf,
-  headersOf,
-  type NewRecord,
-  type OnWarning,
-  originOf,
-  partBytes,
-} from "../new_record.ts";
+import { hasEditedJson } from "../export_checksum.ts";
+import { decodedField, type NewRecord, originOf } from "../new_record.ts";
 import type { InputRecord } from "../originals.ts";
-import { isPlainReading, isSameJson } from "../same_json.ts";
+import { isPlainReading } from "../same_json.ts";
 import type { SchemaChoice } from "../schema_choice.ts";
+import { bytesOf, type Checking, checkReadOnlyForms, type Forms, formsOf, wellFormed } from "./forms.ts";
 import { type Draft, JsonPart, type WithSchemas } from "./json_part.ts";
 
 type Headers = NonNullable<InputRecord["headers"]>;
@@ -39,14 +32,21 @@ export interface Reading {
   readonly hasRegistry: boolean;
 }
 
-interface Drafting {
+interface Drafting extends Checking {
   readonly reading: Reading;
   readonly headers: Headers;
-  readonly onWarning: OnWarning;
 }
 
 export const unusedDecoded = (part: RecordPart, names: OptionNames) =>
   `the field "${decodedField(part)}" was not used; an edit of it is stored only with ${names[part]}`;
+
+export function editWithoutSchema(part: RecordPart, names: OptionNames): InvalidValue {
+  return new InvalidValue(
+    `was edited, but no schema is available to encode it; pass ${
+      names[part]
+    }, or remove it and edit the bytes`,
+  ).inside(decodedField(part));
+}
 
 /** Throws `InvalidValue` if the fields of the record conflict. */
 export function draftOf(given: NewRecord, reading: Reading): Draft & { readonly headers: Headers } {
@@ -54,8 +54,10 @@ export function draftOf(given: NewRecord, reading: Reading): Draft & { readonly 
   const onWarning = (text: string) => {
     if (!warnings?.includes(text)) (warnings ??= []).push(text);
   };
-  const headers = headersOf(given, onWarning);
-  const drafting = { reading, headers, onWarning };
+  const origin = originOf(given);
+  const isExported = origin !== undefined;
+  const headers = headersOf(given, { isExported, onWarning });
+  const drafting = { reading, headers, isExported, onWarning };
   const { schemas } = reading;
   const key = partOf(given, "key", drafting);
   const value = partOf(given, "value", drafting);
@@ -68,31 +70,41 @@ export function draftOf(given: NewRecord, reading: Reading): Draft & { readonly 
     headers: schemas.key || schemas.value ? headers.filter((one) => !isObsolete(one.key)) : headers,
     partition: given.partition ?? undefined,
     timestamp: given.timestamp ?? undefined,
-    origin: originOf(given),
+    origin,
     keyHash: given.keyHash ?? undefined,
     warnings,
   };
 }
 
+const NO_HEADERS: Headers = [];
+
+function headersOf({ headers }: NewRecord, checking: Checking): Headers {
+  return headers?.map((header, index) => {
+    try {
+      const forms = formsOf(header, "value");
+      checkReadOnlyForms(forms, checking);
+      return { key: wellFormed(header.key, checking.onWarning), value: bytesOf(forms, checking.onWarning) };
+    } catch (error) {
+      throw error instanceof InvalidValue ? error.inside(index).inside("headers") : error;
+    }
+  }) ?? NO_HEADERS;
+}
+
 function partOf(given: NewRecord, part: RecordPart, drafting: Drafting): Draft[RecordPart] {
-  const { reading, headers, onWarning } = drafting;
-  const { value, base64, text, decoded, choice } = fieldsOf(given, part);
-  // Binary data has no stored text.
-  const placeholder = typeof text === "string" ? undefined : placeholderIn(value);
-  if (placeholder !== undefined) {
-    const field = decoded === undefined ? `${part}Base64` : decodedField(part);
-    throw new InvalidValue(
-      `contains "${placeholder}", the placeholder for binary data; put the new ${part} in "${field}" instead`,
-    ).inside(part);
-  }
+  const { reading, headers, isExported, onWarning } = drafting;
+  const forms = formsOf(given, part);
+  const { value, base64, decoded, isBinary } = forms;
+  const choice = part === "key" ? given.keySchema : given.valueSchema;
   const schema = reading.schemas[part] ? "caller" : reading.hasRegistry ? choice : undefined;
-  if (decoded !== undefined && (schema !== undefined || reading.hasRegistry)) {
-    return decodedPart(given, part, { ...drafting, schema });
+  if (decoded !== undefined && schema !== undefined) return decodedWithSchema(forms, schema, drafting);
+  if (part === "value" && (base64 ?? value) === undefined && !isBinary) {
+    throw new InvalidValue("is missing; expected value or valueBase64").inside(part);
   }
-  if (value !== undefined && base64 !== undefined && originOf(given)) throw conflict(given, part);
-  if (schema === undefined || (base64 ?? value ?? null) === null) return partBytes(given, part, onWarning);
-  if (schema !== "caller" && schema.id !== undefined && (base64 !== undefined || originOf(given))) {
-    if (originalOf(given, part, headers)?.schema === schema.id) return partBytes(given, part, onWarning);
+  checkReadOnlyForms(forms, drafting);
+  if (decoded !== undefined && reading.hasRegistry) return decodedWithoutSchema(forms, drafting);
+  if (schema === undefined || (base64 ?? value ?? null) === null) return bytesOf(forms, onWarning);
+  if (schema !== "caller" && schema.id !== undefined && (base64 !== undefined || isExported)) {
+    if (originalOf(forms, headers)?.schema === schema.id) return bytesOf(forms, onWarning);
   }
   if (base64 !== undefined) {
     throw new InvalidValue(`cannot be used with a schema; send the data as JSON in "${part}"`).inside(
@@ -107,52 +119,28 @@ function partOf(given: NewRecord, part: RecordPart, drafting: Drafting): Draft[R
   return new JsonPart(printExact(value), { schema, otherwise: jsonIn(value) });
 }
 
-/** Reads a key or value that has decoded JSON beside its bytes. Either may have been edited. */
-function decodedPart(
-  given: NewRecord,
-  part: RecordPart,
-  { schema, reading, headers, onWarning }: Drafting & {
-    readonly schema: SchemaChoice | "caller" | undefined;
-  },
-): Draft[RecordPart] {
-  const { value, base64, decoded } = fieldsOf(given, part);
+function decodedWithSchema(forms: Forms, schema: SchemaChoice | "caller", drafting: Drafting): JsonPart {
+  const { value, decoded, checksum } = forms;
+  const original = originalOf(forms, drafting.headers);
+  // Bytes that name no schema can be the original only of a plain type or of a reader's own schema.
+  const mayBeOriginal = typeof value === "string" && jsonIn(value) === null &&
+    (schema === "caller" || schema.id === undefined);
+  checkReadOnlyForms(forms, drafting, original === null && value !== undefined && !mayBeOriginal);
   const json = printExact(decoded);
-  const original = originalOf(given, part, headers);
-  // An export has the bytes as base64 or as text. They are JSON only if no schema id precedes them.
-  const isJsonText = original === null && jsonIn(value) !== null;
-  const isReplacedText = schema !== "caller" &&
-    (isJsonText || (original === null && schema?.id !== undefined));
-  const isReplaced = value !== undefined &&
-    (base64 !== undefined || value === null ||
-      (typeof value === "string" ? isReplacedText && value !== decoded : !hasSchemaHeader(headers, part)));
-  if (isReplaced && originOf(given)) {
-    if (value !== null) {
-      const edited = printExact(value);
-      if (schema === "caller" && base64 === undefined && !isSameJson(json, edited)) {
-        onWarning(`the field "${decodedField(part)}" was not used; "${part}" was stored instead`);
-      }
-      const fallback = base64 === undefined ? partBytes(given, part) : conflict(given, part, reading.names);
-      return new JsonPart(edited, {
-        schema: schema ?? "topic",
-        original,
-        otherwise: jsonIn(value),
-        fallback: schema ? null : fallback,
-      });
-    }
-    if (base64 !== undefined || schema !== undefined) throw conflict(given, part);
-  }
-  if (schema !== undefined) {
-    if (
-      value === null || (value !== undefined && base64 !== undefined) ||
-      (isJsonText && value !== json && value !== decoded)
-    ) {
-      onWarning(`the field "${part}" was not used; "${decodedField(part)}" was stored instead`);
-    }
-    return new JsonPart(json, { schema, original, fallback: original && partBytes(given, part) });
-  }
-  const bytes = partBytes(given, part, onWarning);
+  return new JsonPart(json, { schema, original, checksum, fallback: original && bytesOf(forms) });
+}
+
+/** Only the bytes can name the schema for an edit. */
+function decodedWithoutSchema(forms: Forms, { reading, headers, onWarning }: Drafting): Draft[RecordPart] {
+  const { part, decoded, checksum } = forms;
+  const bytes = bytesOf(forms, onWarning);
   if (isPlainReading(decoded, bytes)) return bytes;
-  if (original !== null) return new JsonPart(json, { schema: "original", original, fallback: bytes });
+  const json = printExact(decoded);
+  const original = schemaDataOf(part, bytes, headers);
+  if (original !== null) {
+    return new JsonPart(json, { schema: "original", original, checksum, fallback: bytes });
+  }
+  if (hasEditedJson(checksum, json)) throw editWithoutSchema(part, reading.names);
   onWarning(unusedDecoded(part, reading.names));
   return bytes;
 }
@@ -165,19 +153,11 @@ function jsonIn(value: unknown): string | null {
   return typeof value === "string" && /^\s*[[{]/.test(value) && value.isWellFormed() ? value : null;
 }
 
-/** The error for an edit of an exported key or value that its other fields contradict. */
-function conflict(given: NewRecord, part: RecordPart, names?: OptionNames): InvalidValue {
-  const others = ([`${part}Base64`, decodedField(part)] as const).filter((name) => given[name] !== undefined);
-  const goal = names ? `to encode it, pass ${names[part]}; to store it without a schema` : "to store it";
-  return new InvalidValue(`conflicts with the exported ${part}; ${goal}, remove "${others.join('" and "')}"`)
-    .inside(part);
-}
-
-function originalOf(given: NewRecord, part: RecordPart, headers: Headers): SchemaData | null {
+function originalOf(forms: Forms, headers: Headers): SchemaData | null {
   try {
-    return schemaDataOf(part, partBytes(given, part), headers);
+    return schemaDataOf(forms.part, bytesOf(forms), headers);
   } catch (error) {
-    // With a schema, the JSON is enough to write the record. Without one, the caller reads the bytes again.
+    // With a schema, the JSON is enough to write the record.
     if (error instanceof InvalidValue) return null;
     throw error;
   }

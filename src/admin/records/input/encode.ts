@@ -1,6 +1,5 @@
 /** The second step from a JSON record to bytes, for commands and REST: encodes keys and values with their schemas. */
 
-import { parseGiven, printExact } from "../../../core/text/exact_json.ts";
 import type { SandboxedSchema } from "../../../registry/sandbox/sandboxed_schema.ts";
 import { encoded, whyNotEncoded, type Writer } from "../../../registry/sandbox/record_encoder.ts";
 import { SchemaError } from "../../../schemas/schema.ts";
@@ -13,11 +12,12 @@ import {
 } from "../../../schemas/wire_format.ts";
 import { InvalidValue } from "../../schema.ts";
 import { compareCopies, type ImportedRecord } from "../copies.ts";
+import { hasEditedJson } from "../export_checksum.ts";
 import { decodedField } from "../new_record.ts";
 import { type InputRecord, withWarning } from "../originals.ts";
 import type { SchemaChoice } from "../schema_choice.ts";
 import { misreadings } from "../schema_ids.ts";
-import { type OptionNames, unusedDecoded } from "./draft.ts";
+import { editWithoutSchema, type OptionNames, unusedDecoded } from "./draft.ts";
 import { type Draft, JsonPart } from "./json_part.ts";
 import { LimitError } from "../../../registry/sandbox/helper.ts";
 
@@ -72,8 +72,7 @@ class PartEncoder {
 
   async run(): Promise<void> {
     const part = this.#part;
-    const { topic, writers, names } = this.#encoding;
-    const ofTopic = { subject: `${topic}-${part}` };
+    const { writers } = this.#encoding;
     const jobs: Job[] = [];
     const exported: Pending[] = [];
     for (const [index, draft] of this.#results.entries()) {
@@ -84,15 +83,9 @@ class PartEncoder {
         exported.push({ index, given });
         continue;
       }
-      const writer = schema === "caller"
-        ? writers!.get(part)!
-        : await this.#encoding.writerOf(schema === "topic" ? ofTopic : schema, part);
+      const writer = schema === "caller" ? writers!.get(part)! : await this.#encoding.writerOf(schema, part);
       if (!(writer instanceof Error)) {
-        if (await hasLostMessage(given, writer)) this.#set(index, lostMessage(part));
-        else jobs.push(await this.#jobOf({ index, given }, writer));
-      } else if (schema === "topic") {
-        this.#warn(index, unusedDecoded(part, names));
-        this.#set(index, fallback!);
+        jobs.push(await this.#jobOf({ index, given }, writer));
       } else if (choosesOriginal(given) && fallback !== null && !choiceOf(given)!.required) {
         // The choice is part of an export, and may name a subject of another cluster.
         exported.push({ index, given: new JsonPart(given.json, { ...given, schema: "original" }) });
@@ -117,7 +110,7 @@ class PartEncoder {
     const { topic, reader, names } = this.#encoding;
     const copies = exported.map(({ index, given }) => ({
       part,
-      bytes: given.fallback as Uint8Array,
+      bytes: given.fallback!,
       headers: this.#draftAt(index).headers ?? [],
       json: given.json,
     }));
@@ -125,7 +118,9 @@ class PartEncoder {
     const jobs: Job[] = [];
     for (const [at, found] of (await misreadings(copies, topic, reader)).entries()) {
       const { index, given } = exported[at]!;
-      if (found === null || found.kind === "unchecked") {
+      if (found?.kind === "unchecked" && hasEditedJson(given.checksum, given.json)) {
+        this.#set(index, editWithoutSchema(part, names));
+      } else if (found === null || found.kind === "unchecked") {
         if (found !== null) this.#warn(index, `${found.text}; ${unusedDecoded(part, names)}`);
         this.#set(index, given.fallback!);
       } else if (found.kind === "unreadable") {
@@ -157,7 +152,7 @@ class PartEncoder {
       }
       for (const text of warnings) this.#warn(index, `the ${this.#part} ${text}`);
       if (!isUnchanged) continue;
-      if (given.schema !== "caller" && given.fallback instanceof Uint8Array) this.#set(index, given.fallback);
+      if (given.schema !== "caller" && given.fallback !== null) this.#set(index, given.fallback);
       else this.#setEncoded(index, withId(writer.id!, given.original!.data));
     }
     const changed = compared.filter(({ isUnchanged, refusal }) => !isUnchanged && !refusal);
@@ -170,7 +165,7 @@ class PartEncoder {
         if (!(result instanceof SchemaError)) this.#setEncoded(job.index, result);
         else if (otherwise !== null && !(result instanceof LimitError)) {
           const given = new JsonPart(otherwise, { ...job.given, otherwise: null });
-          retries.push({ ...job, given, json: otherwise, original: isJson(otherwise) ? job.original : null });
+          retries.push({ ...job, given, json: otherwise });
         } else {
           this.#set(job.index, this.#mismatch(job, result));
           if (this.#encoding.stopsAtError) return [];
@@ -219,27 +214,6 @@ class PartEncoder {
     const draft = this.#draftAt(index);
     const headers = draft.headers?.filter(({ key }) => key !== SCHEMA_HEADERS[this.#part]) ?? [];
     this.#results[index] = { ...draft, headers, [this.#part]: bytes };
-  }
-}
-
-/** Whether an edit has replaced the exported bytes, and only they could tell which Protobuf message to write. */
-async function hasLostMessage({ schema, original }: JsonPart, writer: Writer): Promise<boolean> {
-  return schema === "topic" && original === null && (await writer.schema.facts()).hasSeveralMessages === true;
-}
-
-function lostMessage(part: RecordPart): InvalidValue {
-  return new InvalidValue(
-    `replaces the bytes that name its Protobuf message; edit "${decodedField(part)}" instead`,
-  ).inside(part);
-}
-
-function isJson(text: string): boolean {
-  try {
-    printExact(parseGiven(text));
-    return true;
-  } catch (error) {
-    if (error instanceof SyntaxError || error instanceof RangeError) return false;
-    throw error;
   }
 }
 

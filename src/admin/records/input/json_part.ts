@@ -7,24 +7,28 @@ import type { SchemaChoice } from "../schema_choice.ts";
 /** A key or value in JSON. */
 export class JsonPart {
   readonly json: string;
-  /** The schema to encode with: the record's choice, the caller's, that of `original`, or the target topic's newest. */
-  readonly schema: SchemaChoice | "caller" | "original" | "topic";
+  /** The schema to encode with: the record's choice, the caller's, or that of `original`. */
+  readonly schema: SchemaChoice | "caller" | "original";
   /** An alternative JSON text to try if `json` does not match the schema; null if there is none. */
   readonly otherwise: string | null;
   /** The stored data that `json` was decoded from, before any edit; null for a new key or value. */
   readonly original: SchemaData | null;
   /** The result if nothing is encoded, because the JSON is unchanged or its schema is missing. */
-  readonly fallback: Uint8Array | Error | null;
+  readonly fallback: Uint8Array | null;
+  /** The checksum of the export, which tells whether `json` was edited. */
+  readonly checksum: string | undefined;
 
   constructor(
     json: string,
-    { schema = "caller", otherwise = null, original = null, fallback = null }: Partial<JsonPart> = {},
+    { schema = "caller", otherwise = null, original = null, fallback = null, checksum }: Partial<JsonPart> =
+      {},
   ) {
     this.json = json;
     this.schema = schema;
     this.otherwise = otherwise;
     this.original = original;
     this.fallback = fallback;
+    this.checksum = checksum;
   }
 }
 

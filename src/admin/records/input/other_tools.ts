@@ -20,7 +20,7 @@ export function fromOtherTools(given: unknown): unknown {
   }
   const lossy = hasReplacement(value) ? "value" : hasReplacement(key) ? "key" : null;
   if ((value !== undefined && lossy === null) || !RPK_FIELDS.test(Object.keys(given).join())) return given;
-  // rpk omits the value of a tombstone.
+  // rpk omits the value of a tombstone, and prints an empty value as "".
   if (lossy === null) return { ...given, value: null };
   throw new InvalidValue(
     'contains U+FFFD, which rpk prints in place of binary data; export the topic with "sluice consume --format json"',

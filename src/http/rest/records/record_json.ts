@@ -4,7 +4,14 @@ import { type InputRecord, withWarning } from "../../../admin/records/originals.
 import type { FetchedRecord } from "../../../client/consumer/fetched.ts";
 import { TRANSACTION_STATES } from "../../../admin/records/fetch_with_states.ts";
 import { type ExportedPartition, recordFields } from "../../../admin/records/record_fields.ts";
-import { base64, header, keyHash, type NewRecord, storedText } from "../../../admin/records/new_record.ts";
+import {
+  base64,
+  checksum,
+  header,
+  keyHash,
+  type NewRecord,
+  storedText,
+} from "../../../admin/records/new_record.ts";
 import { draftOf, type OptionNames } from "../../../admin/records/input/draft.ts";
 import { type Draft, NO_SCHEMAS } from "../../../admin/records/input/json_part.ts";
 import type { Long } from "../../../core/bytes/long.ts";
@@ -74,11 +81,13 @@ export const storedRecord = named(
     key: optional(anyJson({ description: "Null for none; a placeholder when the bytes are in base64." })),
     keyBase64: optional(base64("key")),
     keyText: storedText("key"),
+    keyChecksum: checksum("key"),
     value: optional(
       anyJson({ description: "Null for a tombstone; a placeholder when the bytes are in base64." }),
     ),
     valueBase64: optional(base64("value")),
     valueText: storedText("value"),
+    valueChecksum: checksum("value"),
     headers: list(header),
     keyHash: optional(keyHash),
     decodedKey: decoded("key"),

@@ -10,7 +10,6 @@ import type { Loop } from "../../../core/work/runner.ts";
 import type { FoundSchema } from "../../../registry/reading/found_schemas.ts";
 import type { PlainType } from "../../../registry/reading/plain_types.ts";
 import {
-  type Decoded,
   decodedFields,
   type ReadableRecord,
   ReadableRecords,
@@ -25,6 +24,7 @@ import type { Sender } from "../../sender.ts";
 import type { ValueFormat } from "./write/json_values.ts";
 import { type RecordJson, recordJson } from "./record_json.ts";
 import type { KeyHasher } from "../../../admin/records/key_hash.ts";
+import { checksumField } from "../../../admin/records/export_checksum.ts";
 
 /** The timeout for looking up the schema of a record, in milliseconds. */
 const TIMEOUT_MS = 2_000;
@@ -140,17 +140,20 @@ export class RecordView {
         { topic, partition, keyHashOf: this.#keyHashers.get(topic) },
         this.#options.format,
       ),
-      ...this.#decodedFields(record.decodedKey, place.topic, "key"),
-      ...this.#decodedFields(record.decodedValue, place.topic, "value"),
+      ...this.#decodedFields(record, place.topic, "key"),
+      ...this.#decodedFields(record, place.topic, "value"),
       ...transaction && { transaction },
     };
   }
 
-  #decodedFields(decoded: Decoded | undefined, topic: string, part: RecordPart): object | undefined {
+  #decodedFields(record: ReadableRecord, topic: string, part: RecordPart): object | undefined {
+    const decoded = part === "key" ? record.decodedKey : record.decodedValue;
     this.#decodedLength += decoded?.json?.length ?? 0;
-    if (!decoded?.json || decoded.schema === null) return decodedFields(part, decoded);
+    if (!decoded?.json) return decodedFields(part, decoded);
+    const fields = { ...checksumField(part, record[part]!, decoded.json), ...decodedFields(part, decoded) };
+    if (decoded.schema === null) return fields;
     return {
-      ...decodedFields(part, decoded),
+      ...fields,
       [`${part}Schema`]: {
         ...this.#schemaJson(decoded.schema, topic, part),
         ...decoded.message && { message: decoded.message },

@@ -7,7 +7,7 @@ import { toBase64 } from "../../../../src/core/bytes/base64.ts";
 import { concatenate } from "../../../../src/core/bytes/byte_writer.ts";
 import { finish } from "../../../../src/core/work/steps.ts";
 import { chunksOf, jsonPieceSteps } from "../../../../src/http/json.ts";
-import { newRecord, partBytes } from "../../../../src/admin/records/new_record.ts";
+import { newRecord } from "../../../../src/admin/records/new_record.ts";
 import { shownBytes, type ValueFormat } from "../../../../src/http/rest/records/write/json_values.ts";
 import { recordJson, recordOf, type SentRecord } from "../../../../src/http/rest/records/record_json.ts";
 import { parseExact, printExact } from "../../../../src/core/text/exact_json.ts";
@@ -20,7 +20,7 @@ function shown(bytes: Uint8Array | null, format: ValueFormat): Record<string, un
 }
 
 const bytesOf = (_: "value", value: Json | undefined, valueBase64: string | undefined) =>
-  partBytes({ value, valueBase64 }, "value");
+  (recordOf({ value, valueBase64 }, 0) as SentRecord).value;
 
 Deno.test("a text is its bytes, null is none, anything else is its JSON text", () => {
   assert.deepEqual(bytesOf("value", "é", undefined), encodeUtf8("é"));
@@ -78,7 +78,7 @@ Deno.test("a record may say its partition and time as decimals; a number is no o
 });
 
 Deno.test("half of a surrogate pair is refused in a key, because UTF-8 has no way to say it", () => {
-  assert.throws(() => partBytes({ key: JSON.parse(`"\\ud800"`) }, "key"), InvalidValue);
+  assert.throws(() => recordOf({ key: JSON.parse(`"\\ud800"`), value: null }, 0).key, InvalidValue);
   assert.deepEqual(bytesOf("value", JSON.parse(`"\\ud83d\\ude00"`), undefined), encodeUtf8("😀"));
 });
 

@@ -32,6 +32,9 @@ export function storedRecord(
     // Beside base64, these fields only have a placeholder.
     ...(fields.keyBase64 === undefined ? { key: key as string | null } : {}),
     ...(fields.valueBase64 === undefined ? { value: value as string | null } : {}),
+    headers: fields.headers.map(({ key, value, valueBase64 }) =>
+      typeof valueBase64 === "string" ? { key, valueBase64 } : { key, value: value as string | null }
+    ),
     timestamp: longOf(timestamp) ?? -1,
     ...(decodedKey === undefined ? {} : { decodedKey: printExact(decodedKey) }),
     ...(decodedValue === undefined ? {} : { decodedValue: printExact(decodedValue) }),

@@ -1,0 +1,142 @@
+/**
+ * A JSON record may show a key, a value or a header's value in several forms. One rule covers them all: the data is in
+ * the first of `decodedValue`, `valueBase64` and `value` that the record has, and the other forms are read-only.
+ */
+
+import { fromBase64 } from "../../../core/bytes/base64.ts";
+import { encodeUtf8 } from "../../../core/bytes/utf8.ts";
+import { printExact } from "../../../core/text/exact_json.ts";
+import type { RecordPart } from "../../../schemas/wire_format.ts";
+import { InvalidValue, type Json } from "../../schema.ts";
+import { BINARY_PLACEHOLDERS, placeholderIn } from "../binary_placeholders.ts";
+import { hasEditedBytes } from "../export_checksum.ts";
+import { decodedField, type NewRecord, type OnWarning } from "../new_record.ts";
+import { isSameJson, keptInText, unlessEdited } from "../same_json.ts";
+
+/** The fields that describe one key or value; undefined if the record lacks them. */
+export interface Forms {
+  readonly part: RecordPart;
+  /** Whether the field `key` or `value` has the placeholder for binary data. `value` is then undefined. */
+  readonly isBinary: boolean;
+  readonly value: Json | undefined;
+  readonly base64: string | undefined;
+  readonly text: string | undefined;
+  readonly decoded: Json | undefined;
+  readonly checksum: string | undefined;
+}
+
+export interface Checking {
+  /** Whether the record has the offset of an original. */
+  readonly isExported: boolean;
+  readonly onWarning: OnWarning;
+}
+
+/** jq gives null for a field that a record lacks. */
+const ifText = (field: unknown) => typeof field === "string" ? field : undefined;
+
+/** `given` is a record or a header. Throws `InvalidValue` if a filter has put a placeholder into other data. */
+export function formsOf(given: NewRecord, part: RecordPart): Forms {
+  const isKey = part === "key";
+  const value = isKey ? given.key : given.value;
+  const isBinary = value === (isKey ? BINARY_PLACEHOLDERS.key : BINARY_PLACEHOLDERS.value);
+  const forms = {
+    part,
+    isBinary,
+    value: isBinary ? undefined : value,
+    base64: ifText(isKey ? given.keyBase64 : given.valueBase64),
+    text: ifText(isKey ? given.keyText : given.valueText),
+    decoded: isKey ? given.decodedKey : given.decodedValue,
+    checksum: ifText(isKey ? given.keyChecksum : given.valueChecksum),
+  };
+  // Binary data has no stored text.
+  const placeholder = forms.text === undefined ? placeholderIn(forms.value) : undefined;
+  if (placeholder === undefined) return forms;
+  const field = forms.decoded === undefined ? `${part}Base64` : decodedField(part);
+  throw new InvalidValue(
+    `contains "${placeholder}", the placeholder for binary data; put the new ${part} in "${field}" instead`,
+  ).inside(part);
+}
+
+/**
+ * Throws `InvalidValue` if a read-only form of an export was edited. Other records only get a warning, because programs
+ * send them that way. `isReplaced` stands in for a missing checksum, and tells whether `value` was edited.
+ */
+export function checkReadOnlyForms(
+  forms: Forms,
+  { isExported, onWarning }: Checking,
+  isReplaced = false,
+): void {
+  const edited = editedForm(forms, isReplaced);
+  if (edited === null) return;
+  const { part, base64, decoded, checksum } = forms;
+  const fields = [
+    ...decoded === undefined ? [] : [decodedField(part)],
+    ...base64 === undefined ? [] : [`${part}Base64`],
+    part,
+  ];
+  if (!isExported && checksum === undefined) {
+    return onWarning(`the field "${edited}" was not used; "${fields[0]}" was stored instead`);
+  }
+  const overriding = fields.slice(0, fields.indexOf(edited)).join('" and "');
+  const other = overriding && `, or remove "${overriding}" to replace the whole ${part}`;
+  throw new InvalidValue(`conflicts with the exported ${part}; edit "${fields[0]}" instead${other}`).inside(
+    edited,
+  );
+}
+
+/** Returns the name of a read-only field that is not as it was exported, or null. */
+function editedForm(forms: Forms, isReplaced: boolean): string | null {
+  const { part, value, base64, text, decoded, checksum } = forms;
+  if (value !== undefined && base64 !== undefined) return part;
+  if (text !== undefined && checksum && hasEditedBytes(checksum, encodeUtf8(text))) return `${part}Text`;
+  if (decoded === undefined || (base64 ?? value) === undefined || repeatsDecoded(forms)) return null;
+  const isEdited = checksum === undefined ? isReplaced : hasEditedBytes(checksum, bytesOf(forms));
+  if (!isEdited) return null;
+  return base64 === undefined ? part : `${part}Base64`;
+}
+
+/** Whether `value` is the decoded JSON or its text, so that the two do not conflict. */
+function repeatsDecoded({ value, decoded }: Forms): boolean {
+  if (value === undefined || value === null) return false;
+  const json = printExact(decoded);
+  return value === json || isSameJson(json, printExact(value));
+}
+
+/** The bytes that the forms other than the decoded one stand for. Throws `InvalidValue`. */
+export function bytesOf(
+  { part, isBinary, value, base64, text }: Forms,
+  onWarning?: OnWarning,
+): Uint8Array | null {
+  if (base64 !== undefined) {
+    const bytes = fromBase64(base64);
+    if (bytes === null) throw new InvalidValue("is not base64").inside(`${part}Base64`);
+    return bytes;
+  }
+  if (isBinary) {
+    throw new InvalidValue(
+      `stands for binary data, but its bytes are missing; keep the field "${part}Base64" of the export`,
+    ).inside(part);
+  }
+  let stored: typeof value;
+  try {
+    stored = unlessEdited(text, value);
+  } catch (error) {
+    throw error instanceof InvalidValue ? error.inside(part) : error;
+  }
+  const kept = onWarning && stored !== value ? keptInText(text, value) : null;
+  if (kept !== null) onWarning!(`the ${part} ${kept}; to change it, remove ${part}Text`);
+  if (stored === undefined || stored === null) return null;
+  const printed = typeof stored === "string" ? stored : printExact(stored);
+  // Different keys would become one, and compaction would delete all but its last record.
+  if (part === "key" && !printed.isWellFormed()) {
+    throw new InvalidValue("contains an unpaired surrogate").inside(part);
+  }
+  return encodeUtf8(wellFormed(printed, onWarning));
+}
+
+/** JSON escapes can express an unpaired surrogate, but UTF-8 cannot. */
+export function wellFormed(text: string, onWarning: OnWarning | undefined): string {
+  if (text.isWellFormed()) return text;
+  onWarning?.("an unpaired surrogate was stored as U+FFFD, because UTF-8 cannot encode it");
+  return text.toWellFormed();
+}
