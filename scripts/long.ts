@@ -38,6 +38,7 @@ const RUNS: readonly (readonly string[])[] = [
   ["streams-groups"],
   ["platforms"],
   ["pairs"],
+  ["mutate:permissions"],
   ["mutate", "--jobs", String(navigator.hardwareConcurrency), "--out", "tests/simulator/MUTATIONS.md"],
 ];
 

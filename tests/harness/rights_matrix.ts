@@ -28,6 +28,8 @@ import { becomes } from "./eventually.ts";
 import { check, createTopic } from "./requests.ts";
 import { ID_OF, rightsCases, victim } from "./rights_cases.ts";
 import { WireClient } from "./wire.ts";
+import { probe } from "./permissions/probe.ts";
+import { apiVersions } from "../../src/protocol/messages/18_api_versions.ts";
 
 /** A request, at every version unless said. */
 export interface RightsCase {
@@ -142,7 +144,7 @@ export function login(user: string): string {
   return user.replaceAll(" ", "-");
 }
 
-async function connect(address: Address, user: string): Promise<WireClient> {
+export async function connect(address: Address, user: string): Promise<WireClient> {
   const client = await WireClient.connect(address);
   await client.send(saslHandshake, 1, { mechanism: "PLAIN" });
   const authBytes = new TextEncoder().encode(`\0${user}\0${user}`);
@@ -154,17 +156,7 @@ async function connect(address: Address, user: string): Promise<WireClient> {
 /** Asks every request as every user. The key of the result is the API's name, and what sets the case apart. */
 export async function askAll(target: RightsTarget): Promise<Record<string, RightsAnswers[]>> {
   const ids = await prepare(target);
-  // Whoever fetches all offsets of the group finds one, whether or not another user has committed already.
-  using admin = await connect(target.broker, "admin");
-  const { topics: [committed] } = await admin.send(offsetCommit, 9, {
-    groupId: "readers",
-    memberId: "",
-    topics: [{
-      name: "orders",
-      partitions: [{ partitionIndex: 0, committedOffset: 0, committedMetadata: "" }],
-    }],
-  });
-  check("commit an offset", committed!.partitions[0]!.errorCode);
+  await commitOffset(target);
   const answers = new Map<RightsCase, Map<number, Map<string, string[]>>>();
   await Promise.all(users.map((user) =>
     askAs(user.name, target, (one, version, answer) => {
@@ -176,6 +168,56 @@ export async function askAll(target: RightsTarget): Promise<Record<string, Right
   return Object.fromEntries(
     rightsCases.filter((one) => answers.has(one)).map((one) => [caseName(one), merged(answers.get(one)!)]),
   );
+}
+
+/** Whoever fetches all offsets of the group finds one, whether or not another user has committed already. */
+export async function commitOffset(target: RightsTarget): Promise<void> {
+  using admin = await connect(target.broker, "admin");
+  const { topics: [committed] } = await admin.send(offsetCommit, 9, {
+    groupId: "readers",
+    memberId: "",
+    topics: [{
+      name: "orders",
+      partitions: [{ partitionIndex: 0, committedOffset: 0, committedMetadata: "" }],
+    }],
+  });
+  check("commit an offset", committed!.partitions[0]!.errorCode);
+}
+
+/** Finds the versions that the listeners of a node offer to a client with this software name. */
+export async function targetOf(
+  broker: Address,
+  controller: Address,
+  clientSoftwareName = "wire-test",
+): Promise<RightsTarget> {
+  const places = [broker, controller];
+  const served = await Promise.all(places.map(async (address) => {
+    using client = await WireClient.connect(address);
+    const { apiKeys } = await client.send(apiVersions, 3, {
+      clientSoftwareName,
+      clientSoftwareVersion: "1",
+    });
+    return new Map(apiKeys.map(({ apiKey, maxVersion }) => [apiKey, maxVersion]));
+  }));
+  const maxVersion = (key: number, onController: boolean) => served[Number(onController)]!.get(key) ?? null;
+  return { broker, controller, maxVersion };
+}
+
+/** What each user is answered at each version. */
+export function perUser(ranges: readonly RightsAnswers[]): Map<string, string> {
+  const found = new Map<string, string>();
+  for (const { versions, answers } of ranges) {
+    const [from, to = from] = versions.split("-").map(Number);
+    for (let version = from!; version <= to!; version++) {
+      const named = new Map(
+        Object.entries(answers).flatMap(([answer, who]) => who.map((one) => [one, answer])),
+      );
+      for (const { name } of users) {
+        found.set(`v${version} ${name}`, named.get(name) ?? named.get("others")!);
+      }
+    }
+  }
+  return found;
 }
 
 export function caseName({ api, name, onController }: RightsCase): string {
@@ -229,7 +271,7 @@ async function untilKnown(broker: Address): Promise<void> {
 
 type Answered = (one: RightsCase, version: number, answer: string) => void;
 
-async function askAs(
+export async function askAs(
   user: string,
   target: RightsTarget,
   onAnswer: Answered,
@@ -246,11 +288,14 @@ async function askAs(
         for (let version = one.versions?.[0] ?? min; version <= last; version++) {
           // Versions of Produce below this are only claimed.
           if (api.key === 0 && version < 3) continue;
-          const answer = await ask(client, { api, version, one }, bodyOf(one, login(user), ids));
-          onAnswer(one, version, withoutName(answer ?? "closes the connection", login(user)));
-          if (answer !== null) continue;
-          client.close();
-          client = await connect(address, login(user));
+          await probe(async () => {
+            const answer = await ask(client, { api, version, one }, bodyOf(one, login(user), ids));
+            if (answer === null) {
+              client.close();
+              client = await connect(address, login(user));
+            }
+            onAnswer(one, version, withoutName(answer ?? "closes the connection", login(user)));
+          });
         }
       }
     } finally {

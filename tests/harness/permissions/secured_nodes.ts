@@ -6,8 +6,6 @@
 import { addAcls, removeAcls } from "../../../src/client/admin/access/acls.ts";
 import { ANY_ACL } from "../../../src/admin/access/acls.ts";
 import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { CLUSTER_NAME, PatternType, PermissionType, ResourceType } from "../../../src/security/acl/names.ts";
-import type { Right } from "../../../src/security/acl/rights.ts";
 import { createProgramTopics } from "../../../src/stream/deploy/topic.ts";
 import { bootstrapOf, LATE_RETENTION } from "../broker.ts";
 import { clientOf } from "../client.ts";
@@ -18,13 +16,9 @@ import { check } from "../requests.ts";
 import { Rest } from "../rest.ts";
 import { WireClient } from "../wire.ts";
 import { DiskError } from "../../../src/platform/disk.ts";
+import { aclsOf, type Grant, SECRET, USER } from "./grants.ts";
 
-/** A permission on one resource; without a name, on the cluster or on all resources of its type. */
-export type Grant = readonly [right: Right, name?: string];
-
-export const USER = "tester";
-/** The name of a topic, a group and a transactional id that no response may show without DESCRIBE. */
-export const SECRET = "top-secret";
+export { type Grant, SECRET, USER };
 
 const CONFIGS = {
   ...LATE_RETENTION,
@@ -36,6 +30,9 @@ const CONFIGS = {
   "controller.listen": "127.0.0.1:0",
   "rebalance.mode": "off",
   "group.initial.rebalance.delay.ms": 0,
+  "group.streams.initial.rebalance.delay.ms": 0,
+  "group.consumer.assignment.interval.ms": 0,
+  "group.share.assignment.interval.ms": 0,
   "offsets.topic.num.partitions": 1,
   "transaction.state.log.num.partitions": 1,
   "share.coordinator.state.topic.num.partitions": 1,
@@ -44,18 +41,6 @@ const CONFIGS = {
   "share.coordinator.state.topic.replication.factor": 1,
   "transaction.partition.verification.enable": false,
 };
-
-function aclOf([{ resourceType, operation }, name]: Grant, permissionType: number) {
-  return {
-    resourceType,
-    resourceName: name ?? (resourceType === ResourceType.CLUSTER ? CLUSTER_NAME : "*"),
-    patternType: PatternType.LITERAL,
-    principal: `User:${USER}`,
-    host: "*",
-    operation,
-    permissionType,
-  };
-}
 
 export async function startSecuredNodes() {
   await using stack = new AsyncDisposableStack();
@@ -82,13 +67,14 @@ export async function startSecuredNodes() {
   const second = stack.use(
     await startNode({ ...CONFIGS, "node.id": 2, "cluster.join": bootstrapOf(first.address) }),
   );
-  const source = stack.use(await startNode());
+  const source = stack.use(await startNode({ "offsets.topic.num.partitions": 1 }));
   await stack.use(clientOf([source.address])).topic(SECRET, { allowAutoCreate: true });
   const resources = stack.move();
   return {
     address: first.address,
     /** Another cluster with the secret topic, for mirrors. */
     source: bootstrapOf(source.address),
+    sourceAddress: source.address,
     admin,
     cluster,
     wire,
@@ -103,10 +89,7 @@ export async function startSecuredNodes() {
     /** Replaces the ACLs of the user, and waits until both nodes have all metadata. */
     async setAcls(allowed: readonly Grant[], denied: readonly Grant[] = []): Promise<void> {
       await removeAcls(cluster, [{ ...ANY_ACL, principal: `User:${USER}` }]);
-      await addAcls(cluster, [
-        ...allowed.map((grant) => aclOf(grant, PermissionType.ALLOW)),
-        ...denied.map((grant) => aclOf(grant, PermissionType.DENY)),
-      ]);
+      await addAcls(cluster, aclsOf(allowed, denied));
       const { offset } = first.image();
       await until(() => second.image().offset >= offset, "the ACLs on both nodes");
     },

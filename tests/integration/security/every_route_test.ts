@@ -12,9 +12,10 @@ import { needsOf, nodeEndpoints } from "../../../src/http/login/needs.ts";
 import { registryRoutes } from "../../../src/http/registry/routes/routes.ts";
 import { MEMORY_HOST } from "../../../src/platform/network/compose_networks.ts";
 import { impersonate } from "../../../src/protocol/own/impersonate.ts";
-import { AclOperation, nameOf, ResourceType } from "../../../src/security/acl/names.ts";
-import { ClusterRight, GroupRight, rightTo, TopicRight } from "../../../src/security/acl/rights.ts";
+import { ClusterRight, GroupRight, TopicRight } from "../../../src/security/acl/rights.ts";
 import { asUser, clientOf } from "../../harness/client.ts";
+import { EVERYTHING, grantText, SECRETS } from "../../harness/permissions/grants.ts";
+import { probe } from "../../harness/permissions/probe.ts";
 import { SAMPLES } from "../../harness/permissions/samples.ts";
 import {
   type Grant,
@@ -24,15 +25,6 @@ import {
   USER,
 } from "../../harness/permissions/secured_nodes.ts";
 import { Rest } from "../../harness/rest.ts";
-
-const NAMED_TYPES = [ResourceType.TOPIC, ResourceType.GROUP, ResourceType.TRANSACTIONAL_ID];
-const EVERYTHING = [...NAMED_TYPES, ResourceType.CLUSTER].map((
-  type,
-): Grant => [rightTo(AclOperation.ALL, type)]);
-const SECRETS = NAMED_TYPES.map((type): Grant => [rightTo(AclOperation.ALL, type), SECRET]);
-
-const grantText = ([{ operation, resourceType }, name = "*"]: Grant) =>
-  `${nameOf(AclOperation, operation)} on ${nameOf(ResourceType, resourceType)} ${name}`;
 
 const filled = (path: string, valueOf: (param: string) => string) =>
   path.replaceAll(/\{(\w+)\}/g, (_, param) => valueOf(param));
@@ -75,17 +67,21 @@ async function checkEndpoint(
   for (const missing of needs.filter(([right]) => !sample.filtersBy?.includes(right))) {
     await nodes.setAcls(needs, [missing]);
     for (const query of [sample.query, ...sample.otherQueries ?? []]) {
-      const { status, text, lines } = await request(query);
-      const what = `without ${grantText(missing)} (query: ${query}): ${status}, ${lines} lines, ${text}`;
-      assert(status === 403 && (lines === 0 || sample.stopsPartway), what);
+      await probe(async () => {
+        const { status, text, lines } = await request(query);
+        const what = `without ${grantText(missing)} (query: ${query}): ${status}, ${lines} lines, ${text}`;
+        assert(status === 403 && (lines === 0 || sample.stopsPartway), what);
+      });
     }
   }
 
   // As in Kafka, DESCRIBE on the cluster allows listing all groups.
   for (const allowed of method === "GET" && path !== "/consumer-groups" ? [[], EVERYTHING] : [[]]) {
     await nodes.setAcls(allowed, SECRETS);
-    const { text, lines } = await request();
-    assert(!text.includes(SECRET) && lines === 0, `with ${allowed.length} ACLs: ${lines} lines, ${text}`);
+    await probe(async () => {
+      const { text, lines } = await request();
+      assert(!text.includes(SECRET) && lines === 0, `with ${allowed.length} ACLs: ${lines} lines, ${text}`);
+    });
   }
 
   await nodes.setAcls(needs);
@@ -134,16 +130,18 @@ Deno.test("each route of the schema registry needs a permission on the subject's
   for (const { method, path } of registryRoutes) {
     const isChange = method !== "GET" && !(method === "POST" && /^\/compatibility|\{subject\}$/.test(path));
     await nodes.setAcls(isChange ? [[TopicRight.READ]] : []);
-    const { status, text, lines } = await send(
-      nodes,
-      method,
-      filled(path, (param) => params[param] ?? "1"),
-      body,
-    );
-    const what = `${method} ${path}: ${status} ${text}`;
-    assert.equal(lines, 0, what);
-    if (isChange || /\{subject\}|^\/(config|mode)$/.test(path)) assert.equal(status, 403, what);
-    else assert.doesNotMatch(text, new RegExp(`${SECRET}|string`), what);
+    await probe(async () => {
+      const { status, text, lines } = await send(
+        nodes,
+        method,
+        filled(path, (param) => params[param] ?? "1"),
+        body,
+      );
+      const what = `${method} ${path}: ${status} ${text}`;
+      assert.equal(lines, 0, what);
+      if (isChange || /\{subject\}|^\/(config|mode)$/.test(path)) assert.equal(status, 403, what);
+      else assert.doesNotMatch(text, new RegExp(`${SECRET}|string`), what);
+    });
   }
   await nodes.setAcls([[TopicRight.WRITE]]);
   for (const expected of [1, 0]) {
@@ -201,9 +199,11 @@ Deno.test("a failing health check names a topic only to a user who may describe 
   await using nodes = await startSecuredNodes();
   nodes.takeOffline(SECRET);
   for (const login of [undefined, `${USER}:wrong`, `${USER}:${USER}`, "admin:admin"]) {
-    const response = await new Rest(nodes.httpAddress, login).request("GET", "/health");
-    const isNamed = (await response.text()).includes(SECRET);
-    assert.deepEqual([response.status, isNamed], [503, login === "admin:admin"], login);
+    await probe(async () => {
+      const response = await new Rest(nodes.httpAddress, login).request("GET", "/health");
+      const isNamed = (await response.text()).includes(SECRET);
+      assert.deepEqual([response.status, isNamed], [503, login === "admin:admin"], login);
+    });
   }
 });
 
@@ -215,7 +215,22 @@ Deno.test("the metrics of a coordinator name a group only to a user who may desc
   });
   for (const isDenied of [false, true]) {
     await nodes.setAcls(EVERYTHING, isDenied ? [[GroupRight.DESCRIBE, "payroll"]] : []);
-    const response = await user.request("GET", "/metrics");
-    assert.deepEqual([response.status, (await response.text()).includes("payroll")], [200, !isDenied]);
+    await probe(async () => {
+      const response = await user.request("GET", "/metrics");
+      assert.deepEqual([response.status, (await response.text()).includes("payroll")], [200, !isDenied]);
+    });
   }
+});
+
+Deno.test("the dashboard's events end when their user loses the permission", async () => {
+  await using nodes = await startSecuredNodes();
+  await probe(async () => {
+    await nodes.setAcls(EVERYTHING);
+    const response = await nodes.user.request("GET", "/dashboard/events");
+    assert.equal(response.status, 200);
+    await nodes.setAcls([]);
+    for await (const part of response.body!.pipeThrough(new TextDecoderStream())) {
+      assert.doesNotMatch(part, /isQuorumHidden/, "an event was sent after the change");
+    }
+  });
 });

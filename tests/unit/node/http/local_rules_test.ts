@@ -12,9 +12,7 @@ import { Access } from "../../../../src/server/access/access.ts";
 import golden from "../../../golden/rights.json" with { type: "json" };
 import { rightsCases } from "../../../harness/rights_cases.ts";
 import { caseName, type RightsAnswers, rightsConfigs, users } from "../../../harness/rights_matrix.ts";
-
-/** Matches the authorization errors for topics, groups, the cluster and transactional ids. */
-const DENIAL = /rrorCode":(29|30|31|53)\b/;
+import { DENIAL } from "../../../harness/permissions/apis.ts";
 
 function permissionsOf({ acls }: typeof users[number]): Permissions {
   const config = BrokerConfig.of({ "authorizer.class.name": rightsConfigs["authorizer.class.name"]! });

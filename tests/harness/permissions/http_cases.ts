@@ -1,0 +1,112 @@
+/** The HTTP requests of `conditional_checks_test.ts`. */
+
+import { PARTITIONERS } from "../../../src/client/partitioner.ts";
+import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
+import { DeadLetterConfig } from "../../../src/core/dead_letters.ts";
+import { ClusterRight, GroupRight, TopicRight, TransactionRight } from "../../../src/security/acl/rights.ts";
+import { openTransaction } from "../open_transaction.ts";
+import { Rest } from "../rest.ts";
+import { type ConditionalCase, SECRET, USER } from "./grants.ts";
+import type { SecuredNodes } from "./secured_nodes.ts";
+
+type Cases = Record<string, ConditionalCase>;
+
+const FORBIDDEN = /^403/;
+
+/** Returns the status and the body. Of an event stream, it returns the events up to the first that matches `last`. */
+async function textOf(pending: Promise<Response>, last?: RegExp): Promise<string> {
+  const response = await pending;
+  let text = `${response.status} `;
+  for await (const part of response.body?.pipeThrough(new TextDecoderStream()) ?? []) {
+    text += part;
+    if (last?.test(text) && text.endsWith("\n\n")) break;
+  }
+  return text;
+}
+
+export async function httpCases(nodes: SecuredNodes): Promise<Cases> {
+  const user = new Rest(nodes.httpAddress, `${USER}:${USER}`);
+  return { ...await restCases(nodes, user), ...await dashboardCases(nodes, user) };
+}
+
+async function restCases({ admin }: SecuredNodes, user: Rest): Promise<Cases> {
+  const send = (method: string, path: string, body?: object) =>
+    textOf(user.request(method, path, body && { body }));
+  await admin.done("PUT", "/config/:.hidden:", { compatibility: "NONE" });
+  await admin.done("PATCH", "/cluster/configs", { configs: { [DeadLetterConfig.createsTopics]: true } });
+  let count = 0;
+  const setDeadLetterTopic = () =>
+    send("PATCH", `/consumer-groups/g${count++}/configs`, {
+      configs: { [DeadLetterConfig.topic]: "dlq.new" },
+    });
+  const references = [{ name: "other", subject: `${SECRET}-value`, version: 1 }];
+  return {
+    "the settings of a schema context": {
+      denied: [[ClusterRight.DESCRIBE], [ClusterRight.DESCRIBE_CONFIGS]],
+      send: () => send("GET", "/v1/metadata/settings"),
+      shows: ".hidden",
+    },
+    "a schema with a reference": {
+      denied: [[TopicRight.DESCRIBE, SECRET]],
+      send: () => send("POST", "/subjects/open-value/versions", { schema: '"int"', references }),
+      refusal: FORBIDDEN,
+    },
+    "a dead-letter topic without WRITE": {
+      denied: [[TopicRight.WRITE]],
+      send: setDeadLetterTopic,
+      refusal: FORBIDDEN,
+    },
+    "a dead-letter topic without CREATE": {
+      denied: [[ClusterRight.CREATE], [TopicRight.CREATE]],
+      send: setDeadLetterTopic,
+      refusal: FORBIDDEN,
+    },
+    "the warning about a key in another partition": {
+      denied: [[TopicRight.READ]],
+      async send() {
+        const path = `/topics/table-${count++}`;
+        await admin.done("POST", path, {
+          partitions: 2,
+          configs: { "cleanup.policy": "compact", "key.partitioner": "java" },
+        });
+        const record = { key: "k", value: "v" };
+        const partition = 1 - PARTITIONERS.java(encodeUtf8(record.key), 2);
+        await admin.done("POST", `${path}/produce`, { ...record, partition });
+        return await send("POST", `${path}/produce`, record);
+      },
+      shows: "an older record",
+    },
+  };
+}
+
+async function dashboardCases(nodes: SecuredNodes, user: Rest): Promise<Cases> {
+  await nodes.createResources("orders");
+  await nodes.admin.done("POST", "/consumer-groups/payroll/topics/orders/partitions/0/commit", { offset: 0 });
+  await openTransaction(nodes.wire, "orders", {
+    transactionalId: "payment",
+    timestamp: Date.now() - 3_600_000,
+  });
+  const events = () =>
+    textOf(user.request("GET", "/dashboard/events"), /^(?=.*"groups":\[)(?=.*"transactions":\[)/s);
+  const history = () => textOf(user.request("GET", "/dashboard/history"));
+  return {
+    "groups in the dashboard": { denied: [[GroupRight.DESCRIBE]], send: events, shows: "payroll" },
+    "transactions in the dashboard": {
+      denied: [[TransactionRight.DESCRIBE]],
+      send: events,
+      shows: "payment",
+    },
+    "the quorum in the dashboard": {
+      denied: [[ClusterRight.DESCRIBE]],
+      send: events,
+      refusal: /isQuorumHidden/,
+    },
+    "the history of a topic": {
+      denied: [[TopicRight.DESCRIBE, "orders"]],
+      send: history,
+      shows: "in:orders",
+    },
+    "the history of a group": { denied: [[GroupRight.DESCRIBE]], send: history, shows: "payroll" },
+    "the history of the cluster": { denied: [[ClusterRight.DESCRIBE]], send: history, shows: '"in"' },
+  };
+}

@@ -1,0 +1,263 @@
+/** The Kafka requests of `conditional_checks_test.ts`. */
+
+import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
+import { printExact } from "../../../src/core/text/exact_json.ts";
+import { impersonate } from "../../../src/protocol/own/impersonate.ts";
+import { ClusterRight, GroupRight, TopicRight, TransactionRight } from "../../../src/security/acl/rights.ts";
+import { batch } from "../batches.ts";
+import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
+import { becomes } from "../eventually.ts";
+import { createTopic } from "../requests.ts";
+import { openTransaction } from "../open_transaction.ts";
+import { requestOf } from "../request_values.ts";
+import { internal, topologyOf } from "../streams_groups/thread.ts";
+import { encodeRequest, framed, WireClient } from "../wire.ts";
+import { allApis, DENIAL } from "./apis.ts";
+import { type ConditionalCase, type Grant, SECRET, USER } from "./grants.ts";
+import type { SecuredNodes } from "./secured_nodes.ts";
+
+type Cases = Record<string, ConditionalCase>;
+
+const apiNamed = (name: string) => allApis.find((one) => one.name === name)!;
+
+async function connectAsUser({ address }: SecuredNodes): Promise<WireClient> {
+  const client = await WireClient.connect(address);
+  await client.send(impersonate, 0, { user: USER, host: address.host });
+  return client;
+}
+
+/** Sends a request as the user, and returns the JSON of the response. */
+async function ask(nodes: SecuredNodes, api: string, version: number, body: object): Promise<string> {
+  using client = await connectAsUser(nodes);
+  return printExact(await client.send(apiNamed(api), version, body as never));
+}
+
+let names = 0;
+/** A request that creates something needs a new name each time. */
+const newName = () => `new-${names++}`;
+
+const SECRET_TOPIC: readonly Grant[] = [[TopicRight.DESCRIBE, SECRET]];
+const CREATION: readonly Grant[] = [[ClusterRight.CREATE], [TopicRight.CREATE]];
+const JOINING = {
+  memberId: "AAAAAAAAAAAAAAAAAAABkQ",
+  memberEpoch: 0,
+  rebalanceTimeoutMs: 60_000,
+  topicPartitions: [],
+};
+const THREAD = {
+  ...JOINING,
+  endpointInformationEpoch: 0,
+  processId: "p",
+  activeTasks: [],
+  standbyTasks: [],
+  warmupTasks: [],
+};
+
+export async function kafkaCases(nodes: SecuredNodes): Promise<Cases> {
+  return {
+    ...await groupCases(nodes),
+    ...await shareOffsetCases(nodes),
+    ...await topicCases(nodes),
+    ...configCases(nodes),
+    ...await ownApiCases(nodes),
+  };
+}
+
+async function groupCases(nodes: SecuredNodes): Promise<Cases> {
+  const cases: Cases = {};
+  const topology = topologyOf({ sourceTopics: [SECRET] });
+  for (const [type, version] of [["Consumer", 1], ["Share", 1], ["Streams", 0]] as const) {
+    const describe = async () => {
+      // The member joins each time, so that its session cannot expire.
+      const join = { ...THREAD, groupId: type, subscribedTopicNames: [SECRET], topology };
+      await nodes.wire.send(apiNamed(`${type}GroupHeartbeat`), version, join);
+      return await ask(nodes, `${type}GroupDescribe`, version, {
+        groupIds: [type],
+        includeAuthorizedOperations: true,
+      });
+    };
+    const shows = type === "Streams" ? SECRET : `"topicName":"${SECRET}"`;
+    cases[`the topics of a ${type} group`] = { denied: SECRET_TOPIC, send: describe, shows };
+    cases[`the authorized operations on a ${type} group`] = {
+      denied: [[GroupRight.DELETE]],
+      send: describe,
+      shows: '"authorizedOperations":3400',
+    };
+  }
+  const { topicId } = await nodes.cluster.topic(SECRET);
+  return {
+    ...cases,
+    "a subscription by pattern": {
+      denied: SECRET_TOPIC,
+      send: () =>
+        ask(nodes, "ConsumerGroupHeartbeat", 1, {
+          ...JOINING,
+          groupId: newName(),
+          subscribedTopicRegex: "top-.*",
+        }),
+      shows: topicId,
+    },
+    "the internal topics of a streams group": {
+      denied: CREATION,
+      send() {
+        const topology = topologyOf({ sourceTopics: [SECRET], stateChangelogTopics: [internal(newName())] });
+        return ask(nodes, "StreamsGroupHeartbeat", 0, { ...THREAD, groupId: newName(), topology });
+      },
+      refusal: /Unauthorized to CREATE/,
+    },
+  };
+}
+
+async function shareOffsetCases(nodes: SecuredNodes): Promise<Cases> {
+  const groupId = "workers";
+  await nodes.admin.done("POST", `/consumer-groups/${groupId}/reset`, {
+    to: "earliest",
+    topics: [{ topic: SECRET }],
+    share: true,
+  });
+  const describe = (topics: unknown) =>
+    ask(nodes, "DescribeShareGroupOffsets", 0, { groups: [{ groupId, topics }] });
+  const topics = [{ topicName: SECRET, partitions: [{ partitionIndex: 0, startOffset: 0 }] }];
+  return {
+    "all offsets of a share group": { denied: SECRET_TOPIC, send: () => describe(null), shows: SECRET },
+    "one offset of a share group": {
+      denied: SECRET_TOPIC,
+      send: () => describe([{ topicName: SECRET, partitions: [0] }]),
+      refusal: DENIAL,
+    },
+    "a change of a share group's offset": {
+      denied: [[TopicRight.READ]],
+      send: () => ask(nodes, "AlterShareGroupOffsets", 0, { groupId, topics }),
+      refusal: DENIAL,
+    },
+    "a client with the id of a broker is audited": {
+      denied: [[ClusterRight.CLUSTER_ACTION]],
+      async send() {
+        const before = nodes.auditLines().length;
+        using client = await connectAsUser(nodes);
+        const header = { correlationId: 1, clientId: "broker-1" };
+        await client.write(
+          framed(encodeRequest(apiNamed("AlterShareGroupOffsets"), 0, { groupId, topics }, header)),
+        );
+        await client.readFrame();
+        return nodes.auditLines().slice(before).join();
+      },
+      refusal: /AlterShareGroupOffsets/,
+    },
+  };
+}
+
+async function topicCases(nodes: SecuredNodes): Promise<Cases> {
+  const autoCreate = (name: string) =>
+    ask(nodes, "Metadata", 9, { topics: [{ name }], allowAutoTopicCreation: true });
+  const transactionalId = "open";
+  const producer = await openTransaction(nodes.wire, SECRET, { transactionalId });
+  return {
+    "the automatic creation of a topic": {
+      denied: CREATION,
+      send: () => autoCreate(newName()),
+      refusal: DENIAL,
+    },
+    "the automatic creation of a hidden topic": {
+      denied: [[TopicRight.DESCRIBE]],
+      async send() {
+        const name = newName();
+        await autoCreate(name);
+        return `${(await nodes.admin.ask("GET", `/topics/${name}`)).status}`;
+      },
+      shows: "200",
+    },
+    "the topics of a transaction": {
+      denied: SECRET_TOPIC,
+      send: () => ask(nodes, "DescribeTransactions", 0, { transactionalIds: [transactionalId] }),
+      shows: SECRET,
+    },
+    "the list of transactions": {
+      denied: [[TransactionRight.DESCRIBE, SECRET]],
+      send: () => ask(nodes, "ListTransactions", 0, { stateFilters: [], producerIdFilters: [] }),
+      shows: SECRET,
+    },
+    "a Produce request that adds its partition to a transaction": {
+      denied: [[TopicRight.WRITE]],
+      async send() {
+        const name = newName();
+        await nodes.createResources(name);
+        const records = batch(["x"], { ...producer, baseSequence: 0, isTransactional: true });
+        const topicData = [{ name, partitionData: [{ index: 0, records }] }];
+        await ask(nodes, "Produce", 12, { transactionalId, acks: -1, timeoutMs: 30_000, topicData });
+        const described = await ask(nodes, "DescribeTransactions", 0, {
+          transactionalIds: [transactionalId],
+        });
+        return described.replace(`"${name}"`, "the new topic");
+      },
+      shows: "the new topic",
+    },
+    "a repair fetch": {
+      denied: [[ClusterRight.CLUSTER_ACTION]],
+      send: () =>
+        ask(nodes, "Fetch", 13, {
+          ...requestOf(apiNamed("Fetch").request, 13, () => undefined),
+          isRepair: true,
+        }),
+      refusal: DENIAL,
+    },
+  };
+}
+
+/** A broker handles these changes without the controller. */
+function configCases(nodes: SecuredNodes): Cases {
+  const changeOf = (resourceType: number, name: string, value: string): ConditionalCase => {
+    const resources = [{ resourceType, resourceName: "1", configs: [{ name, value, configOperation: 0 }] }];
+    return {
+      denied: [[ClusterRight.ALTER_CONFIGS]],
+      send: () => ask(nodes, "IncrementalAlterConfigs", 1, { resources, validateOnly: true }),
+      refusal: DENIAL,
+    };
+  };
+  return {
+    "the level of a logger": changeOf(8, "root", "INFO"),
+    "a listener without a key": changeOf(4, "listeners", "PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0"),
+  };
+}
+
+async function ownApiCases(nodes: SecuredNodes): Promise<Cases> {
+  const findSchema = (subject: string, schemaType: string) =>
+    ask(nodes, "FindSchema", 0, { subject, schemaType, schema: encodeUtf8('"string"') });
+  const fetchSource = () => ask(nodes, "FetchMirrorSource", 0, { topic: SECRET, partition: 0, offset: 0 });
+  // The mirror reports the group "Consumer", because it has a member in this cluster.
+  using source = await WireClient.connect(nodes.sourceAddress);
+  await createTopic(source, "mirrored");
+  await source.send(apiNamed("FindCoordinator"), 0, { key: "Consumer" });
+  const topics = [{
+    name: "mirrored",
+    partitions: [{ partitionIndex: 0, committedOffset: 0, committedMetadata: "" }],
+  }];
+  await becomes(async () => {
+    const response = await source.send(offsetCommit, 9, { groupId: "Consumer", memberId: "", topics });
+    return response.topics[0]!.partitions[0]!.errorCode;
+  }, 0);
+  await nodes.admin.done("POST", "/mirrors", { mirror: "m", source: nodes.source });
+  return {
+    "finding a schema": {
+      denied: SECRET_TOPIC,
+      send: () => findSchema(`${SECRET}-value`, ""),
+      shows: "AVRO",
+    },
+    "registering a schema": {
+      denied: [[TopicRight.WRITE]],
+      send: () => findSchema(newName(), "AVRO"),
+      shows: "AVRO",
+    },
+    "a mirror's source without READ": { denied: [[TopicRight.READ]], send: fetchSource, refusal: DENIAL },
+    "a mirror's source without ALTER": { denied: [[ClusterRight.ALTER]], send: fetchSource, refusal: DENIAL },
+    "the groups in the status of a mirror": {
+      denied: [[GroupRight.DESCRIBE]],
+      async send() {
+        const join = { ...JOINING, groupId: "Consumer", subscribedTopicNames: ["mirrored"] };
+        await nodes.wire.send(apiNamed("ConsumerGroupHeartbeat"), 1, join);
+        return await ask(nodes, "DescribeMirrors", 0, { synchronize: true, sourceTimeoutMs: 10_000 });
+      },
+      shows: "Consumer",
+    },
+  };
+}

@@ -1,0 +1,155 @@
+/**
+ * Enumerates the requests that a node authorizes for an older broker, with a user who lacks each permission in turn.
+ * Requests and responses are generated from their declarations. A new rule fails this test until it is in EXPECTED.
+ */
+
+import assert from "node:assert/strict";
+import { BrokerConfig } from "../../../../src/config/broker_config.ts";
+import { silentLogger } from "../../../../src/core/logger.ts";
+import { ConfigResourceType, emptyImage } from "../../../../src/metadata/image.ts";
+import { authorizedSend } from "../../../../src/node/http/local_authorization/authorized_send.ts";
+import { UnreachableError } from "../../../../src/client/errors.ts";
+import { PROGRAMS_TOPIC } from "../../../../src/protocol/records/stream_programs.ts";
+import type { Api, Message } from "../../../../src/protocol/schema.ts";
+import {
+  ClusterRight,
+  GroupRight,
+  type Right,
+  TopicRight,
+  TransactionRight,
+} from "../../../../src/security/acl/rights.ts";
+import { Access } from "../../../../src/server/access/access.ts";
+import { allApis } from "../../../harness/permissions/apis.ts";
+import {
+  aclsOf,
+  EVERYTHING,
+  type Grant,
+  grantText,
+  SECRET,
+  USER,
+} from "../../../harness/permissions/grants.ts";
+import { probe } from "../../../harness/permissions/probe.ts";
+import { requestOf } from "../../../harness/request_values.ts";
+import { rightsConfigs } from "../../../harness/rights_matrix.ts";
+
+interface Expected {
+  /** The request is not sent without each of these permissions. */
+  readonly needs?: readonly Right[];
+  /** The response changes without this permission on a resource that only the response names. */
+  readonly filtersBy?: Right;
+  /** The default is the newest version. */
+  readonly versions?: readonly number[];
+}
+
+const asMember = { needs: [GroupRight.READ] };
+const changingOffsets = { needs: [GroupRight.READ, TopicRight.READ] };
+const deletingOffsets = { needs: [GroupRight.DELETE, TopicRight.READ] };
+const readingOffsets = { needs: [GroupRight.DESCRIBE, TopicRight.DESCRIBE], filtersBy: TopicRight.DESCRIBE };
+const describingGroups = { needs: [GroupRight.DESCRIBE], filtersBy: TopicRight.DESCRIBE };
+
+const EXPECTED: Readonly<Record<string, Expected>> = {
+  ApiVersions: {},
+  Produce: { needs: [ClusterRight.ALTER, TransactionRight.WRITE, TopicRight.WRITE] },
+  Fetch: { needs: [TopicRight.READ], filtersBy: TopicRight.READ },
+  ListOffsets: { needs: [TopicRight.DESCRIBE] },
+  DeleteRecords: { needs: [TopicRight.DELETE] },
+  DescribeProducers: { needs: [TopicRight.READ] },
+  JoinGroup: asMember,
+  SyncGroup: asMember,
+  Heartbeat: asMember,
+  LeaveGroup: asMember,
+  OffsetCommit: changingOffsets,
+  AlterShareGroupOffsets: changingOffsets,
+  ShareJobs: changingOffsets,
+  OffsetDelete: deletingOffsets,
+  DeleteShareGroupOffsets: deletingOffsets,
+  DeleteGroups: { needs: [GroupRight.DELETE] },
+  OffsetFetch: { ...readingOffsets, versions: [7, 10] },
+  DescribeShareGroupOffsets: readingOffsets,
+  ListGroups: { filtersBy: GroupRight.DESCRIBE },
+  DescribeGroups: { needs: [GroupRight.DESCRIBE], filtersBy: GroupRight.DELETE },
+  ConsumerGroupDescribe: describingGroups,
+  ShareGroupDescribe: describingGroups,
+  StreamsGroupDescribe: describingGroups,
+  InitProducerId: { needs: [TransactionRight.WRITE] },
+  AddPartitionsToTxn: { needs: [TransactionRight.WRITE, TopicRight.WRITE], versions: [3] },
+  EndTxn: { needs: [TransactionRight.WRITE] },
+  WriteTxnMarkers: { needs: [ClusterRight.ALTER] },
+  DescribeTransactions: { needs: [TransactionRight.DESCRIBE], filtersBy: TopicRight.DESCRIBE },
+  ListTransactions: { filtersBy: TransactionRight.DESCRIBE },
+  DescribeLogDirs: { needs: [ClusterRight.DESCRIBE] },
+  ListConnections: { needs: [ClusterRight.DESCRIBE] },
+  DescribeConfigs: { needs: [ClusterRight.DESCRIBE_CONFIGS] },
+  IncrementalAlterConfigs: { needs: [ClusterRight.ALTER_CONFIGS] },
+};
+
+/** Requests name the topic of stream applications, because writing to it needs the most permissions. */
+const REQUESTED = { name: PROGRAMS_TOPIC, id: "AAAAAAAAAAAAAAAAAAABkA" };
+const RETURNED = { name: SECRET, id: "AAAAAAAAAAAAAAAAAAABkQ" };
+const image = {
+  ...emptyImage(""),
+  topics: { byId: new Map([REQUESTED, RETURNED].map((one) => [one.id, one])) },
+};
+const config = BrokerConfig.of({ "authorizer.class.name": rightsConfigs["authorizer.class.name"]! });
+
+function bodyOf(message: Message, version: number, { name, id }: typeof RETURNED) {
+  return requestOf(message, version, ({ type }, path) => {
+    if (/(replicaId|errorCode)$/.test(path)) return -1;
+    if (path.endsWith("resourceType")) return ConfigResourceType.BROKER;
+    return type === "string" ? name : type === "uuid" ? id : undefined;
+  });
+}
+
+/** Sends a request from a controller, which has no broker of its own. Returns null if the request is not passed on. */
+async function responseOf(api: Api, version: number, denied: readonly Grant[]): Promise<unknown> {
+  const access = new Access(config, { logger: silentLogger, clock: { monotonicMs: () => 0 } });
+  access.useAcls(aclsOf(EVERYTHING, denied));
+  let isSent = false;
+  const olderBroker = () => {
+    isSent = true;
+    // A decoded response also has the lists of other versions.
+    return Promise.resolve({ topics: [], groups: [], ...bodyOf(api.response, version, RETURNED) } as never);
+  };
+  const send = authorizedSend(olderBroker, {
+    asker: { connection: { principal: { type: "User", name: USER }, remote: { host: "127.0.0.1" } } },
+    access: () => access,
+    audit: { begin: () => null } as never,
+    image: () => image as never,
+    clientOptions: { bootstrap: [] } as never,
+  });
+  const response = await send(api, bodyOf(api.request, version, REQUESTED), { version } as never)
+    .catch((error) => assert(error instanceof UnreachableError, error));
+  return isSent ? response : null;
+}
+
+Deno.test("each rule needs each of its permissions, and filters its response", async () => {
+  for (const [name, { needs = [], filtersBy, versions }] of Object.entries(EXPECTED)) {
+    const api = allApis.find((one) => one.name === name)!;
+    for (const version of versions ?? [api.request.versions.max]) {
+      const without = (...denied: Grant[]) =>
+        responseOf(api, version, [[ClusterRight.CLUSTER_ACTION], ...denied]);
+      const whole = await without();
+      assert.notEqual(whole, null, name);
+      for (const right of needs) {
+        await probe(
+          async () => assert.equal(await without([right]), null, `${name}: ${grantText([right])}`),
+          name,
+        );
+      }
+      if (filtersBy === undefined) continue;
+      await probe(async () => {
+        assert.notDeepEqual(await without([filtersBy, SECRET], [ClusterRight.DESCRIBE]), whole, name);
+      }, name);
+    }
+  }
+});
+
+Deno.test("a request without a rule is sent only for a user who may act as a node", async () => {
+  for (const api of allApis.filter(({ name }) => !(name in EXPECTED))) {
+    const { max } = api.request.versions;
+    assert.notEqual(await responseOf(api, max, []), null, api.name);
+    for (const right of [ClusterRight.ALTER, ClusterRight.CLUSTER_ACTION]) {
+      await probe(async () => assert.equal(await responseOf(api, max, [[right]]), null, api.name));
+    }
+  }
+});
