@@ -63,7 +63,7 @@ function partFields(
   json?: Uint8Array | null,
 ): object {
   const fields = withPlaceholder(part, bytes, show);
-  const hasText = (part === "key" ? fields.keyText : fields.valueText) !== undefined;
+  const hasText = (part === "key" ? fields["keyText"] : fields["valueText"]) !== undefined;
   if (bytes === null || !(json || hasText)) return fields;
   // Embedded JSON has lost its whitespace.
   const shown = hasText || typeof fields[part] === "string" ? bytes : encodeUtf8(printExact(fields[part]));

@@ -9,7 +9,7 @@ import { Rest } from "../../harness/rest.ts";
 import { sized, TEST_SEED } from "../../harness/sample.ts";
 
 type Fields = Record<string, unknown>;
-type Line = Fields & { headers: Fields[] };
+type Line = Fields & { offset: number; value?: unknown; valueText?: string; headers: Fields[] };
 
 const shared = sharedBroker({ http: "127.0.0.1:0" });
 const rest = () => new Rest(shared.broker.httpUrl);
@@ -67,7 +67,7 @@ async function exportsOf(topic: string): Promise<Line[]> {
 }
 
 function unedited(line: Line): Case {
-  const bytes = ORIGINALS[line.offset as number];
+  const bytes = ORIGINALS[line.offset];
   // Only --json-values loses whitespace.
   const isEmbedded = line.value instanceof Object && line.valueText === undefined;
   const value = isEmbedded ? base64(JSON.stringify(line.value)) : bytes;

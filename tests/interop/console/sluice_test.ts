@@ -239,7 +239,7 @@ Deno.test(
 Deno.test("an edited header keeps its line ends, and one in base64 says so", { ignore }, async () => {
   await using broker = await startBroker({ http: "127.0.0.1:0" });
   const rest = new Rest(broker.httpUrl);
-  const binary = { key: "id", valueBase64: "/wAB" };
+  const binary = { key: "id", value: "<binary: see valueBase64>", valueBase64: "/wAB" };
   const headers = (end: string) => [{ key: `a\nb${end}`, value: `Error\r\n at f\n at g${end}` }, binary];
   await rest.done("POST", "/topics/failed/produce", { value: "job", headers: headers("") });
   const { page, complaints } = await browser.show();
