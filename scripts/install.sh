@@ -1,10 +1,10 @@
 #!/bin/sh
 # Installs the executable of a release for this system, after checking it against the release's SHA256SUMS.
 #
-#     sh install.sh URL [FOLDER]
+#     sh install.sh URL [DIRECTORY]
 #
 # URL is the folder with the files of the release. The copy of this script in a release knows it.
-# FOLDER is /usr/local/bin for root, and ~/.local/bin for other users.
+# DIRECTORY is /usr/local/bin for root, and ~/.local/bin for other users.
 set -eu
 
 release_url=""

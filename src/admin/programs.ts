@@ -41,7 +41,7 @@ const LOGS = { topic: PROGRAM_LOGS_TOPIC, partition: 0 } as const;
 const FETCH_BYTES = 262_144;
 
 const program = string({
-  description: "The name of a program.",
+  description: "The name of an application.",
   minLength: 1,
   maxLength: 100,
   examples: ["orders"],
@@ -179,7 +179,7 @@ export async function planDeployment(
     if (error instanceof BrokerError && error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED) return null;
     throw error;
   });
-  const details = found === null ? ["replaces a program of this name, if there is one"] : [
+  const details = found === null ? ["replaces an application of this name, if there is one"] : [
     ...found === undefined ? [] : [found.text === text ? "the same code" : "new code"],
     ...changedFlags(found?.flags ?? {}, flags),
     ...found?.isPaused ? ["resume"] : [],
@@ -254,7 +254,7 @@ function programChange(
       if (found === undefined) {
         throw new OperationError(
           "missing",
-          `program "${program}" is not deployed; run "sluice stream list" to see the deployed programs`,
+          `application "${program}" is not deployed; run "sluice stream list" to see the deployed applications`,
         );
       }
       const store = () => storePrograms(cluster, recordsFor(found));
@@ -272,7 +272,7 @@ export const pauseProgram = programChange(
   {
     name: "pauseProgram",
     route: "POST /programs/{program}/pause",
-    summary: "Stops a program until it is resumed",
+    summary: "Stops an application until it is resumed",
   },
   { action: "change", details: ["pause"] },
   ({ name }) => [pause(name, true)],
@@ -289,7 +289,11 @@ export const resumeProgram = programChange(
 );
 
 export const removeProgram = programChange(
-  { name: "removeProgram", route: "DELETE /programs/{program}", summary: "Stops a program and removes it" },
+  {
+    name: "removeProgram",
+    route: "DELETE /programs/{program}",
+    summary: "Stops an application and removes it",
+  },
   { action: "delete", details: [] },
   removal,
 );

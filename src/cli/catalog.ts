@@ -37,7 +37,7 @@ function group(name: string, brief: string, commands: Group["commands"]): Group 
 
 export const catalog: Group = {
   name: "sluice",
-  brief: "A Kafka-compatible message broker and its tools in one program.",
+  brief: "A Kafka-compatible message broker and its tools in a single executable.",
   pages: manualPages,
   commands: [
     command("broker", "Run a broker", () => import("./broker/command.ts")),
@@ -89,7 +89,7 @@ export const catalog: Group = {
         "Requeue the dead-letter records of a share group",
         async () => (await import("../admin/groups/redrive.ts")).redriveGroup,
         [
-          ["sluice group redrive workers --dry-run", "Count the dead letters that were not sent back yet"],
+          ["sluice group redrive workers --dry-run", "Count the dead letters that were not redriven yet"],
           ["sluice group redrive workers --limit 10", "Send ten of them back"],
         ],
       ),
@@ -116,7 +116,7 @@ export const catalog: Group = {
       ),
       operation(
         "run-job",
-        "End the delay or back-off of a job",
+        "End the delay or backoff of a job",
         async () => (await import("../admin/groups/jobs.ts")).runJobNow,
         [[
           "sluice group run-job workers --topic jobs --partition 0 --offset 7",
@@ -182,7 +182,7 @@ export const catalog: Group = {
     ),
     command("export", "Print a cluster's settings as a file for apply", () => import("./apply/command.ts")),
     group("user", "Create, list and delete users, and set their passwords", [
-      command("create", "Create a user who logs in with a password", () => import("./user/create.ts")),
+      command("create", "Create a user who authenticates with a password", () => import("./user/create.ts")),
       command("list", "List the users of a cluster", () => import("./user/list.ts")),
       command("password", "Change the password of a user", () => import("./user/password.ts")),
       command("delete", "Delete a user", () => import("./user/delete.ts")),

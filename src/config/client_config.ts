@@ -30,7 +30,7 @@ export const clientTable = {
   ),
   "sasl.jaas.config": ofLogins["sasl.jaas.config"],
   "sasl.mechanism": text(
-    "How to log in: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM.",
+    "The SASL mechanism: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM.",
     "GSSAPI",
   ),
   "sasl.oauthbearer.client.credentials.client.id": ofLogins["sasl.oauthbearer.client.credentials.client.id"],

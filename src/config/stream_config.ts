@@ -49,7 +49,7 @@ export const streamTable = {
     POSITIVE,
   ),
   "request.timeout.ms": int("The request timeout.", null, POSITIVE),
-  "retry.backoff.ms": int("The initial back-off before a retry.", null, POSITIVE),
+  "retry.backoff.ms": int("The initial backoff before a retry.", null, POSITIVE),
   "session.timeout.ms": int("As --session-timeout.", null, POSITIVE),
   "state.cleanup.delay.ms": long("How long the files of a task stay after it has moved.", null, NOT_NEGATIVE),
   "state.dir": text("As --state-dir.", null),

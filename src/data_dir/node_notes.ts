@@ -83,7 +83,7 @@ export function setDamagedNotesAside(disk: Disk, directory: string, logger: Logg
     if (!(error instanceof DecodeError)) throw error;
     const path = `${directory}/${FILE}`;
     disk.rename(path, path + CUT_SUFFIX);
-    logger.warn("ignored a damaged file", { path, reason: messageOf(error), kept: path + CUT_SUFFIX });
+    logger.warn("ignored a corrupt file", { path, reason: messageOf(error), kept: path + CUT_SUFFIX });
   }
 }
 

@@ -34,7 +34,7 @@ export async function restoreMetas(
   const restore = async (directory: string, content: MetaProperties) => {
     const path = `${directory}/${META_PROPERTIES}`;
     await disk.writeFileAtomic(path, encodeMetaProperties(content));
-    logger.warn("restored a missing or damaged meta.properties, which holds the cluster id and node id", {
+    logger.warn("restored a missing or corrupt meta.properties, which holds the cluster id and node id", {
       path,
     });
   };

@@ -249,7 +249,7 @@ export class LogManager {
       const isDamaged = topicId !== null && topicId !== options.topicId &&
         namesTopic(topicId, options.topicId);
       if (isDamaged) {
-        const message = `corrected the damaged topic id ${topicId} in ${existing.directory}`;
+        const message = `corrected the corrupt topic id ${topicId} in ${existing.directory}`;
         this.context.report({ kind: "rebuilt", log: existing.name, message });
       }
       if (topicId === null || isDamaged) {

@@ -66,7 +66,7 @@ export class LogRepair {
   /** Tells the operator and the log's owner of damage that is recorded. */
   reportDamage(what: string): void {
     this.#damage = what;
-    this.#report("damaged", `log ${this.#log.name} is damaged: ${what}`);
+    this.#report("damaged", `log ${this.#log.name} is corrupt: ${what}`);
     this.#parts.hooks.onDamaged();
   }
 

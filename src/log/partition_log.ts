@@ -519,7 +519,7 @@ export class PartitionLog {
     this.#parts.epochs.truncateFromStart(target);
     const damage = this.integrity.unreadableFrom(0);
     if (damage !== undefined && damage.to <= target) {
-      const message = `log ${this.name} now starts at offset ${target}, after the damaged ${
+      const message = `log ${this.name} now starts at offset ${target}, after the corrupt ${
         rangeText(damage)
       }`;
       this.context.report({ kind: "repaired", log: this.name, message });

@@ -259,12 +259,12 @@ export const connectionMetrics: Metrics<ConnectionSample> = [
     read: (one) => one.protocolErrors,
   }),
   counter("sluice_logins_total", {
-    help: "Successful logins, with SASL or a TLS client certificate.",
+    help: "Successful authentications, with SASL or a TLS client certificate.",
     read: (one) => one.logins,
     jmx: "kafka.server:type=socket-server-metrics successful-authentication-total",
   }),
   counter("sluice_failed_logins_total", {
-    help: "Logins that were rejected, and failed TLS handshakes.",
+    help: "Failed authentications and failed TLS handshakes.",
     read: (one) => one.failedLogins,
     jmx: "kafka.server:type=socket-server-metrics failed-authentication-total",
   }),

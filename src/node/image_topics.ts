@@ -26,7 +26,9 @@ export async function createImageTopics(list: string, node: Node, logger: Logger
 
 function topicOf(entry: string): NewTopic {
   const match = /^([^:]+)(?::(\d{1,9})(?::(\d{1,4})(?::(\w+))?)?)?$/.exec(entry);
-  if (match === null) throw new UsageError("expected NAME:PARTITIONS:REPLICAS, and perhaps :CLEANUP_POLICY");
+  if (match === null) {
+    throw new UsageError("expected NAME:PARTITIONS:REPLICAS, and optionally :CLEANUP_POLICY");
+  }
   const [, name, partitions = -1, replicas = -1, policy] = match;
   return {
     name: name!,

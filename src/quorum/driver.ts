@@ -438,7 +438,7 @@ export class Driver {
       this.#report = { type: "snapshotInstalled", snapshotId, voters, kraftVersion };
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      logger.warn("a metadata snapshot from the leader is damaged", { reason: messageOf(error) });
+      logger.warn("a metadata snapshot from the leader is corrupt", { reason: messageOf(error) });
       download.discard();
       this.#report = { type: "snapshotRefused", snapshotId };
     }

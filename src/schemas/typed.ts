@@ -8,7 +8,7 @@ export const typeOf = (value: unknown): string => Object.prototype.toString.call
 /** The warning for bytes that a typed sink writes as text. */
 export const AS_BASE64 = "a Uint8Array is written as Base64 text";
 /** The advice for a typed value that is converted to the type of its field. */
-export const TYPE_HINT = "convert the value in the program, or give the field the value's type";
+export const TYPE_HINT = "convert the value in the application, or give the field the value's type";
 
 /** Whether a value has named fields, unlike arrays, maps, dates, bytes and numbers of any kind. */
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {

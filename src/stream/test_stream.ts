@@ -71,7 +71,7 @@ function changeOf(found: unknown, readExactly: () => unknown): string | null {
     const written = readExactly();
     return isDeepStrictEqual(found, written)
       ? null
-      : `returns ${shownValue(found)} where the program wrote ${shownValue(written)}`;
+      : `returns ${shownValue(found)} where the application wrote ${shownValue(written)}`;
   } catch {
     return null;
   }
@@ -117,7 +117,7 @@ export async function startTest(
   });
   const serdesOf = (topic: string, serdes: Serdes | undefined) => {
     if (serdes !== undefined) return serdes;
-    throw new UsageError(`the program does not use the topic "${topic}"`);
+    throw new UsageError(`the application does not use the topic "${topic}"`);
   };
   let mayWarn = exact === undefined;
   const decode = (topic: string, bytes: Uint8Array | null, usual: AnySerde, exactSerde = usual) => {

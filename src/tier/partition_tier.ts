@@ -230,7 +230,7 @@ export class PartitionTier {
     const damage = this.#describeDamage();
     if (damage === null) return this.#damageWarnings.clear();
     const fields = { partition: this.#name, damage };
-    this.#damageWarnings.warn("a partition's data in remote storage is damaged", fields, { key: damage });
+    this.#damageWarnings.warn("a partition's data in remote storage is corrupt", fields, { key: damage });
   }
 
   /**

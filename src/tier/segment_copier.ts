@@ -44,7 +44,7 @@ export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Pr
   if (!parts.isLeader() || log.truncations !== truncations) return null;
   if (log.repair.damage !== null) {
     throw new StoreError(
-      `the log is damaged: ${log.repair.damage}; uploads resume after the log is repaired`,
+      `the log is corrupt: ${log.repair.damage}; uploads resume after the log is repaired`,
     );
   }
   const untilMs = clock.monotonicMs() + parts.times.copyMs;

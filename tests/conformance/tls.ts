@@ -110,7 +110,7 @@ const identityCases: readonly Case[] = [
       const { authority } = await shared();
       const stranger = await (await TestAuthority.make("Others")).issue("mallory");
       const late = await authority.issue("late", { days: -2 });
-      for (const [identity, reason] of [[stranger, /authority that issued it/], [late, /expired/]] as const) {
+      for (const [identity, reason] of [[stranger, /CA that issued it/], [late, /expired/]] as const) {
         const [session, said] = await meet(subject, authority.material(identity), "required");
         assert(session.status === "fulfilled", String(Object(session).reason));
         assert.match(session.value.distrust ?? "", reason);
@@ -153,7 +153,7 @@ const identityCases: readonly Case[] = [
       const client = authority.material(null);
       const others = await TestAuthority.make("Others");
       const wrong: [TlsMaterial, RegExp][] = [
-        [others.material(await others.issue("server")), /the authority that issued it is not trusted/],
+        [others.material(await others.issue("server")), /the CA that issued it is not trusted/],
         [authority.material(await authority.issue("server", { days: -2 })), /it has expired/],
         [authority.material(await authority.issue("server", { hosts: ["db.example"] })), /db\.example/],
       ];

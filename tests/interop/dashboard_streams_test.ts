@@ -53,7 +53,7 @@ Deno.test({
       report("shop", 99, status),
     ]);
     await page.goto(`http://127.0.0.1:${node.node.httpAddress!.port}/#/groups`);
-    const programs = page.getByRole("region", { name: "Programs on brokers" });
+    const programs = page.getByRole("region", { name: "Deployed applications" });
     await programs.getByText("failing").waitFor();
     assert.deepEqual(await programs.locator("tbody tr").allInnerTexts(), [
       "shop\t1\tfailing\t0_1\torders-0 at offset 3: no total",

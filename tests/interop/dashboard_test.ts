@@ -286,11 +286,11 @@ async function keyboardAndThemes({ page }: WatchedPage, url: string): Promise<vo
   assert.equal(await page.evaluate(() => document.activeElement?.textContent), "Create a topic");
   const ground = () => page.evaluate(() => getComputedStyle(document.documentElement).backgroundColor);
   const light = await ground();
-  await page.getByRole("button", { name: /^Colours: system/ }).click();
-  await page.getByRole("button", { name: /^Colours: light/ }).click();
+  await page.getByRole("button", { name: /^Theme: system/ }).click();
+  await page.getByRole("button", { name: /^Theme: light/ }).click();
   assert.notEqual(await ground(), light);
   await page.reload();
-  await page.getByRole("button", { name: /^Colours: dark/ }).click();
+  await page.getByRole("button", { name: /^Theme: dark/ }).click();
   assert.equal(await ground(), light);
 }
 

@@ -385,7 +385,7 @@ Deno.test("a starting worker and doctor name a queue with one replica", async ()
   await send("mails", [0]);
   await work(["jobs", "mails"], {}, () => {});
   await small.reach(() => runs.length === 1);
-  assert.deepEqual(warnings, ["one lost disk would take the jobs"]);
+  assert.deepEqual(warnings, ["one disk failure would destroy the jobs"]);
   const { findings } = await small.until(kafka.admin.checkCluster({}));
   assert.match(findings.find(({ check }) => check === "replicas")!.detail, /: dlq.mails-workers, mails;/);
 });

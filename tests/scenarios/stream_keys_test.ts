@@ -56,7 +56,10 @@ const tables = joining((topic) => table<number, object>(topic, options));
 const OWN = [["a", "a-key"], ["b", "b-key"]] as const;
 
 Deno.test("a join of keys with different schema ids is refused, unless it can find all rows", async () => {
-  await assert.rejects(run(tables, OWN), /do not meet: the schema ids of their keys differ.*repartition/);
+  await assert.rejects(
+    run(tables, OWN),
+    /are not co-partitioned: the schema ids of their keys differ.*repartition/,
+  );
   const all = { count: KEYS, warnings: "" };
   assert.deepEqual(await run(tables, OWN, 1), all);
   assert.deepEqual(await run(tables, [["a", "a-key"], ["b", "a-key"]]), all);
@@ -71,14 +74,17 @@ Deno.test("new keys are placed with the newest schema of the table, which must b
     stream<number>("a", { key: "bytes" } as never).selectKey((id): object => ({ id }))
       .join(table<number, object>("b", options), (one) => one).to("out", out);
   assert.equal((await run(lookUp, [["b", "b-key"], ["a", "a-key"]])).count, KEYS);
-  await assert.rejects(run(lookUp, [["b", "a-key"], ["a", "a-key"]]), /do not meet: key .* has other bytes/);
+  await assert.rejects(
+    run(lookUp, [["b", "a-key"], ["a", "a-key"]]),
+    /are not co-partitioned: key .* has other bytes/,
+  );
 });
 
 Deno.test("an aggregate warns when the schema id of its keys changes", async () => {
   const counts = () => stream<number, object>("a", options).groupByKey().count().to("out", out);
   assert.match(
     (await run(counts, [["a", "a-key"], ["a", "b-key"]])).warnings,
-    /do not meet: key .* is in partition/,
+    /are not co-partitioned: key .* is in partition/,
   );
 });
 
@@ -90,7 +96,10 @@ Deno.test("a foreign-key join finds rows whose keys have a schema, or is refused
         out,
       );
   assert.deepEqual(await run(lookUp, OWN), { count: KEYS, warnings: "" });
-  await assert.rejects(run(lookUp, [["a", "a-key"], ["b", "a-key"]]), /do not meet: key .* has other bytes/);
+  await assert.rejects(
+    run(lookUp, [["a", "a-key"], ["b", "a-key"]]),
+    /are not co-partitioned: key .* has other bytes/,
+  );
 });
 
 const withFields = (...names: string[]): SchemaText => ({
@@ -212,7 +221,7 @@ Deno.test("state by key warns of equal keys in different partitions of its sourc
   for (const [key, input] of cases) {
     const source = () => stream<number, unknown>("a", { key } as never);
     const direct = await restart({ ...input, declare: () => source().groupByKey().count().to("out", out) });
-    assert.equal(direct.warnings.match(/equal keys of "a" do not meet/g)?.length, 1);
+    assert.equal(direct.warnings.match(/equal keys of "a" are not co-partitioned/g)?.length, 1);
     const declare = () => source().repartition().groupByKey().count().to("out", out);
     assert.deepEqual(await restart({ ...input, declare }), only(2));
   }
@@ -262,7 +271,7 @@ Deno.test("joins of two Protobuf messages of one schema find all rows, or are re
     assert.deepEqual(await over(declare, b, c, { partitions }), ALL);
   for (const declare of [foreign, rekeyed]) for (const partitions of [1, 4]) await found(declare, partitions);
   await found(direct, 1);
-  await assert.rejects(over(direct, b, c), /do not meet: .*with message B.*with message C/);
+  await assert.rejects(over(direct, b, c), /are not co-partitioned: .*with message B.*with message C/);
 });
 
 Deno.test("built keys find rows that come from a changelog, whose schema is not the newest", async () => {
@@ -294,7 +303,7 @@ Deno.test("a join of equal keys of one schema whose fields are in different orde
   const keys = (textOf: (at: number) => string) =>
     Array.from({ length: KEYS }, (_, at) => withId(id, encodeUtf8(textOf(at))));
   const [one, other] = [keys((at) => `{"x":${at},"y":0}`), keys((at) => `{"y":0,"x":${at}}`)];
-  await assert.rejects(over(direct, one, other), /do not meet: key .* has it in partition/);
+  await assert.rejects(over(direct, one, other), /are not co-partitioned: key .* has it in partition/);
   assert.deepEqual(await over(direct, one, one), ALL);
 });
 

@@ -420,7 +420,7 @@ for (
     assert.deepEqual(lab.warnings, []);
     await produce("a", [["k", 1, OLD_MS + HOUR_MS]]);
     await lab.sleep(15_000);
-    assert.match(lab.warnings.join("\n"), /^a quiet partition holds back results .*--idle-timeout[^\n]*$/);
+    assert.match(lab.warnings.join("\n"), /^an idle partition holds back results .*--idle-timeout[^\n]*$/);
   });
 }
 

@@ -119,7 +119,7 @@ Deno.test("a deployment accepts the changes of state only until it has run", asy
   const second = { ...renamed, accepts: true, deployment: "2" };
   await assert.rejects(
     run([first, { ...second, deployment: "1" }]),
-    /deploy the program again with --accept/,
+    /deploy the application again with --accept/,
   );
   assert.deepEqual((await run([first, second, second])).values, ["3"]);
 });

@@ -62,7 +62,7 @@ async function replace(lab: StreamLab, name: string): Promise<void> {
 Deno.test("a program ends when the source of its stores gets more partitions", async () => {
   await assert.rejects(
     run(counts, (lab) => grow(lab, "in")),
-    /has 1 partitions, but the program needs 3, because source topic "in" has grown.*with repartition\(\)/,
+    /has 1 partitions, but the application needs 3, because source topic "in" has grown.*with repartition\(\)/,
   );
 });
 

@@ -185,7 +185,7 @@ Deno.test("a worker says so when its close waits for a job that awaits that clos
   await wait(29_000);
   assert.deepEqual(warnings, []);
   await wait(2000);
-  assert.deepEqual(warnings, ["a worker that closes still waits for its running jobs"]);
+  assert.deepEqual(warnings, ["a closing worker is still waiting for its running jobs"]);
 });
 
 Deno.test("the dead letters get as many replicas as the jobs, although a broker is down", async () => {

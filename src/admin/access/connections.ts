@@ -29,7 +29,7 @@ const openConnection = named(
     listener: string(),
     host: string({ description: "The address of the client." }),
     port: integer(),
-    user: nullable(string({ description: "Null until the client has logged in." })),
+    user: nullable(string({ description: "Null until the client has authenticated." })),
     clientId: nullable(string()),
     software: nullable(
       string({ description: "The name and version of the client's library, if it has sent them." }),
@@ -54,7 +54,7 @@ export const listConnections = operation({
   route: "GET /cluster/connections",
   tag: "Cluster",
   summary: "Lists the open connections of the brokers",
-  description: "Only Sluice's brokers list their connections, because Kafka's protocol has no API for it.",
+  description: "Only Sluice brokers list their connections, because Kafka's protocol has no API for it.",
   needs: [ClusterRight.DESCRIBE],
   input: {
     broker: optional(brokerId),

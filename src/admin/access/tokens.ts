@@ -15,7 +15,7 @@ const token = struct({ tokenId: string(), password: string({ format: "password" 
 export const createDelegationToken = changeOperation({
   name: "createDelegationToken",
   tag: "Access",
-  summary: "Creates a token with which a program logs in as a user",
+  summary: "Creates a token with which an application authenticates as a user",
   needs: [UserRight.CREATE_TOKENS],
   input: {
     owner: string({

@@ -25,7 +25,7 @@ export function whyUnmatchable(
   if (user !== WILDCARD && user.includes("*")) return 'a "*" is a wildcard only as the whole name of a user';
   if (user !== user.trim()) return "the name of the user begins or ends with a space";
   if (/^User:(user|group):/i.test(principal) || /^(?!User:)user:/i.test(principal)) {
-    return 'the type of a user is spelled "User:", and brokers know no groups of users';
+    return 'the type of a user is spelled "User:", and user groups are not supported';
   }
   return principal.startsWith("User:")
     ? null

@@ -74,7 +74,7 @@ export const listUsers = operation({
   name: "listUsers",
   route: "GET /users",
   tag: "Access",
-  summary: "Lists the users who log in with a password",
+  summary: "Lists the users who authenticate with a password",
   needs: [ClusterRight.DESCRIBE],
   input: {},
   output: struct({
@@ -134,7 +134,11 @@ export const deleteUser = changeOperation({
     }
     const isOwn = user === userOf(cluster);
     return planOf(
-      ...await userDeletionSteps(cluster, found, isOwn ? { warning: "you are logged in as this user" } : {}),
+      ...await userDeletionSteps(
+        cluster,
+        found,
+        isOwn ? { warning: "you are authenticated as this user" } : {},
+      ),
     );
   },
 });

@@ -44,7 +44,7 @@ const storedReplica = struct({
     bytesPerSecond: nullable(number()),
     cleanBytes: nullable(integer()),
     dirtyBytes: nullable(integer()),
-  }, { description: "Only from Sluice's brokers, on request." })),
+  }, { description: "Only from Sluice brokers, on request." })),
   remote: nullable(remoteStorage),
 });
 export type StoredReplica = Infer<typeof storedReplica>;
@@ -168,7 +168,7 @@ async function movesWithoutRoom(
       const bytes = sizes.get(keyOf(one))! - (copied.get(keyOf(one)) ?? 0);
       if (bytes <= roomBytes) roomBytes -= bytes;
       else {
-        const errorMessage = `it needs ${humanBytes(bytes)}, and ${path} has room for ${
+        const errorMessage = `it needs ${humanBytes(bytes)}, and ${path} has free space for ${
           humanBytes(roomBytes)
         }`;
         refused.set(one, { name: keyOf(one), errorCode: ErrorCode.KAFKA_STORAGE_ERROR, errorMessage });

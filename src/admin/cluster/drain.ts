@@ -94,7 +94,7 @@ export const drainBroker = changeOperation({
     broker: brokerId,
     fewerReplicas,
     throttle,
-    dryRun: withDefault(boolean({ description: "Only show the moves." }), false),
+    dryRun: withDefault(boolean({ description: "Only show the reassignments." }), false),
   },
   output: struct({ moves: list(plannedMove), warnings }),
   isDryRun: ({ dryRun }) => dryRun,

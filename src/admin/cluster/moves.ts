@@ -45,7 +45,7 @@ export const throttle = optional(integer({
 }));
 
 export const warnings = optional(
-  list(string(), { description: "Present if moves delete records: which, and why." }),
+  list(string(), { description: "Present if reassignments delete records: which, and why." }),
 );
 
 export function moveOf({ topic, index, from, to, sizeBytes }: PartitionMove): PlannedMove {
@@ -79,7 +79,7 @@ export async function movesTo<Wanted extends ReplicasWanted>(cluster: Cluster, w
 export function mustMoveOnce(moves: readonly TopicPartition[]): void {
   for (const [name, same] of Map.groupBy(moves, keyOf)) {
     if (same.length > 1) {
-      throw new OperationError("invalid", `partition ${name} has ${same.length} moves; expected one`);
+      throw new OperationError("invalid", `partition ${name} has ${same.length} reassignments; expected one`);
     }
   }
 }
@@ -106,7 +106,7 @@ export async function failedMoves(cluster: Cluster, moves: readonly AwaitedMove[
   }
   return open.map((one) => {
     const now = replicasOf(one);
-    return `the move of ${keyOf(one)} to ${one.to!.join()} ` +
+    return `the reassignment of ${keyOf(one)} to ${one.to!.join()} ` +
       (now === undefined
         ? "failed: the partition was deleted"
         : `was cancelled or replaced: its replicas are ${now}`);
@@ -127,7 +127,9 @@ export async function moveSteps(
       action: "change",
       kind: "partition",
       name: keyOf(move),
-      details: [to === null ? "cancel its move" : `replicas: ${from.join() || "unknown"} -> ${to.join()}`],
+      details: [
+        to === null ? "cancel its reassignment" : `replicas: ${from.join() || "unknown"} -> ${to.join()}`,
+      ],
       ...sizeBytes !== null && { sizeBytes },
       ...to !== null && to.length < from.length && { risk: "data" },
       ...warning !== undefined && { risk: "data", warning },
@@ -143,7 +145,7 @@ export async function moveSteps(
           ? { ...one, errorMessage: "no reassignment is in progress" }
           : one
       ),
-      (name) => `${cancelled.has(name) ? "cancel the move of" : "move"} ${name}`,
+      (name) => `${cancelled.has(name) ? "cancel the reassignment of" : "move"} ${name}`,
     );
   const steps = batch(changes, async () => errorsOf(await alterReassignments(cluster, wanted)), {
     check: async () => errorsOf(await checkReassignments(cluster, wanted)),

@@ -31,7 +31,7 @@ export function quorumReplicaFields<Time>(time: (description: string) => Schema<
     logEndOffset: integer(),
     lag: integer({ description: "How many metadata records it is behind the leader." }),
     lastFetchMs: time("When it last fetched."),
-    lastCaughtUpMs: time("When it last had everything."),
+    lastCaughtUpMs: time("When it last caught up with the leader."),
     isRemoved: boolean({
       description: "It was removed from the cluster, still runs, and waits to be admitted.",
     }),

@@ -20,7 +20,7 @@ const MAX_PARTITIONS = 100_000;
 export const reassignPartitions = changeOperation({
   name: "reassignPartitions",
   tag: "Cluster",
-  summary: "Begins to move partitions to other brokers",
+  summary: "Starts reassigning partitions to other brokers",
   description: "Nothing moves if a partition or a broker is unknown.",
   needs: [ClusterRight.ALTER, TopicRight.DESCRIBE],
   input: {
@@ -55,7 +55,7 @@ export const reassignPartitions = changeOperation({
 export const cancelReassignments = changeOperation({
   name: "cancelReassignments",
   tag: "Cluster",
-  summary: "Cancels running moves",
+  summary: "Cancels running reassignments",
   needs: [ClusterRight.ALTER],
   input: {
     partitions: optional(list(struct(place), { description: "By default all.", maxItems: MAX_PARTITIONS })),
@@ -76,7 +76,7 @@ export const cancelReassignments = changeOperation({
 export const listReassignments = operation({
   name: "listReassignments",
   tag: "Cluster",
-  summary: "Lists the running moves with their progress",
+  summary: "Lists the running reassignments with their progress",
   needs: [ClusterRight.DESCRIBE, TopicRight.DESCRIBE],
   input: {},
   output: struct({ reassignments: list(reassignment) }),

@@ -56,8 +56,8 @@ export const assignmentPlan = operation({
   name: "assignmentPlan",
   route: "GET /admin/assignment-plan",
   tag: "Cluster",
-  summary: "Plans the moves that balance the brokers",
-  description: "The plan has no moves when the brokers are balanced.",
+  summary: "Plans the reassignments that rebalance the brokers",
+  description: "The plan has no reassignments when the brokers are balanced.",
   needs: [ClusterRight.DESCRIBE, TopicRight.DESCRIBE],
   input: { maxMoves },
   output: struct({ moves: list(plannedMove), warnings }),
@@ -72,7 +72,7 @@ const requestedMove = struct({
   topic: topicName,
   partition: partitionIndex,
   to: nullable(list(integer({ minimum: 0, maximum: 2_147_483_647 }), {
-    description: "The new brokers, the preferred leader first; null cancels a move.",
+    description: "The new brokers, the preferred leader first; null cancels a reassignment.",
     minItems: 1,
     maxItems: MAX_REPLICAS,
   })),
@@ -82,21 +82,21 @@ export const rebalance = changeOperation({
   name: "rebalance",
   route: "POST /admin/rebalance",
   tag: "Cluster",
-  summary: "Begins to move partitions",
-  description: "Without `moves`, runs the current plan. A move that was rejected has a `problem`. " +
+  summary: "Starts reassigning partitions",
+  description: "Without `moves`, runs the current plan. A reassignment that was rejected has a `problem`. " +
     "`/cluster/status` shows the progress.",
   needs: [ClusterRight.ALTER],
   input: {
     maxMoves,
     moves: optional(
       list(requestedMove, {
-        description: "Explicit moves instead of the plan.",
+        description: "Explicit reassignments instead of the plan.",
         minItems: 1,
         maxItems: MAX_MOVES,
       }),
     ),
     throttle,
-    dryRun: withDefault(boolean({ description: "Only show the moves." }), false),
+    dryRun: withDefault(boolean({ description: "Only show the reassignments." }), false),
   },
   isBodyOptional: true,
   output: struct({
@@ -141,7 +141,10 @@ export const rebalance = changeOperation({
 /** Throws if the moves contradict each other or `maxMoves`. */
 function checkRequested(moves: readonly Infer<typeof requestedMove>[], maxMoves = Infinity): void {
   if (moves.length > maxMoves) {
-    throw new OperationError("invalid", `the request has ${moves.length} moves, but maxMoves is ${maxMoves}`);
+    throw new OperationError(
+      "invalid",
+      `the request has ${moves.length} reassignments, but maxMoves is ${maxMoves}`,
+    );
   }
   mustMoveOnce(moves);
 }

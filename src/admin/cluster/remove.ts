@@ -33,14 +33,14 @@ export const removeNode = changeOperation({
     fewerReplicas,
     throttle,
     acceptLoss: withDefault(
-      boolean({ description: "Remove a stopped node even if it has the only copy of some partitions." }),
+      boolean({ description: "Remove a stopped node even if it has the only replica of some partitions." }),
       false,
     ),
   },
   output: struct({
     isRemoved: boolean(),
     warnings: optional(
-      list(string(), { description: "Present if moves delete records, or two voters remain." }),
+      list(string(), { description: "Present if reassignments delete records, or two voters remain." }),
     ),
   }),
   async plan(cluster, { node, fewerReplicas, throttle, acceptLoss }) {
@@ -66,7 +66,7 @@ export const removeNode = changeOperation({
     const lost = broker?.isFenced ? onlyOn(node, facts!.topics) : new Set<string>();
     if (lost.size > 0 && !acceptLoss) throw lossError(node, [...lost]);
     const moves = facts ? drainMoves(facts, node, { fewerReplicas, givenUp: lost }) : [];
-    // Until a move that takes a replica off the node has ended, the node may have the only copy of that partition.
+    // Until a move that takes a replica off the node has ended, the node may have the only replica of that partition.
     const running = (facts ? await listReassignments(cluster) : [])
       .filter((move) => move.removing.includes(node) && !lost.has(keyOf(move)));
     const isRemoved = moves.length + running.length === 0;
@@ -100,17 +100,17 @@ function namesOf([first, ...others]: readonly string[]): string {
 function lossError(node: number, lost: readonly string[]): OperationError {
   return new OperationError(
     "conflict",
-    `broker ${node} is down and has the only copy of ${namesOf(lost)}: the records would be lost`,
+    `broker ${node} is down and has the only replica of ${namesOf(lost)}: the records would be lost`,
     "Start the broker and try again, or accept the loss with --yes.",
   );
 }
 
 const lossOf = (lost: readonly string[]) =>
-  ({ risk: "data", warning: `it has the only copy of ${namesOf(lost)}` }) as const;
+  ({ risk: "data", warning: `it has the only replica of ${namesOf(lost)}` }) as const;
 
 /** Changes nothing. It shows the loss in a plan whose moves must end before the node is removed. */
 function laterLossStep(node: number, lost: readonly string[]): Step {
-  const details = ["remove it when the moves have ended"];
+  const details = ["remove it when the reassignments have finished"];
   return step(
     { action: "change", kind: "node", name: String(node), details, ...lossOf(lost) },
     async () => {},
@@ -124,7 +124,7 @@ function removalStep(cluster: Cluster, node: number, lost: readonly string[]): S
     name: String(node),
     details: [],
     ...lost.length > 0 &&
-      { details: [`with the only copy of ${counted(lost.length, "partition")}`], ...lossOf(lost) },
+      { details: [`with the only replica of ${counted(lost.length, "partition")}`], ...lossOf(lost) },
   };
   const remove = async () => {
     const removed = await client.removeNode(cluster, node);

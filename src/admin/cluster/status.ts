@@ -78,7 +78,7 @@ export const clusterStatus = operation({
   name: "clusterStatus",
   route: "GET /cluster/status",
   tag: "Cluster",
-  summary: "Describes brokers, controllers, unhealthy partitions and running moves",
+  summary: "Describes brokers, controllers, unhealthy partitions and running reassignments",
   description: "Values that a failing cluster does not return are null.",
   needs: [ClusterRight.DESCRIBE, TopicRight.DESCRIBE],
   input: {},

@@ -35,11 +35,11 @@ const setting = struct({
 export const removeThrottles = changeOperation({
   name: "removeThrottles",
   tag: "Cluster",
-  summary: "Removes the throttle of moves",
-  description: "Without input, removes the throttle of all topics, unless a move is running.",
+  summary: "Removes the throttle of reassignments",
+  description: "Without input, removes the throttle of all topics, unless a reassignment is running.",
   needs: [ClusterRight.ALTER_CONFIGS, TopicRight.ALTER_CONFIGS],
   input: {
-    topics: optional(list(topicName, { description: "The topics whose moves have ended." })),
+    topics: optional(list(topicName, { description: "The topics whose reassignments have finished." })),
     brokers: optional(
       list(brokerId, { description: "Instead: the brokers whose moves between disks have ended." }),
     ),
@@ -193,7 +193,7 @@ export async function throttleEnding(
       return { input: { ...scope, earlier, spared }, warnings: [] };
     }
     const warnings = earlier.map((one) =>
-      `an existing throttle will be removed when the moves end: ${settingText(one)}`
+      `an existing throttle will be removed when the reassignments finish: ${settingText(one)}`
     );
     return { input: scope, warnings };
   } catch (error) {
@@ -201,7 +201,7 @@ export async function throttleEnding(
     if (!isThrottled) return { input: null, warnings: [`any existing throttle stays; ${messageOf(error)}`] };
     return {
       input: scope,
-      warnings: [`any existing throttle will be removed when the moves end; ${messageOf(error)}`],
+      warnings: [`any existing throttle will be removed when the reassignments finish; ${messageOf(error)}`],
     };
   }
 }

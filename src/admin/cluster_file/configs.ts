@@ -92,13 +92,13 @@ export class WantedConfigs {
     await cluster.refresh([]);
     const running = [...cluster.brokers.keys()];
     for (const id of await otherBrokers(cluster, running)) {
-      note(`the own configs of broker ${id} were not compared: it is down`);
+      note(`the per-broker configs of broker ${id} were not compared: it is down`);
     }
     await forEach(running, async (id) => {
       const own = await ownConfigs(cluster, { type: ResourceType.BROKER, name: String(id) }).catch(
         (error) => {
           if (!isConnectionError(error)) throw error;
-          note(`the own configs of broker ${id} were not compared: ${messageOf(error)}`);
+          note(`the per-broker configs of broker ${id} were not compared: ${messageOf(error)}`);
           return [];
         },
       );

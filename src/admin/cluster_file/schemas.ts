@@ -376,7 +376,7 @@ async function prune(
   );
   for (const subject of existing) {
     if (parseSubject(subject).name !== "" || wanted.has(subject) || !isPruned(options, subject)) continue;
-    stays(shownSubject(subject), "as it is: its name is that of a context");
+    stays(shownSubject(subject), "as it is: its name is a context name");
   }
   for (const [subject, config] of configs) {
     const entry = wanted.get(subject);

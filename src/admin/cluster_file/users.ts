@@ -82,7 +82,7 @@ async function planUser(
   if (wanted.password?.value?.includes("\n")) {
     options.note(
       `warning: ${wanted.field.place}: the password has several lines, and all of them count; ` +
-        "--password-file reads only the first line, so it cannot log in with this password",
+        "--password-file reads only the first line, so it cannot authenticate with this password",
     );
   }
   const details = iterations === before ? [] : [`iterations: ${before} -> ${iterations}`];
@@ -128,7 +128,7 @@ export const usersSection: Section = {
       const superUsers = others.length === 0 ? [] : await section.requested(superUsersOf(cluster));
       const details = superUsers.length > 0
         ? []
-        : ["warning: this user may be a super user, or the user that the brokers log in with"];
+        : ["warning: this user may be a super user, or the user that the brokers authenticate as"];
       for (const user of others) {
         if (user === cluster.options.login?.who?.user) {
           throw section.impossible(
@@ -137,7 +137,7 @@ export const usersSection: Section = {
         }
         if (superUsers.includes(`User:${user}`)) {
           throw section.impossible(
-            `cannot delete user "${user}", a super user that the brokers may log in as; add the user to the file, ` +
+            `cannot delete user "${user}", a super user that the brokers may authenticate as; add the user to the file, ` +
               'or use "sluice user delete"',
           );
         }

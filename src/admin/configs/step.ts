@@ -186,7 +186,9 @@ async function strandedLetters(
         : Promise.reject(error),
   );
   return mayHaveLetters
-    ? [`the group's letters in topic "${topic}" are no longer listed or sent back; redrive them first`]
+    ? [
+      `the group's dead-letter records in topic "${topic}" are no longer listed or sent back; redrive them first`,
+    ]
     : [];
 }
 

@@ -235,7 +235,7 @@ export const describeGroup = operation({
     }),
     members: list(member),
     throttledMembers: list(string(), {
-      description: "The ids of the members that a quota holds back. Needs DESCRIBE on the cluster.",
+      description: "The ids of the members that a quota throttles. Needs DESCRIBE on the cluster.",
     }),
     problems: optional(list(string(), {
       description:
@@ -243,7 +243,7 @@ export const describeGroup = operation({
     })),
     partitions: list(groupPartition),
     topology: nullable(
-      string({ description: "The operators, topics and stores, if the group is a stream program." }),
+      string({ description: "The operators, topics and stores, if the group is a stream application." }),
     ),
   }),
   waitsFor: "coordinator",

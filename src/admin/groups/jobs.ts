@@ -45,10 +45,13 @@ const job = named(
     }),
     key: nullable(string({ description: `The first ${MAX_KEY_BYTES} bytes, as UTF-8.` })),
     deliveries: integer(),
-    due: nullable(string({ description: "When its delay or back-off ends, in ISO 8601." })),
+    due: nullable(string({ description: "When its delay or backoff ends, in ISO 8601." })),
     member: nullable(string({ description: "The worker that runs it." })),
     reason: nullable(
-      string({ description: "Why it failed last. A change of leader forgets that of a retry." }),
+      string({
+        description:
+          "The reason for its last failure. For a job that awaits a retry, a leader change clears it.",
+      }),
     ),
   }),
 );
@@ -82,8 +85,10 @@ export const listJobs = operation({
     jobs: list(job, {
       description: "Those that were delivered come first, then dead letters, then the others.",
     }),
-    hasMore: boolean({ description: "Whether the limit has cut the list." }),
-    warnings: list(string(), { description: "The places whose jobs cannot be listed yet, with the reason." }),
+    hasMore: boolean({ description: "Whether the limit truncated the list." }),
+    warnings: list(string(), {
+      description: "The partitions whose jobs cannot be listed yet, with the reason.",
+    }),
   }),
   waitsFor: "coordinator",
   async run(cluster, { group, state, limit }) {
@@ -110,7 +115,7 @@ export const cancelJob = jobChange("cancel", {
 export const runJobNow = jobChange("runNow", {
   name: "runJobNow",
   route: "POST /consumer-groups/{group}/jobs/run",
-  summary: "Ends the delay or back-off of a job of a share group",
+  summary: "Ends the delay or backoff of a job of a share group",
   description:
     "The job is then ready. Workers take the ready jobs of a partition in the order of their offsets.",
 });

@@ -76,7 +76,8 @@ export const redriveGroup = changeOperation({
       false,
     ),
     ends: optional(list(struct({ partition: partitionIndex, offset: integer({ minimum: 0 }) }), {
-      description: "Leaves the letters from these offsets on for a later redrive. A plan's `input` has them.",
+      description:
+        "Leaves the dead-letter records from these offsets on for a later redrive. A plan's `input` has them.",
       maxItems: 10_000,
     })),
     dryRun: withDefault(boolean({ description: "Only count the dead letters." }), false),
@@ -86,7 +87,7 @@ export const redriveGroup = changeOperation({
     sent: integer(),
     gone: integer({
       description:
-        "Letters that were passed over: the record is deleted and the letter has no copy, or `skipUnsendable` is set.",
+        "Dead-letter records that were skipped: the record is deleted and the dead-letter record has no copy, or `skipUnsendable` is set.",
     }),
     left: integer({
       description: "Offsets of the dead-letter topic that were not read because of the limit.",
@@ -132,8 +133,8 @@ export const redriveGroup = changeOperation({
         ...isCut
           ? [
             `the limit of ${
-              counted(limit, "letter")
-            } leaves the rest for another redrive, which sends a record again if it has a second letter there`,
+              counted(limit, "dead-letter record")
+            } leaves the rest for another redrive, which sends a record again if it has a second dead-letter record there`,
           ]
           : [],
       ].join("; ");
@@ -163,7 +164,9 @@ export const redriveGroup = changeOperation({
       break;
     }
     const idle = all.filter(({ begin, end }, at) => begin > end && unsent[at]!.begin < end).map((range) =>
-      `no letter of ${keyOf(range)} is that late, so its earlier ones stay for the next redrive`
+      `no dead-letter record of ${
+        keyOf(range)
+      } is at or after that position, so the earlier ones remain for the next redrive`
     );
     const pinned = ranges.map(({ partition, end }) => ({ partition, offset: end }));
     return {
@@ -198,7 +201,7 @@ function jumpWarning({ begin, end }: LetterRange, position: number): string[] {
 /** Warns of letters whose records may come back incomplete or wrong, or may replace others. */
 function doubtWarnings({ doubts, next }: Progress): string[] {
   const kinds = Map.groupBy(doubts.filter(({ at }) => at < next), ({ why }) => why);
-  return Array.from(kinds, ([why, { length }]) => `${counted(length, "letter")} ${why}`);
+  return Array.from(kinds, ([why, { length }]) => `${counted(length, "dead-letter record")} ${why}`);
 }
 
 /** A letter that was not sent, and that later redrives do not read again. */
@@ -210,13 +213,13 @@ interface PassedOver {
 function passedOverWarnings(letters: readonly PassedOver[]): string[] {
   const texts = Array.from(Map.groupBy(letters, ({ why }) => why), ([why, same]) => {
     const places = same.slice(0, MAX_NAMED).map(({ place }) => place).join(", ");
-    return `passed over ${counted(same.length, "letter")} (${places}${
+    return `skipped ${counted(same.length, "dead-letter record")} (${places}${
       same.length > MAX_NAMED ? ", ..." : ""
     }): ${why}`;
   });
   return texts.length <= MAX_NAMED
     ? texts
-    : [...texts.slice(0, MAX_NAMED), "passed over more letters for other reasons"];
+    : [...texts.slice(0, MAX_NAMED), "skipped more dead-letter records for other reasons"];
 }
 
 function deletionWarning({ deleted = 0, ...range }: LetterRange): string | undefined {
@@ -256,7 +259,11 @@ function changeSoFar({ range, next, sent, goneAt }: Progress): Change {
   const gone = goneAt.filter((at) => at < next).length;
   return {
     ...change,
-    details: [...details, `${counted(sent, "letter")} sent back`, ...gone > 0 ? [`${gone} passed over`] : []],
+    details: [
+      ...details,
+      `${counted(sent, "dead-letter record")} sent back`,
+      ...gone > 0 ? [`${gone} skipped`] : [],
+    ],
   };
 }
 
@@ -379,7 +386,9 @@ class Redrive {
     const advance = async (next: number) => {
       const sent = this.sent - sentBefore;
       await store(next, (reason) => {
-        const letters = `${counted(sent - progress.sent, "letter")} from offset ${progress.next} on`;
+        const letters = `${
+          counted(sent - progress.sent, "dead-letter record")
+        } from offset ${progress.next} on`;
         const message =
           `${letters} went back, and the next redrive may repeat that unless it begins at ${next}`;
         return new OperationError("conflict", `${reason}; ${message}`);
@@ -389,7 +398,8 @@ class Redrive {
     // If the position cannot be stored at all, each attempt would send the first letters again.
     await store(
       range.begin,
-      (reason, cause) => new Obstacle(kindOf(cause), `${reason}; no letter of ${keyOf(range)} was sent`),
+      (reason, cause) =>
+        new Obstacle(kindOf(cause), `${reason}; no dead-letter record of ${keyOf(range)} was sent`),
     );
     while (progress.next < range.end && !this.isAtLimit) {
       const wanted = { group, limit: limit - this.#lettersRead };
@@ -417,7 +427,7 @@ class Redrive {
     const [result] = await progress.commit([{ topic, partition, offset }], CONSUMER_PROTOCOL, {
       retentionMs: POSITION_MS,
     });
-    mustSucceed(`cannot store the position of the redrive in group "${redriveGroupOf(group)}"`, result!);
+    mustSucceed(`cannot store the offset of the redrive in group "${redriveGroupOf(group)}"`, result!);
   }
 
   async #parcelsOf(letters: readonly Letter[]): Promise<Parcel[]> {
@@ -435,7 +445,7 @@ class Redrive {
       if (this.#seen.has(id)) {
         if (letter.origin === "" && content !== null) {
           const why =
-            "without an origin: an earlier letter has the same offset and content, so only that one is sent";
+            "without an origin: an earlier dead-letter record has the same offset and content, so only that one is sent";
           this.progress.doubts.push({ at: letter.at, why });
         }
         continue;
@@ -474,7 +484,7 @@ class Redrive {
     if (this.#isStopped) {
       const { at } = records[0]!;
       const message = `interrupted after ${
-        counted(this.sent, "letter")
+        counted(this.sent, "dead-letter record")
       }; the next redrive begins at offset ${at} of ${keyOf(this.progress.range)}`;
       return { at, error: new Obstacle("conflict", message) };
     }
@@ -499,8 +509,10 @@ class Redrive {
           `cannot send back the dead letter at offset ${at}, after ${this.sent} others: ${
             messageOf(error)
           }; ` +
-          "the next redrive begins with it, unless it is told to skip unsendable letters" +
-          (later > 0 ? `, and repeats ${counted(later, "later letter")} that this one has sent` : "");
+          "the next redrive begins with it, unless it is told to skip unsendable dead-letter records" +
+          (later > 0
+            ? `, and repeats ${counted(later, "later dead-letter record")} that this one has sent`
+            : "");
         const kind = destination.partitionCount === null ? "forbidden" : kindOf(error);
         return { at, error: later > 0 ? new OperationError(kind, message) : new Obstacle(kind, message) };
       }
@@ -522,7 +534,7 @@ class Redrive {
       // A record that is newer than its dead letter cannot be the original record. The topic must have been recreated.
       if (original === undefined || original.timestamp > letter.timestamp + CLOCK_SKEW_MS) return null;
       doubt(
-        "without a copy: the record at the same offset is sent, which is another one if the topic was created again",
+        "without a copy: the record at the same offset is sent, which is a different record if the topic was recreated",
       );
       return original.content;
     }

@@ -32,7 +32,7 @@ export async function uncopiedJobs(
       ]
       : [],
     ...committed.some(({ lag }) => lag !== 0)
-      ? [`the delivery counts and back-offs of the unfinished jobs of group "${group}" are not copied`]
+      ? [`the delivery counts and backoffs of the unfinished jobs of group "${group}" are not copied`]
       : [],
   ];
 }

@@ -127,7 +127,8 @@ async function singleReplicas(cluster: Cluster, { brokers }: ClusterOverview): P
   if (names.length === 0) return [];
   const more = names.length > MAX_NAMED_PARTITIONS ? ` and ${names.length - MAX_NAMED_PARTITIONS} more` : "";
   const named = names.toSorted().slice(0, MAX_NAMED_PARTITIONS).join(", ");
-  const detail = `one lost disk would end the topics with one replica: ${named}${more}; ${MORE_REPLICAS}`;
+  const detail =
+    `one disk failure would destroy the topics with one replica: ${named}${more}; ${MORE_REPLICAS}`;
   return [{ status: "note", check: "replicas", detail }];
 }
 
@@ -135,7 +136,7 @@ async function singleReplicas(cluster: Cluster, { brokers }: ClusterOverview): P
 function records(dirs: readonly LogDirDescription[], { brokers }: ClusterOverview): Finding[] {
   const remedy = brokers.some(({ state }) => state === "fenced")
     ? "Start all brokers"
-    : "All brokers are up, so a copy may be under way. If this report stays, read the broker's log and " +
+    : "All brokers are up, so replication may be in progress. If this report persists, read the broker's log and " +
       "restore the files";
   return damagedReplicas(dirs).flatMap(({ topic, partition, brokerId, storage }) =>
     storage!.damage.map(({ startOffset: from, endOffset: to, isLost }): Finding => {
@@ -187,7 +188,7 @@ function restoredLeaders(dirs: readonly LogDirDescription[]): Finding[] {
       status: "note",
       check: `records of ${topic}-${partition}`,
       detail:
-        `broker ${brokerId} came back from an older copy and went on at offset ${storage.restoredAt}; ` +
+        `broker ${brokerId} was restored from an older copy and continued at offset ${storage.restoredAt}; ` +
         "later records that only it had are lost, and their offsets are used again",
     }]
   );

@@ -51,7 +51,7 @@ async function refusedLetters(cluster: Cluster, group: string, topic: string): P
   const [first, ...others] = (await failedJobs(cluster, group)).filter((job) => before.includes(job));
   if (first === undefined) return null;
   return `job ${first} waits for its dead letter${others.length > 0 ? ", and so do others" : ""}; ` +
-    `the broker's log says why topic "${topic}" does not take it, such as its max.message.bytes or cleanup.policy`;
+    `the broker's log says why topic "${topic}" rejects it, such as its max.message.bytes or cleanup.policy`;
 }
 
 async function failedJobs(cluster: Cluster, group: string): Promise<string[]> {

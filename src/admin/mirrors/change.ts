@@ -102,7 +102,7 @@ export const createMirror = changeOperation({
   route: "POST /mirrors",
   tag: "Mirrors",
   summary: "Mirrors topics of another cluster, with the same offsets",
-  description: "The topics are read-only until they are promoted. Only Sluice's brokers support mirrors.",
+  description: "The topics are read-only until they are promoted. Only Sluice brokers support mirrors.",
   needs: [ClusterRight.ALTER],
   creates: true,
   changesAccess: true,

@@ -24,7 +24,7 @@ const NEVER_MIRRORED = [
 
 const lagFields = {
   lag: nullable(integer({ description: "Offsets that are not copied yet; null if unknown." })),
-  lagMs: nullable(integer({ description: "How far the copy is behind in time; null if unknown." })),
+  lagMs: nullable(integer({ description: "How far the mirror is behind in time; null if unknown." })),
 };
 
 const mirrorStatus = named(

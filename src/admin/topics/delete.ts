@@ -55,7 +55,7 @@ export async function planDeletion(
     const owner = programOf(name, programs);
     const uses = owner === undefined
       ? options.uses ?? []
-      : [`part of the state of stream program "${owner}"`];
+      : [`part of the state of stream application "${owner}"`];
     return {
       action: "delete",
       kind: "topic",
@@ -239,8 +239,8 @@ async function copiesAtRisk(
 export const acceptLoss = changeOperation({
   name: "acceptLoss",
   tag: "Topics",
-  summary: "Accepts the loss of damaged records",
-  description: "Only Sluice's brokers support it. This cannot be undone.",
+  summary: "Accepts the loss of corrupt records",
+  description: "Only Sluice brokers support it. This cannot be undone.",
   needs: [ClusterRight.ALTER],
   input: { partitions: list(struct(place), { minItems: 1, maxItems: 100_000 }) },
   output: list(struct({

@@ -69,7 +69,7 @@ export const listTopics = operation({
   input: {
     internal: withDefault(boolean({ description: "Include internal topics." }), false),
     name: optional(string({ description: "Only the topic with this name, if there is one." })),
-    retention: withDefault(boolean({ description: "Include what each topic keeps." }), false),
+    retention: withDefault(boolean({ description: "Include each topic's retention settings." }), false),
   },
   output: struct({ topics: list(topicSummary, { description: "Sorted by name." }), warnings }),
   async run(cluster, { internal, name: only, retention }) {

@@ -9,7 +9,7 @@ const CONTENTS: ReadonlyMap<string, string> = new Map([
   [OFFSETS_TOPIC, "the offsets of all groups"],
   [TRANSACTIONS_TOPIC, "the state of all transactions"],
   [SHARE_STATE_TOPIC, "the state of all share groups"],
-  [PROGRAMS_TOPIC, "all deployed programs"],
+  [PROGRAMS_TOPIC, "all deployed applications"],
   ["_schemas", "all schemas"],
   ["__remote_log_metadata", "the list of all segments in remote storage"],
 ]);

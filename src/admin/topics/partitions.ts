@@ -18,7 +18,7 @@ export const remoteStorage = named(
     copyLagBytes: integer({
       description: "The size of the closed segments that are not yet in remote storage.",
     }),
-    failure: nullable(string({ description: "The error of the last request to the store, or null." })),
+    failure: nullable(string({ description: "The error of the last request to remote storage, or null." })),
   }),
 );
 
@@ -61,7 +61,7 @@ export const partitionState = named(
           logDir: string(),
         }),
       ),
-      { description: "The replicas on the disks of the brokers that answer." },
+      { description: "The replicas on the disks of the brokers that respond." },
     ),
   }),
 );

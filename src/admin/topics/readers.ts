@@ -72,7 +72,7 @@ export async function endedPrograms(cluster: Cluster, topic: string): Promise<st
   const ended = found.flat().sort();
   if (ended.length === 0) return null;
   const moved = owner === undefined ? "; keys move, so it must then read this topic with repartition()" : "";
-  return `this ends the ${named("stream program", ended)}, whose state is kept by partition; only ` +
+  return `this stops the ${named("stream application", ended)}, whose state is kept by partition; only ` +
     `"sluice stream reset", which deletes that state, lets it run again${moved}`;
 }
 
@@ -100,7 +100,7 @@ export async function usesOf(cluster: Cluster): Promise<(topic: string) => Promi
     return [
       ...phrase(
         "written",
-        "stream program",
+        "stream application",
         producers.flatMap((one) => programs.get(String(one.producerId)) ?? []),
       ),
       ...phrase("read", "group", readers.map(({ groupId }) => groupId)),

@@ -18,7 +18,7 @@ export const shareMetrics: Metrics<BrokerView> = [
     labels: ["group"],
   }),
   gauge("sluice_share_group_waiting_records", {
-    help: "Records that wait for a due time, a back-off or their key, in the partitions led by this broker.",
+    help: "Records that wait for a due time, a backoff or their key, in the partitions led by this broker.",
     read: (view) => countsByGroup(view, "waiting"),
     labels: ["group"],
   }),

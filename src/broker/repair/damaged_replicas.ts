@@ -259,7 +259,9 @@ export class DamagedReplicas {
   }
 
   #warnOfRevival({ log }: Partition, repair: RepairState, offset: number): void {
-    const reason = log.integrity.isRestoring ? "a lost segment was put back" : "no replica in sync is whole";
+    const reason = log.integrity.isRestoring
+      ? "a lost segment was restored"
+      : "no in-sync replica is complete";
     repair.warnings.warn(
       "the repair of a compacted log may bring back deleted keys and aborted records",
       { partition: log.name, offset, reason },

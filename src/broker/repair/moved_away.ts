@@ -34,7 +34,7 @@ export async function untilUnneeded(
   const warnings = new WarningLimiter(parts, { afterMs: WARN_AFTER_MS });
   let pauseMs = FIRST_PAUSE_MS;
   while (isLeaving() && await isNeeded(parts, partition)) {
-    warnings.warn("keeping the log of a replica that was moved away, until a replica in sync is whole", {
+    warnings.warn("keeping the log of a replica that was moved away, until an in-sync replica is complete", {
       partition: partition.log.name,
       help: 'run "sluice doctor"',
     });

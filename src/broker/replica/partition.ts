@@ -466,7 +466,7 @@ export class Partition {
     if (range.to <= range.from || log.offline !== null || log.config.tier !== null) return;
     log.raiseLogStartOffset(offset);
     this.#onExpired();
-    const message = `deleted ${rangeText(range)}, as an earlier leader did while this replica was away`;
+    const message = `deleted ${rangeText(range)}, as an earlier leader did while this replica was offline`;
     log.context.report({ kind: "extended", log: log.name, message });
   }
 

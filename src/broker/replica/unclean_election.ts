@@ -45,7 +45,7 @@ export function markUncleanElection(
 ): void {
   const { logStartOffset, logEndOffset, compaction, integrity } = log;
   const isWhole = compaction.replacementsEnd <= logEndOffset && integrity.stale === null;
-  let message = `an unclean election has given up any records from offset ${logEndOffset} on`;
+  let message = `an unclean election discarded any records from offset ${logEndOffset} on`;
   if (integrity.stale !== null) message += ", and deleted keys may come back";
   else if (!isWhole) message += ", and compaction may have removed the earlier values of their keys";
   log.cleaning.onUncleanElection();

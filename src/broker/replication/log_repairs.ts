@@ -45,7 +45,7 @@ const FIRST_BACKOFF_MS = 10;
 const MAX_MISPLACED_FETCHES = 3;
 
 export const REPLACEMENTS_LOST =
-  "an unclean election has given up records whose earlier values were compacted away";
+  "an unclean election discarded records whose earlier values were compacted away";
 
 /** The delay after a number of failures in a row. */
 export function backoffAfter(failures: number, maxMs: number): number {
@@ -130,7 +130,7 @@ export class LogRepairs {
       const to = log.logEndOffset;
       const fields = { partition: followed.name, leader: leaderId, from, to };
       if (isCopiedAgain) {
-        logger.info("emptied a compacted log, because its leader is of an earlier release", fields);
+        logger.info("emptied a compacted log, because its leader runs an earlier release", fields);
       } else if (to < highWatermark) {
         // Acknowledged records are lost. It happens only after an unclean leader election.
         logger.warn("truncated a log below its high watermark", { ...fields, highWatermark });

@@ -22,7 +22,7 @@ export const balanceCommand = defineCommand({
     message`Moves replicas and leaders to balance replica counts, stored bytes and traffic across the brokers, with as few reassignments as possible. Also spreads replicas over racks and machines. With --throttle the command waits for the reassignments to finish and then restores the earlier throttle.`,
   examples: [
     ["sluice cluster balance --plan", "Show the plan"],
-    ["sluice cluster balance --throttle 50MiB", "Balance at up to 50 MiB/s per broker"],
+    ["sluice cluster balance --throttle 50MiB", "Rebalance at up to 50 MiB/s per broker"],
     ["sluice cluster balance --max-moves 10 --wait", "In small steps"],
   ],
   async run(options, context) {

@@ -31,7 +31,7 @@ export const connectionsCommand = defineCommand({
   },
   sharedOptions: resultFlags,
   description:
-    message`Lists the open connections of Sluice's brokers with their user, client id and traffic. The connection with the most bytes comes first.`,
+    message`Lists the open connections of Sluice brokers with their user, client id and traffic. The connection with the most bytes comes first.`,
   examples: [
     ["sluice cluster connections", "All connected clients"],
     ["sluice cluster connections --match librdkafka", "Clients that use one library"],

@@ -64,7 +64,7 @@ export const reassignCommand = defineCommand({
     const wanted = [...options.partitions, ...planned];
     if (options.cancel && options.file !== undefined && wanted.length === 0) {
       throw new UsageError(
-        `${options.file} names no partition; to cancel all moves, pass --cancel without a file`,
+        `${options.file} names no partition; to cancel all reassignments, pass --cancel without a file`,
       );
     }
     if (options.cancel || wanted.length === 0) {
@@ -92,7 +92,9 @@ export const reassignCommand = defineCommand({
       await printMoves(plan.facts, context);
       for (const move of plan.facts.filter(({ from, to }) => to.length < from.length)) {
         const counts = `${move.from.length} to ${move.to.length}`;
-        await warn(context, [`partition ${keyOf(move)}: the move reduces its replicas from ${counts}`]);
+        await warn(context, [
+          `partition ${keyOf(move)}: the reassignment reduces its replicas from ${counts}`,
+        ]);
       }
       const moving = { ...options, cluster, context };
       if (!options.execute || options.dryRun) {
@@ -134,7 +136,7 @@ async function cancel(named: readonly TopicPartition[], moving: Moving): Promise
   });
   const code = await runPlan(plan, { ...moving, said: ({ name }) => `${name}: reassignment cancelled` });
   if (moving.dryRun && plan.steps.length > 0) {
-    await warn(moving.context, ["if no move is left then, all replication throttles are removed"]);
+    await warn(moving.context, ["if no reassignment is left then, all replication throttles are removed"]);
   }
   // A preview lists only the moves, and names the throttles in warnings.
   const { report: _, ...unreported } = moving.context;

@@ -44,7 +44,7 @@ export const dashboardCommand = defineCommand({
   options: flags,
   sharedOptions: connectionFlags,
   description:
-    message`Serves the dashboard and REST for any Kafka cluster. Unless flags or variables name a cluster, it serves all contexts, with a switch between them. Ctrl-C ends it.`,
+    message`Serves the dashboard and REST for any Kafka cluster. Unless flags or variables name a cluster, it serves all contexts, with a switch between them. Ctrl-C stops it.`,
   examples: [
     ["sluice dashboard -b kafka-1:9092", "One cluster, at http://127.0.0.1:8080"],
     ["sluice dashboard --read-only", "All contexts, without changes"],

@@ -38,7 +38,7 @@ const REVENUE_SCHEMA = {
  */
 export function checkIsSample({ name, text, flags }: Program): void {
   if (name === REVENUE && text === PROGRAM && JSON.stringify(flags) === JSON.stringify(FLAGS)) return;
-  throw new Error('the demo runs only its own program; use "sluice stream run" for others');
+  throw new Error('the demo runs only its own application; use "sluice stream run" for others');
 }
 
 /** Registers the Avro schema of the sample program's output through a node's HTTP server, and deploys the program. */

@@ -93,7 +93,7 @@ function throttleText({ groupId, members, throttledMembers }: Described): string
   const held = members.filter(({ memberId }) => throttledMembers.includes(memberId));
   if (held.length === 0) return [];
   const clients = [...new Set(held.map(({ clientId }) => `"${clientId}"`))].join(", ");
-  return [`a quota holds back group "${groupId}" (client id ${clients}); see "sluice quota list"`];
+  return [`a quota throttles group "${groupId}" (client id ${clients}); see "sluice quota list"`];
 }
 
 async function printGroup(group: Described, context: CliContext): Promise<void> {

@@ -122,7 +122,7 @@ export class Placing {
     if (this.#followed !== undefined) {
       const isOfTopic = this.#followed === this.#target.partitionerOf({});
       const model = isOfTopic ? `that "${this.#parts.options.topic}" has` : "of the input";
-      notes.push(`keys are placed by ${this.#followed}'s hash, like those ${model}`);
+      notes.push(`keys are partitioned by ${this.#followed}'s hash, like those ${model}`);
     }
     const kept = this.#kept?.warning(OPTION_NAMES);
     if (kept) notes.push(`warning: in ${counted(kept.count, "record")}, ${kept.text}`);

@@ -72,7 +72,7 @@ export async function printWarnings(
     await sayLine(
       context,
       `warning: the offsets differ from the input in ${counted(moved, "record")}, ` +
-        'so the positions of groups do not fit this copy; see "sluice help backup"',
+        'so committed group offsets do not match the imported records; see "sluice help backup"',
     );
   }
   if (expired.count > 0) {

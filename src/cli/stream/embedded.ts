@@ -74,7 +74,7 @@ export async function startProgram(program: Program, options: StartOptions): Pro
   const applicationId = checkedApplicationId(options.applicationId, "the option applicationId");
   if (program.nodes.length === 0) {
     throw new UsageError(
-      "start: the program declares no stream; call stream() or table() in the function that you pass",
+      "start: the application declares no stream; call stream() or table() in the function that you pass",
     );
   }
   const context = { platform: await currentPlatform(), process: await currentProcess(), command: "start" };

@@ -53,7 +53,7 @@ export const resetCommand = defineCommand({
       if (group !== null && group.members.length > 0) {
         throw new CommandError([
           `cannot reset "${id}": it has ${membersInWords(group.members)}`,
-          `Stop its instances first; "sluice stream pause ${id}" stops a deployed program.`,
+          `Stop its instances first; "sluice stream pause ${id}" stops a deployed application.`,
         ]);
       }
       await runPlan(plan, { cluster, context, said: ({ kind, name }) => `deleted ${kind} ${name}` });

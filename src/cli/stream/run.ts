@@ -101,7 +101,7 @@ function adviceFor(error: unknown): string[] {
   return [
     ...(error.cause instanceof SyntaxError
       ? [
-        `Values are JSON unless the program says otherwise, as in stream("lines", { value: "text" }) or "schema".`,
+        `Values are JSON unless the application says otherwise, as in stream("lines", { value: "text" }) or "schema".`,
       ]
       : []),
     "Use --dead-letter-topic TOPIC to send failed records there and continue; the results will not " +

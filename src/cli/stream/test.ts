@@ -132,9 +132,11 @@ function topicFinder(topology: Topology, otherwise: string | undefined): (line: 
       ? named
       : otherwise ?? (topics.length === 1 && patterns.length === 0 ? topics[0] : undefined);
     if (topic !== undefined && isRead(topic)) return topic;
-    const found = topic === undefined ? "the record has no topic" : `the program does not read "${topic}"`;
+    const found = topic === undefined
+      ? "the record has no topic"
+      : `the application does not read "${topic}"`;
     throw new UsageError(
-      `${found}; the input topics of the program are ${[...topics, ...patterns].join(", ")}`,
+      `${found}; the input topics of the application are ${[...topics, ...patterns].join(", ")}`,
     );
   };
 }

@@ -29,7 +29,7 @@ export const passwordFlags = {
   iterations: withDefault(
     option("--iterations", integer({ metavar: "N", min: MIN_ITERATIONS, max: MAX_ITERATIONS }), {
       description:
-        message`SCRAM iterations (default: 4096). More iterations slow down both password guessing and logins.`,
+        message`SCRAM iterations (default: 4096). More iterations slow down both password guessing and authentication.`,
     }),
     DEFAULT_ITERATIONS,
   ),

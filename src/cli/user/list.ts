@@ -8,7 +8,7 @@ import { printResult } from "../shared/terminal/output.ts";
 
 export const listCommand = defineCommand({
   sharedOptions: resultFlags,
-  description: message`Lists the users who log in with a password, and their mechanisms.`,
+  description: message`Lists the users who authenticate with a password, and their mechanisms.`,
   examples: [["sluice user list", "List all users"]],
   async run(options, context) {
     const { users } = await readCluster(listUsers, {}, { options, context });

@@ -101,7 +101,7 @@ function listenForPauses(worker: ShareWorker, context: CliContext): (() => void)
   return [
     context.process.onSignal(
       "SIGUSR2",
-      () => setPaused(true, "paused until SIGCONT; the running jobs go on"),
+      () => setPaused(true, "paused until SIGCONT; the running jobs continue"),
     ),
     context.process.onSignal("SIGCONT", () => setPaused(false, "resumed")),
   ];
@@ -126,7 +126,7 @@ function jobsOf(options: WorkOptions, context: CliContext): Jobs {
     throw new UsageError("--post and a command cannot be used together");
   }
   if (post !== undefined && options.postpone !== undefined) {
-    throw new UsageError("--postpone is for a command; a service answers with status 429 or 503 instead");
+    throw new UsageError("--postpone is for a command; a service responds with status 429 or 503 instead");
   }
   if (post !== undefined) return serviceJobs(post, options, context);
   if (words.length === 0) throw new UsageError('missing command; pass "-- COMMAND" or --post URL');

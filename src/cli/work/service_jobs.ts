@@ -96,7 +96,7 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
           () =>
             sayLine(
               context,
-              `${url.origin} answers with status ${status}, pausing for ${pauseInWords(retryAfterMs)}`,
+              `${url.origin} responds with status ${status}, pausing for ${pauseInWords(retryAfterMs)}`,
             ),
           retryAfterMs,
         );

@@ -31,7 +31,7 @@ export async function askAboutJobs(
         throw new BrokerError(
           failure,
           ErrorCode.UNSUPPORTED_VERSION,
-          "only Sluice brokers from 0.2.0 on can do that",
+          "this requires Sluice 0.2.0 or later on the brokers",
         );
       }
       const { topicId } = await cluster.topic(place.topic);

@@ -45,7 +45,7 @@ export function mskLogin(
   { platform, settings }: { readonly platform: Platform; readonly settings: BrokerConfig },
 ): ClientLogin {
   const { aws } = platform;
-  if (aws === undefined) throw new UsageError("MSK IAM login is not supported on this platform");
+  if (aws === undefined) throw new UsageError("MSK IAM authentication is not supported on this platform");
   const profile = profileOf(config);
   const sources = {
     ...credentialSources(settings),
@@ -75,7 +75,7 @@ function profileOf(config: ClientConfig): string | undefined {
   const other = [...options.keys()].find((name) => name !== "awsProfileName");
   if (other === undefined) return options.get("awsProfileName");
   throw new UsageError(
-    `sasl.jaas.config: unsupported option ${other} for the IAM login; only awsProfileName is supported. ` +
+    `sasl.jaas.config: unsupported option ${other} for IAM authentication; only awsProfileName is supported. ` +
       "To assume a role, set role_arn in that AWS profile",
   );
 }

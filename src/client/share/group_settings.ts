@@ -98,7 +98,7 @@ export class GroupSettings {
     const harms = [
       !this.has(DeadLetterConfig.topic) && "jobs that are rejected or reach the delivery limit are dropped",
       this.has(DeadLetterConfig.topic) && !this.#configs.has(WHOLE_LETTERS) &&
-      "dead letters lack the job's headers, and a job whose letter cannot be written is dropped",
+      "dead letters lack the job's headers, and a job whose dead-letter record cannot be written is dropped",
       !this.has(BACKOFF) && "failed jobs are retried at once",
       !this.has(ISOLATION) && "jobs of aborted transactions run",
       !this.has(OFFSET_RESET) && "a new partition's jobs are skipped until a worker has found the partition",
@@ -112,7 +112,7 @@ export class GroupSettings {
     const name = this.valueOf(DeadLetterConfig.topic);
     if (name === this.#topic) {
       this.#cluster.options.logger.warn(
-        "jobs that are rejected or reach the delivery limit run again without end",
+        "jobs that are rejected or reach the delivery limit are retried forever",
         {
           reason:
             `topic "${name}" is the dead-letter topic of group "${this.#groupId}"; use another group for it`,

@@ -62,7 +62,7 @@ export class Queue {
   async #checkReplicas(): Promise<void> {
     const [single] = await singleReplicaTopics(this.#cluster, [await this.#cluster.topic(this.#topic)]);
     if (single === undefined) return;
-    this.#cluster.options.logger.warn("one lost disk would take the jobs", {
+    this.#cluster.options.logger.warn("one disk failure would destroy the jobs", {
       reason: `topic "${single}" has only one replica; ${MORE_REPLICAS}`,
     });
   }
@@ -75,7 +75,7 @@ export class Queue {
     } catch (error) {
       if (!(error instanceof BrokerError)) throw error;
       if (error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
-        this.#cluster.options.logger.warn("cannot check that a topic is fit for jobs or dead letters", {
+        this.#cluster.options.logger.warn("cannot check that a topic is suitable for jobs or dead letters", {
           reason: `this user lacks DESCRIBE_CONFIGS on topic "${name}"`,
         });
       }

@@ -284,7 +284,7 @@ export class ShareSession {
     const { errorCode, errorMessage, deletedRecords } = answer;
     this.#checkAcknowledged(place, answer.acknowledgeErrorCode, answer.acknowledgeErrorMessage);
     if (deletedRecords > 0) {
-      this.#cluster.options.logger.warn("jobs were deleted before they had run to their end", {
+      this.#cluster.options.logger.warn("jobs were deleted before they were finished", {
         reason: `compaction, retention or a trim has removed up to ${deletedRecords} unfinished records of ${
           keyOf(place)
         }`,

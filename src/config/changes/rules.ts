@@ -110,7 +110,7 @@ export function countsOfHosts(value: ConfigValue): string | null {
 export function storageUrl(value: ConfigValue): string | null {
   const isKnown = value === null ||
     /^(s3:\/\/[a-z0-9][a-z0-9.-]{1,61}[a-z0-9](\/[\w.\/-]*)?|file:\/\/\/[^?#]+)$/.test(String(value));
-  return isKnown ? null : "expected s3://BUCKET/PREFIX or file:///FOLDER";
+  return isKnown ? null : "expected s3://BUCKET/PREFIX or file:///DIRECTORY";
 }
 
 /** Validates the URL of an HTTP endpoint: scheme, host and optional port, without a path. */

@@ -27,7 +27,7 @@ export const quorumConfigs = {
     { min: 0, acts: true },
   ),
   "controller.quorum.election.backoff.max.ms": int(
-    "The maximum back-off before an election is retried.",
+    "The maximum backoff before an election is retried.",
     1000,
     { min: 0, acts: true },
   ),

@@ -28,18 +28,18 @@ export const sluiceConfigs = {
     { acts: true, own: true },
   ),
   "rebalance.mode": choice(
-    "When the cluster balances replicas automatically: never (off), after a broker has joined or left " +
+    "When the cluster rebalances replicas automatically: never (off), after a broker has joined or left " +
       "permanently (join), or always.",
     "join",
     { choices: ["off", "join", "always"], update: "cluster-wide", acts: true, own: true },
   ),
   "rebalance.delay.ms": long(
-    "How long the set of brokers must be unchanged before replicas are balanced automatically.",
+    "How long the set of brokers must be unchanged before replicas are rebalanced automatically.",
     10_000,
     { min: 0, acts: true, own: true },
   ),
   "rebalance.max.concurrent.moves": int(
-    "How many partitions automatic balancing moves at the same time.",
+    "How many partitions automatic rebalancing moves at the same time.",
     20,
     { min: 1, acts: true, own: true },
   ),
@@ -78,7 +78,7 @@ export const sluiceConfigs = {
   ),
   "log.cleaner.replica.wait.ms": long(
     "How much longer than delete.retention.ms compaction keeps tombstones and transaction markers that another " +
-      "replica still needs. A replica that is away for longer copies the log again.",
+      "replica still needs. A replica that is offline for longer copies the log again.",
     7 * 24 * 3_600_000,
     { min: 0, acts: true, own: true },
   ),

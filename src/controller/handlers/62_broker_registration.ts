@@ -230,10 +230,10 @@ function registrationRecords(
     request.previousBrokerEpoch < (before?.epoch ?? -1);
   if (isOldCopy) {
     controller.logger.warn(
-      "a broker has come back with an older copy of its directory; the partitions that it led last wait for all their replicas",
+      "a broker has restarted with an older copy of its directory; the partitions that it led last wait for all their replicas",
       {
         broker: request.brokerId,
-        help: 'if a replica is gone for good, run "sluice cluster elect --unclean"',
+        help: 'if a replica is permanently lost, run "sluice cluster elect --unclean"',
       },
     );
   }
@@ -281,8 +281,8 @@ function warnOfOnlyReplicas({ logger }: ControllerContext, image: MetadataImage,
   );
   if (names.length === 0) return;
   logger.warn(
-    "a broker has come back after a power cut, a restore or a loss of files; its partitions without another " +
-      "replica may lack their newest records, and give those offsets to new ones",
+    "a broker has restarted after a power failure, a restore or a loss of files; its partitions without another " +
+      "replica may lack their newest records, and reuse those offsets",
     { broker: id, partitions: names.length, first: names.slice(0, MAX_NAMED_PARTITIONS).join(",") },
   );
 }

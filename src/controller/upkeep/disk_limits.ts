@@ -36,7 +36,7 @@ export class DiskLimits {
     const limited = targetsOf(move).filter((id) => hasDiskLimit(this.#broker(id), topic));
     const losses = limited.flatMap((id) => {
       const loss = load === undefined || this.#broker(id).disks.length === 0
-        ? "a share of the disk limits the topic, and the size of the disk or of a partition is unknown"
+        ? "the topic is limited to a percentage of the disk, and the size of the disk or of a partition is unknown"
         : diskLoss(this.#broker(id), log);
       return loss === null ? [] : `on broker ${id}, ${loss}`;
     });

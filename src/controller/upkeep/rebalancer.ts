@@ -118,7 +118,7 @@ export class Rebalancer implements UpkeepTask {
     this.#plan = plan;
     const copies = plan.flatMap(addedReplicas).length;
     if (plan.length > 0) {
-      logger.info("moving partitions to balance the brokers", { partitions: plan.length, copies });
+      logger.info("reassigning partitions to rebalance the brokers", { partitions: plan.length, copies });
     }
     return NOTHING;
   }
@@ -163,7 +163,10 @@ export class Rebalancer implements UpkeepTask {
   #losesRecords(move: PartitionMove, image: MetadataImage): boolean {
     const losses = lossesOfMove(move, image, this.#controller.topicDefaults);
     if (losses === null) {
-      this.#warnOnce("not checked: whether moves delete records; a broker does not report its retention", {});
+      this.#warnOnce(
+        "not checked: whether reassignments delete records; a broker does not report its retention",
+        {},
+      );
       return false;
     }
     if (losses.length > 0) this.#warnOfLosses(move, losses, "set that config on the topic");

@@ -9,7 +9,8 @@ import { matchRoute } from "../rest/routes.ts";
 import type { SentHandler } from "../sender.ts";
 import { refusal } from "./answers.ts";
 
-const REASON = "Changes of users, quotas and broker configs need a login, because all listeners need one. " +
+const REASON =
+  "Changing users, quotas and broker configs requires authentication, because all listeners require it. " +
   "Use the commands, or set http.login=true.";
 
 /** Refuses requests that change users, quotas or broker configs. */

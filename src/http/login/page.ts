@@ -38,7 +38,7 @@ export function refusalPage(
 ): Response {
   const text = `<h1>You may not see this</h1>
 <p role="alert">${escaped(detail)}</p>
-<p>ACLs give the rights: see <code>sluice acl add --help</code>.</p>`;
+<p>ACLs grant permissions: see <code>sluice acl add --help</code>.</p>`;
   if ("way" in more) {
     return page(403, "Not allowed: Sluice", `${text}\n<p>${escaped(more.way)}</p>`);
   }

@@ -114,7 +114,7 @@ async function isAccepted({ options }: RemoteAccess): Promise<boolean> {
     return true;
   } catch (error) {
     if (!(error instanceof BrokerError)) throw error;
-    options.logger.warn("the cluster refused a login", { reason: error.message });
+    options.logger.warn("the cluster rejected a user's credentials", { reason: error.message });
     return false;
   } finally {
     cluster.close();

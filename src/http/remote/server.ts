@@ -156,7 +156,9 @@ export class RemoteServer {
         const principal = await authenticator.identify(request, info);
         if (principal instanceof Response) return principal;
         const site = await logins.siteOf(principal.name);
-        if (site === null) throw new Problem(401, "the cluster no longer accepts this login; log in again");
+        if (site === null) {
+          throw new Problem(401, "the cluster no longer accepts these credentials; log in again");
+        }
         return {
           site,
           user: principal.name,

@@ -12,7 +12,7 @@ const planParameters = {
     description: "Change nothing, and respond with status 200 and the plan.",
   })),
   ifPlan: optional(string({
-    description: "The id of a plan. If the plan is now another, nothing changes, and the status is 409.",
+    description: "The id of a plan. If the plan has changed, nothing changes, and the status is 409.",
     maxLength: 100,
   })),
 };

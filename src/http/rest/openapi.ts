@@ -22,12 +22,12 @@ const withBody: readonly ProblemStatus[] = [413, 415, 422];
 const tags = [
   { name: "Topics", description: "Topics, their partitions and configs." },
   { name: "Records", description: "Storing, reading, searching and following records." },
-  { name: "Consumer groups", description: "Members, positions and lag." },
-  { name: "Cluster", description: "Brokers, the quorum, and moves of partitions." },
+  { name: "Consumer groups", description: "Members, committed offsets and lag." },
+  { name: "Cluster", description: "Brokers, the quorum, and partition reassignments." },
   { name: "Configs", description: "Configs of topics, groups and brokers." },
   { name: "Access", description: "Users, ACLs and quotas." },
   { name: "Transactions", description: "Open and hanging transactions." },
-  { name: "Streams", description: "Deployed programs and their stores." },
+  { name: "Streams", description: "Deployed applications and their stores." },
 ];
 
 /** The general information in the document. */
@@ -50,7 +50,7 @@ export function openApiOf(routes: readonly Route[], info: DocumentInfo): Tree {
     info: {
       title: "Sluice REST interface",
       summary: "Topics, records, consumer groups and the cluster over HTTP.",
-      description: "Any node answers any request. No Kafka client is needed.",
+      description: "Any node serves any request. No Kafka client is needed.",
       version: info.version,
       license: { name: "MIT", identifier: "MIT" },
     },

@@ -424,7 +424,7 @@ class SegmentRepair {
       if (gap.fault !== ACCEPTED_OFFSET) continue;
       this.#report(
         "repaired",
-        `set aside the batches in place of ${rangeText(gap)}, so that compaction can go on`,
+        `set aside the batches in place of ${rangeText(gap)}, so that compaction can continue`,
       );
     }
     // Also clears missing ranges below the log start offset, because deleted records need no repair.

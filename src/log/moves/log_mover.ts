@@ -150,7 +150,7 @@ export class LogMover {
     const roomBytes = this.#settings.roomBytes(directory);
     if (bytes <= roomBytes) return;
     throw new Error(
-      `it needs ${humanBytes(bytes)} more, and ${directory} has room for ${humanBytes(roomBytes)}`,
+      `it needs ${humanBytes(bytes)} more, and ${directory} has free space for ${humanBytes(roomBytes)}`,
     );
   }
 

@@ -60,7 +60,7 @@ export class LogFiles {
     if (!this.has(segment.baseOffset, TXN_INDEX_SUFFIX)) return;
     segment.loadAbortedTxns();
     if (segment.abortedTxns === null) {
-      this.report("rebuilt", `rebuilding ${segment.path(TXN_INDEX_SUFFIX)}: it is damaged or empty`);
+      this.report("rebuilt", `rebuilding ${segment.path(TXN_INDEX_SUFFIX)}: it is corrupt or empty`);
     }
   }
 

@@ -160,8 +160,8 @@ async function mustReach(controllers: readonly Address[], options: ClusterSearch
   }
   throw new UnreachableError(
     `its controller listens only on its own machine, at ${controllers.map(formatAddress).join()}; give the ` +
-      "controller listener logins on all nodes (listener.security.protocol.map), or start that node with " +
-      "--controller-listen HOST:PORT in a network that strangers cannot reach",
+      "controller listener authentication on all nodes (listener.security.protocol.map), or start that node with " +
+      "--controller-listen HOST:PORT in a trusted network",
   );
 }
 

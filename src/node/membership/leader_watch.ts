@@ -16,7 +16,7 @@ const FIRST_MISSES = 2;
 const WARNING_MISSES = 4;
 
 const EMPTY_HELP =
-  "this node has no metadata, and begins no new cluster beside a controller that has some; if most " +
+  "this node has no metadata, and will not create a new cluster while another controller has metadata; if most " +
   'controllers have lost their disks, see "sluice help troubleshooting"';
 
 export class LeaderWatch {

@@ -201,7 +201,7 @@ async function registerAs(
           search.logger.warn("this node joins with a new id at the address of a registered node", {
             formerId,
             remedy:
-              `run "sluice cluster remove ${formerId}" to move that node's replicas and end its vote; ` +
+              `run "sluice cluster remove ${formerId}" to move that node's replicas and remove it from the voters; ` +
               `with --node-id ${formerId}, an empty node takes its place instead`,
           });
         } else if (code === ErrorCode.DUPLICATE_BROKER_REGISTRATION) {

@@ -80,7 +80,7 @@ export interface ConnectOptions extends CallOptions {
    * 0, records may be lost, and retries may store duplicates. Transactions always use "all".
    */
   readonly acks?: "all" | 1 | 0 | undefined;
-  /** How long a record may wait for others to share its batch; by default until the next turn of the event loop. */
+  /** How long a record may wait for others to share its batch; by default until the next event-loop iteration. */
   readonly linger?: Duration | undefined;
   /**
    * How keys select partitions. "java", the default, hashes with murmur2, as Kafka's Java client and kafkajs 2 do.
@@ -392,7 +392,7 @@ export interface ConsumeOptions<V = unknown, K = string> extends Formats<V, K> {
   readonly outageTimeout?: Duration | undefined;
   /**
    * What happens to a record whose key or value does not have its format. By default the loop throws. "skip" warns and
-   * goes on. A function is awaited, and the loop goes on unless it throws.
+   * continues. A function is awaited, and the loop continues unless it throws.
    */
   readonly onUnreadable?: "throw" | "skip" | ((error: UnreadableRecordError) => unknown) | undefined;
   /**
@@ -401,7 +401,7 @@ export interface ConsumeOptions<V = unknown, K = string> extends Formats<V, K> {
    */
   readonly onAssigned?: ((partitions: TopicPartition[]) => unknown) | undefined;
   /**
-   * Called between two records with partitions that go, also when the consumer closes. Their offsets can still be
+   * Called between two records with the revoked partitions, also when the consumer closes. Their offsets can still be
    * committed, unless they are `lost`: the group has then removed this member, and others may read them already.
    */
   readonly onRevoked?:
@@ -457,7 +457,7 @@ export interface Job<V = unknown, K = string> extends ReceivedRecord<V, K> {
   /** Marks the record as rejected, so that it is not delivered again. This takes effect when the handler ends. */
   reject(reason?: string): void;
   /**
-   * Marks the delivery as failed, and chooses the pause before the next one instead of the group's back-off. This takes
+   * Marks the delivery as failed, and chooses the pause before the next one instead of the group's backoff. This takes
    * effect when the handler ends. Apache Kafka delivers the record again at once.
    */
   retryIn(delay: Duration | Date, reason?: string): void;
@@ -482,7 +482,7 @@ export interface WorkOptions<V = unknown, K = string> extends Formats<V, K> {
   readonly rate?: { readonly jobs: number; readonly per: Duration } | undefined;
   /**
    * How often a job is tried before it becomes a dead letter: 1 to 1,000, and 2 to 10 on Apache Kafka; 5 in a new group.
-   * This and the back-off are saved as configs of the group, and hold for all its workers.
+   * This and the backoff are saved as configs of the group, and hold for all its workers.
    */
   readonly attempts?: number | undefined;
   /** The pause before the first retry, which doubles each time; 1 s in a new group. Apache Kafka refuses it. */
@@ -501,7 +501,7 @@ export interface WorkOptions<V = unknown, K = string> extends Formats<V, K> {
 export interface Worker extends AsyncDisposable {
   /** Resolves when the worker is closed, and rejects when it cannot continue. */
   readonly done: Promise<void>;
-  /** Starts no more jobs until {@link resume}. The running ones go on, and other workers get the records. */
+  /** Starts no more jobs until {@link resume}. The running jobs continue, and other workers get the records. */
   pause(): void;
   resume(): void;
   /**

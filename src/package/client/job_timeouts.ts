@@ -41,7 +41,7 @@ export class JobTimeouts {
       if (this.#isStopped) return false;
       lock.signal.throwIfAborted();
       if (!hasEnded) {
-        this.#platform.logger.warn("a job starts beside its earlier run", {
+        this.#platform.logger.warn("a job starts while its previous attempt is still running", {
           reason: `${job}: the handler that timed out has not ended; pass job.signal to what it waits for`,
         });
       }

@@ -105,7 +105,7 @@ export class Transactions {
     const producer = await this.#producerOf(id);
     const { transaction, calls, end, onCommitted } = this.#begin(id, producer);
     const timer = this.#cluster.options.timers.after(producer.timeoutMs, () => {
-      this.#cluster.options.logger.warn("a transaction outlasts its timeout", {
+      this.#cluster.options.logger.warn("a transaction has exceeded its timeout", {
         reason: `the function of "${id}" has not returned after ${producer.timeoutMs} ms; ` +
           "further transactions with this id wait for it, also those that it calls itself",
       });

@@ -21,7 +21,7 @@ import { closeOwner, isolated } from "./running_jobs.ts";
 
 /** A call of a generator runs none of its code, so each job would be accepted undone. */
 const NO_GENERATOR: Rule = [
-  "a function that is no generator",
+  "a function that is not a generator",
   (value) => !Object.prototype.toString.call(value).includes("Generator"),
 ];
 
@@ -85,7 +85,7 @@ export function startWorker<V, K>(
   };
   const slowStop = new Alarm(parts.cluster, () => {
     if (member.isIdle) return;
-    logger.warn("a worker that closes still waits for its running jobs", {
+    logger.warn("a closing worker is still waiting for its running jobs", {
       reason: `topic "${topics.join('", "')}", for ${
         SLOW_STOP_MS / 1000
       } s; a job that awaits this close never ends`,

@@ -246,7 +246,7 @@ class SqliteDatabase implements Database {
   }
 
   #damage(reason: string): DatabaseError {
-    return new DatabaseError(`${this.#path} is damaged: ${reason}`, true);
+    return new DatabaseError(`${this.#path} is corrupt: ${reason}`, true);
   }
 }
 

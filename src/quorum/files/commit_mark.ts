@@ -116,7 +116,7 @@ export function checkCommitted(
   if (found.voters > 1) {
     return logger.warn(
       `${lost}. This node is waiting for a controller that has those records. Until it has them, it votes only ` +
-        `when all other voters run. If one of them is lost for good, or none has the records, ${accept} and ` +
+        `when all other voters run. If one of them is permanently lost, or none has the records, ${accept} and ` +
         "restart this node",
     );
   }

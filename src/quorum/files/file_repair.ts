@@ -37,7 +37,7 @@ async function setDamagedAside(directory: string, options: QuorumOptions): Promi
   const segments = disk.list(directory).flatMap(({ name }) => offsetOfName(name, LOG_SUFFIX) ?? []);
   const isCutOff = segments.length > 0 && Math.min(...segments) > soundTo;
   if (damaged.length === 0 && !isCutOff) return;
-  const reason = damaged.map(({ path, fault }) => `${path} is damaged (${fault})`).join("; ") ||
+  const reason = damaged.map(({ path, fault }) => `${path} is corrupt (${fault})`).join("; ") ||
     `the snapshot in ${directory} that reaches offset ${Math.min(...segments)} is missing`;
   if (isCutOff) expectOthers(reason, options);
   // The newest segment goes first, so that a crash in between leaves a log that is still cut off.
@@ -72,7 +72,7 @@ export async function summarizeRepaired(
     return await log.summarize(snapshot);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    const reason = `the log in ${log.directory} is damaged (${error.message})`;
+    const reason = `the log in ${log.directory} is corrupt (${error.message})`;
     const newest = log.newestSnapshot ?? { offset: 0 as Offset, epoch: 0 as LeaderEpoch };
     if (log.startOffset < newest.offset) {
       options.logger.warn("repairing the metadata from its snapshot", { reason });

@@ -113,7 +113,7 @@ export class HelperProcess implements Helper {
     return new LimitError(
       limit === "memory"
         ? `it needs more than ${humanBytes(maxMemoryBytes)} of memory (schema.job.max.memory.bytes)`
-        : `it needs more than ${maxMs} ms of processor time (schema.job.max.ms)`,
+        : `it needs more than ${maxMs} ms of CPU time (schema.job.max.ms)`,
       place,
     );
   }

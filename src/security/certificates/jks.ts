@@ -30,13 +30,13 @@ export function readJks(bytes: Uint8Array, passwords: StorePasswords): StoreCont
   if (passwords.store !== null) {
     const seal = sha1(passwordBytes(passwords.store), SEAL, body);
     if (!isSameList(seal, bytes.subarray(body.length))) {
-      throw new UsageError("the store password is wrong, or the file is damaged");
+      throw new UsageError("the store password is wrong, or the file is corrupt");
     }
   }
   try {
     return readEntries(new ByteReader(body), passwords.key ?? passwords.store);
   } catch (error) {
-    if (error instanceof DecodeError) throw new UsageError("the file is damaged");
+    if (error instanceof DecodeError) throw new UsageError("the file is corrupt");
     throw error;
   }
 }

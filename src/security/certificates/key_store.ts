@@ -85,7 +85,7 @@ function privateKey(text: string, password: string | null) {
     // Looks at the key's PEM text to find out whether the key is encrypted. The error message cannot be used for this,
     // because it differs between runtimes.
     const isEncrypted = text.includes("ENCRYPTED");
-    if (!isEncrypted) throw new UsageError("the private key is damaged or of an unknown kind");
+    if (!isEncrypted) throw new UsageError("the private key is corrupt or of an unknown kind");
     throw new UsageError(
       password === null
         ? "the private key is encrypted, and no password is set"

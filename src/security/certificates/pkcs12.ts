@@ -63,7 +63,7 @@ function opened(structure: forge.asn1.Asn1, password: string): forge.pkcs12.Pkcs
   } catch (error) {
     const isPassword = /password|MAC/i.test(String(error));
     throw new UsageError(
-      isPassword ? "the store password is wrong" : "the file is damaged, or encrypted in an unknown way",
+      isPassword ? "the store password is wrong" : "the file is corrupt, or encrypted in an unknown way",
     );
   }
 }

@@ -94,11 +94,11 @@ export function scramLogin(
         if (signature !== null) {
           const theirs = /^v=([^,]+)/.exec(text)?.[1];
           if (theirs !== undefined && isSameKey(fromBase64(theirs), signature)) return null;
-          throw new Error("cannot log in with SCRAM: invalid server signature");
+          throw new Error("cannot authenticate with SCRAM: invalid server signature");
         }
         const first = parseServerFirst(text);
         if (first === null || !first.nonce.startsWith(nonce) || first.iterations > MAX_CLIENT_ITERATIONS) {
-          throw new Error("cannot log in with SCRAM: invalid first message from the server");
+          throw new Error("cannot authenticate with SCRAM: invalid first message from the server");
         }
         const salted = await keys.of(first.salt, first.iterations);
         const withoutProof = `c=biws,r=${first.nonce}`;

@@ -100,7 +100,7 @@ export class ProgramHost {
       } catch (error) {
         if (this.#isStopped) return;
         hasTopics = false;
-        this.#warn("cannot read the deployed programs", error);
+        this.#warn("cannot read the deployed applications", error);
         await timers.sleep(backoffMs(attempt, BACKOFF, random));
       }
     }
@@ -160,8 +160,8 @@ export class ProgramHost {
 
   #log(program: string, { state, reason }: InstanceStatus): void {
     const { logger } = this.#writing.options;
-    if (state === "starting") logger.info("starting a stream program", { program });
-    if (state === "failing") logger.warn("a stream program has failed", { program, reason });
+    if (state === "starting") logger.info("starting a stream application", { program });
+    if (state === "failing") logger.warn("a stream application has failed", { program, reason });
   }
 
   #report(name: string, status: InstanceStatus | null): void {
@@ -176,6 +176,6 @@ export class ProgramHost {
 
   #warn(message: string, error: unknown): void {
     if (error === null) return;
-    this.#writing.options.logger.warn(`stream programs: ${message}`, { reason: messageOf(error) });
+    this.#writing.options.logger.warn(`stream applications: ${message}`, { reason: messageOf(error) });
   }
 }

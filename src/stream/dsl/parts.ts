@@ -137,7 +137,7 @@ export function mergedSerdes(one: Parts, two: Serdes): Serdes {
   const kept = (part: "key" | "value", own: AnySerde, other: AnySerde) =>
     own === other ? own : readingBack(own, (change) =>
       one.program.schemas.warn(
-        `merge goes on with the ${part} serde of the first stream, and ${change}; pass { ${part}: "json" } to the ` +
+        `merge continues with the ${part} serde of the first stream, and ${change}; pass { ${part}: "json" } to the ` +
           "next step that stores or writes the records",
       ));
   return {

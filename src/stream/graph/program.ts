@@ -64,7 +64,7 @@ export function currentProgram(): Program {
   const program = shared[place];
   if (program !== undefined) return program;
   throw new UsageError(
-    'a stream was declared outside of a program: run the file with "sluice stream run", or declare it in start(() => { ... }) or testStream(() => { ... })',
+    'a stream was declared outside of an application: run the file with "sluice stream run", or declare it in start(() => { ... }) or testStream(() => { ... })',
   );
 }
 
@@ -75,11 +75,11 @@ export function currentProgram(): Program {
 export async function declared(declare: () => unknown): Promise<Program> {
   if (typeof declare !== "function") {
     throw new UsageError(
-      'the program is not a function; pass a function that declares streams, or () => import("./app.ts")',
+      'the application is not a function; pass a function that declares streams, or () => import("./app.ts")',
     );
   }
   if (shared[place] !== undefined) {
-    throw new UsageError("cannot declare two stream programs at the same time");
+    throw new UsageError("cannot declare two stream applications at the same time");
   }
   const program = new Program();
   shared[place] = program;

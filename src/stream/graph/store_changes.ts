@@ -166,7 +166,7 @@ function shapeNotes({ shapes: former = {} }: KnownStore, { name, shapes = {} }: 
       ? []
       : `store "${name}" was built from the ${part} read as ${
         former[part]
-      }, but the program now reads them as ` +
+      }, but the application now reads them as ` +
         `${shape}; its rows keep the old shape, so results may be wrong unless you run "sluice stream reset"`
   );
 }
@@ -181,7 +181,7 @@ function operatorNotes(
 ): string[] {
   if (had.length === 0 || has.length === 0) return [];
   return had.some((one) => has.map(stateOf).includes(stateOf(one))) ? [] : [
-    `store "${name}" has the state of ${had.join(", ")}, but the program now gives it to ${
+    `store "${name}" has the state of ${had.join(", ")}, but the application now gives it to ${
       has.join(", ")
     }; ` +
     'if that state does not fit, run "sluice stream reset"',
@@ -216,7 +216,7 @@ export function storeChanges(
     const before = named(former, store.name);
     if (before === undefined) return [];
     if (before.layout !== store.layout) {
-      return `store "${store.name}" contains ${before.layout}, but the program would now read it as ` +
+      return `store "${store.name}" contains ${before.layout}, but the application would now read it as ` +
         `${store.layout}`;
     }
     const differs = (part: "keys" | "values" | "closing" | "subtraction") =>
@@ -227,7 +227,7 @@ export function storeChanges(
     if (misread !== undefined) {
       return `store "${store.name}" has its ${misread} as ${
         before[misread]
-      }, but the program would now read them as ` +
+      }, but the application would now read them as ` +
         `${store[misread]}`;
     }
     if (!hasTopicBytes) mixed.push(...shapeNotes(before, store));
@@ -252,7 +252,7 @@ export function storeChanges(
       : [before.sources, store.sources];
     if (had.length > 0 && !isSameList(had, has)) {
       const change =
-        `store "${store.name}" was built from ${had.join(", ")}, but the program now fills it from ` +
+        `store "${store.name}" was built from ${had.join(", ")}, but the application now fills it from ` +
         `${has.join(", ")}`;
       if (!had.some((topic) => has.includes(topic))) return change;
       mixed.push(change);

@@ -47,7 +47,7 @@ function checkNames({ nodes, globals }: Program): void {
     const names = new Set<string>();
     for (const { name } of named) {
       if (names.has(name)) {
-        throw new UsageError(`the program has two ${what} named "${name}"; names must be unique`);
+        throw new UsageError(`the application has two ${what} named "${name}"; names must be unique`);
       }
       names.add(name);
     }

@@ -154,8 +154,8 @@ export class StreamInstance {
   async #abandon(): Promise<void> {
     this.#isAbandoned = true;
     this.#clusters.writes.options.logger.warn(
-      `the stop took more than ${STOP_TIMEOUT_MS / 1_000} s, so the instance ends without a last commit`,
-      { reason: this.#session?.uncommitted || "the instance was waiting for the cluster or the program" },
+      `the stop took more than ${STOP_TIMEOUT_MS / 1_000} s, so the instance exits without a final commit`,
+      { reason: this.#session?.uncommitted || "the instance was waiting for the cluster or the application" },
     );
     this.#upkeep?.cancel();
     await this.#session?.abandon().catch((error) => {
@@ -167,8 +167,8 @@ export class StreamInstance {
     if (!(error instanceof BrokerError && error.code === ErrorCode.INCONSISTENT_GROUP_PROTOCOL)) return error;
     return new UsageError(
       `the application id "${this.#options.topology.applicationId}" is already in use by a consumer ` +
-        "group, or by a stream program that has different sources or stores. Stop those clients first, or " +
-        "give this program another application id",
+        "group, or by a stream application that has different sources or stores. Stop those clients first, or " +
+        "give this application another application id",
     );
   }
 

@@ -13,7 +13,7 @@ import type { RunningTask } from "./running_task.ts";
 const OVERDUE_MS = 3_000;
 
 const WARNING =
-  "a quiet partition holds back results whose time is over in other partitions, so it depends on the " +
+  "an idle partition holds back results that are already due in other partitions, so it depends on the " +
   "partitions when and whether they are written; pass --idle-timeout, or use fewer partitions";
 
 export class QuietPartitions {

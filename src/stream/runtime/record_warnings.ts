@@ -13,7 +13,7 @@ const REMEDIES = {
 export function lateReason({ store, timeMs, option }: LateRecord): string {
   const time = new Date(timeMs);
   const reached = option === "retention"
-    ? "where an earlier put has moved the time to"
+    ? "whose stream time an earlier put has advanced to"
     : "whose stream time is already";
   return `too late for store "${store}", ${reached} ` +
     `${Number.isNaN(time.getTime()) ? timeMs : time.toISOString()}`;

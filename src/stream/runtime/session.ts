@@ -394,7 +394,7 @@ export class Session {
     input?.onReset(newOffset);
     const reason = `${topic}-${partition} has no offset ${offset}; continuing at offset ${newOffset}`;
     this.#clusters.reads.options.logger.warn(
-      "records of a source topic were deleted before the program had read them",
+      "records of a source topic were deleted before the application had read them",
       { topic, partition, offset, newOffset, reason },
     );
   }
@@ -502,7 +502,7 @@ export class Session {
     const { options } = this.#clusters.writes;
     this.#setTimer();
     // Commits and rebalances wait for asynchronous steps.
-    const stuck = "the program is waiting for an asynchronous step that does not finish";
+    const stuck = "the application is waiting for an asynchronous step that does not finish";
     this.#watches.push(every(options.timers, STUCK_INTERVAL_MS, () => {
       for (const task of this.#tasks.stuck()) options.logger.warn(stuck, { task, reason: `task ${task}` });
     }));

@@ -134,7 +134,7 @@ function valueEncoderOf(
     }
     const data = ofJson(json, onRounding);
     if (typed && !isJson(value) && hasBytes(forSchema(value, false))) {
-      onRounding(AS_BASE64, "JSON has no bytes, so convert them to text in the program");
+      onRounding(AS_BASE64, "JSON has no bytes, so convert them to text in the application");
     }
     for (
       const number of hasLarge && schema.type === "PROTOBUF" ? misprintedIn(forSchema(value, false)) : []
@@ -280,7 +280,7 @@ class SchemaSerde {
       to,
       `they are written with the schema that was the newest of "${
         this.#subjectFor(to)
-      }" at the program's start, but ` +
+      }" at the application's start, but ` +
         "some were read with another one, so fields may get defaults or change their type; give to() a serde " +
         'such as { value: "schema" }, and the source the same schema as its "reader"',
     );
@@ -387,7 +387,7 @@ class SchemaSerde {
       this.#warnOnce(
         subject,
         to,
-        `the test has no schema for "${subject}", so JSON stands for them unchecked`,
+        `the test has no schema for "${subject}", so they are treated as JSON without validation`,
       );
       return void this.#writers.set(this.#writerName(to), null);
     }

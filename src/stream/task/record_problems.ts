@@ -24,7 +24,7 @@ export const OLDER_ROW_KEPT =
   "an older version of a row has replaced a newer one in a store without history; " +
   'leave out the option "store" after a table with a history';
 export const RELATED_TABLES =
-  "both sides of a join come from the same table, so the operators after it may take back a result that " +
+  "both sides of a join come from the same table, so the operators after it may retract a result that " +
   'never existed; give the join the option "store"';
 export const LATE_CALL =
   "a processor called forward, put or delete after its function had returned, so the effect may be lost; " +

@@ -96,8 +96,8 @@ export class TaskState {
     } catch (error) {
       if (endsTask(error)) throw error;
       throw new UsageError(
-        `cannot restore store "${store}", because another program wrote its rows: ${messageOf(error)}; ` +
-          "rename the store to start with an empty one, or run the program that wrote the rows",
+        `cannot restore store "${store}", because another application wrote its rows: ${messageOf(error)}; ` +
+          "rename the store to start with an empty one, or run the application that wrote the rows",
       );
     }
   }

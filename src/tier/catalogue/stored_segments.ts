@@ -236,7 +236,7 @@ export class StoredSegments {
     this.#isSummaryRead = true;
     if (summary === null) return;
     if (typeof summary === "string") {
-      return logger.warn("a summary in remote storage is damaged; reading the manifests instead", {
+      return logger.warn("a summary in remote storage is corrupt; reading the manifests instead", {
         key,
         reason: summary,
       });

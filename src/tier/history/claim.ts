@@ -59,7 +59,7 @@ export async function readClaim(store: ObjectStore, clusterId: string): Promise<
     return bytes && decodeClaim(bytes);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    throw new DecodeError(`${claimKey(clusterId)} is damaged: ${error.message}`);
+    throw new DecodeError(`${claimKey(clusterId)} is corrupt: ${error.message}`);
   }
 }
 

@@ -32,7 +32,7 @@ export async function discardDiverging(parts: Reconciliation): Promise<void> {
   if (log.repair.damage !== null || !parts.isLeader()) {
     const why = log.repair.damage === null
       ? "this broker may no longer be the leader"
-      : `the log is damaged: ${log.repair.damage}`;
+      : `the log is corrupt: ${log.repair.damage}`;
     throw new StoreError(
       `the local log ${log.name} differs from its segments in remote storage, and the broker cannot ` +
         `correct the difference now: ${why}`,

@@ -110,7 +110,7 @@ export class StoreDamage {
       const damaged = { key, objects, known: stored.get(key) };
       stored.add(await repairSegment({ ...this.#parts, log: state.log }, damaged));
       logger.warn(
-        "rebuilt the indexes and the manifest of a remote segment: one of them was missing or damaged",
+        "rebuilt the indexes and the manifest of a remote segment: one of them was missing or corrupt",
         {
           key,
         },

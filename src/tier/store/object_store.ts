@@ -32,7 +32,7 @@ export function isLocalError(error: unknown): boolean {
 /** An object's bytes differ from those that were stored. */
 export class DamagedObjectError extends StoreError {
   constructor(key: string, what: string) {
-    super(`read ${key}: the object is damaged: ${what}`);
+    super(`read ${key}: the object is corrupt: ${what}`);
   }
 }
 

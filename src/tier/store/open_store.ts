@@ -15,7 +15,7 @@ import type { BucketSettings } from "../s3/open_bucket.ts";
 
 const KEY_PAIRS = "rsm.config.encryption.key.pairs";
 
-/** The settings of remote storage. Besides an S3 URL, `url` may be `file:///FOLDER`. */
+/** The settings of remote storage. Besides an S3 URL, `url` may be `file:///DIRECTORY`. */
 export interface StoreSettings extends BucketSettings {
   /** The PEM file with further certificate authorities for the endpoint. */
   readonly caFile: string | null;

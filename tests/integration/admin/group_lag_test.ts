@@ -103,7 +103,7 @@ Deno.test("the lag of a partition without a commit", async (t) => {
       const response = await member.wire.send(fetch, 12, { maxWaitMs: 0, minBytes: 0, topics });
       assert.ok(response.throttleTimeMs > 0);
     });
-    assert.match((await sluice("group describe g")).stderr, /a quota holds back group "g"/);
+    assert.match((await sluice("group describe g")).stderr, /a quota throttles group "g"/);
     assert.deepEqual((await rest.done("GET", "/consumer-groups/g")).throttledMembers, [member.memberId]);
   });
 

@@ -66,7 +66,8 @@ Deno.test("pruning spares the topics of a stream program, and more partitions na
   const olderExport = "topics: { shop-count-sluice-application: { configs: { cleanup.policy: compact } } }";
   assert.deepEqual(await sluice("apply -", { input: olderExport }), { code: 0, stdout: "", stderr: "" });
 
-  const ends = /^warning: topic shop-in: this ends the stream program "shop-count", .*"sluice stream reset"/;
+  const ends =
+    /^warning: topic shop-in: this stops the stream application "shop-count", .*"sluice stream reset"/;
   assert.match((await sluice("topic alter shop-in -p 4 --dry-run")).stderr, ends);
   assert.match(
     (await sluice("apply - --plan", { input: "topics: { shop-in: { partitions: 4 } }" })).stderr,
@@ -78,7 +79,7 @@ Deno.test("pruning spares the topics of a stream program, and more partitions na
   );
   assert.match(
     (await sluice("topic delete shop-count-*-changelog --dry-run")).stdout,
-    /with all its records, part of the state of stream program "shop-count"\n/,
+    /with all its records, part of the state of stream application "shop-count"\n/,
   );
   assert.equal((await sluice("topic alter shop-out -p 4 --dry-run")).stderr, "");
   assert.equal(await warningForStranger({ topic: "shop-in", partitions: 4 }), undefined);
@@ -94,10 +95,10 @@ Deno.test("more partitions name a program that joins the topic, and none that ha
   await eventually(async () => assert.equal((await committedRecords(cluster, "invoices")).length, 1));
   assert.match(
     (await sluice("topic alter sales -p 4 --dry-run")).stderr,
-    /^warning: topic sales: this ends the stream program "billing", /,
+    /^warning: topic sales: this stops the stream application "billing", /,
   );
   const { stdout } = await sluice("apply - --prune --plan", { input: "topics:" });
-  assert.match(stdout, /\tinvoices\twith all its records, written by stream program "billing"\n/);
+  assert.match(stdout, /\tinvoices\twith all its records, written by stream application "billing"\n/);
   assert.match(stdout, /\tsales\twith all its records, read by group "billing"\n/);
   assert.match(stdout, /\ttaxes\twith all its records\n/);
   await assert.rejects(async () => {

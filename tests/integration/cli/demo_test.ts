@@ -119,7 +119,7 @@ Deno.test("the demo runs no program that somebody deploys, also under the name o
       "-b",
       demo.bootstrap,
     ]);
-    assert.match(stderr, /the demo runs only its own program/);
+    assert.match(stderr, /the demo runs only its own application/);
     assert.equal(code, 1);
   }
 });

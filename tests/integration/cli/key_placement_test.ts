@@ -28,7 +28,7 @@ async function sluice(line: string, input: CommandOptions["input"] = "", isTermi
 }
 
 const KEYS = Array.from({ length: 30 }, (_, n) => `c${n}`);
-const FOLLOWS_INPUT = "keys are placed by librdkafka's hash, like those of the input\n";
+const FOLLOWS_INPUT = "keys are partitioned by librdkafka's hash, like those of the input\n";
 const home = (name: PartitionerName, key: string, count: number) =>
   PARTITIONERS[name](encodeUtf8(key), count);
 const exported = async (topic: string) => (await sluice(`consume ${topic} --exit --format json`)).stdout;
@@ -62,14 +62,14 @@ for (const name of PARTITIONER_NAMES) {
     assert.equal(JSON.parse((await sluice(`topic describe ${name} -o json`)).stdout)[0].partitioner, name);
     assert.match(
       (await sluice(`topic describe ${name}`, "", true)).stdout,
-      new RegExp(`placed by ${name}`, "i"),
+      new RegExp(`partitioned by ${name}`, "i"),
     );
     assert.match((await sluice(`topic describe ${name}`)).stdout, /^(\w+(\t\d+){7}\n){3}$/);
 
     const { stderr } = await sluice(`produce ${name} --tombstone`, KEYS.join("\n"));
     assert.equal(
       stderr,
-      name === "java" ? "" : `keys are placed by ${name}'s hash, like those that "${name}" has\n`,
+      name === "java" ? "" : `keys are partitioned by ${name}'s hash, like those that "${name}" has\n`,
     );
     const records = KEYS.map((key) => ({ key, value: null }));
     const { partitioner = "java" } = await rest().done("POST", `/topics/${name}/produce`, { records });
@@ -512,7 +512,10 @@ Deno.test("an export without keyHash follows its source or its whole file, and o
     for (const [at, [records, flag, count]] of cases.entries()) {
       await sluice(`topic create earlier-${at} -p 5`);
       const { stderr } = await sluice(`produce earlier-${at} --format json${flag}`, asLines(records));
-      assert.match(stderr, count === 3 ? /^warning: .* was kept; .*\n$/ : /^keys are placed by sarama.*\n$/);
+      assert.match(
+        stderr,
+        count === 3 ? /^warning: .* was kept; .*\n$/ : /^keys are partitioned by sarama.*\n$/,
+      );
       await assertPlaced(`earlier-${at}`, (key) => home("sarama", key, count), KEYS.length);
     }
   } finally {

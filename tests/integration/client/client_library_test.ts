@@ -301,7 +301,7 @@ Deno.test("client: a job that reaches its timeout is aborted and delivered again
 Deno.test("client: a generator is refused as the handler of jobs", async () => {
   await using kafka = await clientAt(target());
   for (const handle of [function* () {}, async function* () {}]) {
-    assert.throws(() => kafka.work("generated", {}, handle), /no generator/);
+    assert.throws(() => kafka.work("generated", {}, handle), /not a generator/);
   }
 });
 

@@ -148,7 +148,7 @@ Deno.test("work: --post keeps a record until the service is up, and waits for pr
     '{"id":1} 1',
   ]);
   assert.ok(busyMs[2]! - busyMs[0]! >= 1_990, "the worker respects Retry-After");
-  assert.match(work.process.stderr.text, /answers with status 503, pausing for up to about 5s at a time\n/);
+  assert.match(work.process.stderr.text, /responds with status 503, pausing for up to about 5s at a time\n/);
   assert.match(work.process.stderr.text, /rejected: status 422: why\n/);
 });
 
@@ -199,7 +199,7 @@ Deno.test("work: a worker on the dead-letter topic of its own group warns of the
   for (const [topic, group, warns] of cases) {
     const work = startWork(topic, "--group", group, "--exit", "--", "true");
     assert.equal(await work.ended, 0);
-    assert.equal(work.process.stderr.text.includes("run again without end"), warns, `${topic} in ${group}`);
+    assert.equal(work.process.stderr.text.includes("are retried forever"), warns, `${topic} in ${group}`);
   }
 });
 
@@ -307,7 +307,7 @@ Deno.test("work: a command line that cannot work is refused before a record is t
   const cases = [
     [scriptWith("#!/no/shell -e"), 1, /its interpreter "\/no\/shell" is not/],
     [scriptWith("#!/usr/bin/env no-such-shell"), 1, /its interpreter "no-such-shell" is not/],
-    [scriptWith("#!/bin/sh\r"), 1, /Windows line ends/],
+    [scriptWith("#!/bin/sh\r"), 1, /Windows line endings/],
     [["jobs"], 2, /missing command/],
     [["jobs", "--post", "http://127.0.0.1:1", "--", "true"], 2, /cannot be used together/],
     [["jobs", "--post", "ftp://127.0.0.1"], 2, /invalid URL/],

@@ -248,7 +248,7 @@ cluster("a move that cannot end is shown, and taken back", async () => {
   assert.doesNotMatch((await run(nodes, "topic describe orders -o json")).stdout, new RegExp(throttle));
   const again = await run(nodes, "cluster reassign --cancel -p orders:0");
   assert.equal(again.code, 1);
-  assert.match(again.stderr, /cannot cancel the move of orders-0: no reassignment is in progress/);
+  assert.match(again.stderr, /cannot cancel the reassignment of orders-0: no reassignment is in progress/);
 });
 
 cluster("commands say what a dead broker hides or prevents", async (t) => {
@@ -268,7 +268,7 @@ cluster("commands say what a dead broker hides or prevents", async (t) => {
   await says(
     `cluster reassign ${moves} --execute --wait`,
     0,
-    /mixed-1: the move reduces its replicas from 2 to 1/,
+    /mixed-1: the reassignment reduces its replicas from 2 to 1/,
   );
   await nodes.kill(3);
   await eventually(async () => assert.equal((await overviewOf(nodes)).brokers[2]!.state, "fenced"));
@@ -295,7 +295,11 @@ cluster("commands say what a dead broker hides or prevents", async (t) => {
       await says(`cluster elect --preferred -p mixed:0${flag}`, 1, /PREFERRED_LEADER_NOT_AVAILABLE/);
       await says(`topic trim moving --before end${flag}`, 1, /a compacted topic can be trimmed only/);
     }
-    await says("cluster reassign -p mixed:0=1,2 -p mixed:0=2,1", 1, /mixed-0 has 2 moves; expected one/);
+    await says(
+      "cluster reassign -p mixed:0=1,2 -p mixed:0=2,1",
+      1,
+      /mixed-0 has 2 reassignments; expected one/,
+    );
   });
 
   await done(nodes, "config set leader.replication.throttled.rate=5000000 --broker 1");
@@ -328,7 +332,7 @@ cluster("commands say what a dead broker hides or prevents", async (t) => {
     assert.doesNotMatch(again.stderr, /reduces its replicas/);
   });
 
-  assert.match(await done(nodes, "cluster reassign --cancel --dry-run"), /moving-0\tcancel its move/);
+  assert.match(await done(nodes, "cluster reassign --cancel --dry-run"), /moving-0\tcancel its reassignment/);
   // Unlike the command, this leaves the throttle to the command that is waiting.
   using client = clientOf(nodes.addresses);
   await cancelReassignments.run(client, {});
@@ -337,7 +341,7 @@ cluster("commands say what a dead broker hides or prevents", async (t) => {
   await says("cluster reassign --cancel", 0, /a throttle was removed: .*rate=5000000 on broker 1/);
   assert.match(
     stderr,
-    /the move of moving-0 to 3 was cancelled or replaced: its replicas are 1\n/,
+    /the reassignment of moving-0 to 3 was cancelled or replaced: its replicas are 1\n/,
   );
   assert.equal(code, 1);
 });
@@ -503,12 +507,12 @@ cluster("what only a dead broker has is not given up without being told", async 
   assert.equal(refused.code, 1);
   assert.match(
     refused.stderr,
-    /broker 3 is down and has the only copy of orders-0: the records would be lost\n.*--yes/,
+    /broker 3 is down and has the only replica of orders-0: the records would be lost\n.*--yes/,
   );
   for (const flag of [" --dry-run", ""]) {
     const { code, stderr } = await run(nodes, `cluster remove 3 --yes${flag}`);
     assert.equal(code, 0, stderr);
-    assert.match(stderr, /node 3: it has the only copy of orders-0/);
+    assert.match(stderr, /node 3: it has the only replica of orders-0/);
   }
   assert.deepEqual((await overviewOf(nodes)).brokers.map((one) => one.id), [1, 2]);
 });
@@ -665,7 +669,7 @@ cluster("throttled moves that overlap leave no throttle, also if a topic is dele
   await done(nodes, "topic delete slow");
   const { code, stderr } = await moving;
   assert.equal(code, 1);
-  assert.match(stderr, /the move of slow-0 to 3 failed: the partition was deleted/);
+  assert.match(stderr, /the reassignment of slow-0 to 3 failed: the partition was deleted/);
   assert.doesNotMatch(stderr, /cannot remove the throttle/);
   await eventually(async () => assert.equal(await rates(), null));
 });
@@ -678,7 +682,7 @@ cluster("a move to fewer replicas has its warnings, and keeps the records", asyn
   assert.equal(code, 0, stderr);
   assert.equal(
     stderr,
-    "warning: partition orders-0: the move reduces its replicas from 3 to 1\nwarning: loses data: partition orders-0\n",
+    "warning: partition orders-0: the reassignment reduces its replicas from 3 to 1\nwarning: loses data: partition orders-0\n",
   );
   await done(nodes, "cluster reassign -p orders:0=2 --execute --wait");
   await untilValuesAre(nodes, "orders", values);

@@ -117,7 +117,10 @@ for (const [copies, expected] of [[false, ["new"]], [true, ["old", "new"]]] as c
       letter("new", 31_000),
     ]);
     const { stdout, stderr } = await run(`redrive ${groupId} -o json`);
-    assert.match(stderr, copies ? /1 letter without headers/ : /2 letters without a copy/);
+    assert.match(
+      stderr,
+      copies ? /1 dead-letter record without headers/ : /2 dead-letter records without a copy/,
+    );
     const { sent, gone } = JSON.parse(stdout);
     assert.deepEqual([sent, gone], [expected.length, 2 - expected.length]);
     assert.deepEqual((await readAll(client, { topic }, 1)).map(({ value }) => text(value)), expected);
@@ -176,10 +179,13 @@ test("a redrive sends the letters of its plan, and says which it has sent before
   await send(client, { topic: letters }, [letter(0), letter(1)]);
   await using kafka = await connect(bootstrapOf(shared.address));
   const { id, input, changes } = await kafka.admin.plan("redriveGroup", { group: groupId });
-  assert.deepEqual(changes.map(({ details }) => details), [["offsets 0 to 1", "2 letters sent back"]]);
+  assert.deepEqual(changes.map(({ details }) => details), [[
+    "offsets 0 to 1",
+    "2 dead-letter records sent back",
+  ]]);
   assert.match(
     (await run(`redrive ${groupId} --dry-run --limit 1`)).stderr,
-    /limit of 1 letter leaves the rest/,
+    /limit of 1 dead-letter record leaves the rest/,
   );
   const large = toBase64(crypto.getRandomValues(new Uint8Array(60_000)));
   await send(client, { topic: letters }, [letter(2), letter(3, large), letter(4)]);
@@ -191,7 +197,7 @@ test("a redrive sends the letters of its plan, and says which it has sent before
   const { code, stderr } = await run(`redrive ${groupId}`);
   assert.deepEqual([code, ...stderr.split("\n").slice(0, 2)], [
     1,
-    `done: create records from ${letters}-0 offset 2, 1 letter sent back`,
+    `done: create records from ${letters}-0 offset 2, 1 dead-letter record sent back`,
     `refused: create records from ${letters}-0 offsets 3 to 4`,
   ]);
   assert.equal((await readAll(client, { topic })).length, 3);
@@ -241,7 +247,7 @@ test("a redrive sends no letter twice when a small one is refused, and its plan 
         await group(`redrive ${groupId} --skip-unsendable -o json${flag}`),
       );
       assert.deepEqual([sent, gone], [1, 1]);
-      assert.match(warnings.join(), /passed over 1 letter \(dlq\.\S+@1\): it /);
+      assert.match(warnings.join(), /skipped 1 dead-letter record \(dlq\.\S+@1\): it /);
     }
     assert.deepEqual((await readAll(client, { topic })).map(({ value }) => text(value)), ["a", "c"]);
   }
@@ -259,7 +265,7 @@ test("a redrive keeps the position of --from, and says what it has sent when it 
   }
   const unsent = async () => JSON.parse(await group(`redrive ${groupId} --dry-run -o json`)).sent;
   assert.match((await run(`redrive ${groupId} --from 20 --dry-run`)).stderr, /skip offsets 0 to 19/);
-  assert.match((await run(`redrive ${groupId} --from 21`)).stderr, /stay for the next redrive/);
+  assert.match((await run(`redrive ${groupId} --from 21`)).stderr, /remain for the next redrive/);
   assert.equal(await unsent(), 20);
   await group(`redrive ${groupId} --from latest`);
   assert.equal(await unsent(), 0);
@@ -285,7 +291,7 @@ test("a redrive keeps the position of --from, and says what it has sent when it 
   };
   const platform = { ...real, network: Object.assign(Object.create(network), { connect }) };
   assert.equal(await main(process, () => Promise.resolve(platform)), 130, process.stderr.text);
-  assert.match(process.stderr.text, /done: .* offset 0, 1 letter sent back\n[^]*interrupted/);
+  assert.match(process.stderr.text, /done: .* offset 0, 1 dead-letter record sent back\n[^]*interrupted/);
   assert.deepEqual([(await readAll(client, { topic })).length, await unsent()], [1, 19]);
 });
 

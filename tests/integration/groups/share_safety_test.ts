@@ -164,8 +164,11 @@ test("warnings name a redrive into a compacted topic, and letters that would be 
   await worker.close();
   const redrive = async (...words: string[]) =>
     (await runCommand(["group", "redrive", group, ...words, "-b", bootstrapOf(shared.address)])).stderr;
-  assert.match(await redrive("--from", "99"), /earlier ones stay for the next redrive/);
-  assert.match(await redrive("--dry-run"), /1 letter for the compacted topic .* replaces a newer job/);
+  assert.match(await redrive("--from", "99"), /earlier ones remain for the next redrive/);
+  assert.match(
+    await redrive("--dry-run"),
+    /1 dead-letter record for the compacted topic .* replaces a newer job/,
+  );
   const change = [
     "config",
     "set",
@@ -502,7 +505,7 @@ test("a redrive that cannot store its position sends nothing", async (wire) => {
   await reader.close();
   await assert.rejects(
     kafka.admin.redriveGroup({ group }),
-    /cannot store the position.*no letter of .* was sent/,
+    /cannot store the offset.*no dead-letter record of .* was sent/,
   );
   assert.equal((await readAll(wire, { topic })).length, 1);
 });

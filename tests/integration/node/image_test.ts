@@ -98,7 +98,10 @@ Deno.test("image: a broker of a file with ZooKeeper advertises its host, and a s
   assert.deepEqual([first.config.statics.has("advertised.listeners"), first.warnings], [false, []]);
   assert.equal((await settingsIn({})).config.statics.has("advertised.listeners"), true);
   const second = { ...env, KAFKA_BROKER_ID: "2" };
-  assert.match((await settingsIn({ env: second })).warnings.join(), /this broker is a cluster of its own/);
+  assert.match(
+    (await settingsIn({ env: second })).warnings.join(),
+    /this broker forms a single-node cluster/,
+  );
   const voter = { ...second, KAFKA_CONTROLLER_QUORUM_VOTERS: "1@a:9093" };
   assert.deepEqual((await settingsIn({ env: voter })).warnings, []);
 });

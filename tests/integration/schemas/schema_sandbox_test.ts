@@ -60,7 +60,7 @@ Deno.test("sandbox: a record that passes a limit costs only itself, over HTTP an
   });
   assert.match(
     written.stderr,
-    /line 3: the value cannot be checked: it needs more than 1000 ms of processor time \(schema.job.max.ms\)\n.*1 of 4 records/,
+    /line 3: the value cannot be checked: it needs more than 1000 ms of CPU time \(schema.job.max.ms\)\n.*1 of 4 records/,
   );
   const refused = await node.rest.refused(422, "POST", "/topics/t/produce", {
     body: { value: "slow", valueSchema: { id } },

@@ -44,7 +44,7 @@ Deno.test("client: a user with only SCRAM-SHA-512 logs in, and hears of JAAS opt
   const jaas =
     'org.apache.kafka.common.security.scram.ScramLoginModule required username="alice" password="a" role="x";';
   await using alice = await clientAt({ bootstrap, options: { configs: { "sasl.jaas.config": jaas } } });
-  assert.deepEqual(alice.warnings, ["sasl.jaas.config: the login ignores these options: role"]);
+  assert.deepEqual(alice.warnings, ["sasl.jaas.config: authentication ignores these options: role"]);
   await alice.admin.createUser({ user: "bob", password: "b" });
   using cluster = clientOf([broker.address], {
     login: scramLogin("SCRAM-SHA-256", ALICE, systemRandom.bytes),

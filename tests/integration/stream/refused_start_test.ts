@@ -47,7 +47,7 @@ Deno.test("new keys that would miss a table are refused before a topic is create
   await using refused = await startInstance([shared.address], "rekeyed", () => {
     stream("orders").selectKey(() => "k1").leftJoin(table("custom"), () => 1).to("missed");
   });
-  await assert.rejects(refused.ended, /the new keys of the program have java/);
+  await assert.rejects(refused.ended, /the new keys of the application have java/);
   assert.deepEqual(await topicsOf(cluster, "rekeyed"), []);
 });
 

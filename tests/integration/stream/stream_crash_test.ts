@@ -151,7 +151,7 @@ Deno.test({
     const changeKeys = change((bytes) =>
       bytes.map((byte, at) => byte === 0x77 && bytes[at + 1] === 0x6f ? 0x76 : byte)
     );
-    const noticed = /restoring the stores of task .* is damaged: checksum mismatch/;
+    const noticed = /restoring the stores of task .* is corrupt: checksum mismatch/;
     // An instance that stops in a rebalance saves no rows, and may get other tasks afterwards. So this is repeated.
     for (let attempt = 0; !noticed.test(first.said + second.said); attempt++) {
       assert.ok(attempt < 10, `no instance noticed a changed key:\n${first.said}${second.said}`);

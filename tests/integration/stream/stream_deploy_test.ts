@@ -96,7 +96,7 @@ Deno.test("a deployed program works until it is paused, goes on when it is resum
   await until(async () => (await groupState(broker)) === "Empty", "the program to leave its group");
   assert.equal((await listed(broker)).size, 0);
   const again = await sluice(broker, ["stream", "resume", "double"]);
-  assert.match(again.stderr, /program "double" is not deployed/);
+  assert.match(again.stderr, /application "double" is not deployed/);
   const { stderr } = await sluice(broker, ["stream", "logs", "duoble"]);
   assert.match(stderr, /no logs found for "duoble"; "sluice stream list"/);
 });

@@ -74,7 +74,7 @@ Deno.test("work goes on from copies when an instance with large stores is killed
     sessionTimeoutMs: 2_000,
     heartbeatIntervalMs: 100,
   });
-  await until(() => logger.tasksOf("a standby copy has caught up").size === 2, "copies of both stores");
+  await until(() => logger.tasksOf("a standby replica has caught up").size === 2, "copies of both stores");
   child.kill("SIGKILL");
   await ended;
   await until(() => survivor.tasks().length === 4, "the tasks of the other");
@@ -100,7 +100,7 @@ Deno.test("a table has copies, too, which are never ahead of its task", async ()
   await store(cluster, "orders", [["7", "1"]]);
   await totalsAre(["7"]);
   await using _ = await startInstance([shared.address], "totals", declare, { ...options, logger });
-  await until(() => logger.tasksOf("a standby copy has caught up").size === 1, "a copy");
+  await until(() => logger.tasksOf("a standby replica has caught up").size === 1, "a copy");
   await store(cluster, "prices", [["7", "100"]]);
   await store(cluster, "orders", [["8", "1"]]);
   await totalsAre(["7", "8"]);

@@ -294,7 +294,7 @@ Deno.test("recover: refuses a directory with data, and storage without a cluster
   await refused(recover(free, "--cluster", "three"), /cluster three is not in .* are one, two/);
   await refused(
     recover(free, "--cluster", "one"),
-    /2\.checkpoint is damaged: cannot read record batch at 0: truncated/,
+    /2\.checkpoint is corrupt: cannot read record batch at 0: truncated/,
   );
   await refused(runCommand(["cluster", "recover", free, "--node-id", "3"]), /require --from URL/);
   assert.deepEqual([...Deno.readDirSync(full)].map(({ name }) => name), ["meta.properties"]);

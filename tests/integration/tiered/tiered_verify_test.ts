@@ -27,7 +27,7 @@ Deno.test("verify: remote storage that is sound, and what is damaged, missing or
   assert.match(sound.stdout, /: sound \(1 partition, 4 segments, 4 batches, 40 records, /);
   assert.equal(sound.code, 0);
   const { stderr } = await runCommand(["log", "verify", folder]);
-  assert.match(stderr, /is not a data directory: .*; for remote storage, use file:\/\/\/FOLDER/);
+  assert.match(stderr, /is not a data directory: .*; for remote storage, use file:\/\/\/DIRECTORY/);
 
   const [first, second, third] = storedFiles(folder, ".log");
   const bytes = Deno.readFileSync(first!);
@@ -73,7 +73,10 @@ Deno.test("verify: a folder without segments, and other places, are refused", as
   assert.match(empty.stderr, /is not the remote storage of a cluster/);
   assert.equal(empty.code, 2);
   const other = await runCommand(["log", "verify", "ftp://archive"]);
-  assert.match(other.stderr, /remote\.storage\.url: .*expected s3:\/\/BUCKET\/PREFIX or file:\/\/\/FOLDER/);
+  assert.match(
+    other.stderr,
+    /remote\.storage\.url: .*expected s3:\/\/BUCKET\/PREFIX or file:\/\/\/DIRECTORY/,
+  );
   assert.equal(other.code, 2);
 });
 

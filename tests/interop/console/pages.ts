@@ -57,7 +57,7 @@ const visits = ({ isKafka }: Target): readonly Visit[] => [
   [hrefOf(["groups", BUSY_GROUP]), /Member id.*onerror/, /Member id.*onerror/],
   ["#/schemas", /onerror.*Avro.*pages-value/, /pages-value/],
   ["#/schemas/pages-value", /Version 1.*onerror/, /Version 1.*onerror/],
-  ["#/programs", /failing.*onerror/, /No programs/],
+  ["#/programs", /failing.*onerror/, /No applications/],
   ["#/programs/classified-job", /failing.*onerror.*Output.*onerror/, REFUSED],
   ["#/access", /bob.*onerror/, REFUSED],
   ["#/access/acls", /onerror.*topic:pages/, REFUSED],

@@ -109,7 +109,7 @@ Deno.test(
     for (
       const [hash, action, before, after] of [["#/brokers/2", "Drain", 2, 0], [
         "#/brokers",
-        "Balance",
+        "Rebalance",
         0,
         2,
       ]] as const
@@ -274,8 +274,8 @@ Deno.test(
     const { page, complaints } = await browser.show();
     await page.goto(`${broker.httpUrl}/#/groups/${queue.groupId}`);
     await page.getByRole("button", { name: "Redrive dead letters" }).click();
-    await page.getByText("offsets 0 to 2, 3 letters sent back").waitFor();
-    await page.getByRole("button", { name: "Send back" }).click();
+    await page.getByText("offsets 0 to 2, 3 dead-letter records sent back").waitFor();
+    await page.getByRole("button", { name: "Redrive" }).click();
     await page.locator(".figures dd").first().filter({ hasText: /^3/ }).waitFor();
     await page.reload();
     await page.getByRole("button", { name: /^Cancel job: .*@3$/ }).click();
@@ -349,7 +349,7 @@ Deno.test(
     await page.goto(`${broker.httpUrl}/#/topics`);
     await shows(page, "tr", /users.*no limit.*compact/);
     assert.equal(await page.getByRole("link", { name: "shop-counts-changelog" }).count(), 0);
-    await page.getByText("2 topics of the stream program").click();
+    await page.getByText("2 topics of the stream application").click();
     await shows(page, "tr", /shop-counts-changelog.*30d/);
     await page.getByRole("link", { name: "users" }).click();
     await shows(page, ".page-head", "Keys: librdkafka's hash");
@@ -362,7 +362,7 @@ Deno.test(
     await dialog.getByLabel("Value").press("ControlOrMeta+V");
     assert.match(await dialog.getByLabel("Value").inputValue(), /^{"key":"user-\d+","value":"old"}$/);
     await dialog.getByRole("button", { name: "Send", exact: true }).click();
-    await shows(page, "dialog .note", "placed by librdkafka's hash");
+    await shows(page, "dialog .note", "partitioned by librdkafka's hash");
     assert.deepEqual(complaints, []);
   },
 );

@@ -140,7 +140,7 @@ async function programs(page: Page): Promise<void> {
   await page.getByRole("button", { name: "Pause classified-job" }).waitFor();
   await press(page, "Remove");
   await submit(page, "Delete permanently", { "Type classified-job to confirm": "classified-job" });
-  await shows(page, "main", "No programs");
+  await shows(page, "main", "No applications");
 }
 
 async function manual(page: Page): Promise<void> {

@@ -119,7 +119,7 @@ Deno.test("an unclean election is named even if the new leader's log is empty", 
   await staged.stop(1);
   await staged.start(2);
   await staged.leaderOf("t");
-  assert.match(staged.transcript.lines().join("\n"), /log=t-0 .*given up any records from offset 0 on/);
+  assert.match(staged.transcript.lines().join("\n"), /log=t-0 .*discarded any records from offset 0 on/);
 });
 
 for (const [isUnclean, laterEpochs] of [[false, 0], [true, 0], [true, 2]] as const) {

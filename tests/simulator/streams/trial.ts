@@ -159,7 +159,7 @@ function misorderedKey(written: readonly Written[], right: readonly Written[]): 
 export function differenceOf({ tree, input }: Trial, { results, warnings }: Outcome): string | null {
   const unordered = warnings.filter(isOfResults).map(unorderedSinkOf);
   if (unordered.includes(undefined)) {
-    const isOfTwins = hasTwins(input) && warnings.some((one) => one.includes("times that do not increase"));
+    const isOfTwins = hasTwins(input) && warnings.some((one) => one.includes("non-increasing timestamps"));
     return hasOneAnswer(tree) && !isOfTwins
       ? `a program with one right answer is warned: ${warnings.filter(isOfResults)}`
       : null;

@@ -14,9 +14,9 @@ const wide = () => stream<{ n: number }>("b");
 const inherited: Record<string, [() => unknown, RegExp]> = {
   "a merge into a store": [
     () => narrowed().merge(wide()).toTable(),
-    /^merge goes on with the value serde .*more: 2/,
+    /^merge continues with the value serde .*more: 2/,
   ],
-  "a merge into a sink": [() => narrowed().merge(wide()).to("out"), /^merge goes on with the value serde/],
+  "a merge into a sink": [() => narrowed().merge(wide()).to("out"), /^merge continues with the value serde/],
   "a merge that keeps JSON": [() => wide().merge(narrowed()).toTable(), /^$/],
   "a merge before another serde": [() => narrowed().merge(wide()).toTable({ value: "json" }), /^$/],
   "a reduce that adds a field": [

@@ -99,7 +99,7 @@ Deno.test("a store names itself when its changelog has rows of another type", as
   assert.throws(() => task.state.restore("counts", record("a", "1")), {
     name: "UsageError",
     message:
-      /^cannot restore store "counts", because another program wrote its rows: cannot deserialize 1 bytes as long; expected exactly 8 bytes; rename the store to start/,
+      /^cannot restore store "counts", because another application wrote its rows: cannot deserialize 1 bytes as long; expected exactly 8 bytes; rename the store to start/,
   });
 });
 
@@ -119,7 +119,7 @@ Deno.test("a store names itself when its changelog has windows and the program n
       const viewed = { ...row, key: fetched.subarray(100, 100 + row.key!.length) };
       assert.throws(
         () => next.task.state.restore("counts", viewed),
-        /^UsageError: cannot restore store "counts", because another program/,
+        /^UsageError: cannot restore store "counts", because another application/,
       );
     }
   }

@@ -65,7 +65,7 @@ Deno.test("sluice stream test prints what a program writes, and names the lines 
   assert.match(result.stderr, /line 2: .*JSON/);
   assert.match(
     result.stderr,
-    /line 3: the program does not read "others"; the input topics of the program are orders/,
+    /line 3: the application does not read "others"; the input topics of the application are orders/,
   );
   assert.match(result.stderr, /line 5: expected an object such as/);
 });

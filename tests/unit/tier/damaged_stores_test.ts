@@ -202,7 +202,7 @@ Deno.test("tier: the batches of another segment are refused, and a sound second 
   setBaseOffset(objects.get(segment + LOG)!, 0, 10);
   const tier = leader();
   await assert.rejects(readStored(tier, 10, 20), /a batch of another segment/);
-  assert.match(tier.sample.failure!, /^offsets 10 to 19 of orders-0: read .* is damaged/);
+  assert.match(tier.sample.failure!, /^offsets 10 to 19 of orders-0: read .* is corrupt/);
   const twin = segment.slice(0, -3) + "zzQ";
   for (const suffix of [INDEXES, MANIFEST]) objects.set(twin + suffix, objects.get(segment + suffix)!);
   objects.set(twin + LOG, sound);

@@ -105,7 +105,7 @@ Deno.test("writer: a claim that is missing or damaged is stored again", async ()
   store.objects.delete(claimKey("one"));
   assert.deepEqual(await run(1, node), ["removes"]);
   store.objects.set(claimKey("one"), new Uint8Array(3));
-  for (let count = 0; count < 4; count++) await assert.rejects(run(1, node), /one\.writer is damaged/);
+  for (let count = 0; count < 4; count++) await assert.rejects(run(1, node), /one\.writer is corrupt/);
   assert.deepEqual(await run(1, node), ["writes"]);
 });
 

@@ -15,7 +15,7 @@ export const handoverCommand = defineCommand({
     ),
     from: option("--from", string({ metavar: "URL" }), {
       description:
-        message`The remote storage of the node: s3://BUCKET/PREFIX or file:///FOLDER, as in remote.storage.url.`,
+        message`The remote storage of the node: s3://BUCKET/PREFIX or file:///DIRECTORY, as in remote.storage.url.`,
     }),
   },
   section: { title: "Remote storage", options: storeFlags },

@@ -38,7 +38,7 @@ const flags = {
   })),
   from: optional(option("--from", string({ metavar: "URL" }), {
     description:
-      message`Rebuild the cluster from its remote storage alone: s3://BUCKET/PREFIX or file:///FOLDER, as in remote.storage.url.`,
+      message`Rebuild the cluster from its remote storage alone: s3://BUCKET/PREFIX or file:///DIRECTORY, as in remote.storage.url.`,
   })),
   cluster: optional(option("--cluster", string({ metavar: "ID" }), {
     description: message`With --from: the cluster id, if several clusters use the same storage.`,

@@ -35,7 +35,7 @@ async function verifyOne(options: VerifyCommandOptions, context: CliContext): Pr
   const { directory, deep } = options;
   const plan = planVerification(disk, directory);
   if (plan === null) {
-    const hint = disk.exists(`${directory}/clusters`) ? "; for remote storage, use file:///FOLDER" : "";
+    const hint = disk.exists(`${directory}/clusters`) ? "; for remote storage, use file:///DIRECTORY" : "";
     throw new UsageError(
       `"${directory}" is not a data directory: it has neither partitions nor meta.properties${hint}`,
     );

@@ -46,7 +46,7 @@ export async function accessOf(
   const jaas = login === null || config.isMskIam ? null : jaasOf(config);
   const unused = jaas === null ? [] : unusedOptions(jaas, login!.mechanism);
   if (unused.length > 0) {
-    await warn(`sasl.jaas.config: the login ignores these options: ${unused.join(", ")}`);
+    await warn(`sasl.jaas.config: authentication ignores these options: ${unused.join(", ")}`);
   }
   return { ...await clientNetwork(config, platform), login, bootstrap };
 }

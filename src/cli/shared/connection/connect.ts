@@ -241,7 +241,7 @@ function nobodyThere(
 ): string[] {
   const places = bootstrap.map(formatAddress).join(", ");
   const hint = /\bwaiting for its quorum\b/.test(message)
-    ? 'Start the other controllers. If they are gone for good, see "sluice help troubleshooting".'
+    ? 'Start the other controllers. If they are permanently lost, see "sluice help troubleshooting".'
     : /\bTLS\b/.test(message)
     ? `Use "--ca FILE" for the CA of the brokers' certificates, and "--cert FILE" for your own ` +
       "certificate and key."

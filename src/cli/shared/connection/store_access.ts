@@ -18,7 +18,7 @@ export const storeFlags = {
   })),
 };
 
-/** Opens the store at `s3://BUCKET/PREFIX` or `file:///FOLDER`. Throws `UsageError` for other URLs. */
+/** Opens the store at `s3://BUCKET/PREFIX` or `file:///DIRECTORY`. Throws `UsageError` for other URLs. */
 export async function openStoreAt(
   url: string,
   { config: file, set }: ValuesOf<typeof storeFlags>,

@@ -22,7 +22,9 @@ export async function endThrottle({ input }: ThrottleEnding, where: Running): Pr
   if (stays !== null) {
     await sayLine(
       where.context,
-      `warning: the throttle stays, because other moves still use it. ${laterAdvice({ input: stays })}`,
+      `warning: the throttle stays, because other reassignments still use it. ${
+        laterAdvice({ input: stays })
+      }`,
     );
   }
   return await runPlan(await removeThrottles.plan(where.cluster, now), {

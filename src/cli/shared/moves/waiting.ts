@@ -36,7 +36,10 @@ export async function waitForEnd(
       await interrupts.orAsked(context.platform.timers.sleep(POLL_INTERVAL_MS));
       if (!interrupts.asked) continue;
       await progress.stop();
-      await say(context, `${counted(open.count, what)} still in progress; the moves continue.\n${hint}`);
+      await say(
+        context,
+        `${counted(open.count, what)} still in progress; the reassignments continue.\n${hint}`,
+      );
       return ExitCode.INTERRUPTED;
     }
     await progress.stop();

@@ -90,7 +90,7 @@ export function withImageDefaults(
   }
   if (zooKeeper !== undefined && config.isSingleNode && config.get("node.id") > 1) {
     said.warnings.push(
-      `${zooKeeper} is not used, so this broker is a cluster of its own; to form one with others, set ` +
+      `${zooKeeper} is not used, so this broker forms a single-node cluster; to form a larger cluster, set ` +
         "KAFKA_CONTROLLER_QUORUM_VOTERS on each, and otherwise remove that variable",
     );
   }
@@ -120,9 +120,11 @@ function reasonToHideHttp(config: BrokerConfig, disk: Disk): string | null {
   const listeners = configuredListeners(config, "broker");
   if (config.statics.get("http.allow.remote")?.text === "false") return "http.allow.remote is false";
   if (config.get("http.login")) return "passwords must not cross a network without TLS";
-  if (listeners.some(({ protocol }) => protocol !== "PLAINTEXT")) return "a listener has TLS or logins";
+  if (listeners.some(({ protocol }) => protocol !== "PLAINTEXT")) {
+    return "a listener has TLS or authentication";
+  }
   if (!listeners.some(({ address }) => isWildcard(address.host))) return "no listener is on all addresses";
-  return hasOwnNetwork(disk) ? null : "the container is in the network of its host";
+  return hasOwnNetwork(disk) ? null : "the container uses the host network";
 }
 
 function textOf(disk: Disk, path: string): string {

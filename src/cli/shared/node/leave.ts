@@ -107,7 +107,7 @@ function mustKeepRecords(plan: Plan<unknown>, id: number): void {
   const loss = changesIn(plan).find(({ risk, warning }) => risk === "data" && warning !== undefined);
   if (loss === undefined) return;
   throw new Error(
-    `the move of ${loss.name} would delete records: ${loss.warning}. Change that config, or raise --cores ` +
+    `the reassignment of ${loss.name} would delete records: ${loss.warning}. Change that config, or raise --cores ` +
       `again; to accept the loss, run "sluice cluster drain ${id} --fewer-replicas"`,
   );
 }

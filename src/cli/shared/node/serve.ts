@@ -32,9 +32,9 @@ function withAdvice(error: unknown, { directories }: Run, { process }: CliContex
   const directory = directories.find((path) => error.path.startsWith(path));
   if (error.code === "denied" && user !== undefined && directory !== undefined) {
     const remedy = process.env("SLUICE_IMAGE")
-      ? `Mount the volume writable, and give its folder to that user (chown -R ${user} FOLDER; fsGroup in ` +
-        "Kubernetes), or run the container as the folder's owner (--user)."
-      : `Give it to that user (chown -R ${user} ${directory}), or choose another directory with --data-dir.`;
+      ? `Mount the volume writable, and make that user the owner of its directory (chown -R ${user} DIRECTORY; fsGroup in ` +
+        "Kubernetes), or run the container as the directory's owner (--user)."
+      : `Make that user its owner (chown -R ${user} ${directory}), or choose another directory with --data-dir.`;
     return new CommandError([error.message, `User ${user} cannot write to ${directory}. ${remedy}`]);
   }
   if (error.code !== "no-space") return error;

@@ -75,7 +75,7 @@ export class ProgramAccess {
     let renewMs: number | null = null;
     if (protocol.startsWith("SASL_")) {
       if (deployedBy === null) {
-        throw new UsageError("the user who deployed the program is unknown; deploy it again");
+        throw new UsageError("the user who deployed the application is unknown; deploy it again");
       }
       const token = await this.#tokenOf(deployedBy);
       settings.set("sasl.mechanism", "SCRAM-SHA-256").set("sasl.jaas.config", token.jaas);
@@ -96,8 +96,8 @@ export class ProgramAccess {
     const found = [usual, ...listeners].find(({ protocol }) => protocol.startsWith("SASL_"));
     if (found !== undefined) return found;
     throw new UsageError(
-      "cannot run the stream program: this node has no SASL listener. When authorizer.class.name is " +
-        "set, each program must log in as the user who deployed it. Add a SASL listener",
+      "cannot run the stream application: this node has no SASL listener. When authorizer.class.name is " +
+        "set, each application must authenticate as the user who deployed it. Add a SASL listener",
     );
   }
 
@@ -125,7 +125,7 @@ export class ProgramAccess {
         throw error;
       }
       throw new UsageError(
-        "cannot get a delegation token for the stream program, because delegation tokens are " +
+        "cannot get a delegation token for the stream application, because delegation tokens are " +
           "disabled; set the same delegation.token.secret.key on all nodes",
       );
     } finally {

@@ -41,7 +41,7 @@ export async function openRegistry(given: RegistryOptions, context: CliContext):
   // The connection to the brokers reports the other unused configs, but many schema commands open none.
   const ignored = config.unused.filter((name) => /^(schema\.registry|bearer\.auth)\./.test(name));
   if (ignored.length > 0 && !given.isVisitor) {
-    await sayLine(context, `the schema registry is asked without these configs: ${ignored.join(", ")}`);
+    await sayLine(context, `the schema registry is queried without these configs: ${ignored.join(", ")}`);
   }
   const credentials = await tlsStores(sslConfigsOf(config, context.platform));
   const access = {
@@ -106,11 +106,11 @@ async function loginOf(
     async loginOnRequest(challenge) {
       if (challenge.includes('realm="sluice"')) return login;
       if (isVisitor) {
-        throw new RegistryRefusal(`the schema registry needs a login of its own; ${advice}`, 40301);
+        throw new RegistryRefusal(`the schema registry needs its own credentials; ${advice}`, 40301);
       }
       await sayLine(
         context,
-        `warning: ${named} asks for a login, and gets the password for the brokers; ${advice}`,
+        `warning: ${named} requires authentication, and receives the password for the brokers; ${advice}`,
       );
       return login;
     },

@@ -86,7 +86,7 @@ export async function withDeployments<T>(
       await timers.sleep(TOPIC_INTERVAL_MS);
     }
     throw new CommandError([
-      `this cluster does not run deployed programs: topic ${PROGRAMS_TOPIC} is missing, or you are not ` +
+      `this cluster does not run deployed applications: topic ${PROGRAMS_TOPIC} is missing, or you are not ` +
       "authorized to see it",
       "Brokers with stream.deploy.enable=true in their configs create it.",
     ]);

@@ -53,7 +53,7 @@ export const logsCommand = defineCommand({
       if (await printLines(last) === 0 && last > 0) {
         await complain(
           context,
-          `no logs found for "${name}"; "sluice stream list" shows the deployed programs`,
+          `no logs found for "${name}"; "sluice stream list" shows the deployed applications`,
         );
       }
       if (!follow) return;

@@ -80,10 +80,14 @@ export const networkConfigs = {
     { min: 0, rule: atLeastOne, update: "cluster-wide", acts: true },
   ),
   "connections.max.idle.ms": long("The idle timeout of connections.", 600_000, { acts: true }),
-  "connection.failed.authentication.delay.ms": int("The delay of the response to a failed login.", 100, {
-    min: 0,
-    acts: true,
-  }),
+  "connection.failed.authentication.delay.ms": int(
+    "The delay of the response to a failed authentication.",
+    100,
+    {
+      min: 0,
+      acts: true,
+    },
+  ),
   "queued.max.requests": int(
     "How many requests may wait before the broker stops reading from connections.",
     500,

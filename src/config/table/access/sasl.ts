@@ -89,11 +89,11 @@ export const saslConfigs = {
     { update: "per-broker" },
   ),
   "sasl.login.retry.backoff.max.ms": long(
-    "The maximum back-off between failed logins at the identity provider.",
+    "The maximum backoff between failed logins at the identity provider.",
     10_000,
   ),
   "sasl.login.retry.backoff.ms": long(
-    "The initial back-off after a failed login at the identity provider.",
+    "The initial backoff after a failed login at the identity provider.",
     100,
   ),
   "sasl.mechanism.controller.protocol": text("The SASL mechanism for connections to controllers.", "GSSAPI", {
@@ -165,12 +165,12 @@ export const saslConfigs = {
     { acts: true },
   ),
   "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms": long(
-    "The maximum back-off between failed fetches of keys.",
+    "The maximum backoff between failed fetches of keys.",
     10_000,
     { acts: true },
   ),
   "sasl.oauthbearer.jwks.endpoint.retry.backoff.ms": long(
-    "The initial back-off after a failed fetch of keys.",
+    "The initial backoff after a failed fetch of keys.",
     100,
     { acts: true },
   ),
@@ -196,7 +196,7 @@ export const saslConfigs = {
     null,
   ),
   "sasl.server.max.receive.size": int(
-    "The longest SASL message that is accepted before the login.",
+    "The longest SASL message that is accepted before authentication.",
     524_288,
     { unit: "bytes", acts: true },
   ),

@@ -91,7 +91,7 @@ export const shareGroupConfigs = {
     acts: true,
   }),
   "group.share.initialize.retry.interval.ms": int(
-    "The back-off before a failed initialization of a partition's share state is retried.",
+    "The backoff before a failed initialization of a partition's share state is retried.",
     30_000,
     { min: 1, internal: true, acts: true },
   ),

@@ -57,7 +57,7 @@ export const transactionConfigs = {
     min: 1,
   }),
   "add.partitions.to.txn.retry.backoff.ms": int(
-    "The back-off before the broker retries to verify that a partition is in a transaction.",
+    "The backoff before the broker retries to verify that a partition is in a transaction.",
     20,
     { acts: true, min: 1 },
   ),

@@ -6,7 +6,7 @@ import { containerUrl, endpointUrl, storageUrl } from "../../changes/rules.ts";
 export const remoteStorageConfigs = {
   "remote.storage.url": text(
     "The location to which closed segments of topics with remote.storage.enable are copied: " +
-      "s3://BUCKET/PREFIX, or a file:///FOLDER that all brokers share. Set it on every node.",
+      "s3://BUCKET/PREFIX, or a file:///DIRECTORY that all brokers share. Set it on every node.",
     null,
     { rule: storageUrl, acts: true, own: true },
   ),
@@ -269,18 +269,18 @@ export const remoteStorageConfigs = {
       acts: true,
     },
   ),
-  "remote.log.manager.task.retry.backoff.ms": long("The initial back-off after a failed remote task.", 500, {
+  "remote.log.manager.task.retry.backoff.ms": long("The initial backoff after a failed remote task.", 500, {
     min: 1,
     internal: true,
     acts: true,
   }),
   "remote.log.manager.task.retry.backoff.max.ms": long(
-    "The maximum back-off after a failed remote task.",
+    "The maximum backoff after a failed remote task.",
     30_000,
     { min: 1, internal: true, acts: true },
   ),
   "remote.log.manager.task.retry.jitter": double(
-    "The random jitter of the back-off of remote tasks, as a fraction.",
+    "The random jitter of the backoff of remote tasks, as a fraction.",
     0.2,
     { min: 0, max: 0.5, internal: true },
   ),

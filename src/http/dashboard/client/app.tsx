@@ -28,7 +28,7 @@ import { startTheme } from "./state/theme.ts";
 function Nowhere() {
   return (
     <>
-      <PageHead title="Nothing here" />
+      <PageHead title="Not found" />
       <Panel>
         <Empty title="This page does not exist">
           <p>

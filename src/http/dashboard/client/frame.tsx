@@ -49,8 +49,8 @@ function ThemeButton() {
     <button
       type="button"
       class="button compact"
-      aria-label={`Colours: ${now}. Change to ${nextTheme[now]}`}
-      title={`Colours: ${now}`}
+      aria-label={`Theme: ${now}. Change to ${nextTheme[now]}`}
+      title={`Theme: ${now}`}
       onClick={() => chooseTheme(nextTheme[now])}
     >
       <Icon name={themeIcons[now]} />

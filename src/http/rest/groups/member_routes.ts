@@ -67,7 +67,7 @@ export const registerMemberRoute = route({
   tag: "Consumer groups",
   summary: "Joins a group, or joins it again",
   description:
-    "Waits until all members have joined and answers with the partitions that this one is to read. " +
+    "Waits until all members have joined and responds with the partitions assigned to this member. " +
     "A member whose heartbeat says `rejoin` registers again with its `memberId`. " +
     "The sender must be allowed to describe each topic.",
   params: { group: groupId },
@@ -251,11 +251,11 @@ export const commitRoute = route({
   needs: [GroupRight.READ, TopicRight.READ],
   operationId: "commitOffset",
   tag: "Consumer groups",
-  summary: "Commits the position of a group in a partition",
+  summary: "Commits the offset of a group in a partition",
   description: "A member sends its ids. Without them, a commit only works while the group has no members.",
   params: { group: groupId, topic: topicName, partition: partitionIndex },
   body: struct({
-    offset: long({ description: "Of the next record to read.", minimum: 0 }),
+    offset: long({ description: "The offset of the next record to read.", minimum: 0 }),
     metadata: optional(
       nullable(string({ description: "Any text to store with the offset.", maxLength: 32_767 })),
     ),
@@ -264,7 +264,7 @@ export const commitRoute = route({
     generationId: optional(nullable(integer({ minimum: 0, maximum: 2_147_483_647 }))),
     groupInstanceId: instanceId,
   }),
-  success: { status: 204, description: "The position is committed." },
+  success: { status: 204, description: "The offset is committed." },
   problems: [404, 409, 413, 422],
   async handle({ params: { group, topic, partition }, body, sender }, { grouping, memberships }) {
     const coordinator = new CoordinatorClient(grouping, group, { shared: true });

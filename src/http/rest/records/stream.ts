@@ -47,7 +47,7 @@ export const streamRoute = route({
   tag: "Records",
   summary: "Follows a topic: records as server-sent events",
   description:
-    "Each record is an event `record` with the same JSON as in other answers. An event `problem` tells " +
+    "Each record is an event `record` with the same JSON as in other responses. An event `problem` tells " +
     "why a stream ends early, an event `end` that `limit` is reached, and an event `reset` that a " +
     "partition no longer has the next offset or belongs to a new topic. `Last-Event-ID` resumes after an event.",
   params: { topic: topicName },

@@ -17,7 +17,7 @@ export function whyNotRunnable(program: string): string | null {
   if (path === undefined) return "no such executable file";
   const missing = interpretersOf(path).find((one) => findExecutable(one) === undefined);
   if (missing === undefined) return null;
-  const hint = missing.endsWith("\r") ? "; the script has Windows line ends" : "";
+  const hint = missing.endsWith("\r") ? "; the script has Windows line endings" : "";
   return `its interpreter ${JSON.stringify(missing)} is not an executable file${hint}`;
 }
 

@@ -85,7 +85,9 @@ export function scramExchange(
     if (final === null) return invalid("its last SCRAM message is malformed");
     // Compares only the end of the nonce, because librdkafka up to 2.1 sends its client nonce twice at the start. This
     // is safe, because the client's proof also covers the server's first message, which contains the correct nonce.
-    if (!final.nonce.endsWith(nonce)) return invalid("its last SCRAM message belongs to another login");
+    if (!final.nonce.endsWith(nonce)) {
+      return invalid("its last SCRAM message belongs to another authentication exchange");
+    }
     const covered = `${said},${final.withoutProof}`;
     const isProven = ({ storedKey }: ScramCredential) => {
       const clientKey = xor(final.proof, hmac(mechanism, storedKey, covered));

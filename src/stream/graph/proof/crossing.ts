@@ -12,16 +12,16 @@ export interface Layout {
   readonly partitionsOf: (topic: string) => number;
 }
 
-const LOOP: Doubt = "records return to tasks that they have left, and cannot wait for each other there; " +
-  "give the first part a program of its own";
+const LOOP: Doubt = "the topology has a cycle between tasks, so their records cannot be ordered; " +
+  "move the first part into a separate application";
 const AHEAD: Doubt =
-  "a topic that also leads into a foreign-key join or a regrouping goes ahead while a stream waits for that step; " +
-  "give that step a program of its own";
+  "a topic that also feeds a foreign-key join or a regrouping is read ahead while a stream waits for that step; " +
+  "move that step into a separate application";
 const TIED: Doubt =
   "the results of one record pass two repartition topics, and reach the second from different tasks; " +
   "set the last key before the first one";
 const TWINS: Doubt =
-  "records of one partition with times that do not increase pass two repartition topics, and reach the second " +
+  "records of one partition with non-increasing timestamps pass two repartition topics, and reach the second " +
   "from different tasks; set the last key before the first one";
 const HELD_TIME: Doubt =
   "stream time behind a repartition topic follows the commits of the tasks before it; use windows";
@@ -64,8 +64,8 @@ function inTopic(topic: string, written: Proof, { flow, plan, internal, partitio
   const isSpread = writers.length > 1 || inputs.some((one) => partitionsOf(one) > 1);
   const unsorted = `several tasks write topic "${topic}", and its reader cannot sort their records; ` +
     (internal.has(topic)
-      ? "go on with operators of tables"
-      : "go on from the stream that you write to it, with toTable() for a table");
+      ? "continue with table operators"
+      : "continue from the stream that you write to it, with toTable() for a table");
   const isAwaited = upstream.length > 0 || flow.readerOf(topic).sources.length === 1;
   let proof = written;
   if (!isAwaited || (isSpread && !isOrdered)) {

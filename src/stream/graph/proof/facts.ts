@@ -59,10 +59,11 @@ export function common(proofs: readonly Proof[]): Proof {
   };
 }
 
-const OVERTAKEN = "records that wait in an asynchronous step meet others of the same topic that do not; " +
-  "put that step before the ways part or after they meet";
-const FORKED = "records of one partition with times that do not increase come by two ways through topics; " +
-  "set their key and call repartition() before the ways part";
+const OVERTAKEN =
+  "records that wait in an asynchronous step are merged with records of the same topic that bypass it; " +
+  "put that step before the stream branches or after the branches merge";
+const FORKED = "records of one partition with non-increasing timestamps take two paths through topics; " +
+  "set their key and call repartition() before the stream branches";
 const UNEVEN = "it gets topics with different numbers of partitions; call repartition() after they meet";
 
 const differ = <T>(one: ReadonlySet<T>, other: ReadonlySet<T>): boolean =>

@@ -25,12 +25,13 @@ const HELD: Doubt =
   "records or rows are held back by suppress, onClose or an outer join until a later record reaches their " +
   "task; put it before that operator, keep the keys, or let a join look up a table with a history";
 const FOREIGN: Doubt =
-  "a foreign-key join comes at its own pace and skips outdated results, so only its last rows are certain; " +
-  "go on with operators of tables, or give the first part a program of its own";
-const WAITED: Doubt = "the task reads on while records wait in an asynchronous step; put it before that step";
+  "a foreign-key join runs asynchronously and skips outdated results, so only its last rows are deterministic; " +
+  "continue with table operators, or move the first part into a separate application";
+const WAITED: Doubt =
+  "the task keeps reading while records wait in an asynchronous step; put it before that step";
 const BEHIND: Doubt =
   "a record may arrive after newer ones, and is then processed after them; write the input in the " +
-  "order of its times, and start the program after an import has ended";
+  "order of its times, and start the application after an import has ended";
 const UNTIMED: Doubt =
   'a tombstone has no value for the "timestamp" function, so its time depends on the records around it; ' +
   "use the timestamps of the records, or send deletions as values with a time and map them to null";
@@ -90,7 +91,7 @@ export const RULES = {
   fold: {
     needs: ["records", "order", "together"],
     gives: same,
-    unless: "any order gives the same, as for a sum",
+    unless: "any order gives the same result, as for a sum",
   },
   /** The same with a store that drops old rows. */
   foldInTime: { needs: ["records", "order", "together", "timely"], gives: same },
@@ -146,7 +147,11 @@ export const RULES = {
   untimed: { needs: [], gives: (input) => without(input, ["place", "timely"], UNTIMED) },
   tied: { needs: [], gives: (input) => without(input, ["turn", "sequence"], TIED) },
   tiedKey: { needs: [], gives: (input) => without(input, ["order", "last"], TIED) },
-  lists: { needs: ["order", "records"], gives: same, unless: "any order gives the same, as for a sum" },
+  lists: {
+    needs: ["order", "records"],
+    gives: same,
+    unless: "any order gives the same result, as for a sum",
+  },
   otherRows: {
     needs: ["records", "place", "turn", "alone"],
     gives: same,

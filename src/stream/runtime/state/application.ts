@@ -164,7 +164,7 @@ export class Application {
       keyForm.isSorted = false;
       logger.warn(
         "the application is not authorized to save its list of stores, so Sluice cannot detect " +
-          "incompatible changes to the program",
+          "incompatible changes to the application",
         {
           reason: (error as Error).message,
         },
@@ -246,7 +246,7 @@ export class Application {
       if (!remembered?.topics.includes(topic)) continue;
       throw new UsageError(
         `topic "${topic}" belongs to application "${other}"; rename the store or the repartition step, ` +
-          "or give this program another application id",
+          "or give this application another application id",
       );
     }
   }
@@ -291,7 +291,7 @@ export class Application {
   }
 
   get #waysOut(): string {
-    const how = this.#deployment === null ? "pass" : "deploy the program again with";
+    const how = this.#deployment === null ? "pass" : "deploy the application again with";
     return `To continue anyway, ${how} --accept-state-changes; results may then be wrong. To start again, run ` +
       `"sluice stream reset ${this.#topology.applicationId}", which deletes all state, so all results ` +
       "are written again.";

@@ -49,7 +49,7 @@ export class GlobalReader {
         throw new BrokerError(
           `cannot read ${keyOf(place)}`,
           ErrorCode.OFFSET_OUT_OF_RANGE,
-          `offset ${from} no longer exists, because the topic was trimmed or created again; the global table is read anew`,
+          `offset ${from} no longer exists, because the topic was trimmed or created again; the global table is reloaded`,
         );
       },
     });

@@ -60,7 +60,7 @@ async function restoreStore(
     throw new BrokerError(
       `cannot restore ${topic}-${partition} from offset ${start}`,
       ErrorCode.OFFSET_OUT_OF_RANGE,
-      `the changelog ends at offset ${end}, so it has lost records that the standby copy has`,
+      `the changelog ends at offset ${end}, so it has lost records that the standby replica has`,
     );
   }
   // Warns if the changelog has lost its first records. The same check runs at startup, but the records may have been

@@ -47,7 +47,9 @@ export async function strandedRecords(
     const name = topic.slice(applicationId.length + 1, -SUFFIX.length);
     problems.push(
       `repartition topic "${topic}" has ${amount}, which ` +
-        (internal.has(topic) ? `would not reach store "${missed!.name}"` : "this program would never read") +
+        (internal.has(topic)
+          ? `would not reach store "${missed!.name}"`
+          : "this application would never read") +
         `; to keep them, give the step that wrote them the option { name: "${name}" }, or stop the producers ` +
         `and run the previous version until group "${applicationId}" has no lag`,
     );

@@ -277,7 +277,7 @@ export class Standbys {
     for (const copy of this.#copies.values()) {
       if (copy.hasCaughtUp || lagOf(copy) !== 0) continue;
       copy.hasCaughtUp = true;
-      this.#cluster.options.logger.info("a standby copy has caught up", { task: copy.name });
+      this.#cluster.options.logger.info("a standby replica has caught up", { task: copy.name });
     }
   }
 
@@ -308,7 +308,7 @@ export class Standbys {
   }
 
   #refuse(copy: Following, reason: string): void {
-    this.#cluster.options.logger.warn("dropped the standby copy of a task's state", {
+    this.#cluster.options.logger.warn("dropped the standby replica of a task's state", {
       task: copy.name,
       reason,
     });

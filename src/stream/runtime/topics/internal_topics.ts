@@ -88,11 +88,11 @@ export async function prepareTopics(
       const cause = grown === undefined ? "" : `, because source topic "${grown}" has grown or is new to it`;
       const moved = grown === undefined
         ? ""
-        : ". The keys of a grown topic move, so read it with repartition()";
+        : ". Adding partitions moves keys, so read the topic with repartition()";
       throw new UsageError(
-        `internal topic "${name}" has ${found} partitions, but the program needs ${partitions}${cause}. To ` +
+        `internal topic "${name}" has ${found} partitions, but the application needs ${partitions}${cause}. To ` +
           `recreate the topic, run "sluice stream reset ${topology.applicationId}". The reset deletes all ` +
-          `state, and the program then writes all results again${moved}`,
+          `state, and the application then writes all results again${moved}`,
       );
     }
   };
@@ -121,7 +121,7 @@ export function fewerReplicasIn(cluster: Pick<Cluster, "known">, topology: Topol
   return `internal topic "${weak}" has a replication factor of ${
     replicasOf(weak)
   }, but the sources have ${wanted}, so ` +
-    "the program may stop or lose its state with a node that they survive. New internal topics get the brokers' " +
+    "the application may stop or lose its state after a node failure that the sources survive. New internal topics get the brokers' " +
     'default.replication.factor; add replicas to the others with "sluice cluster reassign"';
 }
 

@@ -173,7 +173,9 @@ export class KeyRouting {
     const needsReset = losesRows || !isRefused || waiting.some(Boolean);
     const reset = `run "sluice stream reset ${topology.applicationId}"`;
     const end = isHeld ? `, or only ${reset}` : needsReset ? `; then ${reset}` : "";
-    const text = `equal keys of "${topics.join('" and "')}" do not meet: ${split.reason}; ${advice}${end}`;
+    const text = `equal keys of "${
+      topics.join('" and "')
+    }" are not co-partitioned: ${split.reason}; ${advice}${end}`;
     return { text, isRefused };
   }
 

@@ -75,7 +75,7 @@ function differingHashes({ sources, own, hash }: Placed): Split | null {
     : hash === null && known.some(({ hashes, isConclusive }) => isConclusive && hashes.length > 0);
   if (!differ) return null;
   const each = known.map(({ topic, hashes }) => `"${topic}" has ${hashes[0] ?? "an unknown one"}`);
-  if (own.length > 0) each.push(`the new keys of the program have ${hash}`);
+  if (own.length > 0) each.push(`the new keys of the application have ${hash}`);
   return { reason: `their partitioners differ (${each.join(", ")})`, cause: "hashes" };
 }
 

@@ -122,7 +122,7 @@ async function transactionsAtEnd(
   const aborted = index && TxnIndex.decode(index);
   try {
     if (snapshot === null || aborted === null) {
-      throw new DecodeError(`the index object ${key}${INDEXES} is missing or damaged`);
+      throw new DecodeError(`the index object ${key}${INDEXES} is missing or corrupt`);
     }
     const producers = snapshot.length === 0 ? [] : decodeProducerSnapshot(snapshot);
     const abortedLater = Array.from({ length: aborted.count }, (_, at) => aborted.at(at))

@@ -126,7 +126,7 @@ async function readSnapshot(store: ObjectStore, key: string) {
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     throw new DecodeError(
-      `${key} is damaged: ${error.message}; restore this object from a backup or from an earlier version`,
+      `${key} is corrupt: ${error.message}; restore this object from a backup or from an earlier version`,
     );
   }
 }

@@ -79,5 +79,5 @@ Deno.test("doctor: a leader that came back from an older copy is named with its 
   }));
   const said = await disksWith([{ topics: [{ name: "t", partitions }] }], "records of t-");
   assert.equal(said.length, 1);
-  assert.match(said[0]!, /^note: broker 1 came back from an older copy and went on at offset 10;/);
+  assert.match(said[0]!, /^note: broker 1 was restored from an older copy and continued at offset 10;/);
 });

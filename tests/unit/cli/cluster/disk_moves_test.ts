@@ -59,6 +59,6 @@ Deno.test("a move that does not fit is refused, also in a dry run", async () => 
   for (const flag of ["--wait", "--dry-run"]) {
     const { code, stderr, moves } = await move(999, flag);
     assert.deepEqual([code, moves], [1, 0]);
-    assert.match(stderr, /cannot move t-0: it needs .* has room for 999/);
+    assert.match(stderr, /cannot move t-0: it needs .* has free space for 999/);
   }
 });

@@ -403,7 +403,7 @@ Deno.test("a move is given up as soon as the rest of the log does not fit", asyn
   roomBytes = log().sizeBytes - 1;
   await mover.move(log(), logs.directories[1]!);
   await until(() => logs.futures.all().length === 0);
-  assert.match(gone.join(), /^it needs .* and \/b has room for/);
+  assert.match(gone.join(), /^it needs .* and \/b has free space for/);
   assert.equal(logs.directoryOf(log()), "/a");
   roomBytes++;
   await mover.move(log(), logs.directories[1]!);

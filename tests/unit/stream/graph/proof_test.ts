@@ -77,7 +77,7 @@ const doubted: [() => unknown, RegExp, "unless alone"?][] = [
   [() => {
     const all = numbers();
     all.merge(all.groupBy(String).reduce(add).toStream().mapValues(Number));
-  }, /of reduce .* return to tasks/],
+  }, /of reduce .* cycle between tasks/],
   [() => {
     const all = numbers();
     const sums = all.groupByKey().reduce(add);
@@ -139,7 +139,7 @@ const twice = () => numbers().selectKey(String).repartition().groupBy(String).re
 const lookUp = (options = {}) => stream("a", options).join(table("b"), () => 1);
 const ofInput: [() => unknown, Assumptions, RegExp][] = [
   [sum, { hasTies: true }, /of reduce .* as for a sum: .* the same time in different partitions/],
-  [twice, { hasTwins: true }, /of reduce .* times that do not increase/],
+  [twice, { hasTwins: true }, /of reduce .* non-increasing timestamps/],
   [lookUp, { hasDisorder: true }, /of join .* may arrive after newer ones/],
   [
     () => numbers().join(globalTable("b"), String, () => 1),

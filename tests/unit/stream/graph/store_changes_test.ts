@@ -52,7 +52,7 @@ Deno.test("a store that is renamed, renumbered or swapped, or has other windows,
   );
   assert.match(
     await conflicts(() => grouped().window("1m").count(), () => grouped().window("5m").count()),
-    /contains time windows of 60000 ms, but the program would now read it as time windows of 300000 ms/,
+    /contains time windows of 60000 ms, but the application would now read it as time windows of 300000 ms/,
   );
 });
 
@@ -60,11 +60,11 @@ Deno.test("a named store with other sources is a conflict, and a note while one 
   const from = (...topics: string[]) => () => stream(topics).groupBy(() => "all").count({ store: "n" });
   assert.equal(
     (await changesOf(from("a"), from("b"))).conflicts,
-    'store "n" was built from a, but the program now fills it from b',
+    'store "n" was built from a, but the application now fills it from b',
   );
   assert.deepEqual(await changesOf(from("a"), from("a", "b")), {
     conflicts: "",
-    notes: 'store "n" was built from a, but the program now fills it from a, b',
+    notes: 'store "n" was built from a, but the application now fills it from a, b',
   });
   assert.deepEqual(await changesOf(from("b", "a"), from("a", "b")), NONE);
 });

@@ -103,7 +103,7 @@ function Users({ find }: { find: string }) {
         change={{ method: "DELETE", address: path("users", name) }}
         onDone={users.askAgain}
       >
-        The user cannot log in any more. Their ACLs and quotas stay.
+        The user can no longer authenticate. Their ACLs and quotas stay.
       </ConfirmButton>
     </div>
   );
@@ -349,7 +349,7 @@ export function Access({ tab = "" }: { tab?: string | undefined }) {
     <>
       <PageHead title="Access" lead="SCRAM users, ACLs and quotas." />
       <Tabs
-        label="Parts of access"
+        label="Access settings"
         items={tabs.map(([id, label]) => ({ label, href: `#/access/${id}`, on: id === current }))}
       />
       <div class="stack">

@@ -63,9 +63,9 @@ function MovesDialog(
 export function BalanceButton() {
   const change = { method: "POST", address: "/admin/rebalance", body: { maxMoves: 5_000 } } as const;
   return (
-    <DialogButton label="Balance" hasPreview>
+    <DialogButton label="Rebalance" hasPreview>
       {(close) => (
-        <MovesDialog title="Balance the brokers" change={change} onClose={close}>
+        <MovesDialog title="Rebalance partitions" change={change} onClose={close}>
           <p>Moves replicas and preferred leaders to spread them evenly across the brokers.</p>
         </MovesDialog>
       )}

@@ -17,7 +17,7 @@ import { layout } from "../state/live.ts";
 import { useAddress } from "../state/route.ts";
 import type { TopicView } from "../state/view.ts";
 
-/** Durations above this many milliseconds (about a thousand years) are shown as "for ever". */
+/** Durations above this many milliseconds (about a thousand years) are shown as "forever". */
 const FOR_EVER_MS = 3.2e13;
 
 type Configs = OutputOf<typeof describeTopicConfigs>;
@@ -30,7 +30,7 @@ type Config = Configs["configs"][number];
 function inWords({ name, value }: Pick<Config, "name" | "value">): string | null {
   const amount = Number(value ?? NaN);
   if (!Number.isInteger(amount) || amount < 1_000) return null;
-  if (name.endsWith(".ms")) return amount > FOR_EVER_MS ? "for ever" : duration(amount);
+  if (name.endsWith(".ms")) return amount > FOR_EVER_MS ? "forever" : duration(amount);
   return name.endsWith("bytes") ? bytes(amount) : null;
 }
 

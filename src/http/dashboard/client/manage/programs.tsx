@@ -32,13 +32,13 @@ function Instances({ programs }: { programs: readonly Program[] }) {
   const rows = programs.flatMap(({ name, brokers }) => brokers.map((one) => ({ name, ...one })));
   if (rows.length === 0) return null;
   return (
-    <Panel title="Programs on brokers" flush>
+    <Panel title="Deployed applications" flush>
       <ColumnTable
-        label="Programs on brokers"
+        label="Deployed applications"
         rows={rows}
         keyOf={({ name, id }) => `${name}/${id}`}
         columns={[
-          { head: "Program", cell: ({ name }) => <a href={hrefOf(["groups", name])}>{name}</a> },
+          { head: "Application", cell: ({ name }) => <a href={hrefOf(["groups", name])}>{name}</a> },
           { head: "Broker", class: "number", cell: ({ id }) => id },
           { head: "State", cell: stateOf },
           { head: "Tasks", cell: ({ tasks }) => tasks.join(", ") },
@@ -58,16 +58,16 @@ export function Programs({ only }: { only?: string }) {
 export function ProgramList() {
   const listing = usePrograms();
   const none = (
-    <Empty title="No programs">
+    <Empty title="No applications">
       <p class="quiet">
-        Brokers with <code>stream.deploy.enable=true</code> run the programs that you deploy with{" "}
+        Brokers with <code>stream.deploy.enable=true</code> run the applications that you deploy with{" "}
         <code>sluice stream deploy</code>.
       </p>
     </Empty>
   );
   return (
     <>
-      <PageHead title="Programs" lead="The stream programs that the brokers run." />
+      <PageHead title="Programs" lead="The stream applications that the brokers run." />
       {!runsPrograms.value ? <Panel>{none}</Panel> : (
         <Loaded of={listing}>
           {({ programs }) => (
@@ -78,7 +78,7 @@ export function ProgramList() {
                   rows={programs}
                   keyOf={({ name }) => name}
                   columns={[
-                    { head: "Program", cell: linkTo },
+                    { head: "Application", cell: linkTo },
                     { head: "State", cell: stateOf },
                     { head: "Deployed by", cell: ({ deployedBy }) => deployedBy ?? UNKNOWN },
                     { head: "Deployed at", cell: ({ deployedAt }) => timestamp(Date.parse(deployedAt)) },
@@ -119,18 +119,18 @@ export function ProgramPage({ name }: { name: string }) {
               change={change}
               onDone={listing.askAgain}
             >
-              A paused program keeps its offsets and state, and continues from there.
+              A paused application keeps its offsets and state, and continues from there.
             </ConfirmButton>
             <DialogButton label="Remove" look="danger">
               {(close) => (
                 <DeleteDialog
-                  title="Remove this program"
+                  title="Remove this application"
                   name={name}
                   address={path("programs", name)}
                   list="programs"
                   onClose={close}
                 >
-                  The program stops on all brokers. Its group and its topics are kept.
+                  The application stops on all brokers. Its group and its topics are kept.
                 </DeleteDialog>
               )}
             </DialogButton>

@@ -83,7 +83,9 @@ export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = 
       if (refused.length === 0) return true;
       last.value = {
         key,
-        problem: `${count(refused.length)} of ${plural(plan.changes.length, "move")} refused: ${refused[0]}`,
+        problem: `${count(refused.length)} of ${plural(plan.changes.length, "reassignment")} refused: ${
+          refused[0]
+        }`,
       };
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;

@@ -107,9 +107,9 @@ function Bench({ node, choose }: { node: DemoNode; choose: (action: DemoAction) 
           <NodeState node={node} />
         </dd>
         <dt>In the cluster</dt>
-        <dd>{broker === undefined || isStale.value ? "not known now" : <BrokerState broker={broker} />}</dd>
+        <dd>{broker === undefined || isStale.value ? "unknown" : <BrokerState broker={broker} />}</dd>
         <dt>Leads</dt>
-        <dd>{isStale.value ? "not known now" : plural(broker?.leaders ?? 0, "partition")}</dd>
+        <dd>{isStale.value ? "unknown" : plural(broker?.leaders ?? 0, "partition")}</dd>
       </dl>
       <div class="row">
         {node.actions.map((action) => (

@@ -212,7 +212,7 @@ export const troubles = computed<readonly Trouble[]>(() => {
   say("bad", number("offline"), "partition has no leader", "partitions have no leader");
   say("bad", number("under-min-isr"), "partition refuses acks=all", "partitions refuse acks=all");
   if (hasNoController.value) {
-    found.push({ tone: "bad", text: "no controller answers", href: "#/quorum" });
+    found.push({ tone: "bad", text: "no controller responds", href: "#/quorum" });
   }
   const fenced = brokerViews.value.filter(({ isFenced }) => isFenced).length;
   say("warn", fenced, "broker is fenced", "brokers are fenced");

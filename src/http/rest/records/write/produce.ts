@@ -45,7 +45,7 @@ const place = {
   warning: optional(string({ description: "Set if the stored record may not be what the sender expects." })),
 };
 const followed = optional(
-  string({ description: "Set if the keys follow another hash than Java's, which the topic has." }),
+  string({ description: "Set if the topic uses a partitioner other than Java's." }),
 );
 const stored = named("Stored", struct({ ...place, partitioner: followed }));
 const outcome = named(

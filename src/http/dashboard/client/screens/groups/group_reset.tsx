@@ -136,7 +136,7 @@ export function RedriveGroup({ group: { groupId }, onClose }: { group: GroupView
   return (
     <ChangeDialog
       title={`Redrive the dead letters of ${groupId}`}
-      action="Send back"
+      action="Redrive"
       showsPlan
       change={{ method: "POST", address: path("consumer-groups", groupId, "redrive"), body: {} }}
       onClose={onClose}

@@ -157,7 +157,7 @@ export function ProduceDialog(
       />
       {partition.value === "" && topic.partitions.length > 1 && (
         <Choice
-          label="Hash"
+          label="Partitioner"
           value={partitioner}
           options={[
             ["", "the topic's, or else Java's"],
@@ -169,7 +169,7 @@ export function ProduceDialog(
         <Note tone="good">
           Stored in partition {stored.value.partition} at offset {stored.value.offset ?? "?"}.
           {stored.value.partitioner &&
-            ` The key was placed by ${KEY_PLACEMENTS[stored.value.partitioner]}.`}
+            ` The key was partitioned by ${KEY_PLACEMENTS[stored.value.partitioner]}.`}
         </Note>
       )}
     </FormDialog>

@@ -129,7 +129,7 @@ function ProgramTopics({ id, rows, isOpen }: { id: string; rows: readonly Row[];
       onToggle={(event) => isUnfolded.value = event.currentTarget.open}
     >
       <summary>
-        {plural(rows.length, "topic")} of the stream program <strong>{id}</strong>{" "}
+        {plural(rows.length, "topic")} of the stream application <strong>{id}</strong>{" "}
         <TopicHealth
           topic={{ isInternal: false, partitions: rows.flatMap(({ partitions }) => partitions) }}
         />
