@@ -1,11 +1,12 @@
 /**
- * Writes the generated documentation: the references of commands, configs and metrics, and the files for Grafana and
- * Prometheus. `--check` only reports stale files.
+ * Writes the generated documentation: the references of commands, admin methods, configs and metrics, and the files
+ * for Grafana and Prometheus. `--check` only reports stale files.
  */
 
 import { configReference } from "../../src/config/document.ts";
 import { metricsReference } from "../../src/metrics/document.ts";
 import { metricAreas } from "../../src/node/http/metric_areas.ts";
+import { adminReference } from "./admin_reference.ts";
 import { cliReference } from "./cli_reference.ts";
 import { installationPage } from "./download_commands.ts";
 import { writeOrCheck } from "./generated_files.ts";
@@ -16,6 +17,7 @@ if (import.meta.main) {
   writeOrCheck(
     new Map([
       installationPage(),
+      ["src/manual/admin-methods.md", adminReference()],
       ["src/manual/cli.md", await cliReference()],
       ["src/manual/configs.md", configReference()],
       ["src/manual/metrics.md", metricsReference(metricAreas)],

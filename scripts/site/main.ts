@@ -29,6 +29,8 @@ const SUPPORT_FILES = {
   "public/icon.svg": "src/http/dashboard/client/icon.svg",
   "diagrams": "scripts/site/diagrams",
   ".vitepress/config.js": "scripts/site/config.js.template",
+  ".vitepress/markdown.ts": "src/manual/markdown.ts",
+  ".vitepress/search_keywords.ts": "src/manual/search_keywords.ts",
   ".vitepress/search_ranking.ts": "src/manual/search_ranking.ts",
   ".vitepress/theme/index.js": "scripts/site/theme.js.template",
   ".vitepress/theme/style.css": "scripts/site/style.css",
@@ -206,7 +208,7 @@ mkdirSync(join(PAGES, ".vitepress"), { recursive: true });
 for (const name of ["package.json", "package-lock.json"]) {
   cpSync(join(root, "scripts/site/generators", name), join(WORK, name));
 }
-run("npm", "ci", "--no-audit", "--no-fund");
+run("npm", "ci", "--prefer-offline", "--no-audit", "--no-fund");
 for (const [target, source] of Object.entries(SUPPORT_FILES)) {
   cpSync(join(root, source), join(PAGES, target), { recursive: true });
 }

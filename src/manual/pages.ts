@@ -226,6 +226,11 @@ const reference: readonly ManualPage[] = [
     load: () => import("./stream-reference.md", { with: { type: "text" } }),
   },
   {
+    name: "admin-methods",
+    brief: "Every method of the TypeScript admin client",
+    load: () => import("./admin-methods.md", { with: { type: "text" } }),
+  },
+  {
     name: "rest",
     brief: "Topics, records, groups and clusters over HTTP",
     load: () => import("./rest.md", { with: { type: "text" } }),

@@ -2,7 +2,8 @@
 
 import MiniSearch from "minisearch";
 import { anchorOf, type Block, plainText } from "./markdown.ts";
-import { boostDocument, processTerm, SEARCH_OPTIONS } from "./search_ranking.ts";
+import { extractField } from "./search_keywords.ts";
+import { INDEX_OPTIONS, SEARCH_OPTIONS } from "./search_ranking.ts";
 
 export interface Section {
   readonly page: string;
@@ -16,7 +17,7 @@ export type ManualSearch = (query: string) => Section[];
 
 /** Indexes pages, which are given by name. */
 export function indexManual(pages: ReadonlyMap<string, readonly Block[]>): ManualSearch {
-  const index = new MiniSearch({ fields: ["title", "titles", "text"], processTerm });
+  const index = new MiniSearch({ ...INDEX_OPTIONS, extractField });
   const sections = new Map<string, Section>();
   for (const [page, blocks] of pages) {
     const pageTitle = textOf(blocks[0]!);
@@ -25,14 +26,14 @@ export function indexManual(pages: ReadonlyMap<string, readonly Block[]>): Manua
       const next = blocks.findIndex(({ kind }, other) => other > at && kind === "heading");
       const text = blocks.slice(at + 1, next < 0 ? undefined : next).map(textOf).join(" ");
       const title = textOf(block);
+      const anchor = anchorOf(block.text);
       // Two headings of a page may have the same anchor.
-      const id = `${page}#${at}`;
-      sections.set(id, { page, anchor: anchorOf(block.text), title, pageTitle });
-      index.add({ id, title, titles: pageTitle, text });
+      const id = `${at}/${page}#${anchor}`;
+      sections.set(id, { page, anchor, title, pageTitle });
+      index.add({ id, title, titles: at === 0 ? "" : pageTitle, text });
     }
   }
-  return (query) =>
-    index.search(query, { ...SEARCH_OPTIONS, boostDocument }).map(({ id }) => sections.get(id)!);
+  return (query) => index.search(query, SEARCH_OPTIONS).map(({ id }) => sections.get(id)!);
 }
 
 function textOf(block: Block): string {

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
+import { anchorOf } from "../../../src/manual/markdown.ts";
 import { manualPages, readPage } from "../../../src/manual/pages.ts";
 import { indexManual } from "../../../src/manual/search.ts";
+import { KEYWORDS } from "../../../src/manual/search_keywords.ts";
 
 const FIRST_RESULTS = {
   "install": "installation",
@@ -17,11 +19,32 @@ const FIRST_RESULTS = {
   "BullMQ": "typescript",
 };
 
-Deno.test("a search for a common Kafka term finds its guide first", async () => {
-  const pages = await Promise.all(
-    manualPages.map(async (page) => [page.name, await readPage(page)] as const),
-  );
-  const search = indexManual(new Map(pages));
+const pages = new Map(
+  await Promise.all(manualPages.map(async (page) => [page.name, await readPage(page)] as const)),
+);
+const search = indexManual(pages);
+
+Deno.test("a search for a common Kafka term finds its guide first", () => {
   const found = Object.keys(FIRST_RESULTS).map((query) => [query, search(query)[0]?.page]);
   assert.deepEqual(Object.fromEntries(found), FIRST_RESULTS);
+});
+
+const QUERY_KINDS = [
+  ["a keyword that the section lacks", "k8s", "kubernetes-and-helm"],
+  ["a phrase without its space", "healthcheck", "health-checks-and-metrics-endpoints"],
+  ["a method of another library", "upsertJobScheduler", "can-i-schedule-cron-or-repeatable-jobs"],
+  ["a config that a guide explains", "num.partitions", "create-a-topic"],
+  ["a config that only the reference has", "replica.fetch.backoff.ms", "replication"],
+  ["the title of a reference page", "CLI reference", "cli-reference"],
+] as const;
+
+for (const [kind, query, anchor] of QUERY_KINDS) {
+  Deno.test(`a search finds ${kind}`, () => assert.equal(search(query)[0]?.anchor, anchor));
+}
+
+Deno.test("all keywords belong to existing sections", () => {
+  const sections = [...pages].flatMap(([page, blocks]) =>
+    blocks.flatMap((block) => block.kind === "heading" ? [`${page}#${anchorOf(block.text)}`] : [])
+  );
+  assert.deepEqual(Object.keys(KEYWORDS).filter((section) => !sections.includes(section)), []);
 });
