@@ -17,6 +17,8 @@ if (import.meta.main) {
   await page.goto(demo.url);
   await page.locator("canvas").first().waitFor();
   await page.waitForTimeout(3_000);
+  // Fail instead of showing an unhealthy cluster. The machine must be idle, or the charts have gaps.
+  await page.getByText("every replica in sync").waitFor();
   if (complaints.length > 0) throw new Error(`the page has errors: ${complaints.join("; ")}`);
   await page.screenshot({ path: `${root}.github/dashboard.png` });
 }

@@ -214,7 +214,7 @@ for (const [target, source] of Object.entries(SUPPORT_FILES)) {
 }
 writePage("index", frontPage(), { ...FRONT_PAGE, search: false });
 for (const { name } of manualPages) {
-  writePage(name, withDiagrams(withSourceLinks(pageOf(name), "src/manual")));
+  writePage(name, withDiagrams(withSourceLinks(pageOf(name), "src/manual")), { pageClass: `page-${name}` });
 }
 for (const [name, declarations] of Object.entries(LIBRARIES)) {
   writeReference(name, declarations);
