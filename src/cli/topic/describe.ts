@@ -126,7 +126,7 @@ async function printTopic(
   });
   await printTable(context, table);
   if (isTerminal && partitioner !== null) {
-    await print(context, `\nKeys are placed by ${KEY_PLACEMENTS[partitioner]}.\n`);
+    await print(context, `\nKeys are partitioned by ${KEY_PLACEMENTS[partitioner]}.\n`);
   }
   if (isTerminal) await printFailures(topic, context);
   // If the output is not a terminal, configs are printed only with --all-configs.
