@@ -275,7 +275,7 @@ Deno.test(
     await page.goto(`${broker.httpUrl}/#/groups/${queue.groupId}`);
     await page.getByRole("button", { name: "Redrive dead letters" }).click();
     await page.getByText("offsets 0 to 2, 3 dead-letter records sent back").waitFor();
-    await page.getByRole("button", { name: "Redrive" }).click();
+    await page.getByRole("button", { name: "Redrive", exact: true }).click();
     await page.locator(".figures dd").first().filter({ hasText: /^3/ }).waitFor();
     await page.reload();
     await page.getByRole("button", { name: /^Cancel job: .*@3$/ }).click();
