@@ -1,12 +1,11 @@
 /** `sluice/client` alone: small, without dependencies, and fit for the bundlers of serverless functions. */
 
 import assert from "node:assert/strict";
-import { packClient } from "../../../scripts/build/tarballs.ts";
 import { bunPath } from "../../../scripts/runtimes.ts";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { IS_LONG } from "../../harness/sample.ts";
-import { bytesIn, emptyPlace, oldestNode, run } from "./place.ts";
+import { bytesIn, clientTarball, emptyPlace, oldestNode, run } from "./place.ts";
 
 const HANDLER = `import { connect } from "sluice/client";
   connect(process.argv[2], { compression: "zstd", configs: JSON.parse(process.argv[4] ?? "{}") }).then(async (kafka) => {
@@ -67,7 +66,7 @@ Deno.test("install: the client alone needs no other package and no home, and can
   write("package.json", '{ "private": true }');
   write("handler.mjs", HANDLER);
   write("vite.config.mjs", "export default { ssr: { noExternal: true } };");
-  await run(["npm", "install", `sluice@file:${await packClient(temporaryDirectory())}`], place);
+  await run(["npm", "install", `sluice@file:${await clientTarball()}`], place);
   const names = Array.from(Deno.readDirSync(`${place.cwd}/node_modules`), ({ name }) => name);
   assert.deepEqual(names.filter((name) => !name.startsWith(".")), ["sluice"]);
   assert(bytesIn(`${place.cwd}/node_modules`) < 4.5e6);

@@ -1,6 +1,7 @@
 /** Empty folders in which tests install Sluice as people do. */
 
 import assert from "node:assert/strict";
+import { packClient } from "../../../scripts/build/tarballs.ts";
 import { root } from "../../../scripts/checks/check.ts";
 import { oldestNodeCommand } from "../../../scripts/runtimes.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
@@ -32,6 +33,13 @@ export function emptyPlace(): Place {
       PATH: `${cwd}/npm/bin:${cwd}/bun/bin:${Deno.env.get("PATH") ?? ""}`,
     },
   };
+}
+
+let packedClient: Promise<string> | undefined;
+
+/** The path of the client's tarball, which is packed once for all tests of this process. */
+export function clientTarball(): Promise<string> {
+  return packedClient ??= packClient(temporaryDirectory());
 }
 
 /** A clone that a test may throw away. */

@@ -1,8 +1,7 @@
 /** The installed client in a service on Node: its spans as OpenTelemetry's own SDK records them, and its sockets. */
 
-import { packClient } from "../../../scripts/build/tarballs.ts";
-import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
-import { emptyPlace, run } from "./place.ts";
+import { bootstrapOf, startBroker } from "../../harness/broker.ts";
+import { clientTarball, emptyPlace, run } from "./place.ts";
 
 /** One trace leads from a request through a consumer to a job that fails. */
 const TRACED = `import assert from "node:assert/strict";
@@ -88,7 +87,7 @@ Deno.test("install: a service gets spans from the client, and its quiet connecti
   await using broker = await startBroker();
   const place = emptyPlace();
   Deno.writeTextFileSync(`${place.cwd}/package.json`, '{ "private": true }');
-  const client = `sluice@file:${await packClient(temporaryDirectory())}`;
+  const client = `sluice@file:${await clientTarball()}`;
   await run(
     ["npm", "install", client, "@opentelemetry/api@1.9.0", "@opentelemetry/sdk-trace-node@2.12.2"],
     place,
