@@ -160,5 +160,5 @@ Deno.test("sluice produce warns a user who cannot see the partitioner, until the
   assert.match(await produce(), /partitioned by java, because you may not read/);
   assert.equal(await produce("--partitioner", "librdkafka"), "");
   await allow("describe-configs");
-  assert.match(await produce(), /placed by librdkafka's hash/);
+  assert.match(await produce(), /partitioned by librdkafka's hash/);
 });
