@@ -1,9 +1,11 @@
 /** The tree of commands. A command's module is loaded on demand, so that `sluice --version` does not load a broker. */
 
 import type { AnyOperation } from "../admin/operation.ts";
+import type { Schema } from "../admin/schema.ts";
 import { manualPages } from "../manual/pages.ts";
 import type { Command } from "./command.ts";
 import type { Group, Leaf } from "./command_tree.ts";
+import type { Layout } from "./operation_command.ts";
 
 /** Declares a command whose module exports it as `<name>Command`, for example `listCommand`. */
 function command<Name extends string>(
@@ -15,19 +17,20 @@ function command<Name extends string>(
 }
 
 /**
- * Declares a command that is generated from an admin operation. The operation defines its arguments, flags and output
- * columns.
+ * Declares a command that is generated from an admin operation. The operation defines its arguments and flags. Without
+ * a `layout`, it also defines the output columns.
  */
-function operation(
+function operation<Output, Item>(
   name: string,
   brief: string,
-  load: () => Promise<AnyOperation>,
+  load: () => Promise<AnyOperation & { readonly output?: Schema<Output> | undefined }>,
   examples: Command["examples"],
+  layout?: Layout<Output, Item>,
 ): Leaf {
   return {
     name,
     brief,
-    load: async () => (await import("./operation_command.ts")).commandOf(await load(), examples),
+    load: async () => (await import("./operation_command.ts")).commandOf(await load(), examples, layout),
   };
 }
 
@@ -183,9 +186,26 @@ export const catalog: Group = {
     command("export", "Print a cluster's settings as a file for apply", () => import("./apply/command.ts")),
     group("user", "Create, list and delete users, and set their passwords", [
       command("create", "Create a user who authenticates with a password", () => import("./user/create.ts")),
-      command("list", "List the users of a cluster", () => import("./user/list.ts")),
+      operation(
+        "list",
+        "List the users of a cluster",
+        async () => (await import("../admin/access/users.ts")).listUsers,
+        [["sluice user list", "List all users"]],
+        {
+          rows: ({ users }) => users,
+          columns: {
+            USER: (one) => one.name,
+            MECHANISMS: (one) => one.mechanisms.map(({ name }) => name).join(","),
+          },
+        },
+      ),
       command("password", "Change the password of a user", () => import("./user/password.ts")),
-      command("delete", "Delete a user", () => import("./user/delete.ts")),
+      operation(
+        "delete",
+        "Delete a user",
+        async () => (await import("../admin/access/users.ts")).deleteUser,
+        [["sluice user delete alice", "Delete a user"]],
+      ),
     ]),
     group("transaction", "List, describe and abort transactions", [
       command(
@@ -259,15 +279,24 @@ export const catalog: Group = {
         "Rebalance replicas and leaders across the brokers",
         () => import("./cluster/balance.ts"),
       ),
-      command(
+      operation(
         "features",
         "Show the levels of metadata.version and other features",
-        () => import("./cluster/features.ts"),
+        async () => (await import("../admin/cluster/features.ts")).describeFeatures,
+        [["sluice cluster features", "Check whether an upgrade is finished"]],
+        {
+          rows: (features) => features,
+          columns: {
+            FEATURE: (one) => one.name,
+            LEVEL: (one) => one.level,
+            SUPPORTED: (one) => one.supportedLevel,
+          },
+        },
       ),
       command(
         "upgrade",
         "Finish an upgrade by raising the feature levels",
-        () => import("./cluster/features.ts"),
+        () => import("./cluster/upgrade.ts"),
       ),
       {
         name: "log-level",

@@ -13,12 +13,22 @@ import { type Command, defineCommand } from "./command.ts";
 import { readCluster, resultFlags } from "./shared/connection/connect.ts";
 import { type CliContext, sayLine, warn } from "./context.ts";
 import { argument, message, multiple, option, optional, toggle, valueOf } from "./shared/values/options.ts";
-import { type Cell, printJson, printResult } from "./shared/terminal/output.ts";
+import { type Cell, type Columns, printJson, printResult } from "./shared/terminal/output.ts";
 import { dryRunFlag, runChange } from "./shared/change.ts";
 
 type Row = Readonly<Record<string, unknown>>;
 
-export function commandOf(operation: AnyOperation, examples: Command["examples"]): Command {
+/** The table of a command whose columns differ from the fields of its operation. With `-o json`, it prints the rows. */
+export interface Layout<Output, Item> {
+  readonly rows: (output: Output) => readonly Item[];
+  readonly columns: Columns<Item>;
+}
+
+export function commandOf<Output, Item>(
+  operation: AnyOperation,
+  examples: Command["examples"],
+  layout?: Layout<Output, Item>,
+): Command {
   // A list of objects has no flag: it is the pinned input of a plan, which only programs send.
   const fields: Shape = Object.fromEntries(
     Object.entries(operation.input as Shape).filter(([, { json }]) =>
@@ -42,7 +52,10 @@ export function commandOf(operation: AnyOperation, examples: Command["examples"]
       const input = Object.fromEntries(
         Object.keys(fields).map((name) => [name, (options as Row)[`input.${name}`]]),
       );
-      const show = (result: Row) => output === undefined ? Promise.resolve() : printOutput(result, context);
+      const show = async (result: Row) => {
+        if (layout !== undefined) await printResult(context, layout.rows(result as Output), layout.columns);
+        else if (output !== undefined) await printOutput(result, context);
+      };
       if ("plan" in operation) {
         // An operation with a field `dryRun` has an output for it.
         const ownDryRun = "dryRun" in fields && { dryRun: input["dryRun"] === true, showsDryRun: true };

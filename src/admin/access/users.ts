@@ -74,7 +74,7 @@ export const listUsers = operation({
   name: "listUsers",
   route: "GET /users",
   tag: "Access",
-  summary: "Lists the users who authenticate with a password",
+  summary: "Lists the users who authenticate with a password, and their mechanisms",
   needs: [ClusterRight.DESCRIBE],
   input: {},
   output: struct({

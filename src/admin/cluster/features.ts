@@ -12,7 +12,9 @@ import { boolean, integer, list, optional, string, struct, withDefault } from ".
 export const describeFeatures = operation({
   name: "describeFeatures",
   tag: "Cluster",
-  summary: "Lists the features of a cluster, such as metadata.version",
+  summary:
+    "Lists the features of a cluster, such as metadata.version, with their level and the highest one that " +
+    "all running brokers support",
   needs: [],
   input: {},
   output: list(struct({

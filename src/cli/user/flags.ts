@@ -17,11 +17,9 @@ import {
 import { readPassword } from "../shared/connection/password.ts";
 import { dryRunFlag, runChange } from "../shared/change.ts";
 
-export const userName = argument(string({ metavar: "USER" }));
-
 /** The arguments of the commands that give a user a password. */
 export const passwordFlags = {
-  name: userName,
+  name: argument(string({ metavar: "USER" })),
   newPasswordFile: optional(option("--new-password-file", string({ metavar: "FILE" }), {
     description:
       message`Read the user's password from the first line of a file; - is standard input. Default: SLUICE_NEW_PASSWORD, or a prompt.`,

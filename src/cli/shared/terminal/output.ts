@@ -38,7 +38,7 @@ export interface Table {
  * The columns of a table, by header. Each value is a function that returns an item's cell. If the value is false
  * instead, the column is omitted.
  */
-type Columns<T> = Readonly<Record<string, ((item: T) => Cell) | false>>;
+export type Columns<T> = Readonly<Record<string, ((item: T) => Cell) | false>>;
 
 /** A table with a row for each item. */
 export function tableOf<T>(items: readonly T[], columns: Columns<T>): Table {

@@ -1,26 +1,12 @@
-/** `sluice cluster features` and `sluice cluster upgrade`. */
+/** `sluice cluster upgrade`. */
 
-import { describeFeatures, upgradeFeatures } from "../../admin/cluster/features.ts";
+import { upgradeFeatures } from "../../admin/cluster/features.ts";
 import { defineCommand } from "../command.ts";
-import { readCluster, resultFlags } from "../shared/connection/connect.ts";
+import { resultFlags } from "../shared/connection/connect.ts";
 import { tell } from "../context.ts";
 import { argument, message, multiple, string, toggle } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { runChange } from "../shared/change.ts";
-
-export const featuresCommand = defineCommand({
-  sharedOptions: resultFlags,
-  description:
-    message`Lists the features of a cluster, such as metadata.version, with their level and the highest one that all running brokers support.`,
-  examples: [["sluice cluster features", "Check whether an upgrade is finished"]],
-  async run(options, context) {
-    await printResult(context, await readCluster(describeFeatures, {}, { options, context }), {
-      FEATURE: (one) => one.name,
-      LEVEL: (one) => one.level,
-      SUPPORTED: (one) => one.supportedLevel,
-    });
-  },
-});
 
 export const upgradeCommand = defineCommand({
   options: {
