@@ -95,7 +95,7 @@ function detail(workload: WorkloadResult, usual: Conditions): string[] {
   const { date, machine, versions, load, scale, stolenShare = 0 } = workload.conditions;
   const other = [...new Set(versions)].filter((version) => !usual.versions.includes(version));
   if (machine !== usual.machine) other.push(machine);
-  const stolen = `the host took ${(stolenShare * 100).toFixed(1)}% of the processors`;
+  const stolen = `the host took ${(stolenShare * 100).toFixed(1)}% of the CPU time`;
   const under = [`${date}, load average ${load}`, stolen, ...scale === 1 ? [] : [`scale ${scale}`], ...other];
   const { sides = [OURS, workload.against] } = allWorkloads.find(({ name }) => name === workload.name) ?? {};
   return [
@@ -110,7 +110,7 @@ function detail(workload: WorkloadResult, usual: Conditions): string[] {
     ...(workload.warmUps ?? []).flatMap((costs, side) =>
       costs.length === 0
         ? []
-        : [`${sides[side]}'s processor time while warming up: ${costs.map(number).join("; ")}.`, ""]
+        : [`${sides[side]}'s CPU time while warming up: ${costs.map(number).join("; ")}.`, ""]
     ),
     ...workload.problems.flatMap((problem) => [problem.split("\n")[0]!, ""]),
   ];
@@ -207,11 +207,11 @@ export function markdown(
   return [
     `# ${OURS} beside Kafka`,
     "",
-    "Written by `deno task bench`; [the README](../README.md) says how each figure is measured, and on what terms.",
+    "Written by `deno task bench`; [the README](../README.md) explains how each figure is measured.",
     "",
     ...conditionsText(all, usual),
     `A ratio is ${OURS}'s figure divided by the other's, measured one right after the other with the same client; ` +
-    "the median of the pairs counts. (!) marks what is behind.",
+    "the tables show the median of the pairs. (!) marks a result in which Sluice is worse.",
     "",
     ...headline(measured),
     "## All ratios beside Kafka",
@@ -220,7 +220,7 @@ export function markdown(
     "",
     ...overview(beside("Kafka").filter(isInOverview)),
     ...plots.ratios.flatMap(image),
-    "## Starting, doing nothing, coming back",
+    "## Startup, idle and recovery",
     "",
     ...table(
       ["figure", OURS, "Kafka", "ratio, median", "min to max", "pairs"],
@@ -244,7 +244,7 @@ export function markdown(
     ...failed.length === 0 ? [] : [""],
     "## Each workload",
     "",
-    "On the left medians of what was measured, then the ratios of the pairs: median, least and greatest.",
+    "Each table shows the median measurements, followed by the median, minimum and maximum ratio of the pairs.",
     "",
     ...measured.filter((workload) => !tenTimes.includes(workload)).flatMap((workload) =>
       detail(workload, usual)
