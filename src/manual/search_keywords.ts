@@ -85,8 +85,7 @@ export const KEYWORDS: Readonly<Record<string, string>> = {
     "purge queue, clear queue, obliterate, monitor queue",
   "queues#job-lifecycle-and-acknowledgements": "nack, visibility timeout, lock duration",
   "queues#job-queues-share-groups": "queue, task queue, background jobs",
-  "queues#job-states":
-    "job status, getState, completed jobs, removeOnComplete, removeOnFail, clean jobs, job retention, " +
+  "queues#job-states": "job status, getState, completed jobs, clean jobs, job retention, " +
     "job expiration, job TTL",
   "queues#list-cancel-and-promote-jobs":
     "remove job, delete job, cancel job, list jobs, getJobs, getFailed, list failed jobs",
@@ -136,7 +135,8 @@ export const KEYWORDS: Readonly<Record<string, string>> = {
   "tutorial#tutorial": "quickstart, getting started, hello world",
   "typescript#batches-pause-resume-and-seek":
     "eachBatch, batch consume, batch processing, pause consumer, seek",
-  "typescript#coming-from-bullmq": "BullMQ, LIFO, named jobs, migrate from BullMQ",
+  "typescript#coming-from-bullmq":
+    "BullMQ, LIFO, named jobs, migrate from BullMQ, removeOnComplete, removeOnFail",
   "typescript#coming-from-kafkajs":
     "kafkajs, eachMessage, migrate from kafkajs, fetchOffsets, partitionsConsumedConcurrently",
   "typescript#commit-offsets": "manual commit, autoCommit, offset commit",

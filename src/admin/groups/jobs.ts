@@ -190,7 +190,7 @@ async function placesOf(cluster: Cluster, group: string): Promise<TopicPartition
 /** Names the partitions of the group's topics for which the group has no state. */
 async function unseenPartitions(cluster: Cluster, places: readonly TopicPartition[]): Promise<string[]> {
   if (places.length === 0) {
-    return ["no worker has seen a partition of a topic that this user may describe, so no jobs are listed"];
+    return ["no jobs are listed: no worker of the group has fetched yet, or you may not describe its topics"];
   }
   const seen = new Set(places.map(keyOf));
   const topics = await Promise.all(

@@ -61,8 +61,9 @@ export interface Windowed<K> {
 export function msOf(duration: Duration, what: string, least = 0): number {
   const ms = typeof duration === "number" ? duration : parseDuration(String(duration));
   if (ms !== null && Number.isSafeInteger(ms) && ms >= least) return ms;
+  const given = typeof duration === "object" && duration !== null ? "(an object)" : `"${duration}"`;
   throw new UsageError(
-    `${what}: invalid duration "${duration}"; expected at least ${least} ms, such as 500ms or 5m`,
+    `${what}: invalid duration ${given}; expected at least ${least} ms, such as 500ms or 5m`,
   );
 }
 
