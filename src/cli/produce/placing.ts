@@ -130,7 +130,7 @@ export class Placing {
   }
 
   /** Throws {@link UsageError} for a tombstone whose key is the text that `consume` shows in place of the bytes. */
-  checkKey(key: Draft["key"]): void {
+  checkTombstoneKey(key: Draft["key"]): void {
     const { topic, tombstone, partition, partitioner = "keep" } = this.#parts.options;
     if (!tombstone || this.#newest === null || partition !== undefined || partitioner !== "keep") return;
     if (!(key instanceof Uint8Array) || key[0] === 0 || !this.#target.hasBinaryKeys) return;
