@@ -69,6 +69,8 @@ export interface Schema<Model = unknown> {
   readonly withoutExtensions?: string;
   /** The full name of the record or message, for subject name strategies; null where there is none. */
   readonly recordName: string | null;
+  /** For Protobuf: whether the file has more than one top-level message. */
+  readonly hasSeveralMessages?: boolean | undefined;
   /** For Protobuf: returns the full name of the message type that `data` uses. Throws for invalid data. */
   recordNameIn?(data: Uint8Array): string;
   /** For Protobuf: returns the full name of a message, whose given name may omit the package; null if there is none. */

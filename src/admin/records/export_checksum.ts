@@ -34,6 +34,8 @@ export function hasEditedBytes(checksum: string, bytes: Uint8Array | null): bool
   return bytes === null || checksum.split("-", 1)[0] !== checksumOf(bytes);
 }
 
+export const coversJson = (checksum: string | undefined) => checksum?.includes("-") === true;
+
 /** Returns false if the checksum does not cover the JSON. */
 export function hasEditedJson(checksum: string | undefined, json: string): boolean {
   const exported = checksum?.split("-", 2)[1];

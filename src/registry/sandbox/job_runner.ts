@@ -93,8 +93,8 @@ function isForRecords(task: Task): task is RecordTask {
 function resultOf(task: Exclude<Task, RecordTask>, schema: Schema, other: Schema): unknown {
   switch (task.kind) {
     case "facts": {
-      const { canonical, recordName, fieldNames, flaw, maxCheapBytes } = schema;
-      return { canonical, recordName, fieldNames, flaw, maxCheapBytes };
+      const { canonical, recordName, hasSeveralMessages, fieldNames, flaw, maxCheapBytes } = schema;
+      return { canonical, recordName, hasSeveralMessages, fieldNames, flaw, maxCheapBytes };
     }
     case "form":
       return schema[task.form] ?? null;

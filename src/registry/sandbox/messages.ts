@@ -27,7 +27,10 @@ export interface JobLimits {
 export type Form = "normalized" | "resolved" | "serialized" | "withoutExtensions";
 
 /** The fields of a parsed schema that are plain data, so that the helper process can send them as JSON. */
-export type SchemaFacts = Pick<Schema, "canonical" | "recordName" | "fieldNames" | "flaw" | "maxCheapBytes">;
+export type SchemaFacts = Pick<
+  Schema,
+  "canonical" | "recordName" | "hasSeveralMessages" | "fieldNames" | "flaw" | "maxCheapBytes"
+>;
 
 /**
  * A task that runs on each item (a key or value) in the body of a job message. Each item is encoded as the index of its

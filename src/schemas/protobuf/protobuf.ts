@@ -38,6 +38,7 @@ export function parseProtobuf(text: string, references: ReadonlyMap<string, stri
     canonical,
     flaw,
     recordName: file.messages[0]?.typeName ?? null,
+    hasSeveralMessages: file.messages.length > 1,
     fieldNames: file.messages[0]?.fields.map(({ name }) => name) ?? [],
     get normalized() {
       return printFile(normalize(file.proto));

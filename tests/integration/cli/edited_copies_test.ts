@@ -38,18 +38,12 @@ for (const [type, schema] of Object.entries(schemas)) {
       const fromRest =
         (await new Rest(shared.broker.httpUrl).done("GET", `/topics/${topic}/records`)).records;
       for (const record of [...exported, ...fromRest]) {
-        for (const edit of [{ [part]: { total: 9 } }, { [part]: '{"total":9}' }]) {
-          const advice = new RegExp(`edit "${field}" instead`);
-          assert.match(
-            (await sluice(`produce ${topic} --format json`, { ...record, ...edit })).stderr,
-            advice,
-          );
-          assert.match((await post(topic, { ...record, ...edit })).body.detail, advice);
+        for (const edit of [{ [field]: { total: 9 } }, { [part]: { total: 9 } }, { [part]: '{"total":9}' }]) {
+          assert.equal((await sluice(`produce ${topic} --format json`, { ...record, ...edit })).stderr, "");
+          const { status, body } = await post(topic, { ...record, ...edit });
+          assert.deepEqual([status, body.warning], [200, undefined]);
         }
         const edited = { ...record, [field]: { total: 9 } };
-        assert.equal((await sluice(`produce ${topic} --format json`, edited)).stderr, "");
-        const { status, body } = await post(topic, edited);
-        assert.deepEqual([status, body.warning], [200, undefined]);
         assert.equal(
           (await sluice(`produce ${topic} --format json ${flag} ${topic}-${part}`, edited)).stderr,
           "",
@@ -62,7 +56,7 @@ for (const [type, schema] of Object.entries(schemas)) {
         assert.equal((await post(topic, wrong)).status, 422);
       }
       const stored = await lines(`consume ${topic} --exit --format json`);
-      assert.deepEqual(stored.map((line) => JSON.parse(line)[field].total), [1, 1_000, ...Array(12).fill(9)]);
+      assert.deepEqual(stored.map((line) => JSON.parse(line)[field].total), [1, 1_000, ...Array(28).fill(9)]);
     });
   }
 }
@@ -210,7 +204,7 @@ Deno.test("rounded numbers get their digits back, or are refused if they may hav
     }
   }
   assert.equal((await post("rounded", { ...record, value: "{broken" })).status, 422);
-  await post("rounded", { ...record, decodedValue: { ids: rounded, more: [1] } });
+  await post("rounded", { ...record, value: JSON.stringify({ ids: rounded, more: [1] }) });
   assert.deepEqual(await lines("consume rounded --exit"), [
     `{"ids":[${ids}]}`,
     `{"ids":[${ids}],"more":[1]}`,

@@ -165,3 +165,44 @@ Deno.test("an import stores exactly the edit of an export, or refuses the line",
     }
   }
 });
+
+Deno.test("JSON in the value of an export is encoded, unless another form has a different edit", async () => {
+  const schema = JSON.stringify({ type: "record", name: "Bill", fields: [{ name: "total", type: "int" }] });
+  await rest().done("POST", "/subjects/bills-value/versions", { schema });
+  // Only the first is valid UTF-8.
+  await sluice("produce bills --schema bills-value", '{"total":1}\n{"total":1000}');
+  const read = async () =>
+    (await sluice("consume bills --exit --format json")).stdout.trim().split("\n").map((text) =>
+      JSON.parse(text)
+    );
+  const value = { total: 9 };
+  const edits = [
+    [{ value }, value],
+    [{ value, valueBase64: undefined }, value],
+    [{ value, decodedValue: undefined }, value],
+    [{ value, valueBase64: undefined, decodedValue: undefined }, value],
+    [{ value, valueChecksum: undefined }, value],
+    [{ value, decodedValue: value }, value],
+    [{ value: null, valueBase64: undefined }, null],
+    [{ value, decodedValue: { total: 8 } }, "refused"],
+    [{ value, valueBase64: "/wA=" }, "refused"],
+    [{ value: "{broken" }, "refused"],
+  ] as const;
+  const expected = [];
+  const exported = await read();
+  for (const line of exported) {
+    for (const [edit, result] of edits) {
+      const text = JSON.stringify({ ...line, ...edit });
+      await sluice("produce bills --format json", text);
+      const { status } = await rest().ask("POST", "/topics/bills/produce", { text });
+      assert.equal(status, result === "refused" ? 422 : 200, text);
+      if (result !== "refused") expected.push(result, result);
+    }
+  }
+  assert.deepEqual((await read()).slice(2).map((line) => line.decodedValue ?? line.value), expected);
+  const { stderr } = await sluice(
+    "produce no-subject --format json",
+    JSON.stringify({ ...exported[0], value }),
+  );
+  assert.match(stderr, /stored as plain JSON, because the subject "no-subject-value"/);
+});

@@ -3,7 +3,7 @@
  * Those that need a schema are left to `encodeDrafts`.
  */
 
-import { printExact } from "../../../core/text/exact_json.ts";
+import { isFields, printExact } from "../../../core/text/exact_json.ts";
 import {
   type RecordPart,
   SCHEMA_HEADERS,
@@ -11,12 +11,22 @@ import {
   schemaDataOf,
 } from "../../../schemas/wire_format.ts";
 import { InvalidValue } from "../../schema.ts";
-import { hasEditedJson } from "../export_checksum.ts";
+import { coversJson, hasEditedJson } from "../export_checksum.ts";
 import { decodedField, type NewRecord, originOf } from "../new_record.ts";
 import type { InputRecord } from "../originals.ts";
 import { isPlainReading } from "../same_json.ts";
 import type { SchemaChoice } from "../schema_choice.ts";
-import { bytesOf, type Checking, checkReadOnlyForms, type Forms, formsOf, wellFormed } from "./forms.ts";
+import {
+  bytesOf,
+  type Checking,
+  checkReadOnlyForms,
+  type Forms,
+  formsOf,
+  jsonIn,
+  repeatsDecoded,
+  replacesDecoded,
+  wellFormed,
+} from "./forms.ts";
 import { type Draft, JsonPart, type WithSchemas } from "./json_part.ts";
 
 type Headers = NonNullable<InputRecord["headers"]>;
@@ -96,6 +106,12 @@ function partOf(given: NewRecord, part: RecordPart, drafting: Drafting): Draft[R
   const { value, base64, decoded, isBinary } = forms;
   const choice = part === "key" ? given.keySchema : given.valueSchema;
   const schema = reading.schemas[part] ? "caller" : reading.hasRegistry ? choice : undefined;
+  if (replacesDecoded(forms, looksReplaced(forms, drafting))) {
+    if (value === null && base64 === undefined && schema === undefined) return null;
+    if (value !== null && (schema !== undefined || reading.hasRegistry)) {
+      return replacementOf(forms, schema ?? "topic", drafting);
+    }
+  }
   if (decoded !== undefined && schema !== undefined) return decodedWithSchema(forms, schema, drafting);
   if (part === "value" && (base64 ?? value) === undefined && !isBinary) {
     throw new InvalidValue("is missing; expected value or valueBase64").inside(part);
@@ -117,6 +133,29 @@ function partOf(given: NewRecord, part: RecordPart, drafting: Drafting): Draft[R
     );
   }
   return new JsonPart(printExact(value), { schema, otherwise: jsonIn(value) });
+}
+
+/** Stored bytes can be JSON themselves if a header names their schema, or if they were decoded as a string. */
+function looksReplaced({ part, value, base64, decoded }: Forms, { headers, isExported }: Drafting): boolean {
+  if (!isExported || decoded === undefined || value === null) return false;
+  return base64 !== undefined || !(hasSchemaHeader(headers, part) || typeof decoded === "string");
+}
+
+/** Takes the JSON in `value` as the decoded form. */
+function replacementOf(forms: Forms, schema: JsonPart["schema"], { headers, onWarning }: Drafting): JsonPart {
+  const { part, value, base64, decoded, checksum } = forms;
+  const dropsDecoded = decoded !== undefined && !repeatsDecoded(forms);
+  if (dropsDecoded && !coversJson(checksum)) {
+    onWarning(`the field "${decodedField(part)}" was not used; "${part}" was stored instead`);
+  }
+  // JSON text cannot take the place of a plain type such as a long, or of data whose schema a header names.
+  const needsSchema = dropsDecoded && (!isFields(decoded) || hasSchemaHeader(headers, part));
+  return new JsonPart(printExact(value), {
+    schema,
+    otherwise: jsonIn(value),
+    original: base64 === undefined ? null : originalOf(forms, headers),
+    fallback: base64 !== undefined || needsSchema ? null : bytesOf(forms),
+  });
 }
 
 function decodedWithSchema(forms: Forms, schema: SchemaChoice | "caller", drafting: Drafting): JsonPart {
@@ -147,11 +186,6 @@ function decodedWithoutSchema(forms: Forms, { reading, headers, onWarning }: Dra
 
 const hasSchemaHeader = (headers: Headers, part: RecordPart) =>
   headers.some(({ key }) => key === SCHEMA_HEADERS[part]);
-
-/** Without a schema, an export has a JSON value as a string. */
-function jsonIn(value: unknown): string | null {
-  return typeof value === "string" && /^\s*[[{]/.test(value) && value.isWellFormed() ? value : null;
-}
 
 function originalOf(forms: Forms, headers: Headers): SchemaData | null {
   try {

@@ -1,5 +1,6 @@
 /** The second step from a JSON record to bytes, for commands and REST: encodes keys and values with their schemas. */
 
+import { parseGiven, printExact } from "../../../core/text/exact_json.ts";
 import type { SandboxedSchema } from "../../../registry/sandbox/sandboxed_schema.ts";
 import { encoded, whyNotEncoded, type Writer } from "../../../registry/sandbox/record_encoder.ts";
 import { SchemaError } from "../../../schemas/schema.ts";
@@ -72,7 +73,8 @@ class PartEncoder {
 
   async run(): Promise<void> {
     const part = this.#part;
-    const { writers } = this.#encoding;
+    const { topic, writers } = this.#encoding;
+    const ofTopic = { subject: `${topic}-${part}` };
     const jobs: Job[] = [];
     const exported: Pending[] = [];
     for (const [index, draft] of this.#results.entries()) {
@@ -83,9 +85,15 @@ class PartEncoder {
         exported.push({ index, given });
         continue;
       }
-      const writer = schema === "caller" ? writers!.get(part)! : await this.#encoding.writerOf(schema, part);
+      const writer = schema === "caller"
+        ? writers!.get(part)!
+        : await this.#encoding.writerOf(schema === "topic" ? ofTopic : schema, part);
       if (!(writer instanceof Error)) {
-        jobs.push(await this.#jobOf({ index, given }, writer));
+        if (await hasLostMessage(given, writer)) {
+          this.#refuseReplacement(index, "replaces the bytes that name its Protobuf message");
+        } else jobs.push(await this.#jobOf({ index, given }, writer));
+      } else if (schema === "topic") {
+        this.#setWithoutSubject({ index, given }, ofTopic.subject);
       } else if (choosesOriginal(given) && fallback !== null && !choiceOf(given)!.required) {
         // The choice is part of an export, and may name a subject of another cluster.
         exported.push({ index, given: new JsonPart(given.json, { ...given, schema: "original" }) });
@@ -93,6 +101,26 @@ class PartEncoder {
     }
     const retries = await this.#encode(jobs.concat(await this.#editsAmong(exported)));
     await this.#encode(retries);
+  }
+
+  #setWithoutSubject({ index, given }: Pending, subject: string): void {
+    const part = this.#part;
+    const reason = `the subject "${subject}" is not available`;
+    if (given.fallback === null) {
+      return this.#refuseReplacement(index, `cannot be encoded, because ${reason}`);
+    }
+    this.#warn(
+      index,
+      `the ${part} was stored as plain JSON, because ${reason}; to encode it, pass ${
+        this.#encoding.names[part]
+      }`,
+    );
+    this.#set(index, given.fallback);
+  }
+
+  #refuseReplacement(index: number, reason: string): void {
+    const part = this.#part;
+    this.#set(index, new InvalidValue(`${reason}; edit "${decodedField(part)}" instead`).inside(part));
   }
 
   async #jobOf({ index, given }: Pending, writer: Writer): Promise<Job> {
@@ -165,7 +193,7 @@ class PartEncoder {
         if (!(result instanceof SchemaError)) this.#setEncoded(job.index, result);
         else if (otherwise !== null && !(result instanceof LimitError)) {
           const given = new JsonPart(otherwise, { ...job.given, otherwise: null });
-          retries.push({ ...job, given, json: otherwise });
+          retries.push({ ...job, given, json: otherwise, original: isJson(otherwise) ? job.original : null });
         } else {
           this.#set(job.index, this.#mismatch(job, result));
           if (this.#encoding.stopsAtError) return [];
@@ -214,6 +242,21 @@ class PartEncoder {
     const draft = this.#draftAt(index);
     const headers = draft.headers?.filter(({ key }) => key !== SCHEMA_HEADERS[this.#part]) ?? [];
     this.#results[index] = { ...draft, headers, [this.#part]: bytes };
+  }
+}
+
+/** Whether an edit has replaced the exported bytes, and only they could tell which Protobuf message to write. */
+async function hasLostMessage({ schema, original }: JsonPart, writer: Writer): Promise<boolean> {
+  return schema === "topic" && original === null && (await writer.schema.facts()).hasSeveralMessages === true;
+}
+
+function isJson(text: string): boolean {
+  try {
+    printExact(parseGiven(text));
+    return true;
+  } catch (error) {
+    if (error instanceof SyntaxError || error instanceof RangeError) return false;
+    throw error;
   }
 }
 

@@ -1,6 +1,7 @@
 /**
  * A JSON record may show a key, a value or a header's value in several forms. One rule covers them all: the data is in
- * the first of `decodedValue`, `valueBase64` and `value` that the record has, and the other forms are read-only.
+ * the first of `decodedValue`, `valueBase64` and `value` that the record has, and the other forms are read-only. The exception is
+ * a decoded export whose `value` was set to JSON, which then counts as the decoded form.
  */
 
 import { fromBase64 } from "../../../core/bytes/base64.ts";
@@ -9,7 +10,7 @@ import { printExact } from "../../../core/text/exact_json.ts";
 import type { RecordPart } from "../../../schemas/wire_format.ts";
 import { InvalidValue, type Json } from "../../schema.ts";
 import { BINARY_PLACEHOLDERS, placeholderIn } from "../binary_placeholders.ts";
-import { hasEditedBytes } from "../export_checksum.ts";
+import { coversJson, hasEditedBytes, hasEditedJson } from "../export_checksum.ts";
 import { decodedField, type NewRecord, type OnWarning } from "../new_record.ts";
 import { isSameJson, keptInText, unlessEdited } from "../same_json.ts";
 
@@ -95,8 +96,30 @@ function editedForm(forms: Forms, isReplaced: boolean): string | null {
   return base64 === undefined ? part : `${part}Base64`;
 }
 
+/** Without a schema, an export has a JSON value as a string. */
+export function jsonIn(value: unknown): string | null {
+  return typeof value === "string" && /^\s*[[{]/.test(value) && value.isWellFormed() ? value : null;
+}
+
+/**
+ * Whether `value` of a decoded export was set to JSON, and no other form was edited differently. `isReplaced` stands in
+ * for a missing checksum.
+ */
+export function replacesDecoded(forms: Forms, isReplaced: boolean): boolean {
+  const { value, base64, text, decoded, checksum } = forms;
+  if (decoded === undefined && !coversJson(checksum)) return false;
+  if (value === undefined || (typeof value === "string" && jsonIn(value) === null)) return false;
+  if (checksum === undefined) return isReplaced;
+  if (text !== undefined && hasEditedBytes(checksum, encodeUtf8(text))) return false;
+  if (decoded !== undefined && hasEditedJson(checksum, printExact(decoded)) && !repeatsDecoded(forms)) {
+    return false;
+  }
+  const hasNewBytes = hasEditedBytes(checksum, bytesOf(forms));
+  return base64 === undefined ? hasNewBytes : !hasNewBytes;
+}
+
 /** Whether `value` is the decoded JSON or its text, so that the two do not conflict. */
-function repeatsDecoded({ value, decoded }: Forms): boolean {
+export function repeatsDecoded({ value, decoded }: Forms): boolean {
   if (value === undefined || value === null) return false;
   const json = printExact(decoded);
   return value === json || isSameJson(json, printExact(value));

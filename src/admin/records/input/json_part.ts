@@ -7,8 +7,8 @@ import type { SchemaChoice } from "../schema_choice.ts";
 /** A key or value in JSON. */
 export class JsonPart {
   readonly json: string;
-  /** The schema to encode with: the record's choice, the caller's, or that of `original`. */
-  readonly schema: SchemaChoice | "caller" | "original";
+  /** The schema to encode with: the record's choice, the caller's, that of `original`, or the target topic's newest. */
+  readonly schema: SchemaChoice | "caller" | "original" | "topic";
   /** An alternative JSON text to try if `json` does not match the schema; null if there is none. */
   readonly otherwise: string | null;
   /** The stored data that `json` was decoded from, before any edit; null for a new key or value. */
