@@ -107,10 +107,9 @@ export const KEYWORDS: Readonly<Record<string, string>> = {
   "security#a-cluster-with-tls": "inter-broker encryption, inter-broker TLS",
   "security#a-cluster-with-tls-and-passwords": "SASL_SSL, create user, add user, user management",
   "security#authorization-with-acls": "ACL, RBAC, permissions, super.users, access control, kafka-acls",
-  "security#one-node-with-tls-ssl": "TLS, SSL, mTLS, mutual TLS, encryption in transit",
+  "security#one-node-with-tls-ssl": "TLS, TLS certificate, SSL, mTLS, mutual TLS, encryption in transit",
   "security#quotas": "quota, client quota, throttle client, multi-tenancy",
-  "security#renew-and-rotate-certificates":
-    "certificate rotation, certificate expiry, rotate, TLS certificate, cert rotation",
+  "security#renew-and-rotate-certificates": "certificate rotation, certificate expiry, rotate, cert rotation",
   "security#sasl-authentication": "SASL, SCRAM, OAuth, OAUTHBEARER, OIDC, JAAS, delegation token",
   "sizing#connections-and-open-files": "ulimit, file descriptors",
   "sizing#memory": "heap, heap size, JVM heap, JVM tuning, GC, garbage collection, RAM, page cache, OOM",
