@@ -6,7 +6,7 @@
  * `--replay` shows the transcript up to where it fails. A range of nodes lets each seed draw how many there are.
  * `--tiered` gives every cluster an object store, which fails, too; without it some have one.
  * `--calm` runs days without faults, with planned operations only.
- * `--jobs` shares the seeds among so many processes, 0 among as many as there are cores; a seed that hangs there fails.
+ * `--jobs` shares the seeds among so many processes, 0 among as many as there are cores; a seed that hangs fails.
  */
 
 import { availableParallelism } from "node:os";
@@ -205,13 +205,9 @@ async function runAll(settings: Settings, tally: Tally): Promise<void> {
   let seed = settings.from;
   const next = () => seed < settings.from + settings.seeds ? seed++ : null;
   const onOutcome = (outcome: SeedOutcome) => tally.onOutcome(outcome);
-  if (settings.jobs > 1) {
-    const timeoutMs = Math.max(settings.seconds, 20) * TIMEOUT_MS_PER_SECOND;
-    return await shareSeeds({ jobs: settings.jobs, args: process.argv.slice(2), timeoutMs, next, onOutcome });
-  }
-  for (let each = next(); each !== null; each = next()) {
-    if (!onOutcome(await runSeed(settings, each))) return;
-  }
+  const timeoutMs = Math.max(settings.seconds, 20) * TIMEOUT_MS_PER_SECOND;
+  // Even a single job gets a process of its own, because engine flags can be set only at the start.
+  await shareSeeds({ jobs: settings.jobs, args: process.argv.slice(2), timeoutMs, next, onOutcome });
 }
 
 async function main(): Promise<void> {

@@ -64,6 +64,8 @@ const MAX_COMMITTED_EPOCHS = 16;
 export class PartitionLog {
   readonly context: LogContext;
   readonly directory: string;
+  /** The name of the directory: topic and partition. */
+  readonly name: string;
   /**
    * Whether damage in this log can be repaired. If so, an inventory file lists the log's segments and damaged offset
    * ranges.
@@ -116,6 +118,7 @@ export class PartitionLog {
     const { segments, epochs, producers, recoveryPoint, integrity } = loaded;
     this.context = context;
     this.directory = segments.directory;
+    this.name = baseName(segments.directory);
     this.isRepairable = loaded.isRepairable;
     this.integrity = integrity;
     this.#topicId = loaded.topicId;
@@ -213,10 +216,6 @@ export class PartitionLog {
    */
   get clean(): boolean {
     return this.#state.clean;
-  }
-  /** The name of the directory: topic and partition. */
-  get name(): string {
-    return baseName(this.directory);
   }
   get config(): LogConfig {
     return this.#config;

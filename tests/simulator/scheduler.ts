@@ -42,6 +42,8 @@ class Event implements ScheduledEvent {
   }
 }
 
+const MIN_PURGE_SIZE = 512;
+
 export class Scheduler {
   readonly transcript: Transcript;
   /** Called with any error that an event throws. */
@@ -57,6 +59,8 @@ export class Scheduler {
   #nowUs = 0;
   #sequence = 0;
   #running = false;
+  /** The size at which the queue is next cleared of cancelled events. */
+  #purgeSize = MIN_PURGE_SIZE;
 
   constructor(host: Host, transcript: Transcript) {
     this.#host = host;
@@ -79,7 +83,16 @@ export class Scheduler {
     );
     const event = new Event(this.#nowUs + delayUs, this.#sequence++, kind, life, task);
     this.#queue.push(event);
+    if (this.#queue.size >= this.#purgeSize) this.#purge();
     return event;
+  }
+
+  /** Most timeouts are cancelled long before they are due, and would slow every operation on the queue. */
+  #purge(): void {
+    const pending = [...this.#queue.values()].filter(({ task }) => task !== null);
+    this.#queue.clear();
+    for (const event of pending) this.#queue.push(event);
+    this.#purgeSize = MIN_PURGE_SIZE + 2 * pending.length;
   }
 
   /** Resolves when a paused process continues; null when it is running. */

@@ -23,7 +23,8 @@ export class SegmentWriter {
   bytesWritten = 0;
   readonly #segment: Segment;
   readonly #options: SegmentWriterOptions;
-  readonly #buffer: Uint8Array<ArrayBuffer>;
+  /** Empty until {@link begin}, because an unchanged segment needs none. */
+  #buffer = new Uint8Array(0);
   #buffered = 0;
   #hasBegun = false;
   /** The file position of the next batch. */
@@ -33,7 +34,6 @@ export class SegmentWriter {
   constructor(segment: Segment, options: SegmentWriterOptions) {
     this.#segment = segment;
     this.#options = options;
-    this.#buffer = new Uint8Array(options.bufferBytes);
     segment.resetIndexes();
   }
 
@@ -53,6 +53,7 @@ export class SegmentWriter {
    */
   *begin(source: Segment | null): Steps<void> {
     this.#hasBegun = true;
+    this.#buffer = new Uint8Array(this.#options.bufferBytes);
     const segment = this.#segment;
     segment.createFile();
     for (let at = 0; at < this.#position; at = segment.sizeBytes) {

@@ -121,10 +121,10 @@ export class CalmWatch {
     const { findings, scheduler: { nowUs } } = this.#world;
     for (const { partitions } of this.#cluster.nodes) for (const replica of partitions) this.#lookAt(replica);
     for (const [name, { writableUs }] of this.#seen) {
-      findings.require(
-        nowUs - writableUs <= this.#maxPauseUs,
+      if (nowUs - writableUs <= this.#maxPauseUs) continue;
+      findings.report(
         "writes pause only briefly",
-        () => `${name} has taken none for ${Math.round((nowUs - writableUs) / 1000)} ms`,
+        `${name} has taken none for ${Math.round((nowUs - writableUs) / 1000)} ms`,
       );
     }
   }

@@ -13,7 +13,7 @@ export function checkThrottle({ scheduler, findings }: World, node: SimNode): vo
   /** What each partition has copied since the broker was last within its rate. */
   const copied = new Map<Partition, number>();
   /** The replicas that were copying at the last check. */
-  const copying = new WeakSet<Partition>();
+  let copying = new Set<Partition>();
   let excessBytes = 0;
   const check = () => {
     scheduler.after(INTERVAL_S * 1e6, "watch", null, check);
@@ -25,14 +25,16 @@ export function checkThrottle({ scheduler, findings }: World, node: SimNode): vo
     const rate = config.get("rebalance.throttle.bytes.per.second");
     excessBytes = Math.max(0, excessBytes - rate * INTERVAL_S);
     if (excessBytes === 0) copied.clear();
+    const wereCopying = copying;
+    copying = new Set();
     for (const partition of node.partitions) {
       const { traffic, state, localId } = partition;
-      const bytes = traffic.replicationBytesIn - (received.get(partition) ?? 0);
-      const wasCopying = copying.delete(partition);
       if (state.addingReplicas.includes(localId) && !state.isr.includes(localId)) copying.add(partition);
+      if (traffic.replicationBytesIn === 0) continue;
+      const bytes = traffic.replicationBytesIn - (received.get(partition) ?? 0);
       if (bytes === 0) continue;
       received.set(partition, traffic.replicationBytesIn);
-      if (!wasCopying && !copying.has(partition)) continue;
+      if (!wereCopying.has(partition) && !copying.has(partition)) continue;
       excessBytes += bytes;
       copied.set(partition, (copied.get(partition) ?? 0) + bytes);
     }

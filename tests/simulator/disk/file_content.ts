@@ -5,6 +5,7 @@
  */
 
 import type { Prng } from "../../../src/core/prng.ts";
+import { copyOf } from "../byte_copies.ts";
 
 /** The random choices of a power cut. */
 export type Luck = Pick<Prng, "below" | "chance" | "pick">;
@@ -31,7 +32,7 @@ export class FileContent {
   modifiedMs = 0;
   /** Whether reads come from the disk itself, and never again from the page cache. */
   isEvicted = false;
-  #bytes: Uint8Array<ArrayBuffer> = new Uint8Array(0);
+  #bytes: Uint8Array<ArrayBuffer> = nothing;
   #size = 0;
   #changes: Change[] = [];
   /** The number of the first of the changes, counted over the life of the file. */
@@ -62,7 +63,7 @@ export class FileContent {
     const replaced = at < sizeBefore
       ? this.#bytes.slice(at, Math.min(sizeBefore, at + bytes.length))
       : nothing;
-    this.#changes.push({ at, bytes: bytes.slice(), sizeBefore, replaced, dropped: false });
+    this.#changes.push({ at, bytes: copyOf(bytes), sizeBefore, replaced, dropped: false });
     this.#put(bytes, at);
   }
 

@@ -7,7 +7,7 @@ import { concatenate } from "../../../src/core/bytes/bytes.ts";
 import { extendCrc32c } from "../../../src/records/checksums/crc32c.ts";
 import { Deque } from "../../../src/core/collections/deque.ts";
 import type { ScheduledEvent, Scheduler } from "../scheduler.ts";
-import { copyOf } from "./copies.ts";
+import { copyOf } from "../byte_copies.ts";
 import { GIVE_UP_US, type Link } from "./link.ts";
 
 /** Data that travel together: bytes, or the end of the stream. */
@@ -205,7 +205,7 @@ export class Flow {
   takeChunk(): Uint8Array<ArrayBuffer> | null | "wait" | "broken" {
     const first = this.#arrived.first();
     if (first === undefined) return this.#endArrived ? null : this.#broken ? "broken" : "wait";
-    const chunk = Uint8Array.from(first.subarray(this.#readAt));
+    const chunk = new Uint8Array(first.subarray(this.#readAt));
     this.#onTaken(first, chunk.length);
     return chunk;
   }

@@ -5,6 +5,7 @@ import { formatAddress } from "../../../src/platform/network/address.ts";
 import { type Address, NetworkError } from "../../../src/platform/network/network.ts";
 import type { Life } from "../life.ts";
 import { Sockets } from "./sockets.ts";
+import { copyOf } from "../byte_copies.ts";
 
 /** The receiver of the datagrams sent to an address. */
 export interface DatagramTarget {
@@ -40,7 +41,7 @@ export class SimDatagrams extends Sockets implements Datagrams {
     const fabric = this.fabric;
     const link = fabric.link(this.self.host, to.host);
     if (!this.life.alive || link.losesDatagram()) return;
-    const copy = bytes.slice();
+    const copy = copyOf(bytes);
     fabric.scheduler.after(link.latencyUs(copy.length), "datagram", null, () => {
       const target = fabric.datagramTargets.get(formatAddress(to));
       if (link.cut || target === undefined || fabric.hosts.get(to.host)?.powered !== true) return;

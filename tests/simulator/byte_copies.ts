@@ -8,7 +8,7 @@ let chunk = new Uint8Array(CHUNK_BYTES);
 let used = 0;
 
 /** A copy of `bytes` from `from` to `to`. */
-export function copyOf(bytes: Uint8Array, from: number, to: number): Uint8Array {
+export function copyOf(bytes: Uint8Array, from = 0, to = bytes.length): Uint8Array {
   const length = to - from;
   if (length > MAX_SHARED_BYTES) return bytes.slice(from, to);
   if (used + length > CHUNK_BYTES) {
