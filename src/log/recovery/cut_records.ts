@@ -7,6 +7,7 @@
  * large in total, the oldest are removed.
  */
 
+import { sum } from "../../core/collections/lists.ts";
 import { DiskError } from "../../platform/disk.ts";
 import type { OffsetRange } from "../offset_range.ts";
 import { CUT_SUFFIX, LOG_SUFFIX, offsetName } from "../files/file_names.ts";
@@ -25,7 +26,7 @@ export class CutRecords {
   readonly #context: LogContext;
   readonly #directory: string;
   /** The `.cut` files that were created to keep the bytes that recovery removed from the log. */
-  readonly #made: string[] = [];
+  readonly #made = new Set<string>();
   #failure: string | null = null;
 
   constructor(context: LogContext, directory: string) {
@@ -35,7 +36,7 @@ export class CutRecords {
 
   /** Text for the log line that says where the removed bytes are kept; empty if no bytes were removed. */
   get place(): string {
-    const kept = this.#made.length === 0 ? "" : `; kept in ${this.#made.join(", ")}`;
+    const kept = this.#made.size === 0 ? "" : `; kept in ${[...this.#made].join(", ")}`;
     return this.#failure === null ? kept : `${kept}; not kept: ${this.#failure}`;
   }
 
@@ -61,11 +62,12 @@ export class CutRecords {
             written += length;
           }
         }
+        if (sum(parts.map(({ from, to }) => to - from)) > MAX_CUT_BYTES) this.noteLimit();
         await file.sync();
       } finally {
         file.close();
       }
-      this.#made.push(path);
+      this.#made.add(path);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       this.#failure = error.message;
@@ -79,7 +81,7 @@ export class CutRecords {
     const path = this.#pathFor(segment);
     this.#tryTo(() => {
       this.#context.disk.rename(segment.path(LOG_SUFFIX), path);
-      this.#made.push(path);
+      this.#made.add(path);
     });
   }
 
@@ -92,9 +94,16 @@ export class CutRecords {
       for (const [index, name] of names.toReversed().entries()) {
         const path = join(this.#directory, name);
         bytes += disk.fileSize(path);
-        if (index >= MAX_CUT_FILES || bytes > MAX_CUT_BYTES) disk.remove(path);
+        if (index < MAX_CUT_FILES && bytes <= MAX_CUT_BYTES) continue;
+        disk.remove(path);
+        if (this.#made.delete(path)) this.noteLimit();
       }
     });
+  }
+
+  /** Records that some of the removed bytes are not kept, because of the limits. */
+  noteLimit(): void {
+    this.#failure ??= `data beyond the limit of ${MAX_CUT_FILES} files and ${MAX_CUT_BYTES} bytes`;
   }
 
   #pathFor({ baseOffset }: Segment): string {
@@ -125,7 +134,10 @@ export async function keepRecords(log: LogView, range: OffsetRange): Promise<str
   let leftBytes = MAX_CUT_BYTES;
   for (const segment of segments.list.slice(segments.indexOf(from), segments.indexOf(to - 1) + 1)) {
     const position = segment.indexes?.offsets.positionFor(from) ?? 0;
-    if ((leftBytes -= segment.sizeBytes - position) < 0) break;
+    if ((leftBytes -= segment.sizeBytes - position) < 0) {
+      cut.noteLimit();
+      break;
+    }
     await cut.keep(segment, [{ from: position, to: segment.sizeBytes }]);
   }
   cut.prune();

@@ -101,6 +101,23 @@ Deno.test("the newest files stay where there are too many", async () => {
   assert.deepEqual(disk.readFile(`${DIRECTORY}/${names.at(-1)}`), last);
 });
 
+Deno.test("the log line names only the files that are left after pruning", async () => {
+  const before = new CrashDisk();
+  const { log } = await openTinyLog(before);
+  for (let count = 0; count < MAX_CUT_FILES + 3; count++) {
+    appended(log.append(batchOf(["value"]), leader));
+    log.roll();
+  }
+  await log.flush();
+  await log.flusher.idle();
+  const disk = before.afterKill();
+  append(disk, "00000000000000000000.log", batchOf(["torn"]).subarray(0, 70));
+  const { events } = await openTinyLog(disk);
+  const { message } = events.find((event) => event.kind === "recovered")!;
+  assert.deepEqual(message.match(/\d+\.log\.\d+\.cut/g)!.sort(), cutFiles(disk));
+  assert.match(message, /not kept: data beyond the limit of 16 files/);
+});
+
 Deno.test("after a clean stop offsets that go back cost nothing", async () => {
   const { disk, second } = await twoSegments();
   append(disk, "00000000000000000002.log", second);
