@@ -74,6 +74,13 @@ export interface ChildProcess {
   signal(signal: ChildSignal): void;
 }
 
+export interface ChildOptions {
+  /** Kills the child's own children when the child ends. This works only on systems with process groups. */
+  readonly isGroup?: boolean;
+  /** The child writes to the standard output of this process, and its `stdout` is empty. */
+  readonly inheritsStdout?: boolean;
+}
+
 export interface Process {
   /** The command-line arguments after the program's name. */
   readonly args: readonly string[];
@@ -103,14 +110,11 @@ export interface Process {
   /**
    * Starts this program as a child process, with other arguments and additional environment variables. The child's
    * standard input closes when this process ends.
-   *
-   * With `isGroup`, the child's own children are killed when the child ends. This works only on systems with process
-   * groups.
    */
   startAgain(
     args: readonly string[],
     environment: Readonly<Record<string, string>>,
-    options?: { readonly isGroup?: boolean },
+    options?: ChildOptions,
   ): ChildProcess;
   /** The number of the user that runs this process; undefined on Windows. */
   userId?(): number | undefined;

@@ -29,9 +29,12 @@ export async function runDemoNode(settings: DemoNodeSettings, context: CliContex
     kept.stop();
     platform.timers.after(STOP_TIMEOUT_MS, () => process.exit(ExitCode.FAILED));
   }).catch(() => {});
+  // The parent process sees the end of this node's standard output only when its stream applications have exited too.
+  const startAgain: Process["startAgain"] = (args, environment, options) =>
+    process.startAgain(args, environment, { ...options, inheritsStdout: true });
   return await runBroker(
     (context) => loadFlags(Object.entries(settings.configs), undefined, context),
-    { ...context, process: kept.process, platform: { ...platform, network } },
+    { ...context, process: { ...kept.process, startAgain }, platform: { ...platform, network } },
     { checkProgram: checkIsSample },
   );
 }

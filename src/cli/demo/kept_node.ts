@@ -4,12 +4,13 @@ import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import type { Address } from "../../platform/network/network.ts";
 import type { Platform } from "../../platform/platform.ts";
 import type { ChildProcess, Process } from "../../platform/process.ts";
-import { Supervisor, withOutput } from "../../platform/supervisor.ts";
+import { Supervisor } from "../../platform/supervisor.ts";
 import { within } from "../../platform/time/within.ts";
 import { readyIn } from "../../node/ready.ts";
 import type { SupervisorCommand } from "./demo_node.ts";
 import { type PlannedNode, SETTINGS_VARIABLE } from "./node_settings.ts";
 import { CommandError } from "../exit.ts";
+import { followLines } from "../../platform/lines.ts";
 
 /** How long a node may take to start, and to stop, in milliseconds. */
 const START_MS = 120_000;
@@ -30,6 +31,8 @@ export class KeptNode {
   readonly http: Address;
   readonly #plan: PlannedNode;
   readonly #parts: KeptNodeParts;
+  /** One promise for each start. It resolves when the node and its stream applications have closed their shared stdout. */
+  readonly #outputs: Promise<void>[] = [];
   #child: ChildProcess | null = null;
   #supervisor: Supervisor | null = null;
   #log: string[] = [];
@@ -59,20 +62,20 @@ export class KeptNode {
     const { process, platform } = this.#parts;
     const environment = {
       [SETTINGS_VARIABLE]: JSON.stringify(this.#plan.settings),
-      // A stream application briefly outlives its killed node, and could write files after the demo has deleted them.
-      SLUICE_STATE_DIR: ":memory:",
+      SLUICE_STATE_DIR: `${this.#plan.directory}/state-${this.id}`,
+      TMPDIR: this.#plan.directory,
     };
     const child = this.#child = process.startAgain(["demo"], environment);
     this.#log = [];
     const ready = Promise.withResolvers<"ready">();
+    this.#outputs.push(followLines(child.stdout, (line) => {
+      if (readyIn(line) !== null) ready.resolve("ready");
+    }));
+    const logged = followLines(child.stderr, (line) => this.#keep(line));
     const supervisor = this.#supervisor = new Supervisor({
       platform,
       stopTimeoutMs: STOP_MS,
-      start: () =>
-        withOutput(child, {
-          stdout: (line) => readyIn(line) === null ? undefined : ready.resolve("ready"),
-          stderr: (line) => this.#keep(line),
-        }),
+      start: () => ({ ended: logged.then(() => child.ended), signal: (signal) => child.signal(signal) }),
       // Never restarts automatically: the user decides when a node comes back.
       onEnded: () => "never",
       onKill: () => this.#keep(`killing node ${this.id}: it did not stop within ${STOP_MS / 1_000} s`),
@@ -98,6 +101,13 @@ export class KeptNode {
   async kill(): Promise<void> {
     this.isReady = false;
     await this.#supervisor?.kill();
+  }
+
+  /** Kills the node and waits for its stream applications, which outlive it briefly and may still write files. */
+  async end(): Promise<void> {
+    await this.kill();
+    // An application that is still starting notices the end of its node only afterwards.
+    await within(this.#parts.platform.timers, START_MS, Promise.all(this.#outputs));
   }
 
   freeze(): void {

@@ -26,6 +26,8 @@ export interface PlannedNode {
   readonly settings: DemoNodeSettings;
   readonly client: Address;
   readonly http: Address;
+  /** The demo's directory, which also holds state stores and temporary files. */
+  readonly directory: string;
 }
 
 /**
@@ -105,6 +107,6 @@ export function planNodes(
       "http.listen": `${HOST}:${http.port}`,
     };
     const settings = { id, configs, peerPorts: [peerPort, controllerPort] };
-    return { settings, client, http };
+    return { settings, client, http, directory };
   });
 }

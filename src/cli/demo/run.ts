@@ -115,6 +115,6 @@ class Demo {
   /** Kills all nodes. A graceful stop is not needed, because their data is deleted anyway. */
   async end(): Promise<void> {
     this.#traffic?.stop();
-    await Promise.all([...this.#nodes.map((node) => node.kill()), this.#stopFront(HTTP_GRACE_MS)]);
+    await Promise.all([...this.#nodes.map((node) => node.end()), this.#stopFront(HTTP_GRACE_MS)]);
   }
 }

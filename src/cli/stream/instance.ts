@@ -121,10 +121,9 @@ async function stateDirectoryOf(
     );
     return null;
   };
-  const root = chosen ?? defaultStateDir(context);
-  if (root === ":memory:") return null;
   const openDatabase = await platform.databases?.() ?? null;
   if (openDatabase === null) return inMemory(`${process.runtime} has no node:sqlite`);
+  const root = chosen ?? defaultStateDir(context);
   if (root === null) {
     return inMemory("there is no home directory; set a directory with --state-dir DIRECTORY");
   }

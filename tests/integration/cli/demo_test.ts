@@ -1,6 +1,7 @@
 /** `sluice demo` from outside: its laboratory, and that it leaves nothing behind whatever happens to it. */
 
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { DemoProcess } from "../../harness/demo.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";
@@ -123,3 +124,28 @@ Deno.test("the demo runs no program that somebody deploys, also under the name o
     assert.equal(code, 1);
   }
 });
+
+Deno.test("the demo waits for a stream application that outlives its node", {
+  ignore: Deno.build.os !== "linux",
+}, async () => {
+  await using demo = await DemoProcess.start(["--brokers", "1"]);
+  await becomes(() => applicationsIn(demo.directory).length, 1);
+  assert.equal(await demo.end(), 0);
+  assert.deepEqual(applicationsIn(demo.directory), []);
+  assert.deepEqual([...Deno.readDirSync(demo.directory)], []);
+});
+
+/** The command lines of the running stream applications whose programs are in `directory`. */
+function applicationsIn(directory: string): string[] {
+  const ids = readdirSync("/proc").filter((name) => /^\d+$/.test(name));
+  return ids.map(commandLineOf).filter((line) => line.includes(`stream\0run\0${directory}`));
+}
+
+function commandLineOf(id: string): string {
+  try {
+    return Deno.readTextFileSync(`/proc/${id}/cmdline`);
+  } catch {
+    // The process has just exited.
+    return "";
+  }
+}

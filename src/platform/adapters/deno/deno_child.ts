@@ -1,6 +1,6 @@
 /** Child processes in Deno. */
 
-import type { ChildProcess, ChildSignal } from "../../process.ts";
+import type { ChildOptions, ChildProcess, ChildSignal } from "../../process.ts";
 import { readerOf } from "../process/child_output.ts";
 import { hasProcessGroups, killGroup, signalChild } from "../process/child_signals.ts";
 import { programEntry, runningExecutable } from "../program_entry.ts";
@@ -20,9 +20,9 @@ function thisProgram(): readonly [string, ...string[]] {
 export function startDenoAgain(
   args: readonly string[],
   environment: Readonly<Record<string, string>>,
-  { isGroup = false }: { readonly isGroup?: boolean } = {},
+  options?: ChildOptions,
 ): ChildProcess {
-  return startDenoChild([...thisProgram(), ...args], environment, isGroup);
+  return startDenoChild([...thisProgram(), ...args], environment, options);
 }
 
 /** See `Platform.startHelper`. */
@@ -31,17 +31,17 @@ export function startDenoHelper(args: readonly string[]): ChildProcess {
   return startDenoChild([runningExecutable(EXECUTABLE), ...entry, ...args], {});
 }
 
-/** Starts a command line with all its streams piped. */
+/** Starts a command line as a child process. */
 export function startDenoChild(
   [command, ...args]: readonly string[],
   environment: Readonly<Record<string, string>>,
-  isGroup = false,
+  { isGroup = false, inheritsStdout = false }: ChildOptions = {},
 ): ChildProcess {
   const child = new Deno.Command(command!, {
     args,
     env: environment,
     stdin: "piped",
-    stdout: "piped",
+    stdout: inheritsStdout ? "inherit" : "piped",
     stderr: "piped",
     detached: isGroup && hasProcessGroups,
   }).spawn();
@@ -62,7 +62,7 @@ export function startDenoChild(
   const endInput = () => void input.close().catch(() => {});
   return {
     pid: child.pid,
-    stdout: readerOf(child.stdout),
+    stdout: readerOf(inheritsStdout ? null : child.stdout),
     stderr: readerOf(child.stderr),
     ended,
     write: (bytes) => input.write(bytes).catch(() => {}),

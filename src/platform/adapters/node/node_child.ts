@@ -3,7 +3,7 @@
 import { constants } from "node:os";
 import process from "node:process";
 import { childProcess } from "../builtins.ts";
-import type { ChildProcess } from "../../process.ts";
+import type { ChildOptions, ChildProcess } from "../../process.ts";
 import { readerOf } from "../process/child_output.ts";
 import { hasProcessGroups, killGroup, signalChild } from "../process/child_signals.ts";
 import { programEntry, runningExecutable } from "../program_entry.ts";
@@ -27,9 +27,9 @@ function thisProgram(): readonly string[] {
 export function startNodeAgain(
   args: readonly string[],
   environment: Readonly<Record<string, string>>,
-  { isGroup = false }: { readonly isGroup?: boolean } = {},
+  options?: ChildOptions,
 ): ChildProcess {
-  return start([...thisProgram(), ...args], environment, isGroup);
+  return start([...thisProgram(), ...args], environment, options);
 }
 
 /**
@@ -45,16 +45,17 @@ export function startNodeHelper(args: readonly string[]): ChildProcess {
 function start(
   [command, ...args]: readonly string[],
   environment: Readonly<Record<string, string>>,
-  isGroup = false,
+  { isGroup = false, inheritsStdout = false }: ChildOptions = {},
 ): ChildProcess {
   const child = childProcess().spawn(command!, args, {
     env: { ...process.env, ...environment },
-    stdio: ["pipe", "pipe", "pipe"],
+    stdio: ["pipe", inheritsStdout ? "inherit" : "pipe", "pipe"],
     detached: isGroup && hasProcessGroups,
   });
   if (isGroup) child.on("exit", () => killGroup(child.pid));
+  const input = child.stdin!;
   // Ignores write errors, because the child process may have exited.
-  child.stdin.on("error", () => {});
+  input.on("error", () => {});
   const ended = new Promise<number>((resolve) => {
     child.on("error", () => resolve(127));
     child.on(
@@ -69,9 +70,8 @@ function start(
     ended,
     write: (bytes) =>
       new Promise((resolve) => {
-        child.stdin.write(bytes, () => resolve());
+        input.write(bytes, () => resolve());
       }),
-    signal: (signal) =>
-      signalChild({ kill: (one) => child.kill(one), endInput: () => child.stdin.end() }, signal),
+    signal: (signal) => signalChild({ kill: (one) => child.kill(one), endInput: () => input.end() }, signal),
   };
 }

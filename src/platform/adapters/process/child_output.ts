@@ -2,7 +2,9 @@
 
 import type { ChildProcess } from "../../process.ts";
 
-export function readerOf(stream: AsyncIterable<Uint8Array>): ChildProcess["stdout"] {
+/** `stream` is null for an output that is not piped. */
+export function readerOf(stream: AsyncIterable<Uint8Array> | null): ChildProcess["stdout"] {
+  if (stream === null) return { read: () => Promise.resolve(0) };
   const chunks = stream[Symbol.asyncIterator]();
   let rest: Uint8Array = new Uint8Array(0);
   return {
