@@ -30,6 +30,11 @@ interface Seen {
   readonly ends: Map<number, number>;
 }
 
+interface ReplicaEntry {
+  readonly seen: Seen;
+  readonly isAssigned: boolean;
+}
+
 export class CalmWatch {
   /** The nodes that an operator has stopped, until they are in sync again. */
   readonly restarting = new Set<number>();
@@ -39,6 +44,8 @@ export class CalmWatch {
   readonly #cluster: SimCluster;
   readonly #maxPauseUs: number;
   readonly #seen = new Map<string, Seen>();
+  /** A cache, valid until a topic changes. */
+  readonly #entries = new Map<Partition, ReplicaEntry>();
   /** The newest metadata that has been checked. */
   #image: MetadataImage | null = null;
   #isDisturbed = false;
@@ -85,6 +92,7 @@ export class CalmWatch {
     const before = this.#image;
     if (before !== null && image.offset <= before.offset) return;
     this.#image = image;
+    if (image.topics !== before?.topics || topics.size > 0) this.#entries.clear();
     this.#cluster.onImage(image);
     for (const { name, id, after, partitions } of topics.values()) {
       for (const index of partitions) {
@@ -129,17 +137,27 @@ export class CalmWatch {
     }
   }
 
-  #lookAt(replica: Partition): void {
+  /** Returns null if the partition does not exist. */
+  #lookUp(replica: Partition): ReplicaEntry | null {
     const { log, localId, topicId, index } = replica;
-    const { findings, scheduler: { nowUs } } = this.#world;
     const state = this.#image?.topics.byId.get(topicId)?.partitions[index];
-    if (state === undefined) return;
-    let seen = this.#seen.get(log.name);
-    if (seen === undefined) {
-      this.#seen.set(log.name, seen = { writableUs: nowUs, startOffset: 0, ends: new Map() });
-    }
+    if (state === undefined) return null;
+    const seen = this.#seen.get(log.name) ??
+      { writableUs: this.#world.scheduler.nowUs, startOffset: 0, ends: new Map() };
+    const entry = { seen, isAssigned: state.replicas.includes(localId) };
+    this.#seen.set(log.name, seen);
+    this.#entries.set(replica, entry);
+    return entry;
+  }
+
+  #lookAt(replica: Partition): void {
+    const entry = this.#entries.get(replica) ?? this.#lookUp(replica);
+    if (entry === null) return;
+    const { seen, isAssigned } = entry;
+    const { log, localId } = replica;
+    const { findings, scheduler: { nowUs } } = this.#world;
     if (replica.isLeader && replica.hasEnoughInSync) seen.writableUs = nowUs;
-    if (!state.replicas.includes(localId)) return;
+    if (!isAssigned) return;
     if (replica.isLeader) seen.startOffset = Math.max(seen.startOffset, log.logStartOffset);
     const had = seen.ends.get(localId) ?? 0;
     findings.require(
