@@ -225,16 +225,16 @@ export class LogDirectory {
   }
 
   async #writeCheckpoint(kind: CheckpointKind): Promise<void> {
-    const isMark = kind === "logStartOffsets";
+    const isStartOffsets = kind === "logStartOffsets";
     const isAdopted = this.#isAdopted;
-    if (isMark && isAdopted !== this.#isMarked) this.#written.delete(kind);
+    if (isStartOffsets && isAdopted !== this.#isMarked) this.#written.delete(kind);
     const offsets = await runSteps(this.#changed(kind), { loop: this.#loop, what: CHECKPOINTS });
     if (offsets === null) return;
     this.#written.delete(kind);
     const path = join(this.path, checkpoints[kind].file);
-    const content = isMark ? { offsets, isChecked: isAdopted } : { offsets };
+    const content = isStartOffsets ? { offsets, isChecked: isAdopted } : { offsets };
     await this.latency.time(writeOffsetCheckpoint(this.#disk, path, content));
-    if (isMark) this.#isMarked = isAdopted;
+    if (isStartOffsets) this.#isMarked = isAdopted;
     this.#written.set(kind, offsets);
   }
 

@@ -9,7 +9,7 @@ import type { Process } from "../../platform/process.ts";
 import { runBroker } from "../shared/node/run.ts";
 import { loadFlags } from "../shared/node/settings.ts";
 import { type CliContext, ExitCode } from "../context.ts";
-import { KeptProcess } from "../../node/cores/kept_process.ts";
+import { SupervisedProcess } from "../../node/cores/supervised_process.ts";
 import { linesOf } from "../../platform/lines.ts";
 import { type DemoNodeSettings, SETTINGS_VARIABLE } from "./node_settings.ts";
 import { checkIsSample } from "./sample_program.ts";
@@ -24,9 +24,9 @@ const STOP_TIMEOUT_MS = 5_000;
 export async function runDemoNode(settings: DemoNodeSettings, context: CliContext): Promise<number> {
   const { process, platform } = context;
   const network = new SeverableNetwork(platform.network, platform.timers, settings.peerPorts);
-  const kept = new KeptProcess(process, SETTINGS_VARIABLE);
+  const supervised = new SupervisedProcess(process, SETTINGS_VARIABLE);
   followSupervisor(process, network).finally(() => {
-    kept.stop();
+    supervised.stop();
     platform.timers.after(STOP_TIMEOUT_MS, () => process.exit(ExitCode.FAILED));
   }).catch(() => {});
   // The parent process sees the end of this node's standard output only when its stream applications have exited too.
@@ -34,7 +34,7 @@ export async function runDemoNode(settings: DemoNodeSettings, context: CliContex
     process.startAgain(args, environment, { ...options, inheritsStdout: true });
   return await runBroker(
     (context) => loadFlags(Object.entries(settings.configs), undefined, context),
-    { ...context, process: { ...kept.process, startAgain }, platform: { ...platform, network } },
+    { ...context, process: { ...supervised.process, startAgain }, platform: { ...platform, network } },
     { checkProgram: checkIsSample },
   );
 }

@@ -14,7 +14,7 @@ import { Problem } from "../../admin/problem.ts";
 import { problemResponse } from "../../http/problem_response.ts";
 import { messageOf } from "../../core/errors.ts";
 import { type Http, type HttpHandler, isEventStream } from "../../platform/http.ts";
-import type { KeptNode } from "./kept_node.ts";
+import type { SupervisedNode } from "./supervised_node.ts";
 
 const actions: readonly DemoAction[] = [
   "fence",
@@ -60,11 +60,11 @@ const demoEndpoints: readonly Endpoint<DemoControl>[] = [
 
 export class Front {
   readonly #http: Http;
-  readonly #nodes: readonly KeptNode[];
+  readonly #nodes: readonly SupervisedNode[];
   /** Functions that abort the open requests, by node. */
-  readonly #underWay = new Map<KeptNode, Set<() => void>>();
+  readonly #underWay = new Map<SupervisedNode, Set<() => void>>();
 
-  constructor(http: Http, nodes: readonly KeptNode[]) {
+  constructor(http: Http, nodes: readonly SupervisedNode[]) {
     this.#http = http;
     this.#nodes = nodes;
   }
@@ -88,7 +88,7 @@ export class Front {
   }
 
   /** Aborts the open requests at a node, so that their clients retry at another node. */
-  abandon(node: KeptNode): void {
+  abandon(node: SupervisedNode): void {
     for (const end of this.#underWay.get(node) ?? []) end();
   }
 
@@ -105,7 +105,7 @@ export class Front {
     throw new Problem(503, `no node of the demo cluster responds: ${reason}`, { retryAfterS: 1 });
   }
 
-  async #passTo(node: KeptNode, request: Request, sent: ArrayBuffer | null): Promise<Response> {
+  async #passTo(node: SupervisedNode, request: Request, sent: ArrayBuffer | null): Promise<Response> {
     const { pathname, search } = new URL(request.url);
     const headers = new Headers(request.headers);
     for (const name of HOP_HEADERS) headers.delete(name);
@@ -138,7 +138,7 @@ export class Front {
   }
 
   /** Tracks an open request to a node until the request is released or aborted. */
-  #enter(node: KeptNode): UnderWay {
+  #enter(node: SupervisedNode): UnderWay {
     const underWay = this.#underWay.get(node) ?? new Set();
     this.#underWay.set(node, underWay);
     const cut = new AbortController();

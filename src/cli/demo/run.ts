@@ -10,7 +10,7 @@ import { runDemoNode } from "./demo_node.ts";
 import type { HttpHandler } from "../../platform/http.ts";
 import { Front } from "./front.ts";
 import { DemoSupervisor } from "./supervisor.ts";
-import { KeptNode } from "./kept_node.ts";
+import { SupervisedNode } from "./supervised_node.ts";
 import { type DemoNodeSettings, planNodes, SETTINGS_VARIABLE } from "./node_settings.ts";
 import { REVENUE } from "./sample_program.ts";
 import { Traffic } from "./traffic.ts";
@@ -54,7 +54,7 @@ export async function runDemo(options: DemoOptions, context: CliContext): Promis
 class Demo {
   readonly #options: DemoOptions;
   readonly #context: CliContext;
-  readonly #nodes: readonly KeptNode[];
+  readonly #nodes: readonly SupervisedNode[];
   readonly #front: Front;
   readonly #handler: HttpHandler;
   readonly #traffic: Traffic | null;
@@ -68,7 +68,7 @@ class Demo {
     this.#options = options;
     this.#context = context;
     this.#nodes = planNodes(options, directory, platform.network)
-      .map((plan) => new KeptNode(plan, { process, platform, onLog }));
+      .map((plan) => new SupervisedNode(plan, { process, platform, onLog }));
     this.#front = new Front(platform.http!, this.#nodes);
     this.#handler = this.#front.handlerFor(
       new DemoSupervisor(this.#nodes, (node) => this.#front.abandon(node)),

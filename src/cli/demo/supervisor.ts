@@ -4,15 +4,15 @@
  */
 
 import type { DemoAction, DemoControl, DemoNode } from "../../http/demo.ts";
-import type { KeptNode } from "./kept_node.ts";
+import type { SupervisedNode } from "./supervised_node.ts";
 
 export class DemoSupervisor implements DemoControl {
-  readonly #nodes: ReadonlyMap<number, KeptNode>;
+  readonly #nodes: ReadonlyMap<number, SupervisedNode>;
   readonly #busy = new Set<number>();
-  readonly #onUnfit: (node: KeptNode) => void;
+  readonly #onUnfit: (node: SupervisedNode) => void;
 
   /** `onUnfit` is called when a node can no longer answer, because it is stopped, frozen or disconnected. */
-  constructor(nodes: readonly KeptNode[], onUnfit: (node: KeptNode) => void) {
+  constructor(nodes: readonly SupervisedNode[], onUnfit: (node: SupervisedNode) => void) {
     this.#nodes = new Map(nodes.map((node) => [node.id, node]));
     this.#onUnfit = onUnfit;
   }
@@ -45,13 +45,13 @@ export class DemoSupervisor implements DemoControl {
   }
 }
 
-function actionsFor(node: KeptNode): readonly DemoAction[] {
+function actionsFor(node: SupervisedNode): readonly DemoAction[] {
   if (!node.isRunning) return ["start"];
   if (node.isFrozen) return ["unfence", "kill"];
   return ["stop", "restart", "kill", node.isIsolated ? "heal" : "isolate", "fence"];
 }
 
-async function perform(node: KeptNode, action: DemoAction): Promise<void> {
+async function perform(node: SupervisedNode, action: DemoAction): Promise<void> {
   switch (action) {
     case "start":
       return await node.start();

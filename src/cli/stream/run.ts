@@ -13,7 +13,7 @@ import { type CliContext, complain, ExitCode, sayLine } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import { checkedApplicationId, withInstance, withStreamConfig } from "./instance.ts";
-import { KeptProgram } from "../shared/programs/kept_program.ts";
+import { SupervisedProgram } from "../shared/programs/supervised_program.ts";
 import { callsIn, loadProgram, placed } from "./load_program.ts";
 import type { StreamRunOptions } from "./run_command.ts";
 
@@ -26,16 +26,16 @@ export function applicationIdOf(chosen: string | undefined, file: string, flag: 
 }
 
 export async function runStreams(options: StreamRunOptions, context: CliContext): Promise<number> {
-  const kept = KeptProgram.in(context.process);
-  if (kept === null) return await runProgram(options, context, null);
+  const supervised = SupervisedProgram.in(context.process);
+  if (supervised === null) return await runProgram(options, context, null);
   try {
-    const platform = withLocalRoutes(context.platform, () => kept.routes);
+    const platform = withLocalRoutes(context.platform, () => supervised.routes);
     // Copies the client configs from their temporary file into the options, and removes the file's path from the
     // options. The file is deleted during startup, but the schema registry client needs the configs later.
     const settled = { ...options, clientConfig: "", set: [...clientSettings(options, context)] };
-    return await runProgram(settled, { ...context, platform, process: kept.process }, kept);
+    return await runProgram(settled, { ...context, platform, process: supervised.process }, supervised);
   } catch (error) {
-    kept.tell({ failure: messageOf(error).split("\n")[0]! });
+    supervised.tell({ failure: messageOf(error).split("\n")[0]! });
     throw error;
   }
 }
@@ -43,7 +43,7 @@ export async function runStreams(options: StreamRunOptions, context: CliContext)
 async function runProgram(
   given: StreamRunOptions,
   context: CliContext,
-  kept: KeptProgram | null,
+  supervised: SupervisedProgram | null,
 ): Promise<number> {
   const { options, config } = await withStreamConfig(given, context);
   const chosen = options.applicationId ?? config["application.id"];
@@ -51,7 +51,7 @@ async function runProgram(
   const topology = topologyOf(await loadProgram(options.file, context), applicationId);
   let isStopping = false;
   const onTasks = (tasks: readonly string[]) => {
-    kept?.tell({ tasks });
+    supervised?.tell({ tasks });
     if (isStopping) return;
     const names = tasks.length === 0 ? "no task" : `task${tasks.length > 1 ? "s" : ""} ${tasks.join(", ")}`;
     sayLine(context, `${applicationId}: runs ${names}`).catch(() => {});
@@ -61,16 +61,16 @@ async function runProgram(
     options,
     config,
     onTasks,
-    ...kept === null ? {} : {
-      stateBytes: kept.stateBytes,
-      deployment: kept.deployment,
-      logger: warningLogger((warning) => kept.tell({ warning: `warning: ${warning}` })),
+    ...supervised === null ? {} : {
+      stateBytes: supervised.stateBytes,
+      deployment: supervised.deployment,
+      logger: warningLogger((warning) => supervised.tell({ warning: `warning: ${warning}` })),
     },
   };
   return await withInstance(parts, context, async (instance) => {
     // A deployed program deletes the temporary files that its broker has written for it. If the broker deleted them
     // instead, they would stay on disk when the broker is killed.
-    if (kept !== null) context.platform.disk.remove(dirname(options.file));
+    if (supervised !== null) context.platform.disk.remove(dirname(options.file));
     const interrupts = listenForInterrupts(context, () => {
       isStopping = true;
       instance.stop().catch((error) => complain(context, messageOf(error)).catch(() => {}));

@@ -16,10 +16,10 @@ export interface OpenedSegments {
   readonly nextOffset: number;
   /**
    * - "whole": as a clean stop has left it, so nothing was checked.
-   * - "torn": as a crash has left it. Recovery has checked the unsynced batches, and cut off an incomplete one.
+   * - "scanned": as a crash has left it. Recovery has checked the unsynced batches, and cut off an incomplete one.
    * - "in doubt": recovery has cut off a batch that was once written whole, so records are missing.
    */
-  readonly end: "whole" | "torn" | "in doubt";
+  readonly end: "whole" | "scanned" | "in doubt";
   /** The segments with damaged bytes, or with a wrong offset or leader epoch. They were not truncated and need a repair. */
   readonly suspects: readonly { readonly baseOffset: number; readonly reason: string }[];
   /** The end of the last compacted batch, if recovery has met one; otherwise 0. */

@@ -159,7 +159,7 @@ export function* recoverSegments(
     last.sealed = false;
     if (last.indexes === null) yield* rebuildIndexes(last, options.config.indexIntervalBytes);
   }
-  const end = action === "truncate and fetch" ? "in doubt" : "torn";
+  const end = action === "truncate and fetch" ? "in doubt" : "scanned";
   return {
     list,
     nextOffset,

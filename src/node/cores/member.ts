@@ -8,7 +8,7 @@ import type { Platform } from "../../platform/platform.ts";
 import type { ChildProcess, Process } from "../../platform/process.ts";
 import { type ChildEnd, type SupervisedChild, Supervisor, withOutput } from "../../platform/supervisor.ts";
 import { type Ready, readyIn } from "../ready.ts";
-import { APPLIED, LEFT, type SupervisorCommand } from "./kept_broker.ts";
+import { APPLIED, LEFT, type SupervisorCommand } from "./supervised_broker.ts";
 import { MEMBER_VARIABLE, type MemberPlace } from "./member_settings.ts";
 
 /** The exit code of a broker with invalid configs. It also stands for a broker that was not started for that reason. */

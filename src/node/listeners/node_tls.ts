@@ -10,7 +10,7 @@ import { secureNetwork } from "../../platform/network/secure_network.ts";
 import { subjectOf } from "../../security/certificates/distinguished_name.ts";
 import { NameRules } from "../../security/certificates/name_rules.ts";
 import type { ClientAuth } from "../../platform/network/tls.ts";
-import { KeptTls, validityProblem } from "../../security/kept_tls.ts";
+import { ReloadingTls, validityProblem } from "../../security/reloading_tls.ts";
 import { ANONYMOUS } from "../../security/principal.ts";
 import { type SslConfigs, tlsMaterial } from "../../security/ssl_configs.ts";
 import type { NameCertificate } from "../../server/access/handshake.ts";
@@ -41,7 +41,7 @@ export class NodeTls {
    */
   #config: BrokerConfig;
   /** The TLS keys and certificates of each listener, keyed by its name in upper case. */
-  readonly #kept = new Map<string, KeptTls>();
+  readonly #kept = new Map<string, ReloadingTls>();
   #unfollow: () => void = () => {};
 
   private constructor(options: NodeOptions) {
@@ -173,14 +173,22 @@ export class NodeTls {
     };
   }
 
-  async #open(listener: string): Promise<KeptTls> {
+  async #open(listener: string): Promise<ReloadingTls> {
     const { platform: { tls, disk, clock, timers }, logger } = this.#options;
     if (tls === undefined) {
       throw new UsageError(`listener ${listener}: TLS is not supported on this platform`);
     }
     const configs = this.#configsOf(listener, () => this.#config);
     try {
-      return await KeptTls.open({ tls, configs, disk, clock, timers, logger, name: `listener ${listener}` });
+      return await ReloadingTls.open({
+        tls,
+        configs,
+        disk,
+        clock,
+        timers,
+        logger,
+        name: `listener ${listener}`,
+      });
     } catch (error) {
       throw error instanceof UsageError ? new UsageError(`listener ${listener}: ${messageOf(error)}`) : error;
     }

@@ -10,7 +10,7 @@ import type { Node } from "../../../node/node.ts";
 import { takeOut } from "../moves/drain.ts";
 import { type CliContext, ExitCode, print } from "../../context.ts";
 import type { Run } from "./run.ts";
-import { LEFT } from "../../../node/cores/kept_broker.ts";
+import { LEFT } from "../../../node/cores/supervised_broker.ts";
 import { logsIn } from "../../../node/cores/member_data.ts";
 
 /**

@@ -13,7 +13,7 @@ import type { Program } from "../../../stream/deploy/programs.ts";
 import { type CliContext, ExitCode } from "../../context.ts";
 import type { Ready } from "../../../node/ready.ts";
 import { needsSeveral } from "../../../node/cores/core_count.ts";
-import { KeptBroker } from "../../../node/cores/kept_broker.ts";
+import { SupervisedBroker } from "../../../node/cores/supervised_broker.ts";
 import { directoriesOf } from "../../../node/cores/member_data.ts";
 import { withSettings } from "../../../node/cores/member_settings.ts";
 import { isService, Reload } from "./reload.ts";
@@ -30,7 +30,7 @@ export interface Run {
   /** Cleanup functions that run in reverse order when the process exits, even on an immediate exit. */
   readonly lastSteps: (() => void)[];
   /** The link to the parent process if this is one of several supervised brokers on a machine; otherwise null. */
-  readonly kept: KeptBroker | null;
+  readonly supervised: SupervisedBroker | null;
   /** Called when the node, or every broker of the machine, is ready. */
   onReady(ready: Ready): void;
   /** Checks a deployed stream program before it starts. Throws if this node must not run the program. */
@@ -45,13 +45,15 @@ export async function runBroker(
   given: CliContext,
   options: Pick<Run, "checkProgram" | "clusterFile"> = {},
 ): Promise<number> {
-  const kept = KeptBroker.in(given.process);
-  const context = kept === null
-    ? given
-    : { ...given, process: kept.process, platform: withLocalRoutes(given.platform, () => kept.routes) };
+  const supervised = SupervisedBroker.in(given.process);
+  const context = supervised === null ? given : {
+    ...given,
+    process: supervised.process,
+    platform: withLocalRoutes(given.platform, () => supervised.routes),
+  };
   debugging.overwritesRequests = context.process.env("SLUICE_DEBUG") === "requests";
   for (let loaded: LoadedConfig | null = await load(context); loaded !== null;) {
-    loaded = await runWith(loaded, { ...options, kept, load }, context);
+    loaded = await runWith(loaded, { ...options, supervised, load }, context);
   }
   return ExitCode.DONE;
 }
@@ -59,37 +61,37 @@ export async function runBroker(
 /** Runs a node until it is stopped. Returns the configs to start it again with after a reload, and else null. */
 async function runWith(
   loaded: LoadedConfig,
-  { kept, load, ...options }: Pick<Run, "checkProgram" | "clusterFile" | "kept"> & {
+  { supervised, load, ...options }: Pick<Run, "checkProgram" | "clusterFile" | "supervised"> & {
     readonly load: (context: CliContext) => Promise<LoadedConfig>;
   },
   context: CliContext,
 ): Promise<LoadedConfig | null> {
   const { process, platform } = context;
-  const config = kept === null ? dataPlace(loaded.config, context) : kept.settle(loaded.config);
+  const config = supervised === null ? dataPlace(loaded.config, context) : supervised.settle(loaded.config);
   const output = new LogOutput({
     stream: process.stderr,
     clock: platform.clock,
     level: config.get("logging.level"),
     format: config.get("logging.format"),
   });
-  const logger = kept === null ? output.logger : output.logger.with({ core: kept.core });
-  if (kept === null) {
+  const logger = supervised === null ? output.logger : output.logger.with({ core: supervised.core });
+  if (supervised === null) {
     for (const note of loaded.notes) logger.info(note);
     for (const warning of loaded.warnings) logger.warn(warning);
   }
   const directories = directoriesOf(config);
   const removeData = () => directories.forEach((path) => platform.disk.remove(path));
   const lastSteps = config.get("ephemeral") ? [removeData] : [];
-  const isSeveral = kept === null && needsSeveral(config, context);
+  const isSeveral = supervised === null && needsSeveral(config, context);
   // systemd reloads a service with SIGHUP.
-  const reload = kept === null && !isSeveral && isService(process)
+  const reload = supervised === null && !isSeveral && isService(process)
     ? new Reload(loaded, { process, logger, load: () => load(context) })
     : null;
   const hasRestart = isSeveral || reload !== null;
   const stop = stopRequests(context, logger, { hasRestart, cleanUp: () => takeSteps(lastSteps) });
   let isStopped = false;
   void stop.requested.then(() => isStopped = true);
-  const path = kept === null ? process.env("SLUICE_IMAGE") : undefined;
+  const path = supervised === null ? process.env("SLUICE_IMAGE") : undefined;
   const container = path ? await import("./container.ts") : null;
   const tell = (ready: Ready | null) => {
     const reason = container?.writeStatus({ disk: platform.disk, path: path! }, ready && { ready, config });
@@ -112,7 +114,7 @@ async function runWith(
     },
     stop: stop.ask,
     lastSteps,
-    kept,
+    supervised,
     ...options,
   };
   try {

@@ -47,10 +47,10 @@ function withAdvice(error: unknown, { directories }: Run, { process }: CliContex
 
 async function serve(config: BrokerConfig, run: Run, context: CliContext): Promise<void> {
   const { process, platform } = context;
-  const { logger, directories, kept } = run;
+  const { logger, directories, supervised } = run;
   const failed = Promise.withResolvers<never>();
   failed.promise.catch(() => {});
-  const neighbours = kept === null ? {} : { neighbours: kept.neighbours };
+  const neighbours = supervised === null ? {} : { neighbours: supervised.neighbours };
   const starting = startNode(config, context, { logger, onFailure: failed.reject, ...neighbours });
   const node = await Promise.race([starting, failed.promise, stoppedAtStart(run.stopped, context)]);
   const apply = async () => {
@@ -60,16 +60,16 @@ async function serve(config: BrokerConfig, run: Run, context: CliContext): Promi
   };
   // A broker that runs alone applies the cluster file now. A broker with a parent process waits for the parent's
   // request, which comes when all brokers are serving. This spreads the file's topics over all brokers.
-  if (kept === null) {
+  if (supervised === null) {
     await Promise.race([apply(), failed.promise, stoppedAtStart(run.stopped, context)]).catch(
       async (error) => {
         await node.stop();
         throw error;
       },
     );
-  } else void kept.applyOnRequest(apply);
+  } else void supervised.applyOnRequest(apply);
   const topics = process.env("KAFKA_CREATE_TOPICS");
-  if (topics && (kept?.core ?? 1) === 1 && node.roles.includes("broker")) {
+  if (topics && (supervised?.core ?? 1) === 1 && node.roles.includes("broker")) {
     await (await import("../../../node/image_topics.ts")).createImageTopics(topics, node, logger);
   }
   const startupMs = platform.clock.monotonicMs();
@@ -83,13 +83,13 @@ async function serve(config: BrokerConfig, run: Run, context: CliContext): Promi
     dataDir: directories.join(),
     startupMs,
   };
-  const format = kept === null ? config.get("logging.format") : "json";
+  const format = supervised === null ? config.get("logging.format") : "json";
   // Ignores a write error, so that the broker keeps running if the parent process has closed standard output.
   await print(context, readyLine(ready, { format, isHttpSecure: config.get("http.tls") })).catch(() => {});
   run.onReady(ready);
   process.endStartUp?.();
   const locking = platform.timers.after(LOCK_CODE_AFTER_MS, () => void process.keepCodeResident?.());
-  const routes = () => kept?.routes ?? routesTo(config, { ready, hostName: process.hostName() });
+  const routes = () => supervised?.routes ?? routesTo(config, { ready, hostName: process.hostName() });
   const programs = config.get("stream.deploy.enable") && node.roles.includes("broker")
     ? (await import("../programs/host.ts")).startPrograms(
       node,
@@ -99,8 +99,8 @@ async function serve(config: BrokerConfig, run: Run, context: CliContext): Promi
     : null;
   const ends: Promise<string | void>[] = [run.stopped, failed.promise];
   const leave = async () => await (await import("./leave.ts")).leaveForGood(node, run, context);
-  if (kept !== null) ends.push(kept.leaving.then(leave));
-  if (kept?.isWanted === true) void (await import("./leave.ts")).stayAfterAll(node, run, context);
+  if (supervised !== null) ends.push(supervised.leaving.then(leave));
+  if (supervised?.isWanted === true) void (await import("./leave.ts")).stayAfterAll(node, run, context);
   try {
     const signal = await Promise.race(ends) ?? undefined;
     logger.info("stopping", { signal });

@@ -15,7 +15,7 @@ import { ProgramHost } from "../../../stream/deploy/host.ts";
 import type { Program } from "../../../stream/deploy/programs.ts";
 import type { CliContext } from "../../context.ts";
 import { followLines } from "../../../platform/lines.ts";
-import { LIMITS_VARIABLE } from "./kept_program.ts";
+import { LIMITS_VARIABLE } from "./supervised_program.ts";
 import { type Access, ProgramAccess } from "./program_access.ts";
 import { hasScramCredential } from "../../../metadata/users.ts";
 import { parsePrincipal } from "../../../security/delegation_tokens.ts";

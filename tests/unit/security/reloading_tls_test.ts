@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { BrokerConfig } from "../../../src/config/broker_config.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
-import { KeptTls } from "../../../src/security/kept_tls.ts";
+import { ReloadingTls } from "../../../src/security/reloading_tls.ts";
 import { TestAuthority } from "../../harness/certificates.ts";
 import { type Identity, issue } from "../../../src/security/certificates/issue.ts";
 import { until } from "../../harness/eventually.ts";
@@ -17,7 +17,7 @@ async function watch(identity: Identity) {
       "ssl.keystore.key": world.identity.key,
       "ssl.keystore.certificate.chain": world.identity.certificate,
     });
-  const kept = await KeptTls.open({
+  const kept = await ReloadingTls.open({
     tls: { context: (material) => Promise.resolve({ material }) },
     configs: { get: (name) => config().get(name), readFile: () => new Uint8Array() },
     disk: { modifiedMs: () => 0, fileSize: () => 0 },

@@ -7,7 +7,7 @@
 
 import type { Process, Signal } from "../../platform/process.ts";
 
-export class KeptProcess {
+export class SupervisedProcess {
   /** The wrapped `Process` that the child's code uses. Its only signal is the request to stop. */
   readonly process: Process;
   readonly #handlers = new Set<() => void>();

@@ -19,7 +19,7 @@ const EXPIRY_WARNING_MS = 14 * DAY_MS;
 /** How often the files are checked for changes, in milliseconds. */
 const CHECK_INTERVAL_MS = 2_000;
 
-export interface KeptTlsOptions {
+export interface ReloadingTlsOptions {
   readonly tls: Tls;
   readonly configs: SslConfigs;
   readonly disk: Pick<Disk, "modifiedMs" | "fileSize">;
@@ -30,8 +30,8 @@ export interface KeptTlsOptions {
   readonly name: string;
 }
 
-export class KeptTls {
-  readonly #options: KeptTlsOptions;
+export class ReloadingTls {
+  readonly #options: ReloadingTlsOptions;
   #context: TlsContext;
   /** The paths, modification times and sizes of the store files when they were last read. */
   #state: string;
@@ -42,7 +42,7 @@ export class KeptTls {
   /** When a certificate that came too early becomes valid, in wall-clock milliseconds. */
   #pendingFromMs = Infinity;
 
-  private constructor(options: KeptTlsOptions, context: TlsContext, state: string) {
+  private constructor(options: ReloadingTlsOptions, context: TlsContext, state: string) {
     this.#options = options;
     this.#context = context;
     this.#state = state;
@@ -56,9 +56,9 @@ export class KeptTls {
   }
 
   /** Loads the certificates and starts to watch their files. Throws `UsageError` if the TLS configs are invalid. */
-  static async open(options: KeptTlsOptions): Promise<KeptTls> {
+  static async open(options: ReloadingTlsOptions): Promise<ReloadingTls> {
     const state = stateOf(options);
-    return new KeptTls(options, await options.tls.context(await tlsMaterial(options.configs)), state);
+    return new ReloadingTls(options, await options.tls.context(await tlsMaterial(options.configs)), state);
   }
 
   get context(): TlsContext {
@@ -130,7 +130,7 @@ export function validityProblem(
     : null;
 }
 
-function stateOf({ configs, disk }: KeptTlsOptions): string {
+function stateOf({ configs, disk }: ReloadingTlsOptions): string {
   return storeFiles(configs).map((path) => {
     try {
       return `${path} ${disk.modifiedMs(path)} ${disk.fileSize(path)}`;

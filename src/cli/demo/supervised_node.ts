@@ -18,19 +18,19 @@ const STOP_MS = 20_000;
 /** The number of recent log lines that are kept to explain why the node exited. */
 const KEPT_LINES = 20;
 
-export interface KeptNodeParts {
+export interface SupervisedNodeParts {
   readonly process: Process;
   readonly platform: Platform;
   /** Called with each line of the node's log. */
   onLog(id: number, line: string): void;
 }
 
-export class KeptNode {
+export class SupervisedNode {
   readonly id: number;
   readonly client: Address;
   readonly http: Address;
   readonly #plan: PlannedNode;
-  readonly #parts: KeptNodeParts;
+  readonly #parts: SupervisedNodeParts;
   /** One promise for each start. It resolves when the node and its stream applications have closed their shared stdout. */
   readonly #outputs: Promise<void>[] = [];
   #child: ChildProcess | null = null;
@@ -40,7 +40,7 @@ export class KeptNode {
   isIsolated = false;
   isFrozen = false;
 
-  constructor(plan: PlannedNode, parts: KeptNodeParts) {
+  constructor(plan: PlannedNode, parts: SupervisedNodeParts) {
     this.id = plan.settings.id;
     this.client = plan.client;
     this.http = plan.http;

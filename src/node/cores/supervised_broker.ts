@@ -7,7 +7,7 @@ import type { Neighbours } from "../http/neighbours.ts";
 import type { LocalRoute } from "../../platform/network/local_routes.ts";
 import type { Address } from "../../platform/network/network.ts";
 import type { Process } from "../../platform/process.ts";
-import { KeptProcess } from "./kept_process.ts";
+import { SupervisedProcess } from "./supervised_process.ts";
 import { linesOf } from "../../platform/lines.ts";
 import { MEMBER_VARIABLE, type MemberPlace, withSettings } from "./member_settings.ts";
 
@@ -31,7 +31,7 @@ export const APPLIED = "applied ";
 /** Printed by a broker on standard output when it has left the cluster. */
 export const LEFT = "left";
 
-export class KeptBroker {
+export class SupervisedBroker {
   /** The broker's own process, wrapped so that its parent process controls when it stops. */
   readonly process: Process;
   readonly core: number;
@@ -48,15 +48,15 @@ export class KeptBroker {
   readonly #leaving = Promise.withResolvers<void>();
   readonly #applying = Promise.withResolvers<void>();
 
-  /** Returns the `KeptBroker` of this process, or null if no parent process supervises it. */
-  static in(process: Process): KeptBroker | null {
+  /** Returns the `SupervisedBroker` of this process, or null if no parent process supervises it. */
+  static in(process: Process): SupervisedBroker | null {
     const place = process.env(MEMBER_VARIABLE);
-    return place === undefined ? null : new KeptBroker(process, JSON.parse(place) as MemberPlace);
+    return place === undefined ? null : new SupervisedBroker(process, JSON.parse(place) as MemberPlace);
   }
 
   private constructor(process: Process, place: MemberPlace) {
-    const kept = new KeptProcess(process, MEMBER_VARIABLE);
-    this.process = kept.process;
+    const supervised = new SupervisedProcess(process, MEMBER_VARIABLE);
+    this.process = supervised.process;
     this.core = place.core;
     this.isWanted = place.isWanted;
     this.routes = place.routes;
@@ -64,7 +64,7 @@ export class KeptBroker {
     this.leaving = this.#leaving.promise;
     this.neighbours = { key: place.key, addresses: place.core === 1 ? this.#addresses : null };
     // Stops the broker when its standard input ends, which happens when the parent process exits for any reason.
-    void this.#follow().catch(() => {}).finally(() => kept.stop());
+    void this.#follow().catch(() => {}).finally(() => supervised.stop());
   }
 
   /** Returns the shared config, overridden by this broker's own settings. */

@@ -8,7 +8,7 @@ import { type WatchLimits, watchThisProcess } from "../../../platform/adapters/p
 import type { LocalRoute } from "../../../platform/network/local_routes.ts";
 import type { Process } from "../../../platform/process.ts";
 import { type ProgramWord, WORD_MARK } from "../../../stream/deploy/supervisor.ts";
-import { KeptProcess } from "../../../node/cores/kept_process.ts";
+import { SupervisedProcess } from "../../../node/cores/supervised_process.ts";
 
 /**
  * The limits and routes that a broker passes to a program.
@@ -24,7 +24,7 @@ type ChildSettings = WatchLimits & { readonly routes?: readonly LocalRoute[]; re
  */
 export const LIMITS_VARIABLE = "SLUICE_STREAM_LIMITS";
 
-export class KeptProgram {
+export class SupervisedProgram {
   /** The program's own process, wrapped so that the broker controls when it stops. */
   readonly process: Process;
   readonly routes: readonly LocalRoute[];
@@ -33,16 +33,16 @@ export class KeptProgram {
   /** Differs for each deployment of the program. */
   readonly deployment: string | null;
 
-  /** Returns the `KeptProgram` of this process if a broker started it; null if a user did. */
-  static in(process: Process): KeptProgram | null {
+  /** Returns the `SupervisedProgram` of this process if a broker started it; null if a user did. */
+  static in(process: Process): SupervisedProgram | null {
     const limits = process.env(LIMITS_VARIABLE);
-    return limits === undefined ? null : new KeptProgram(process, JSON.parse(limits) as ChildSettings);
+    return limits === undefined ? null : new SupervisedProgram(process, JSON.parse(limits) as ChildSettings);
   }
 
   private constructor(process: Process, { routes = [], deployment, ...limits }: ChildSettings) {
-    const kept = new KeptProcess(process, LIMITS_VARIABLE);
-    watchThisProcess(limits, WORD_MARK, () => kept.stop());
-    this.process = kept.process;
+    const supervised = new SupervisedProcess(process, LIMITS_VARIABLE);
+    watchThisProcess(limits, WORD_MARK, () => supervised.stop());
+    this.process = supervised.process;
     this.routes = routes;
     this.deployment = deployment ?? null;
     this.stateBytes = limits.maxMemoryBytes / 2;
