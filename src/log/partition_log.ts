@@ -321,6 +321,10 @@ export class PartitionLog {
     return this.#appender.writeStaged();
   }
 
+  discardStaged(): void {
+    this.#appender.discardStaged();
+  }
+
   /**
    * Appends batches that were fetched from the leader, and keeps their offsets and epochs. If the log already has one
    * of the batches, the append fails with "unexpected-offset".

@@ -6,6 +6,8 @@
  * log has staged batches.
  */
 
+import { messageOf } from "../../core/errors.ts";
+import { refused } from "../../log/append/append_check.ts";
 import type { AppendRefused, AppendResult } from "../../log/append/append_result.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { Offer } from "./admission.ts";
@@ -56,20 +58,36 @@ export class WriteGroup {
     this.#partitions = [];
     this.#members = [];
     this.#sizeBytes = 0;
-    const sizes = partitions.map(({ log }) => log.stagedBytes);
-    let failures: Map<Partition, AppendRefused> | undefined;
-    for (const partition of partitions) {
-      const failure = partition.log.writeStaged();
-      if (failure !== null) (failures ??= new Map()).set(partition, failure);
-    }
-    // Readers are woken only after the last write, because a reader may append to another log of the group.
-    partitions.forEach((partition, index) => {
-      if (partition.isLeader && failures?.has(partition) !== true) partition.onWritten(sizes[index]!);
-    });
-    for (const member of members) {
-      const failure = failures?.get(member.partition);
-      if (failure === undefined) member.onWritten();
-      else member.onWriteFailed(failure);
+    let informed = 0;
+    try {
+      const failures = writeStaged(partitions);
+      for (const member of members) {
+        const failure = failures?.get(member.partition);
+        if (failure === undefined) member.onWritten();
+        else member.onWriteFailed(failure);
+        informed++;
+      }
+    } catch (error) {
+      // The responses report success until they are told otherwise, and the connection may outlive this error.
+      const failure = refused("storage-error", `append: ${messageOf(error)}`);
+      for (const { log } of partitions) log.discardStaged();
+      for (const member of members.slice(informed)) member.onWriteFailed(failure);
+      throw error;
     }
   };
+}
+
+/** Returns the errors of the partitions whose write has failed, if there are any. */
+function writeStaged(partitions: readonly Partition[]): Map<Partition, AppendRefused> | undefined {
+  const sizes = partitions.map(({ log }) => log.stagedBytes);
+  let failures: Map<Partition, AppendRefused> | undefined;
+  for (const partition of partitions) {
+    const failure = partition.log.writeStaged();
+    if (failure !== null) (failures ??= new Map()).set(partition, failure);
+  }
+  // Readers are woken only after the last write, because a reader may append to another log of the group.
+  partitions.forEach((partition, index) => {
+    if (partition.isLeader && failures?.has(partition) !== true) partition.onWritten(sizes[index]!);
+  });
+  return failures;
 }

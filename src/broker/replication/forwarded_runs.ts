@@ -20,7 +20,7 @@ const MAX_RUN_BYTES = 1024 * 1024;
 
 /**
  * Returns the runs of `responses`; those of one flow are in order. `freeBytes` tells how much the active segment of a flow
- * can still take. Parts beyond that are not merged, so that the follower rolls its segment where the leader did.
+ * can still take. Parts beyond that are not merged, so that the follower rolls a full segment where the leader did.
  */
 export function forwardedRuns(
   responses: readonly ForwardResponse[],

@@ -129,6 +129,10 @@ export class LogAppender {
     return this.#write(batches);
   }
 
+  discardStaged(): void {
+    this.#staged.take();
+  }
+
   get #usesAppendTime(): boolean {
     return this.#log.config.messageTimestampType === "LogAppendTime";
   }
