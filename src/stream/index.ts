@@ -1,6 +1,6 @@
 /** The exports of `sluice/stream`. */
 
-import { limitArguments } from "./dsl/arguments.ts";
+import { warnOfUnusedArguments } from "./dsl/arguments.ts";
 import { classes } from "./dsl/classes.ts";
 import { GroupedStream } from "./dsl/groups/grouped_stream.ts";
 import { GroupedTable } from "./dsl/groups/grouped_table.ts";
@@ -8,7 +8,7 @@ import { KStream } from "./dsl/kstream.ts";
 import { KTable } from "./dsl/ktable.ts";
 
 Object.assign(classes, { KStream, KTable, GroupedStream, GroupedTable });
-limitArguments();
+warnOfUnusedArguments();
 
 export { globalTable, stream, table } from "./dsl/sources.ts";
 export { type ProcessorContext, store, windowStore } from "./dsl/processor.ts";

@@ -42,7 +42,7 @@ export interface SegmentReaderOptions {
 }
 
 export class SegmentReader {
-  /** The current batch, valid until the next {@link fill}. */
+  /** One reused view of the current batch: {@link next} moves it, and {@link fill} overwrites its bytes. */
   readonly batch: BatchView;
   /** The file position of the current batch, or of the fault. */
   position: number;

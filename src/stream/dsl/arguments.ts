@@ -48,7 +48,7 @@ function limit<T>(
 const ofTableJoin: Most = (given) => typeof given[2] === "function" ? 4 : 3;
 
 /** Makes all methods warn of arguments that they would ignore, and of missing functions. */
-export function limitArguments(): void {
+export function warnOfUnusedArguments(): void {
   limit(KStream, {
     filter: 1,
     filterNot: 1,

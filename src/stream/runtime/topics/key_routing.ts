@@ -1,7 +1,7 @@
 /**
  * Brings equal keys to one task. An application fixes the partitioner of each repartition topic once, before its first
- * write. It refuses to start if its sources disagree, unless it has already processed them. While it runs, it only counts
- * the keys that do not match.
+ * write. It refuses to start if its sources disagree, unless it has already processed them. If the sources leave the
+ * partitioner open, the first record decides. After that, the application only counts the keys that do not match.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
