@@ -79,13 +79,14 @@ export function listOffsetsHandler(broker: BrokerContext): Handler {
  * from causing many disk reads for one partition.
  */
 function partitionsAskedTwice(request: ListOffsetsRequest): ReadonlySet<string> {
-  const seen = new Set<string>();
+  const seenByTopic = new Map<string, Set<number>>();
   const duplicates = new Set<string>();
   for (const { name, partitions } of request.topics) {
+    const seen = seenByTopic.get(name) ?? new Set();
+    seenByTopic.set(name, seen);
     for (const { partitionIndex } of partitions) {
-      const key = `${name}-${partitionIndex}`;
-      if (seen.has(key)) duplicates.add(key);
-      else seen.add(key);
+      if (seen.has(partitionIndex)) duplicates.add(`${name}-${partitionIndex}`);
+      else seen.add(partitionIndex);
     }
   }
   return duplicates;
@@ -104,7 +105,9 @@ function answerOne(broker: BrokerContext, asked: Asked, requested: Requested): A
   if (!broker.access.allows(asked.context, TopicRight.DESCRIBE, asked.topic)) {
     return refuse(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   }
-  if (asked.duplicates.has(`${asked.topic}-${partitionIndex}`)) return refuse(ErrorCode.INVALID_REQUEST);
+  if (asked.duplicates.size > 0 && asked.duplicates.has(`${asked.topic}-${partitionIndex}`)) {
+    return refuse(ErrorCode.INVALID_REQUEST);
+  }
   const partition = broker.replicas.leaderOf(asked.topic, partitionIndex);
   if (typeof partition === "number") return refuse(partition);
   const epochError = partition.checkLeaderEpoch(requested.currentLeaderEpoch);
