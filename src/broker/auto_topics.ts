@@ -232,7 +232,10 @@ export class AutoTopics {
       });
     } catch (error) {
       for (const { settle } of creations) settle(ErrorCode.LEADER_NOT_AVAILABLE);
-      return creations.map(({ topic }) => ({ topic: topic.name, reason: messageOf(error) }));
+      // Clients retry, and a controller that stays unreachable has a warning of its own.
+      const fields = { topics: creations.length, first: creations[0]!.topic.name, reason: messageOf(error) };
+      this.#parts.logger.info("postponed the creation of topics", fields);
+      return [];
     }
     const results = new Map(response.topics.map((one) => [one.name, one]));
     const refusals: Refused[] = [];

@@ -227,6 +227,8 @@ export class PartitionTier {
   onWorked(failure: string | null): void {
     this.#failure = failure;
     if (failure !== null) this.#copies.copyErrors++;
+    // A former leader's log follows its successor, whose uploads this object has not seen.
+    if (this.#isClosed) return;
     const damage = this.#describeDamage();
     if (damage === null) return this.#damageWarnings.clear();
     const fields = { partition: this.#name, damage };

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { alterConfigs, ResourceType } from "../../src/client/admin/configs.ts";
 import { readmitNode, removeNode } from "../../src/client/admin/brokers.ts";
 import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
+import { metadata } from "../../src/protocol/messages/03_metadata.ts";
 import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
 import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";
 import { soundStore } from "../simulator/store/store_conduct.ts";
@@ -125,4 +126,31 @@ Deno.test("a node that waits for its quorum names the missing nodes to clients, 
   await assert.rejects(staged.createTopic("t", [1]), /waiting for its quorum: it cannot reach nodes 2, 3/);
   await staged.start();
   await staged.createTopic("t", [1]);
+});
+
+Deno.test("a former leader does not report the uploads of its successor as missing", async () => {
+  const staged = new StagedCluster([BOTH, BOTH, BOTH], { ...STORE, "log.retention.check.interval.ms": 500 });
+  await staged.start();
+  await staged.createTopic("t", [1, 2], { ...TIERED, "local.retention.ms": "1000" });
+  const former = await staged.leaderOf("t");
+  await staged.reach(() => former.tier?.isLoaded === true);
+  const tier = former.tier!;
+  staged.pause(1, 4000);
+  await staged.wait(6000);
+  await fill(staged, 30);
+  await staged.reach(() => former.log.logStartOffset > 0);
+  const warnings = staged.collectWarnings();
+  // A task that was waiting for the store ends only now.
+  tier.onWorked(null);
+  assert.deepEqual(warnings, []);
+});
+
+Deno.test("a topic that waits for a new controller is no failure", async () => {
+  const staged = new StagedCluster([["broker"], ["controller"]]);
+  await staged.start();
+  const warnings = staged.collectWarnings();
+  staged.pause(2, 12_000);
+  await staged.send(1, metadata, { topics: [{ name: "t" }], allowAutoTopicCreation: true });
+  await staged.wait(12_000);
+  assert.doesNotMatch(warnings.join(), /could not create/);
 });
