@@ -130,3 +130,10 @@ Deno.test("a partition whose logs all fail to open serves when they open", async
   await staged.reach(() => stateOf("t").isr.length === 3 && stateOf("t").leader > 0);
   await staged.write("t", RECORD);
 });
+
+Deno.test("health reports a full disk also if no space is reserved", async () => {
+  const staged = new StagedCluster([["broker", "controller"]], { "log.reserved.disk.bytes": 0 });
+  await staged.start();
+  staged.node(1).machine.medium.capacityBytes = 1;
+  assert.deepEqual(failedChecks(staged.node(1)).map(({ name }) => name), ["disk-space"]);
+});

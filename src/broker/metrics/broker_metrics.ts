@@ -140,7 +140,8 @@ export class BrokerMetrics {
     const offline = replicas.logs.directoriesWithFailures;
     return replicas.logs.directories.map(({ path, writeBack: { backlogBytes, isSaturated } }) => {
       const space = spaceOf(() => platform.disk.space(path));
-      const isFull = diskGuard.isFull(path);
+      // Without a reserve, the guard lets producers fill the disk completely.
+      const isFull = diskGuard.isFull(path) || (space.totalBytes > 0 && space.freeBytes === 0);
       const uncheckedLogs = replicas.logs.unchecked.countIn(path);
       const isOnline = !offline.has(path) && space.totalBytes > 0;
       return { path, ...space, isFull, isOnline, uncheckedLogs, backlogBytes, isSaturated };

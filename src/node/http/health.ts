@@ -9,6 +9,8 @@ import type { Partition } from "../../broker/replica/partition.ts";
 
 /** The maximum number of problems that a health check lists. `sluice doctor` lists all of them. */
 const MAX_NAMED = 20;
+/** How long an election, or the application of a metadata change, may take without counting as a problem. */
+const ROUTINE_DELAY_MS = 5_000;
 
 type CheckedBroker = Pick<ShownBroker, "broker">;
 
@@ -24,6 +26,9 @@ export class NodeHealth implements HealthSource {
   readonly #clock: Clock;
   /** Set when the node begins to stop. */
   isStopping = false;
+  /** A committed metadata offset that a check has found unapplied, and the time of that check. */
+  #awaited = { offset: -1, sinceMs: 0 };
+  #hasCaughtUp = false;
 
   constructor(node: CheckedNode, clock: Clock) {
     this.#node = node;
@@ -56,7 +61,7 @@ export class NodeHealth implements HealthSource {
     );
   }
 
-  /** Checks whether this node has applied the metadata log up to the last commit that it knows of. */
+  /** Checks that this node keeps up with the metadata log. Every node is briefly behind after each change. */
   #metadata(): HealthCheck {
     const { quorum, serving } = this.#node;
     const applied = serving?.broker.image.offset ?? quorum.image.offset;
@@ -64,7 +69,12 @@ export class NodeHealth implements HealthSource {
     const detail = missing <= 0
       ? `All committed metadata up to offset ${applied} is applied.`
       : `${missing} committed metadata records are not applied yet.`;
-    return check("metadata", missing <= 0, detail);
+    const nowMs = this.#clock.monotonicMs();
+    if (applied >= this.#awaited.offset) this.#awaited = { offset: applied + missing, sinceMs: nowMs };
+    // A starting broker is covered by the registration check, because it stays fenced until it has caught up.
+    this.#hasCaughtUp ||= missing <= 0 || serving !== null;
+    const isRoutine = this.#hasCaughtUp && nowMs - this.#awaited.sinceMs <= ROUTINE_DELAY_MS;
+    return check("metadata", missing <= 0 || isRoutine, detail);
   }
 
   #registration({ broker }: CheckedBroker): HealthCheck {
@@ -113,7 +123,8 @@ export class NodeHealth implements HealthSource {
     const detail = leaderId < 0
       ? `No leader of the metadata quorum is known in epoch ${leaderEpoch}.`
       : `Node ${leaderId} leads the metadata quorum in epoch ${leaderEpoch}.${this.#silentVoters()}`;
-    return { ...check("quorum", leaderId >= 0, detail), isNeededForReady: false };
+    const isRoutine = this.#clock.monotonicMs() - quorum.lastContactMs <= ROUTINE_DELAY_MS;
+    return { ...check("quorum", leaderId >= 0 || isRoutine, detail), isNeededForReady: false };
   }
 }
 

@@ -88,10 +88,16 @@ export class HealthCheck {
   }
 }
 
+/** The health of each running node. It remembers earlier checks. */
+const healths = new WeakMap<object, NodeHealth>();
+
 /** The checks of `/health` that are down; none for a node that does not run. */
 export function failedChecks({ parts, plan, machine }: SimNode) {
   if (parts === null) return [];
   const serving = parts.broker && { broker: parts.broker };
-  const health = new NodeHealth({ ...parts, id: plan.id as NodeId, serving }, machine.clock);
+  const key = parts.broker ?? parts.quorum;
+  const health = healths.get(key) ??
+    new NodeHealth({ ...parts, id: plan.id as NodeId, serving }, machine.clock);
+  healths.set(key, health);
   return health.checks().filter(({ status }) => status === "down");
 }

@@ -21,9 +21,30 @@ Deno.test("a node that serves passes every check", () => {
   assert.equal(failing(new FakeNode(), { isBroker: false }), "");
 });
 
-Deno.test("it is not ready while it stops, or is behind what is committed", () => {
+Deno.test("it is not ready while it stops, or while a new controller catches up", () => {
   assert.equal(failing(new FakeNode(), { isStopping: true }), "running!");
-  assert.equal(failing(Object.assign(new FakeNode(), { highWatermark: 12 })), "metadata!");
+  assert.equal(
+    failing(Object.assign(new FakeNode(), { highWatermark: 12 }), { isBroker: false }),
+    "metadata!",
+  );
+});
+
+Deno.test("a running node fails the metadata check only if a change stays unapplied", () => {
+  let nowMs = 0;
+  const quorum = { ...new FakeNode().shown(false).quorum, image: { offset: 10 }, highWatermark: 11 };
+  const node = { ...new FakeNode().shown(false), quorum: quorum as never };
+  const health = new NodeHealth(node, { monotonicMs: () => nowMs, wallMs: () => 0 });
+  const statusAt = (seconds: number, applied: number, committed: number) => {
+    nowMs = 1000 * seconds;
+    quorum.image.offset = applied;
+    quorum.highWatermark = committed + 1;
+    return health.checks().find(({ name }) => name === "metadata")!.status;
+  };
+  assert.equal(statusAt(0, 10, 10), "up");
+  assert.equal(statusAt(10, 10, 12), "up");
+  assert.equal(statusAt(20, 12, 14), "up", "behind again, but by other changes");
+  assert.equal(statusAt(26, 13, 14), "down");
+  assert.equal(statusAt(27, 14, 14), "up");
 });
 
 Deno.test("nor before it is registered, while it is fenced, or once no controller hears it", () => {
@@ -57,7 +78,8 @@ Deno.test("logs that are still being checked keep a broker of a cluster from bei
 Deno.test("without a leader of the quorum a node still serves", () => {
   const node = new FakeNode();
   node.leadership = { leaderId: -1, leaderEpoch: 2 };
-  assert.equal(failing(node), "quorum");
+  assert.equal(failing(node, { nowMs: 1_000 }), "", "an election");
+  assert.equal(failing(node, { nowMs: 6_000 }), "quorum");
 });
 
 Deno.test("a listed controller that has lost its vote is not ready until it has it again", () => {

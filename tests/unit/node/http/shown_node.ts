@@ -58,6 +58,7 @@ export class FakeNode {
     });
     const quorum = {
       role: self.role,
+      lastContactMs: 0,
       get highWatermark() {
         return self.highWatermark;
       },
