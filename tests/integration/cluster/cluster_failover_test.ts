@@ -25,8 +25,11 @@ failover("the leader that dies is replaced, and comes back", async () => {
     for (const id of nodes.ids) {
       await nodes.kill(id);
       await acknowledged(history, 200);
-      const [topic] = await listTopics(nodes.client(), [TOPIC]);
-      assert.ok(topic!.partitions.every((one) => one.leaderId !== id), "another broker leads");
+      // These acknowledgements may all come from partitions that had another leader.
+      await eventually(async () => {
+        const [topic] = await listTopics(nodes.client(), [TOPIC]);
+        assert.ok(topic!.partitions.every((one) => one.leaderId !== id), "another broker leads");
+      });
       await nodes.start(id);
       await eventually(() => isWell(nodes));
     }
