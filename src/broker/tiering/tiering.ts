@@ -26,6 +26,7 @@ import { ChangesWriter } from "./store_changes.ts";
 import { StoredRemoval } from "./stored_removal.ts";
 import { StoreLimits } from "./store_limits.ts";
 import { isAboutRemoved } from "../../log/segments/segment.ts";
+import { LimitedRuns } from "../../core/work/limited_runs.ts";
 
 /** The parts of a broker that remote storage uses. */
 export interface TieringServices {
@@ -61,6 +62,8 @@ interface Task {
   timer: Timer | null;
 }
 
+const MAX_END_LOOKUPS = 10;
+
 export class Tiering {
   readonly #parts: TieringParts;
   readonly #context: TierContext;
@@ -86,6 +89,8 @@ export class Tiering {
   /** The tasks that are due but cannot start until a running task has finished. */
   readonly #waiting: Task[] = [];
   #running = 0;
+  /** A partition refuses writes until its end offset is known, so its task must not wait behind uploads. */
+  readonly #endLookups = new LimitedRuns(MAX_END_LOOKUPS);
   #timer: Timer;
   #isStopped = false;
 
@@ -234,6 +239,9 @@ export class Tiering {
 
   #queue(task: Task): void {
     task.timer = null;
+    if (task.tier instanceof PartitionTier && task.tier.isEndUnknown) {
+      return void this.#endLookups.run(() => this.#run(task));
+    }
     this.#waiting.push(task);
     this.#next();
   }
