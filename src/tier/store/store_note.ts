@@ -7,6 +7,7 @@
 import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
 import { isSameList } from "../../core/collections/lists.ts";
 import { isTerm } from "../../core/store_terms.ts";
+import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import { join } from "../../log/files/paths.ts";
 import type { Disk } from "../../platform/disk.ts";
 
@@ -15,6 +16,8 @@ export class StoreNote {
   readonly #disk: Disk;
   readonly #termsPath: string;
   readonly #directory: string;
+  /** Each write of the terms file starts from the result of the previous one. */
+  readonly #writes = new LimitedRuns(1);
   #writtenFrom: string;
   #url: string | null;
   #terms: readonly string[];
@@ -59,21 +62,26 @@ export class StoreNote {
    * Set `hasWritten` if the node has written to remote storage. The method then also saves the path of the data
    * directory, so that {@link isElsewhere} can detect a copy of the directory.
    */
-  async writeTerms(
-    terms: readonly string[],
-    { hasWritten }: { readonly hasWritten: boolean },
-  ): Promise<void> {
-    const from = hasWritten ? this.#directory : this.#writtenFrom;
-    if (isSameList(terms, this.#terms) && from === this.#writtenFrom) return;
+  writeTerms(terms: readonly string[], { hasWritten }: { readonly hasWritten: boolean }): Promise<void> {
+    return this.#writes.run(async () => {
+      const from = hasWritten ? this.#directory : this.#writtenFrom;
+      if (!isSameList(terms, this.#terms) || from !== this.#writtenFrom) await this.#saveTerms(from, terms);
+    });
+  }
+
+  /** Saves the URL of the remote storage, and resolves when it is durable. The node uses the storage only after that. */
+  async write(url: string): Promise<void> {
+    if (url === this.#url) return;
+    // Saves the directory's path before the first upload. Otherwise a copy of the directory could pass for the original,
+    // and remove its objects.
+    await this.#writes.run(() => this.#saveTerms(this.#writtenFrom, this.#terms));
+    await this.#disk.writeFileAtomic(this.path, encodeUtf8(url));
+    this.#url = url;
+  }
+
+  async #saveTerms(from: string, terms: readonly string[]): Promise<void> {
     await this.#disk.writeFileAtomic(this.#termsPath, encodeUtf8([from, ...terms].join("\n")));
     this.#terms = terms;
     this.#writtenFrom = from;
-  }
-
-  /** Saves the URL of the remote storage, and resolves when it is durable. */
-  async write(url: string): Promise<void> {
-    if (url === this.#url) return;
-    await this.#disk.writeFileAtomic(this.path, encodeUtf8(url));
-    this.#url = url;
   }
 }

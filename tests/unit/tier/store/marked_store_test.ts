@@ -69,3 +69,19 @@ Deno.test("tier: after a change of its URL a store must have the objects of the 
   await storeOn(disk, "/copy").list("orders/");
   await assert.rejects(storeOn(disk).list("orders/"), /set remote.storage.url to file:\/\/\/copy again/);
 });
+
+Deno.test("tier: a data directory is recognized at another path from its first use of the store", async () => {
+  const disk = new CrashDisk();
+  await storeOn(disk).list("orders/");
+  assert.equal(new StoreNote(disk, "/data").isElsewhere, false);
+  disk.rename("/data", "/copy");
+  assert.equal(new StoreNote(disk, "/copy").isElsewhere, true);
+});
+
+Deno.test("tier: saving the store's URL keeps the terms that are being saved", async () => {
+  const disk = new CrashDisk();
+  disk.makeDirectory("/data");
+  const note = new StoreNote(disk, "/data");
+  await Promise.all([note.writeTerms(["00001abcdef0"], { hasWritten: false }), note.write("file:///store")]);
+  assert.deepEqual(new StoreNote(disk, "/data").terms, ["00001abcdef0"]);
+});
