@@ -214,7 +214,7 @@ export const httpCases: readonly Case[] = [
     async run(subject) {
       const server = await serve(subject, () => new Response());
       const { host, port } = server.address;
-      await server.stop(0);
+      await server.stop(60_000);
       await assert.rejects(subject.platform.http!.fetch(new Request(`http://${host}:${port}/`)));
     },
   },
@@ -282,7 +282,8 @@ export const httpCases: readonly Case[] = [
     async run(subject) {
       const server = await serve(subject, () => new Response());
       const { host, port } = server.address;
-      await server.stop(0);
+      // Without a grace period, `stop` may resolve before the port is closed, and the first request would be reset.
+      await server.stop(60_000);
       const reason = await subject.platform.http!.fetch(new Request(`http://${host}:${port}/`)).catch(String);
       await assert.rejects(
         receive(subject, server, "/", sharedBytes(10)),
