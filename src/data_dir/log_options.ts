@@ -3,13 +3,12 @@
 import { isCordoned, logConfigOf, percentOrNull } from "../broker/replica/log_configs.ts";
 import { isInternalTopic } from "../core/topic_names.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
-import type { Logger } from "../core/logger.ts";
 import type { CompactionRunnerSettings } from "../log/compaction/compaction_runner.ts";
 import type { LogManager, LogManagerOptions } from "../log/log_manager.ts";
-import type { LogEvent } from "../log/log_context.ts";
 import type { Platform } from "../platform/platform.ts";
 import { METADATA_TOPIC } from "../quorum/files/metadata_log.ts";
 import type { NodeDirectories } from "./directories.ts";
+import type { LogReports } from "./log_reports.ts";
 
 export function logManagerOptions(
   node: { readonly platform: Platform; readonly config: BrokerConfig },
@@ -69,82 +68,4 @@ export function compactionSettings(config: BrokerConfig): CompactionRunnerSettin
     ioBufferBytes: config.get("log.cleaner.io.buffer.size"),
     maxBytesPerSecond: config.get("log.cleaner.io.max.bytes.per.second"),
   };
-}
-
-const DAY_MS = 24 * 3_600_000;
-
-/** Logs the events of partition logs for operators: important events one by one, the others as a summary. */
-export class LogReports {
-  readonly #logger: Logger;
-  /** The number of logs that still await recovery after an unclean shutdown. */
-  #unchecked = 0;
-  #recovered = 0;
-  #scannedBytes = 0;
-
-  constructor(logger: Logger) {
-    this.#logger = logger;
-  }
-
-  take(event: LogEvent): void {
-    if (event.kind === "unchecked") return this.#onUnchecked(event.logs, event.bytes);
-    if (event.kind === "clock") return this.#logger[event.byMs < DAY_MS ? "info" : "warn"](event.message);
-    const fields = { log: event.log, reason: event.message };
-    if (event.kind === "offline") return this.#logger.error("a log is offline", fields);
-    if (event.kind === "damaged") return this.#logger.error("a log is damaged", fields);
-    if (event.kind === "repaired") return this.#logger.warn("repaired a log", fields);
-    if (event.kind === "extended") return this.#logger.info("caught up before leading", fields);
-    if (event.kind === "restored") return this.#logger.info("found lost records again", fields);
-    if (event.kind === "stale") return this.#logger.warn("copying a compacted log again", fields);
-    if (event.kind === "lost") return this.#logger.error("a log has permanently lost records", fields);
-    if (event.kind === "uncleanable") return this.#logger.warn("a log cannot be compacted", fields);
-    if (event.kind === "compacted") return this.#logger.debug("compacted a log", fields);
-    if (event.kind === "unflushed") {
-      return this.#logger.warn(
-        "the node stopped before all logs were flushed; it will recover them at the next start",
-        fields,
-      );
-    }
-    if (event.kind === "moved") {
-      return this.#logger.warn("moved a log, but failed to delete its old files", fields);
-    }
-    if (event.kind === "unused") return this.#logger.warn("a directory of a log is not used", fields);
-    if (event.kind === "failed") {
-      return this.#logger.error("a disk operation failed", { path: event.log, reason: event.message });
-    }
-    if (event.kind === "limited") return this.#logger.info("a log exceeded its share of the disk", fields);
-    if (event.kind === "shortened") {
-      return this.#logger.warn("the new leader of a partition keeps fewer records", fields);
-    }
-    if (event.kind === "rebuilt") {
-      return this.#logger.warn(
-        "a log's index, checkpoint or producer snapshot was unusable, so it was rebuilt or ignored",
-        fields,
-      );
-    }
-    this.#recovered++;
-    this.#scannedBytes += event.scannedBytes;
-    if (event.cutBytes === 0) this.#logger.debug("recovered a log", fields);
-    else {this.#logger.warn(
-        "log recovery removed incomplete or damaged data from the end of a log; the records in that data " +
-          "are lost on this replica",
-        fields,
-      );}
-  }
-
-  #onUnchecked(logs: number, bytes: number): void {
-    this.#unchecked = logs;
-    if (logs === 0) return this.onOpened();
-    this.#logger.info("checking logs after an unclean shutdown; each log is available once it is checked", {
-      logs,
-      bytes,
-    });
-  }
-
-  /** Logs a summary of the recovery, once no log is waiting for recovery. Logs nothing after a clean shutdown. */
-  onOpened(): void {
-    if (this.#recovered === 0 || this.#unchecked > 0) return;
-    const fields = { logs: this.#recovered, verifiedBytes: this.#scannedBytes };
-    this.#logger.info("recovered logs after an unclean shutdown", fields);
-    this.#recovered = this.#scannedBytes = 0;
-  }
 }

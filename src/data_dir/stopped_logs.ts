@@ -7,13 +7,15 @@ import { LogManager } from "../log/log_manager.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
 import { DiskError } from "../platform/disk.ts";
 import type { Platform } from "../platform/platform.ts";
-import { logManagerOptions, LogReports } from "./log_options.ts";
+import { logManagerOptions } from "./log_options.ts";
+import { LogReports } from "./log_reports.ts";
 
 /** Opens the logs in these directories with default configs. Throws `DiskError`. */
 export function openStoppedLogs(platform: Platform, directories: readonly string[]): Promise<LogManager> {
   const node = { platform, config: BrokerConfig.of({}) };
   const places = { logs: directories, missing: new Map() };
-  return LogManager.open(logManagerOptions(node, places, new LogReports(silentLogger)));
+  const reports = new LogReports({ logger: silentLogger, clock: platform.clock });
+  return LogManager.open(logManagerOptions(node, places, reports));
 }
 
 /**

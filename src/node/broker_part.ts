@@ -11,7 +11,8 @@ import type { Server } from "../server/server.ts";
 import { StoreNote } from "../tier/store/store_note.ts";
 import type { ClientListeners } from "./listeners/client_listeners.ts";
 import type { NodeDirectories, NodeMetas } from "../data_dir/directories.ts";
-import { logManagerOptions, LogReports, startCleaning } from "../data_dir/log_options.ts";
+import { logManagerOptions, startCleaning } from "../data_dir/log_options.ts";
+import { LogReports } from "../data_dir/log_reports.ts";
 import { DRAIN_MS, type NodeContext, supportedFeatures } from "./node_context.ts";
 import type { QuorumPart } from "./quorum_part.ts";
 import type { RemoteStorage } from "./remote_storage.ts";
@@ -101,7 +102,7 @@ export class BrokerPart {
   static async open(context: NodeContext, place: BrokerPlace, quorum: QuorumPart): Promise<BrokerPart> {
     const { platform, logger, towards } = context;
     const { config, metas, listeners } = place;
-    const reports = new LogReports(logger);
+    const reports = new LogReports({ logger, clock: platform.clock });
     const logs = await LogManager.open(
       logManagerOptions({ platform, config }, place.directories, reports),
     );

@@ -22,7 +22,8 @@ import { BrokerConfig } from "../../../src/config/broker_config.ts";
 import { brokerTable, type Table, type TopicConfig, topicTable } from "../../../src/config/table.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
 import { emptyImage } from "../../../src/metadata/image.ts";
-import { compactionSettings, logManagerOptions, LogReports } from "../../../src/data_dir/log_options.ts";
+import { compactionSettings, logManagerOptions } from "../../../src/data_dir/log_options.ts";
+import { LogReports } from "../../../src/data_dir/log_reports.ts";
 import { stateConfigOf } from "../../../src/broker/shares/state_coordinator.ts";
 import { metadataLogConfig } from "../../../src/quorum/files/metadata_log.ts";
 import type { QuorumOptions } from "../../../src/quorum/options.ts";
@@ -55,7 +56,7 @@ const parts = {
   logs: (config: BrokerConfig) =>
     logManagerOptions({ platform: {} as never, config }, { logs: [], missing: new Map() }, reports),
 };
-const reports = new LogReports(silentLogger);
+const reports = new LogReports({ logger: silentLogger, clock: { monotonicMs: () => 0 } });
 
 /** For each part: the config, and what the part calls it. */
 const reached: { readonly [Part in keyof typeof parts]: Readonly<Record<string, string>> } = {
