@@ -41,7 +41,7 @@ export interface Step {
    * All that the step writes or depends on although its changes do not show it, such as a password or the id of a topic.
    * It goes only into the id of the plan.
    */
-  readonly ground?: unknown;
+  readonly idInput?: unknown;
   /** The changes as the plan of `pinnedInput` has them, if they differ in a warning. They go into the id. */
   readonly pinnedChanges?: readonly Change[];
   /** Whether the plan continues when one of these changes is refused. */
@@ -109,7 +109,7 @@ type Errors = Promise<readonly (Error | null)[]>;
 export function batch(
   changes: readonly Change[],
   run: () => Errors,
-  { check, ...facts }: Pick<Step, "ground" | "pinnedChanges" | "isIndependent" | "needs"> & {
+  { check, ...facts }: Pick<Step, "idInput" | "pinnedChanges" | "isIndependent" | "needs"> & {
     readonly check?: () => Errors;
   } = {},
 ): Step[] {
@@ -142,15 +142,15 @@ export function changesIn({ steps }: Pick<Plan<unknown>, "steps">): Change[] {
   return steps.flatMap(({ changes }) => changes);
 }
 
-/** The ground may have a password, so a guess at an id must cost as much as a guess at a SCRAM credential. */
+/** `idInput` may contain a password, so a guess at an id must cost as much as a guess at a SCRAM credential. */
 const ID_ITERATIONS = 4_096;
 
-/** Identifies a plan by its changes and its ground. Sizes do not count, because they keep changing. */
+/** Identifies a plan by its changes and their `idInput`. Sizes do not count, because they keep changing. */
 export function idOf(plan: Plan<unknown>): string {
   const text = printExact(
-    plan.steps.map(({ changes, pinnedChanges = changes, ground = null }) => [
+    plan.steps.map(({ changes, pinnedChanges = changes, idInput = null }) => [
       pinnedChanges.map(({ sizeBytes: _, ...change }) => change),
-      ground,
+      idInput,
     ]),
   );
   return pbkdf2Sync(text, "sluice plan", ID_ITERATIONS, 12, "sha256").toString("hex");

@@ -202,7 +202,7 @@ export async function planDeployment(
       },
   };
   const run = async () => version = await storePrograms(cluster, deployment(name, text, flags));
-  const storing = { ...step(change, run), ground: [text, flags] };
+  const storing = { ...step(change, run), idInput: [text, flags] };
   return { steps: [needing([TopicRight.WRITE, PROGRAMS_TOPIC], storing)], output: () => version };
 }
 

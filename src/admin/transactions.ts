@@ -164,7 +164,7 @@ export const abortTransaction = changeOperation({
         step(change, () => client.abortTransaction(cluster, found)),
       ),
       // The plan is about this transaction, not about the next one of the same producer.
-      ground: [found.producerId, found.producerEpoch, found.startMs],
+      idInput: [found.producerId, found.producerEpoch, found.startMs],
       isIndependent: true,
     });
   },

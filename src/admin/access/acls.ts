@@ -327,7 +327,7 @@ export const removeAcls = changeOperation({
       ];
     };
     return {
-      steps: [needing([ClusterRight.ALTER], { changes: matching.map(changeOf), run, ground: filters })],
+      steps: [needing([ClusterRight.ALTER], { changes: matching.map(changeOf), run, idInput: filters })],
       output(results) {
         if (results.length === 0) throw new OperationError("missing", "no ACL matches");
         return sortedRules(

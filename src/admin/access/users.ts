@@ -67,7 +67,7 @@ export function passwordStep(
   const requests = SCRAM_MECHANISMS.map((mechanism) => () =>
     client.setCredential(cluster, user, { mechanism, password, iterations })
   );
-  return needing([ClusterRight.ALTER], { ...step(change, requests), ground: [password, iterations] });
+  return needing([ClusterRight.ALTER], { ...step(change, requests), idInput: [password, iterations] });
 }
 
 export const listUsers = operation({

@@ -99,7 +99,7 @@ export const electLeaders = changeOperation({
         needs: () => [[ClusterRight.ALTER]],
         isIndependent: true,
         caveat: losses.caveat,
-        ground: [type, partitions],
+        idInput: [type, partitions],
       }],
       async output() {
         if (elected.length > 0) await listTopics(cluster, [...new Set(elected.map(({ topic }) => topic))]);

@@ -183,7 +183,7 @@ export function throttleStep(
   };
   return {
     changes: [change],
-    ground: bytesPerSecond,
+    idInput: bytesPerSecond,
     needs: () => [[ClusterRight.ALTER_CONFIGS]],
     async run() {
       const outcomes = await send();

@@ -138,7 +138,7 @@ export async function configStep(
       `cannot ${options.action ?? "set the configs of"} ${resourceText(resource)}`,
       withoutSecrets(await alterConfigs(cluster, resource, sent, { validateOnly }), sent),
     );
-  return { ...step(change, () => send(false), () => send(true)), ground: [topic?.topicId, sent] };
+  return { ...step(change, () => send(false), () => send(true)), idInput: [topic?.topicId, sent] };
 }
 
 /** Names the brokers on which a change for all brokers has no effect. */

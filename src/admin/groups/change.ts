@@ -277,7 +277,7 @@ export function commitSteps(
   return batch(changes, run, {
     check,
     needs: (index) => [[GroupRight.READ, group], [TopicRight.READ, offsets[index]!.topic]],
-    ground: [
+    idInput: [
       type === SHARE_PROTOCOL,
       offsets.map(({ topic, metadata }) => [cluster.known(topic)?.topicId, metadata]),
     ],
@@ -311,7 +311,7 @@ export const deleteGroup = changeOperation({
     const details = ["with all its offsets"];
     const change: Change = { action: "delete", kind: "group", name: group, details, risk: "data" };
     // A group has no id of its own, so its offsets tell it from a later one of the same name.
-    const ground = await admin.describe().then(({ protocolType }) => admin.committed(protocolType)).then(
+    const idInput = await admin.describe().then(({ protocolType }) => admin.committed(protocolType)).then(
       (all) => all.map((one) => `${keyOf(one)}@${one.offset}`).sort(),
       (error) => {
         // The step meets the same refusal, and reports it for this group alone.
@@ -321,7 +321,7 @@ export const deleteGroup = changeOperation({
     );
     return planOf({
       ...needing([GroupRight.DELETE, group], step(change, run, check)),
-      ground,
+      idInput,
       isIndependent: true,
     });
   },

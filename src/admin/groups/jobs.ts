@@ -169,7 +169,7 @@ function jobChange<const Name extends string>(
       return planOf({
         ...step({ ...change, details: [...change.details], kind: "job", name }, () => ask(action), check),
         needs: () => [[GroupRight.READ, group]],
-        ground: topicId,
+        idInput: topicId,
       });
     },
   });

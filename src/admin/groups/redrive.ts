@@ -143,7 +143,7 @@ export const redriveGroup = changeOperation({
           changes: [{ ...changeSoFar(trial.progress), ...warning !== "" && { warning } }],
           run: () => send(cluster, real, { ...range, end: next }),
           needs: () => [[GroupRight.READ, redriveGroupOf(group)], ...writes],
-          ground: [group, skipUnsendable],
+          idInput: [group, skipUnsendable],
         });
       } else if (next !== position && next <= all[index]!.end) {
         // `from` moves the position even if no letter is sent from there.

@@ -83,7 +83,7 @@ function detailsOf({ source, clientConfigs = {}, topics, groups, rate }: Setting
 
 function stepOf(cluster: Cluster, change: Change, request: MirrorChange): Step {
   const check = () => sendChange(cluster, { ...request, validateOnly: true });
-  return { ...step(change, () => sendChange(cluster, request), check), ground: request.clientConfigs };
+  return { ...step(change, () => sendChange(cluster, request), check), idInput: request.clientConfigs };
 }
 
 function timeOf(from: Position, nowMs: number): number {
@@ -137,7 +137,7 @@ export const createMirror = changeOperation({
       ...warnings.length > 0 && { warning: firstOf(warnings, MAX_NAMED) },
     };
     return {
-      steps: [{ ...stepOf(cluster, change, request), ground: [request.clientConfigs, from ?? null] }],
+      steps: [{ ...stepOf(cluster, change, request), idInput: [request.clientConfigs, from ?? null] }],
       output: () => ({ topics }),
     };
   },

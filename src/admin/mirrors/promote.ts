@@ -78,7 +78,7 @@ export const promoteMirror = changeOperation({
       steps: [{
         ...step({ ...change, ...risk }, () => promotion.run()),
         pinnedChanges: [change],
-        ground: options,
+        idInput: options,
       }],
       facts: promotion,
       output: () => outputOf(promotion),

@@ -120,7 +120,7 @@ export async function planRegistration(
     );
   };
   const run = async () => id = await registerSchema(registry, { subject, body, query });
-  return { steps: [{ ...step(change, run, check), ground: [versions, body, normalize] }], output: () => id };
+  return { steps: [{ ...step(change, run, check), idInput: [versions, body, normalize] }], output: () => id };
 }
 
 /** Returns the version of a subject that a registration of `body` would answer with; null if it may add one. */

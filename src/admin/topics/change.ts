@@ -93,7 +93,7 @@ export async function planCreation(
     steps: batch(changes, () => send(false), {
       check: () => send(true),
       isIndependent: true,
-      ground: configs,
+      idInput: configs,
     }),
     output: () => accepted,
   };

@@ -68,7 +68,7 @@ export async function planDeletion(
   const steps = batch(changes, async () => errorsOf(await client.deleteTopics(cluster, names, ids)), {
     check: () => Promise.resolve(errorsOf(topics)),
     needs: (index) => [[TopicRight.DELETE, names[index]!]],
-    ground: ids,
+    idInput: ids,
     isIndependent: true,
   });
   return planOf(...steps);
@@ -204,7 +204,7 @@ export const trimTopic = changeOperation({
       steps: batch(changes, () => Promise.all(limits.map(trim)), {
         check,
         needs: () => [[TopicRight.DELETE, topic]],
-        ground: cluster.known(topic)?.topicId,
+        idInput: cluster.known(topic)?.topicId,
         pinnedChanges,
       }),
       pinnedInput: { offsets: limits.map(({ partition, offset }) => ({ partition, offset })), force },

@@ -222,7 +222,7 @@ Deno.test("a batch of ACLs that is refused in part says which were made", async 
   assert.equal((await node.rest.done("GET", "/acls?user=half")).acls.length, 2);
 });
 
-Deno.test("a plan whose ground has changed is shown again, and not run", async () => {
+Deno.test("a plan whose underlying state has changed is shown again, and not run", async () => {
   await done("produce stale", "a\nb\nc\nd\n");
   await done("group reset staler --topic stale --to 1");
   const [path, body] = ["/consumer-groups/staler/reset", { to: "latest" }];
