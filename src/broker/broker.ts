@@ -251,7 +251,7 @@ export class Broker {
     this.metrics = new BrokerMetrics(this.#context);
   }
 
-  /** Lists the broker's components that handle events or must be stopped. */
+  /** Lists the broker's components. They receive events in this order, and stop in reverse order. */
   #listParts(allPeers: readonly Peers[], tiering: Tiering | undefined): Part[] {
     const { replicas, groups, transactions, autoTopics, metadata, logMoves, rates, diskGuard } =
       this.#context;
@@ -638,8 +638,8 @@ export class Broker {
   }
 
   /**
-   * Completes waiting requests, so that clients get their responses before the server stops. Those that are with the
-   * controller may go on until `drained` resolves. The logs stay open.
+   * Completes waiting requests, so that clients get their responses before the server stops. Requests that were
+   * forwarded to the controller may continue until `drained` resolves. The logs stay open.
    */
   async stop(drained?: Promise<void>): Promise<void> {
     this.#stopped = true;

@@ -20,7 +20,7 @@ const MAX_RECORDS = 200;
 const FETCH_BYTES = 65_536;
 /** The share of the keys that a hash must explain. A few may have been sent to a partition by hand. */
 const FITTING_SHARE = 0.9;
-/** The odds against a hash that explains keys by chance, from which on it is taken as known. */
+/** A hash counts as known if the chance that it matches the keys by accident is at most one in this number. */
 const MIN_ODDS = 1_000;
 
 export interface PlacedKey {
@@ -142,7 +142,7 @@ interface Sample {
 
 function keysOf(samples: readonly Sample[]): PlacedKey[] {
   const rows = samples.flatMap(({ rows }) => rows);
-  // A tombstone from another client than the row's is the very mistake that callers want to avoid.
+  // Another client may have sent tombstones to the wrong partition, so they count only if there are no values.
   return rows.length > 0 ? rows : samples.flatMap(({ tombstones }) => tombstones);
 }
 

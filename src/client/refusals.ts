@@ -25,7 +25,8 @@ const meanings: Readonly<Partial<Record<number, string>>> = {
   [ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED]: `${NOT_ALLOWED} for the transactional id`,
   [ErrorCode.NOT_CONTROLLER]: "there is no active controller",
   [ErrorCode.POLICY_VIOLATION]: "the topic or cluster configs do not allow the request",
-  [ErrorCode.INVALID_PRODUCER_EPOCH]: "another producer has taken over the transactional id",
+  [ErrorCode.INVALID_PRODUCER_EPOCH]:
+    "the transaction has timed out or was aborted, or another producer has taken over the transactional id",
   [ErrorCode.PRODUCER_FENCED]: "another producer has taken over the transactional id",
   [ErrorCode.CONCURRENT_TRANSACTIONS]: "the previous transaction is still completing",
   [ErrorCode.TRANSACTIONAL_ID_NOT_FOUND]: "there is no such id",

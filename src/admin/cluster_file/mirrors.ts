@@ -29,7 +29,7 @@ function readMirror(name: string, field: Field, sources: Sources) {
   };
 }
 
-/** Settings that the file omits stay as they are. `from` applies only to a new mirror. */
+/** Omitted `clientConfigs` are removed, and other omitted settings are kept. `from` applies only to a new mirror. */
 async function planMirror(
   { field, mirror, source, secrets, topics, groups, from, rate }: ReturnType<typeof readMirror>,
   now: MirrorDescription | undefined,

@@ -71,7 +71,7 @@ __sluice_names() {
   sluice "$1" list --timeout 500ms "\${options[@]}" 2>/dev/null | cut -f1
 }
 
-# Offers those lines of standard input that begin with what is typed. Others chose the names: they go in quoted.
+# Offers those lines of standard input that begin with what is typed. Names are untrusted, so they are quoted for the shell.
 __sluice_offer() {
   local name quoted
   while IFS= read -r name; do

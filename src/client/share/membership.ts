@@ -78,7 +78,7 @@ export class ShareMembership {
         memberEpoch: this.#epoch,
         subscribedTopicNames: [topic],
       }, { timeoutMs: 0 });
-      // A power cut may have taken a new group, and an operator may have deleted one whose members had timed out.
+      // A new group may be lost in a power cut, and an operator may have deleted one whose members had timed out.
       const isGone = errorCode === ErrorCode.GROUP_ID_NOT_FOUND && this.#epoch !== JOIN_EPOCH;
       if (
         isGone || errorCode === ErrorCode.FENCED_MEMBER_EPOCH || errorCode === ErrorCode.UNKNOWN_MEMBER_ID

@@ -5,8 +5,8 @@ import { BrokerError } from "../errors.ts";
 
 /**
  * The classes of errors for a transactional producer, and what the caller must do for each:
- * - `fenced`: Close the producer. Another producer has taken over the transactional id (Java's
- *   ProducerFencedException).
+ * - `fenced`: The producer's epoch is stale. Either the transaction has timed out or was aborted, or another producer has
+ *   taken over the transactional id (Java's ProducerFencedException). Close the producer unless it can renew its epoch.
  * - `not a member`: Abort, and continue with the new assignment. The group has rebalanced, so other members may own the
  *   partitions (CommitFailedException, FencedInstanceIdException).
  * - `fatal`: Close the producer. It cannot continue, for example because it may not use the transactional id.

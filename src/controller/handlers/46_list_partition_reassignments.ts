@@ -13,6 +13,7 @@ import { isReassigning } from "../partitions/reassignment.ts";
 
 export function listPartitionReassignmentsHandler(controller: ControllerContext): Handler {
   return handler(listPartitionReassignments, async (request) => {
+    // An empty write waits until earlier changes are committed.
     const outcome = await controller.write(
       ({ image }) => ({ records: [], result: reassignmentsIn(image, request.topics) }),
       { timeoutMs: request.timeoutMs },

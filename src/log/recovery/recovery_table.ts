@@ -24,8 +24,7 @@ export const ACTIONS = {
   "warn of trim": "start at the first segment; warn that a trim may have to be repeated",
   "set aside": "rename the file, so that it is kept but not read",
   "repair": "keep all bytes and later segments, and mark the range for repair from another replica",
-  "replace last":
-    "add an empty active segment at that offset, so that no offset is used twice; report the loss",
+  "replace last": "add an empty active segment with the same base offset; report the loss",
   "resume": "append after the last batch, without a scan",
   "scan": "scan the segments from the recovery point on",
   "scan last": "scan the active segment",
@@ -74,7 +73,7 @@ export const START_CASES: readonly RecoveryCase<
   {
     name: "corrupt start offset",
     fault: "flipped bits",
-    found: "after a clean shutdown, the checkpoint is above the first leader epoch",
+    found: "after a clean shutdown, the checkpoint is above the offset of the first leader epoch",
     when: { isClean: true, isAheadOfEpochs: true },
     action: "use epoch start",
   },
@@ -258,7 +257,7 @@ export const SCAN_CASES: readonly RecoveryCase<
   {
     name: "torn write",
     fault: "killed process",
-    found: "after an unclean shutdown, the last segment ends inside a batch",
+    found: "after an unclean shutdown, the last segment ends inside a batch whose start is valid",
     when: { stop: "incomplete batch", mayBeTorn: true },
     action: "truncate torn write",
   },

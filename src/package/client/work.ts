@@ -88,7 +88,7 @@ export function startWorker<V, K>(
     logger.warn("a closing worker is still waiting for its running jobs", {
       reason: `topic "${topics.join('", "')}", for ${
         SLOW_STOP_MS / 1000
-      } s; a job that awaits this close never ends`,
+      } s; a job may be awaiting a close that was called outside it`,
     });
   });
   const stop = () => {
@@ -111,6 +111,7 @@ export function startWorker<V, K>(
     parts.open.delete(reader);
   });
   ended.catch(parts.failures.onStart("worker", topics, options.group));
+  // If a job of this worker calls `close`, the call resolves at once, because waiting would be a deadlock.
   const close = () =>
     closeOwner(member, () => {
       stop();

@@ -1,4 +1,4 @@
-/** Computes CRC32 with the same polynomial as gzip. CRC32 is the checksum of old-format messages (magic 0 and 1). */
+/** CRC32 as in gzip: the checksum of old-format messages (magic 0 and 1), and the key hash of librdkafka's partitioner. */
 
 const POLYNOMIAL = 0xedb88320;
 

@@ -3,8 +3,7 @@
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import { UsageError } from "../../core/errors.ts";
 import type { SegmentFormat } from "../encoding/encoded_store.ts";
-import type { KeyPairTexts } from "../encoding/key_ring.ts";
-import type { StoreSettings } from "../store/open_store.ts";
+import type { KeyPairFiles, StoreSettings } from "../store/open_store.ts";
 import type { CredentialSources } from "../s3/credentials.ts";
 
 export function storeSettings(config: BrokerConfig): Omit<StoreSettings, "url"> {
@@ -81,7 +80,7 @@ function segmentFormat(config: BrokerConfig): SegmentFormat {
 }
 
 /** Returns the file paths of the public and the private key of the key pair `id`. */
-function keyPairFiles(config: BrokerConfig, id: string): KeyPairTexts {
+function keyPairFiles(config: BrokerConfig, id: string): KeyPairFiles {
   const pathIn = (name: string) => {
     const ownName = name.replace(".ID.", `.${id}.`);
     const path = config.statics.get(ownName)?.text ?? "";

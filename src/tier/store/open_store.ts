@@ -8,7 +8,7 @@ import { textOfFile } from "../../core/text/text_file.ts";
 import { type Disk, DiskError } from "../../platform/disk.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { EncodedStore, type SegmentFormat } from "../encoding/encoded_store.ts";
-import { type KeyPairTexts, KeyRing } from "../encoding/key_ring.ts";
+import { KeyRing } from "../encoding/key_ring.ts";
 import { FolderStore } from "./folder_store.ts";
 import type { ObjectStore } from "./object_store.ts";
 import type { BucketSettings } from "../s3/open_bucket.ts";
@@ -22,7 +22,13 @@ export interface StoreSettings extends BucketSettings {
   /** How new segments are stored. */
   readonly format: SegmentFormat;
   /** The files of the key pairs for encrypted segments, by id. */
-  readonly keyPairs: ReadonlyMap<string, KeyPairTexts>;
+  readonly keyPairs: ReadonlyMap<string, KeyPairFiles>;
+}
+
+/** The paths of the two PEM files of a key pair. */
+export interface KeyPairFiles {
+  readonly publicKey: string;
+  readonly privateKey: string;
 }
 
 /**

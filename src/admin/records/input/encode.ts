@@ -30,7 +30,7 @@ export interface Encoding {
   readonly writers?: ReadonlyMap<RecordPart, Writer>;
   /** Decodes records as a consumer of `topic` would. */
   readonly reader: Parameters<typeof misreadings>[2];
-  /** Stops encoding at the first error. Only the errors among the results are then meaningful. */
+  /** Allows encoding to stop at a schema error. Only the errors among the results are then meaningful. */
   readonly stopsAtError?: boolean;
   /** Resolves to the reason if the schema cannot be used. */
   writerOf(choice: SchemaChoice, part: RecordPart): Promise<Writer | Error>;
@@ -89,7 +89,7 @@ class PartEncoder {
         ? writers!.get(part)!
         : await this.#encoding.writerOf(schema === "topic" ? ofTopic : schema, part);
       if (!(writer instanceof Error)) {
-        if (await hasLostMessage(given, writer)) {
+        if (await isProtobufTypeUnknown(given, writer)) {
           this.#refuseReplacement(index, "replaces the bytes that name its Protobuf message");
         } else jobs.push(await this.#jobOf({ index, given }, writer));
       } else if (schema === "topic") {
@@ -154,7 +154,7 @@ class PartEncoder {
       } else if (found.kind === "unreadable") {
         this.#set(
           index,
-          this.#otherSchema(
+          this.#wrongSchemaError(
             index,
             found.schema.id,
             `differs from the bytes of the ${part}, which cannot be decoded`,
@@ -208,10 +208,14 @@ class PartEncoder {
       return new SchemaMismatch(whyNotEncoded(error, "does not match its schema")).inside(this.#part);
     }
     const reason = whyNotEncoded(error, "does not match their schema");
-    return this.#otherSchema(index, writer.id, `differs from the bytes of the ${this.#part}, and ${reason}`);
+    return this.#wrongSchemaError(
+      index,
+      writer.id,
+      `differs from the bytes of the ${this.#part}, and ${reason}`,
+    );
   }
 
-  #otherSchema(index: number, id: number | null, reason: string): InvalidValue {
+  #wrongSchemaError(index: number, id: number | null, reason: string): InvalidValue {
     const part = this.#part;
     const { topic, names } = this.#encoding;
     const subject = `${this.#draftAt(index).origin?.topic ?? topic}-${part}`;
@@ -246,7 +250,7 @@ class PartEncoder {
 }
 
 /** Whether an edit has replaced the exported bytes, and only they could tell which Protobuf message to write. */
-async function hasLostMessage({ schema, original }: JsonPart, writer: Writer): Promise<boolean> {
+async function isProtobufTypeUnknown({ schema, original }: JsonPart, writer: Writer): Promise<boolean> {
   return schema === "topic" && original === null && (await writer.schema.facts()).hasSeveralMessages === true;
 }
 

@@ -11,19 +11,22 @@ const MAX_BYTES = 128 * 1024 * 1024;
 const ENTRY_BYTES = 100;
 
 export class NewestCopies {
-  /** The last copy that was sent, by its source topic, target partition and key. */
-  readonly #sent = new Map<string, { readonly partition: number; readonly timestamp: number | bigint }>();
+  /** The newest record so far, by its source topic, target partition and key. */
+  readonly #newest = new Map<string, { readonly partition: number; readonly timestamp: number | bigint }>();
   #bytes = 0;
 
-  /** Whether a newer copy with this key, from another partition, has been sent. If not, this one counts as sent. */
+  /**
+   * Whether a newer record with this key, from another source partition, came earlier in the input. The caller must then
+   * drop this record, or send it before that one. Otherwise remembers this record, so call it in the order of the input.
+   */
   isSuperseded({ key, origin }: InputRecord, targetPartition: number): boolean {
     const { topic = "", partition, timestamp } = origin ?? {};
     if (key === null || partition === undefined || timestamp === undefined) return false;
     const name = `${topic}/${targetPartition}/${latin1Of(key)}`;
-    const last = this.#sent.get(name);
+    const last = this.#newest.get(name);
     if (last !== undefined && last.partition !== partition && last.timestamp > timestamp) return true;
     if (last === undefined) this.#bytes += ENTRY_BYTES + name.length;
-    if (last !== undefined || this.#bytes <= MAX_BYTES) this.#sent.set(name, { partition, timestamp });
+    if (last !== undefined || this.#bytes <= MAX_BYTES) this.#newest.set(name, { partition, timestamp });
     return false;
   }
 }

@@ -30,7 +30,10 @@ export class Partitioners {
   readonly #cluster: () => Cluster;
   readonly #lookup: TargetLookup;
   readonly #targets = new TopicCache((cluster, topic) => this.#lookup.examine(cluster, topic));
-  /** For requests that need no partitioner. These may fill the topic, so their sample must not choose one later. */
+  /**
+   * A separate cache for requests that need no partitioner. A sample from before their writes could make a later request
+   * select the wrong partitioner.
+   */
   readonly #schemaTargets = new TopicCache((cluster, topic) => this.#lookup.examine(cluster, topic));
   readonly #keyHashers = new TopicCache(keyHasherOf);
 
