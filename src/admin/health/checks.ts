@@ -251,7 +251,7 @@ function remoteStorage(dirs: readonly LogDirDescription[]): Finding[] {
   const failing = tiered.filter(({ remote }) => remote!.failure !== null);
   const lagBytes = tiered.reduce((sum, { remote }) => sum + remote!.copyLagBytes, 0);
   if (failing.length === 0) {
-    const detail = `no operation has failed; ${humanBytes(lagBytes)} are waiting for upload`;
+    const detail = `no operation is failing; ${humanBytes(lagBytes)} are waiting for upload`;
     return [{ status: "ok", check, detail }];
   }
   return [...Map.groupBy(failing, ({ remote }) => remote!.failure!)].map(([failure, of]): Finding => ({

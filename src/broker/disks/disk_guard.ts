@@ -98,7 +98,7 @@ export class DiskGuard {
       this.#parts.onChange?.();
       const fields = { directory, freeBytes, reservedBytes: Math.round(reserved) };
       if (guarded.isFull) logger.warn("the disk is nearly full: produce requests are rejected", fields);
-      else logger.warn("the disk has free space again: produce requests are accepted", fields);
+      else logger.info("the disk has free space again: produce requests are accepted", fields);
     } catch (error) {
       logger.warn("failed to read the disk usage", { directory, reason: messageOf(error) });
     }
