@@ -136,6 +136,14 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
       description: "Free space, lower the retention, or add a disk; producing then resumes automatically.",
     },
     {
+      name: "SluiceRemoteStorageFailing",
+      expr: "sum by (job, instance) (sluice_partition_remote_failing) > 0",
+      lasts: "5m",
+      severity: "warning",
+      summary: "{{ $labels.instance }}: remote storage is failing for {{ $value }} partitions",
+      description: "Segments stay on the local disk meanwhile. Run sluice doctor to see the reason.",
+    },
+    {
       name: "SluiceDiskFillsUp",
       expr:
         "sluice_disk_free_bytes / sluice_disk_size_bytes < 0.25 and predict_linear(sluice_disk_free_bytes[6h], 86400) < 0",

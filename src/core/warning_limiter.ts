@@ -30,6 +30,8 @@ export interface WarningOptions {
   readonly key?: string;
   /** Default: "warn". */
   readonly level?: "info" | "warn" | "error";
+  /** Overrides `afterMs` of the policy. */
+  readonly afterMs?: number;
 }
 
 export interface WarningLimiterParts {
@@ -72,10 +74,10 @@ export class WarningLimiter {
   warn(
     message: string,
     fields: LogFields = {},
-    { key = message, level = "warn" }: WarningOptions = {},
+    { key = message, level = "warn", afterMs = this.#policy.afterMs ?? 0 }: WarningOptions = {},
   ): void {
     const { clock, logger } = this.#parts;
-    const { afterMs = 0, logsNewReason = false, countField = "suppressed" } = this.#policy;
+    const { logsNewReason = false, countField = "suppressed" } = this.#policy;
     const condition = this.#conditionOf(key);
     if (clock.monotonicMs() - condition.sinceMs < afterMs) return logger.debug(message, fields);
     const hasNewReason = logsNewReason && fields["reason"] !== condition.logged?.fields["reason"];

@@ -118,6 +118,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: produce requests are rejected, {{ $labels.directory }} is nearly full"
           description: "Free space, lower the retention, or add a disk; producing then resumes automatically."
+      - alert: SluiceRemoteStorageFailing
+        expr: "sum by (job, instance) (sluice_partition_remote_failing) > 0"
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }}: remote storage is failing for {{ $value }} partitions"
+          description: "Segments stay on the local disk meanwhile. Run sluice doctor to see the reason."
       - alert: SluiceDiskFillsUp
         expr: "sluice_disk_free_bytes / sluice_disk_size_bytes < 0.25 and predict_linear(sluice_disk_free_bytes[6h], 86400) < 0"
         for: 1h

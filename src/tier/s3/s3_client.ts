@@ -63,6 +63,8 @@ export interface S3Answer {
 /** The maximum number of attempts for a request, and the timeout of each attempt, in milliseconds. */
 const TRIES = 5;
 const TIMEOUT_MS = 60_000;
+/** One timeout may be a dead connection. After this many, the service hangs, and the operator must be told. */
+const MAX_TIMEOUTS = 2;
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 /** The limit for the body of an error response. */
 const MAX_REFUSAL_BYTES = 64 * 1024;
@@ -117,10 +119,14 @@ export class S3Client {
     const { body, tries = TRIES } = request;
     const checksum = body === undefined ? {} : { "content-md5": await md5Of(body, timers) };
     const checked = { ...request, headers: { ...request.headers, ...checksum } };
+    let timeouts = 0;
     for (let attempt = 1;; attempt++) {
       const answer = await this.#sendOnce(checked);
       if ("body" in answer) return answer;
-      if (!answer.isRetriable || attempt === tries) throw answer.error;
+      if (answer.isTimeout && ++timeouts === MAX_TIMEOUTS) {
+        throw new StoreError(answer.error.message, { isTransient: false });
+      }
+      if (!answer.error.isTransient || attempt === tries) throw answer.error;
       await timers.sleep(Math.max(backoffMs(attempt, BACKOFF, random), answer.pauseMs ?? 0));
     }
   }
@@ -155,9 +161,10 @@ export class S3Client {
       return this.#refused(what, { status, headers, text: new TextDecoder().decode(body), place });
     } catch (error) {
       if (error instanceof StoreError) throw error;
+      const message = `${what}${host && ` at ${host}`}: ${messageOf(error)}`;
       return {
-        error: new StoreError(`${what}${host && ` at ${host}`}: ${messageOf(error)}`),
-        isRetriable: !(error instanceof DecodeError),
+        error: new StoreError(message, { isTransient: !(error instanceof DecodeError) }),
+        isTimeout: controller.signal.aborted,
       };
     } finally {
       timer.cancel();
@@ -218,9 +225,9 @@ export class S3Client {
     return {
       error: new StoreError(`${what}: ${status} ${reason}`.trim(), {
         isMissing: code === "NoSuchKey" || code === "NoSuchUpload",
+        isTransient: isMended || status === 408 || status === 429 || (status >= 500 && status !== 501) ||
+          RETRIABLE_CODES.has(code!),
       }),
-      isRetriable: isMended || status === 408 || status === 429 || (status >= 500 && status !== 501) ||
-        RETRIABLE_CODES.has(code!),
       pauseMs: Math.min(askedMs, BACKOFF.maxMs),
     };
   }
@@ -275,8 +282,7 @@ interface Refusal {
 
 interface Failure {
   readonly error: StoreError;
-  /** Whether the next try may succeed. */
-  readonly isRetriable: boolean;
+  readonly isTimeout?: boolean;
   /** The minimum back-off before the retry. */
   readonly pauseMs?: number;
 }

@@ -14,6 +14,7 @@ import {
   contentOf,
   hasObject,
   isLocalError,
+  isTransientError,
   type ListOptions,
   type ObjectContent,
   type ObjectRange,
@@ -118,7 +119,10 @@ export class MarkedStore extends StoreLayer {
       else await (this.#checking ??= this.#findMark().finally(() => this.#checking = null));
     } catch (error) {
       if (!(error instanceof StoreError || error instanceof DiskError)) throw error;
-      throw new StoreError(`${action}: ${error.message}`, { isLocal: isLocalError(error) });
+      throw new StoreError(`${action}: ${error.message}`, {
+        isLocal: isLocalError(error),
+        isTransient: isTransientError(error),
+      });
     }
     this.#isFound = true;
   }

@@ -16,17 +16,28 @@ export class StoreError extends Error {
    * no longer the leader. The store has not failed, so callers retry without a warning.
    */
   readonly isLocal: boolean;
+  /** True if the store was unreachable or overloaded. A person needs to act only if that lasts. */
+  readonly isTransient: boolean;
 
-  constructor(message: string, options: { readonly isMissing?: boolean; readonly isLocal?: boolean } = {}) {
+  constructor(
+    message: string,
+    options: Partial<Pick<StoreError, "isMissing" | "isLocal" | "isTransient">> = {},
+  ) {
     super(message);
     this.isMissing = options.isMissing ?? false;
     this.isLocal = options.isLocal ?? false;
+    this.isTransient = options.isTransient ?? false;
   }
 }
 
 /** See {@link StoreError.isLocal}. */
 export function isLocalError(error: unknown): boolean {
   return error instanceof StoreError && error.isLocal;
+}
+
+/** See {@link StoreError.isTransient}. */
+export function isTransientError(error: unknown): boolean {
+  return error instanceof StoreError && error.isTransient;
 }
 
 /** An object's bytes differ from those that were stored. */

@@ -1,11 +1,11 @@
 /** Logs the failures of work on remote storage that is retried. */
 
 import type { LogFields } from "../../core/logger.ts";
-import { WarningLimiter, type WarningLimiterParts } from "../../core/warning_limiter.ts";
-import { isLocalError } from "./object_store.ts";
+import { NODE_GRACE_MS, WarningLimiter, type WarningLimiterParts } from "../../core/warning_limiter.ts";
+import { isLocalError, isTransientError } from "./object_store.ts";
 
 export interface StoreWarning {
-  /** Warns once for each reason. An error with a local cause is logged at debug level. */
+  /** Warns once for each reason. A local cause, or an outage that has not lasted yet, is logged at debug level. */
   onFailure(error: Error, fields?: LogFields): void;
   /** Logs that the work succeeds again, if there was a warning. */
   onSuccess(message?: string): void;
@@ -23,7 +23,7 @@ export function storeWarning(
     onFailure(error, more = {}) {
       const fields = { ...more, reason: error.message };
       if (isLocalError(error)) logger.debug("postponed work on remote storage", fields);
-      else limiter.warn(warning, fields);
+      else limiter.warn(warning, fields, { afterMs: isTransientError(error) ? NODE_GRACE_MS : 0 });
     },
     onSuccess: (message) => limiter.clear(message === undefined ? {} : { message }),
   };

@@ -7,6 +7,8 @@ import { contentOf } from "../../../src/tier/store/object_store.ts";
 import { S3Client } from "../../../src/tier/s3/s3_client.ts";
 import { S3Store } from "../../../src/tier/s3/s3_store.ts";
 import { RestlessTime } from "../../harness/log_world.ts";
+import { silentLogger } from "../../../src/core/logger.ts";
+import { storeWarning } from "../../../src/tier/store/store_warnings.ts";
 
 /** A bucket whose service gives these answers, the last one again and again; nothing is sent anywhere. */
 function bucketOf(...answers: readonly ((request: Request) => Response)[]) {
@@ -246,4 +248,31 @@ Deno.test("s3: an upload that the service forgot after a lost answer fails as on
     error(404, "NoSuchUpload"),
   );
   await assert.rejects(store.put("a", contentOf(new Uint8Array(9 * 1024 * 1024))), { isMissing: false });
+});
+
+Deno.test("s3: an outage causes a warning once it has lasted, and a denial at once", async () => {
+  const secondsWithWarning = async (respond: () => Response) => {
+    const found: number[] = [];
+    let seconds = 0;
+    const platform = { clock: { monotonicMs: () => 1000 * seconds } };
+    const logger = { ...silentLogger, warn: () => void found.push(seconds) };
+    const warning = storeWarning({ platform, logger }, "remote storage is failing");
+    for (; seconds <= 20; seconds += 5) await bucketOf(respond).store.get("a").catch(warning.onFailure);
+    return found;
+  };
+  const unreachable = () => {
+    throw new Error("connection refused");
+  };
+  assert.deepEqual(await secondsWithWarning(unreachable), [15]);
+  assert.deepEqual(await secondsWithWarning(error(503, "SlowDown")), [15]);
+  assert.deepEqual(await secondsWithWarning(error(403, "AccessDenied")), [0]);
+});
+
+Deno.test("s3: a service that hangs is reported after two timeouts", async () => {
+  const { store, asked, time } = bucketOf(({ signal }): never => {
+    time.advance(60_000);
+    throw signal.reason;
+  });
+  await assert.rejects(store.get("a"), { message: /no response within 60000 ms/, isTransient: false });
+  assert.equal(asked.length, 2);
 });
