@@ -1,12 +1,13 @@
 /** Compares what a reader of committed records would make of each replica of a compacted log. */
 
 import type { Long } from "../../../src/core/bytes/long.ts";
+import { LOG_SUFFIX, SWAP_SUFFIX } from "../../../src/log/files/file_names.ts";
 import { BatchCursor } from "../../../src/records/batch.ts";
 import { readControlKey } from "../../../src/records/control_record.ts";
 import { RecordCursor } from "../../../src/records/record.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import { Directory } from "../disk/directory.ts";
-import { segmentFiles } from "../disk/segment_files.ts";
+import { type SegmentFile, segmentFiles } from "../disk/segment_files.ts";
 import { type Replica, replicasByName } from "./replica_likeness.ts";
 
 interface Change {
@@ -38,12 +39,20 @@ export function unlikeTables(cluster: SimCluster): string[] {
   return found;
 }
 
+/** A replica's segment files, ascending. A `.swap` file of compaction counts once its original is gone. */
+function filesOf({ node, partition: { log } }: Replica): SegmentFile[] {
+  const directory = node.machine.medium.entryAt(log.directory);
+  if (!(directory instanceof Directory)) return [];
+  const swapped = segmentFiles(directory, LOG_SUFFIX + SWAP_SUFFIX)
+    .filter(({ name }) => directory.get(name.slice(0, -SWAP_SUFFIX.length)) === undefined);
+  return [...segmentFiles(directory), ...swapped].sort((a, b) => a.name < b.name ? -1 : 1);
+}
+
 /** The offset of the last committed value of each key. A transaction without its marker counts as a key. */
-export function tableOf({ node, partition: { log } }: Replica, from: number): Map<string, number> {
+export function tableOf(replica: Replica, from: number): Map<string, number> {
   const committed: Change[] = [];
   const open = new Map<Long, Change[]>();
-  const directory = node.machine.medium.entryAt(log.directory);
-  for (const { content, batches } of directory instanceof Directory ? segmentFiles(directory) : []) {
+  for (const { content, batches } of filesOf(replica)) {
     const batch = new BatchCursor(content.view().subarray(0, batches.at(-1)?.endPosition ?? 0));
     while (batch.next()) {
       for (const record = new RecordCursor(batch); record.next();) {

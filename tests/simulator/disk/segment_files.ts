@@ -22,9 +22,9 @@ export interface SegmentFile {
 }
 
 /** Ascending. */
-export function segmentFiles(directory: Directory): SegmentFile[] {
+export function segmentFiles(directory: Directory, suffix: string = LOG_SUFFIX): SegmentFile[] {
   return directory.entries().flatMap(([name, content]) => {
-    if (offsetOfName(name, LOG_SUFFIX) === null || !(content instanceof FileContent)) return [];
+    if (offsetOfName(name, suffix) === null || !(content instanceof FileContent)) return [];
     const batches: FileBatch[] = [];
     const cursor = new BatchCursor(content.view());
     while (cursor.next() && verifyBatch(cursor.bytes, cursor.at) === null) {
