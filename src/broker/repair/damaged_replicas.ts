@@ -202,15 +202,17 @@ export class DamagedReplicas {
     }
   }
 
-  /** Makes one attempt at the end check. If the replica then leads, warns of the records that it may lack. */
+  /** Makes one attempt at the end check. If the replica then leads, logs the records that it may lack. */
   async #checkEnd(partition: Partition): Promise<void> {
     const { others, logger } = this.#parts;
     const { log, role: { checksOldCopy, ahead } } = partition;
     const compared = await this.#endChecks.run(() => checkEnd(others, partition));
     if (!partition.isLeader) return;
     const offset = partition.epochStartOffset;
-    for (const { id } of ahead.filter(({ id }) => !compared.includes(id))) {
-      logger.warn("began to lead without the last records of a replica that is away, if it had any", {
+    for (const { id, hasOnlyUncommitted } of ahead.filter(({ id }) => !compared.includes(id))) {
+      // Only that replica knows whether it had uncommitted records. After a clean stop, it warns and keeps them.
+      const level = hasOnlyUncommitted ? "info" : "warn";
+      logger[level]("began to lead without the last records of a replica that is away, if it had any", {
         partition: log.name,
         replica: id,
         offset,

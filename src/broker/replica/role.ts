@@ -44,6 +44,8 @@ const AHEAD_TIMEOUT_MS = 10_000;
 export interface Awaited {
   readonly id: NodeId;
   readonly untilMs: number;
+  /** True if the local log is known to have all records that this replica has committed. */
+  readonly hasOnlyUncommitted?: boolean;
 }
 
 interface NotElected {
@@ -211,6 +213,7 @@ function elected(before: PartitionImage | null, { state, isEndProven, nowMs }: R
     ahead: (passedOver === null ? others : [passedOver]).filter((id) => id !== state.leader).map((id) => ({
       id,
       untilMs: nowMs + AHEAD_TIMEOUT_MS,
+      hasOnlyUncommitted: id === passedOver,
     })),
     isOldCopy: others.length > 1 && others[0] === state.leader,
     isRepeated: false,

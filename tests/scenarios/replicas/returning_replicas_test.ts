@@ -93,15 +93,26 @@ Deno.test("an eligible replica waits for the records that the last leader could 
   assert.deepEqual(await returnAfter(await withUncommitted(), 5000), ["alone=v", "fill=x"]);
 });
 
-Deno.test("a last leader that returns too late keeps the records that it could not commit, and both warn", async () => {
+Deno.test("a last leader that returns too late keeps the records that it could not commit, and warns", async () => {
   const staged = await withUncommitted();
   assert.deepEqual(await returnAfter(staged, 13_000), ["fill=x", "later=v"]);
   const said = staged.transcript.lines().join("\n");
-  assert.match(said, /began to lead without the last records.*\s+partition=t-0 replica=1 offset=1/);
+  assert.match(said, /info began to lead without the last records.*\s+partition=t-0 replica=1 offset=1/);
   assert.match(
     said,
-    /the leader lacks uncommitted records.*\s+partition=t-0 .*offsets 1 to 1; kept in .*\.cut/,
+    /warn the leader lacks uncommitted records.*\s+partition=t-0 .*offsets 1 to 1; kept in .*\.cut/,
   );
+});
+
+Deno.test("a last leader that returns too late causes no warning if all its records were replicated", async () => {
+  const staged = await twoReplicas({ "min.insync.replicas": "2" });
+  await fill(staged, 1);
+  await staged.stop(2);
+  await staged.reach(() => !staged.replica(1, "t")!.hasEnoughInSync);
+  await staged.stop(1);
+  const warnings = staged.collectWarnings();
+  assert.deepEqual(await returnAfter(staged, 13_000), ["fill=x", "later=v"]);
+  assert.deepEqual(warnings, []);
 });
 
 /** Broker 1 is down with uncommitted records at the offsets 4 and 5. Broker 2 leads, and has committed others there. */
