@@ -1,6 +1,6 @@
 /**
- * `deno task long`: the runs that take too long for the gate, one after the other. They take hours. Ends with the line
- * "N passed, N failed", which counts the runs.
+ * `deno task long [TASK...]`: the runs that take too long for CI, one after the other. They take hours, so the names of
+ * tasks can select some of them. Ends with the line "N passed, N failed", which counts the runs.
  */
 
 import { root } from "./checks/check.ts";
@@ -42,12 +42,29 @@ const RUNS: readonly (readonly string[])[] = [
   ["mutate", "--jobs", String(navigator.hardwareConcurrency), "--out", "tests/simulator/MUTATIONS.md"],
 ];
 
+const tasks = new Set(RUNS.map(([task]) => task));
+const unknown = Deno.args.find((task) => !tasks.has(task));
+if (unknown !== undefined) {
+  console.error(`unknown task "${unknown}"; expected one of ${[...tasks].join(", ")}`);
+  Deno.exit(2);
+}
+const selected = RUNS.filter(([task]) => Deno.args.length === 0 || Deno.args.includes(task!));
+
 const failed: string[] = [];
-for (const words of RUNS) {
+for (const words of selected) {
+  const startMs = performance.now();
   const options = { args: ["task", ...words], cwd: root, env: { LONG_TESTS: "1", TEST_SEED: String(from) } };
   const { success } = await new Deno.Command(Deno.execPath(), options).spawn().status;
+  const seconds = Math.round((performance.now() - startMs) / 1000);
+  console.log(`long: ${words.join(" ")} ${success ? "passed" : "failed"} in ${seconds} s`);
   if (!success) failed.push(words.join(" "));
 }
 for (const line of failed) console.log(`failed: LONG_TESTS=1 TEST_SEED=${from} deno task ${line}`);
-console.log(summaryLine({ passed: RUNS.length - failed.length, failed: failed.length, skipped: 0 }));
+console.log(
+  summaryLine({
+    passed: selected.length - failed.length,
+    failed: failed.length,
+    skipped: RUNS.length - selected.length,
+  }),
+);
 Deno.exit(failed.length > 0 ? 1 : 0);
