@@ -113,6 +113,11 @@ export class PartitionLog {
   #offline: DiskError | null = null;
   #rewrites: LimitedRuns | null = null;
   #closed = false;
+  /**
+   * Set when a clean close begins. The start offset is then fixed, because the next start compares its checkpoint with the
+   * epoch file that the close saves.
+   */
+  #isClosing = false;
 
   constructor(context: LogContext, loaded: LoadedLog) {
     const { segments, epochs, producers, recoveryPoint, integrity } = loaded;
@@ -494,7 +499,7 @@ export class PartitionLog {
 
   /** Removes the expired segments: all that end at or before `offset`. */
   expireTo(offset: number, deleteDelayMs: number): void {
-    if (offset <= this.logStartOffset) return;
+    if (offset <= this.logStartOffset || this.#isClosing) return;
     let end = offset;
     try {
       // Rolls the active segment if it has expired too, because only closed segments can be removed.
@@ -515,7 +520,7 @@ export class PartitionLog {
    */
   raiseLogStartOffset(offset: number, options: { readonly deleteDelayMs?: number } = {}): void {
     const target = Math.min(offset, this.logEndOffset);
-    if (target <= this.logStartOffset || this.#offline !== null) return;
+    if (target <= this.logStartOffset || this.#offline !== null || this.#isClosing) return;
     this.#state.logStartOffset = target;
     if (this.highWatermark < target) this.highWatermark = target;
     this.#state.assertOrder();
@@ -587,6 +592,7 @@ export class PartitionLog {
   async close(): Promise<boolean> {
     // A running truncation still changes the files.
     await this.#truncation.completed;
+    this.#isClosing = true;
     const isClean = this.#offline === null && await closeCleanly(this, this.#parts);
     this.abandon();
     return isClean;
