@@ -191,10 +191,7 @@ export class Server {
       clock,
       timers,
       refusals: new WarningLimiter({ clock, logger }, perSecond(MAX_REFUSALS_PER_SECOND)),
-      repeatedRefusals: new WarningLimiter({ clock, logger }, {
-        repeatMs: 10_000,
-        countField: "timesBefore",
-      }),
+      tlsRefusals: new WarningLimiter({ clock, logger }, { repeatMs: 10_000, countField: "timesBefore" }),
       logger,
       stats: this.stats,
       buffers: this.#buffers,

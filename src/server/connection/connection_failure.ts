@@ -14,30 +14,31 @@ export interface FailureTools {
   readonly logger: Logger;
   readonly stats: ServerStats;
   readonly refusals: WarningLimiter;
-  /** Limits the warnings about failed TLS handshakes and invalid requests, which clients repeat for ever. */
-  readonly repeatedRefusals: WarningLimiter;
+  /** Limits the warnings about failed TLS handshakes, which clients repeat for ever. */
+  readonly tlsRefusals: WarningLimiter;
 }
 
 /** Logs and counts the error that ended a connection. */
 export function reportFailure(
   error: unknown,
   { remote, listener }: { readonly remote: Address; readonly listener: string },
-  { logger, stats, repeatedRefusals }: FailureTools,
+  { logger, stats, refusals, tlsRefusals }: FailureTools,
 ): void {
   const fields = { client: `${remote.host}:${remote.port}`, reason: messageOf(error) };
   const name = error instanceof Error ? error.name : "";
   if (error instanceof NetworkError && error.code === "tls") {
     stats.loginsRefused++;
     const reason = fields.reason.replace(/^TLS with \S+: /, "");
-    return repeatedRefusals.warn("refused a client", { ...fields, reason, listener }, {
+    return tlsRefusals.warn("refused a client", { ...fields, reason, listener }, {
       key: `${remote.host} ${reason}`,
     });
   }
   if (name === "NetworkError") return logger.debug("connection lost", fields);
   if (name === "DecodeError") {
     stats.protocolErrors++;
-    return repeatedRefusals.warn("closed a connection after an invalid request", { ...fields, listener }, {
-      key: `${remote.host} ${listener}`,
+    return refusals.warn("closed a connection after an invalid request", {
+      ...fields,
+      listener,
     });
   }
   logger.error("closed a connection because its request failed", { ...fields, stack: stackOf(error) });

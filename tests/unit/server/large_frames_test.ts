@@ -69,10 +69,7 @@ function connectionTo(stream: Connection, handlers: HandlerTable): ServerConnect
     apis: handlers,
     login: null,
     refusals: new WarningLimiter({ clock: { monotonicMs: () => 0 }, logger: silentLogger }, perSecond(1)),
-    repeatedRefusals: new WarningLimiter(
-      { clock: { monotonicMs: () => 0 }, logger: silentLogger },
-      perSecond(1),
-    ),
+    tlsRefusals: new WarningLimiter({ clock: { monotonicMs: () => 0 }, logger: silentLogger }, perSecond(1)),
     clock: denoPlatform().clock,
     timers: denoPlatform().timers,
     logger: silentLogger,
