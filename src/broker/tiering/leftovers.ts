@@ -52,6 +52,8 @@ export class Leftovers {
     this.#removalWarning = storeWarning(
       parts,
       "failed to remove a deleted partition from remote storage; retrying later",
+      // Only the periodic search retries a removal, and it does not run in a shared bucket.
+      { outageGraceMs: 0 },
     );
     this.#timer = this.#searchAfter(FIRST_SEARCH_MS);
   }

@@ -63,7 +63,7 @@ export interface S3Answer {
 /** The maximum number of attempts for a request, and the timeout of each attempt, in milliseconds. */
 const TRIES = 5;
 const TIMEOUT_MS = 60_000;
-/** One timeout may be a dead connection. After this many, the service hangs, and the operator must be told. */
+/** One timeout may be a dead connection. After this many, the service hangs or is too slow, which must be reported. */
 const MAX_TIMEOUTS = 2;
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 /** The limit for the body of an error response. */

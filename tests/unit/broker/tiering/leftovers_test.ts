@@ -9,7 +9,7 @@ import type { ReplicaManager } from "../../../../src/broker/replica/replica_mana
 import { Leftovers } from "../../../../src/broker/tiering/leftovers.ts";
 import { FolderStore } from "../../../../src/tier/store/folder_store.ts";
 import { MarkedStore } from "../../../../src/tier/store/marked_store.ts";
-import { contentOf } from "../../../../src/tier/store/object_store.ts";
+import { contentOf, StoreError } from "../../../../src/tier/store/object_store.ts";
 import { StoreNote } from "../../../../src/tier/store/store_note.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { manualPlatform, ManualTime } from "../../../harness/log_world.ts";
@@ -36,10 +36,11 @@ async function world({ isShared }: { readonly isShared: boolean }) {
     await folder.put(`${name}a.log`, contentOf(new Uint8Array(1)));
   }
   const brokers = new Map([[1, { id: 1, fenced: false }], [2, { id: 2, fenced: false }]]);
+  const warnings: string[] = [];
   const leftovers = new Leftovers({
     nodeId: 1 as NodeId,
     config: new BrokerConfig(),
-    logger: silentLogger,
+    logger: { ...silentLogger, warn: (message) => void warnings.push(message) },
     platform: manualPlatform(disk, time),
     store,
     rights: soleWriter(),
@@ -58,7 +59,7 @@ async function world({ isShared }: { readonly isShared: boolean }) {
     }
     return (await store.folders()).map((name) => name.split("-")[0]);
   };
-  return { leftovers, folders };
+  return { leftovers, folders, store, warnings };
 }
 
 Deno.test("tier: folders of topics that a cluster does not know go when they are found twice", async () => {
@@ -71,5 +72,13 @@ Deno.test("tier: folders of topics that a cluster does not know go when they are
 Deno.test("tier: nothing is removed where others stored something before this cluster came", async () => {
   const { leftovers, folders } = await world({ isShared: true });
   assert.deepEqual(await folders(5), ["clusters", "gone", "mine", "orders"]);
+  leftovers.stop();
+});
+
+Deno.test("tier: a removal that fails in a short outage is reported at once", async () => {
+  const { leftovers, folders, store, warnings } = await world({ isShared: false });
+  store.removeFolder = () => Promise.reject(new StoreError("503 SlowDown", { isTransient: true }));
+  await folders(2);
+  assert.match(warnings.join(), /failed to remove a deleted partition/);
   leftovers.stop();
 });
