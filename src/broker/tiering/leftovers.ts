@@ -1,8 +1,8 @@
 /**
  * Removes the objects of deleted topics from remote storage.
  *
- * Normally a partition's leader removes the objects immediately. Objects are left over if the leader stops or remote
- * storage fails. So the broker with the lowest id also searches for leftovers:
+ * Normally a partition's leader removes the objects immediately, and retries if remote storage fails. Objects are left
+ * over if the leader stops first. So the broker with the lowest id also searches for leftovers:
  * - It removes a topic's folder if two consecutive searches find no such topic in the metadata.
  * - It skips locations that another cluster also uses.
  */
@@ -25,6 +25,8 @@ import type { TieringParts } from "./tiering.ts";
 const FIRST_SEARCH_MS = 1_000;
 /** How often to check again whether this node may remove objects from remote storage. */
 const WAIT_MS = 1_000;
+/** The delay before a failed removal is retried. */
+const RETRY_MS = 30_000;
 
 export class Leftovers {
   readonly #parts: TieringParts;
@@ -38,8 +40,8 @@ export class Leftovers {
    * objects.
    */
   #unknown: ReadonlySet<string> = new Set();
-  /** The key prefixes of deleted partitions whose objects this node is not yet allowed to remove. */
-  #waiting: string[] = [];
+  /** The key prefixes that wait for the permission to remove objects or for a retry, each with the reason to log. */
+  readonly #waiting = new Map<string, string>();
   #waitTimer: Timer | null = null;
   #timer: Timer;
   #isStopped = false;
@@ -52,8 +54,6 @@ export class Leftovers {
     this.#removalWarning = storeWarning(
       parts,
       "failed to remove a deleted partition from remote storage; retrying later",
-      // Only the periodic search retries a removal, and it does not run in a shared bucket.
-      { outageGraceMs: 0 },
     );
     this.#timer = this.#searchAfter(FIRST_SEARCH_MS);
   }
@@ -67,21 +67,33 @@ export class Leftovers {
     const gone = this.#gone;
     this.#gone = [];
     for (const partition of gone) {
-      if (topics.get(partition.topicId)?.after === null) this.#waiting.push(partitionPrefix(partition));
+      if (topics.get(partition.topicId)?.after === null) {
+        this.#waiting.set(partitionPrefix(partition), "its topic was deleted");
+      }
     }
-    if (gone.length > 0) this.#removeWaiting();
+    if (gone.length > 0) void this.#removeWaiting();
   }
 
-  #removeWaiting(): void {
-    const { rights, platform } = this.#parts;
+  async #removeWaiting(): Promise<void> {
     this.#waitTimer?.cancel();
-    if (this.#waiting.length === 0 || this.#isStopped) return;
+    const [first] = this.#waiting.keys();
+    if (first === undefined || this.#isStopped) return;
     // Checking the first folder is enough: the permission to remove objects is the same for all folders.
-    if (!rights.mayRemove(this.#waiting[0]!)) {
-      this.#waitTimer = platform.timers.after(WAIT_MS, () => this.#removeWaiting());
-      return;
-    }
-    for (const prefix of this.#waiting.splice(0)) void this.#remove(prefix, "its topic was deleted");
+    if (!this.#parts.rights.mayRemove(first)) return this.#removeWaitingAfter(WAIT_MS);
+    const due = [...this.#waiting].sort(([a], [b]) => a < b ? -1 : 1);
+    this.#waiting.clear();
+    const errors = await Promise.all(due.map(([prefix, reason]) => this.#remove(prefix, reason)));
+    // Only the first failure in key order is reported, because each new error message is logged again.
+    const failed = errors.findIndex((error) => error !== null);
+    if (failed < 0) return this.#removalWarning.onSuccess();
+    this.#removalWarning.onFailure(errors[failed]!, { prefix: due[failed]![0] });
+    this.#removeWaitingAfter(RETRY_MS);
+  }
+
+  #removeWaitingAfter(delayMs: number): void {
+    if (this.#isStopped) return;
+    this.#waitTimer?.cancel();
+    this.#waitTimer = this.#parts.platform.timers.after(delayMs, () => void this.#removeWaiting());
   }
 
   stop(): void {
@@ -108,8 +120,9 @@ export class Leftovers {
       this.#unknown = new Set(unknown);
       for (const name of unknown) {
         if (!before.has(name) || !rights.mayRemove(`${name}/`)) continue;
-        await this.#remove(`${name}/`, "the cluster has no topic with this id");
+        this.#waiting.set(`${name}/`, "the cluster has no topic with this id");
       }
+      await this.#removeWaiting();
       this.#searchWarning.onSuccess();
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
@@ -137,14 +150,17 @@ export class Leftovers {
     return false;
   }
 
-  async #remove(prefix: string, reason: string): Promise<void> {
+  /** Removes a folder and returns null, or queues the folder again and returns the error. */
+  async #remove(prefix: string, reason: string): Promise<StoreError | null> {
     const { store, logger } = this.#parts;
     try {
       await store.removeFolder(prefix);
       logger.info("removed a deleted partition from remote storage", { prefix, reason });
+      return null;
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
-      this.#removalWarning.onFailure(error, { prefix });
+      this.#waiting.set(prefix, reason);
+      return error;
     }
   }
 }

@@ -17,14 +17,13 @@ export function storeWarning(
     readonly logger: WarningLimiterParts["logger"];
   },
   warning: string,
-  { outageGraceMs = NODE_GRACE_MS }: { readonly outageGraceMs?: number } = {},
 ): StoreWarning {
   const limiter = new WarningLimiter({ clock, logger }, { logsNewReason: true });
   return {
     onFailure(error, more = {}) {
       const fields = { ...more, reason: error.message };
       if (isLocalError(error)) logger.debug("postponed work on remote storage", fields);
-      else limiter.warn(warning, fields, { afterMs: isTransientError(error) ? outageGraceMs : 0 });
+      else limiter.warn(warning, fields, { afterMs: isTransientError(error) ? NODE_GRACE_MS : 0 });
     },
     onSuccess: (message) => limiter.clear(message === undefined ? {} : { message }),
   };

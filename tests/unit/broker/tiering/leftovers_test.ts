@@ -6,6 +6,8 @@ import type { NodeId, Uuid } from "../../../../src/core/ids.ts";
 import { silentLogger } from "../../../../src/core/logger.ts";
 import type { MetadataCache } from "../../../../src/broker/metadata/metadata_cache.ts";
 import type { ReplicaManager } from "../../../../src/broker/replica/replica_manager.ts";
+import type { Partition } from "../../../../src/broker/replica/partition.ts";
+import type { MetadataChange } from "../../../../src/metadata/change.ts";
 import { Leftovers } from "../../../../src/broker/tiering/leftovers.ts";
 import { FolderStore } from "../../../../src/tier/store/folder_store.ts";
 import { MarkedStore } from "../../../../src/tier/store/marked_store.ts";
@@ -52,14 +54,15 @@ async function world({ isShared }: { readonly isShared: boolean }) {
     } as unknown as MetadataCache,
     isInTouch: () => true,
   });
+  const pass = async (ms: number) => {
+    time.advance(ms);
+    await new Promise((resolve) => setTimeout(resolve, 5));
+  };
   const folders = async (hours: number) => {
-    for (let hour = 0; hour < hours; hour++) {
-      time.advance(HOUR_MS);
-      await new Promise((resolve) => setTimeout(resolve, 5));
-    }
+    for (let hour = 0; hour < hours; hour++) await pass(HOUR_MS);
     return (await store.folders()).map((name) => name.split("-")[0]);
   };
-  return { leftovers, folders, store, warnings };
+  return { leftovers, pass, folders, store, warnings };
 }
 
 Deno.test("tier: folders of topics that a cluster does not know go when they are found twice", async () => {
@@ -75,10 +78,29 @@ Deno.test("tier: nothing is removed where others stored something before this cl
   leftovers.stop();
 });
 
-Deno.test("tier: a removal that fails in a short outage is reported at once", async () => {
-  const { leftovers, folders, store, warnings } = await world({ isShared: false });
-  store.removeFolder = () => Promise.reject(new StoreError("503 SlowDown", { isTransient: true }));
-  await folders(2);
-  assert.match(warnings.join(), /failed to remove a deleted partition/);
-  leftovers.stop();
-});
+for (const failures of [1, 3]) {
+  Deno.test(`tier: in a shared store, a deleted partition is removed after ${failures} failed attempts`, async () => {
+    const { leftovers, pass, store, warnings } = await world({ isShared: true });
+    const removeFolder = store.removeFolder.bind(store);
+    let attempts = 0;
+    store.removeFolder = (prefix) =>
+      ++attempts > failures
+        ? removeFolder(prefix)
+        : Promise.reject(new StoreError("503 SlowDown", { isTransient: true }));
+    const partition = {
+      topic: "gone",
+      topicId: deleted,
+      index: 0,
+      state: { leader: 1 },
+      log: { config: { tier: {} } },
+    };
+    leftovers.onGone(partition as unknown as Partition);
+    leftovers.onMetadata({ topics: new Map([[deleted, { after: null }]]) } as unknown as MetadataChange);
+    for (let step = 0; step < 10; step++) await pass(30_000);
+    assert.deepEqual(await store.list(`gone-${deleted}/0/`), []);
+    assert.equal(attempts, failures + 1);
+    // Only an outage that lasts is reported.
+    assert.equal(warnings.length, failures > 1 ? 1 : 0);
+    leftovers.stop();
+  });
+}
