@@ -162,6 +162,8 @@ export interface Disk {
    * them, or if the file system has none.
    */
   makePrivate?(path: string): void;
+  /** Resolves `path` against the working directory. Missing on a disk without one, such as a simulated disk. */
+  absolutePath?(path: string): string;
   /** Windows refuses with "denied" if `from` is a directory with an open file in it, or if `to` is open. */
   rename(from: string, to: string): void;
   /** Removes a file or a whole directory; nothing happens when absent. */

@@ -1,7 +1,8 @@
 /**
- * Saves two facts about remote storage in a node's data directory:
+ * Saves three facts about remote storage in a node's data directory:
  * - The storage URL, so that the node can detect when the configured URL is changed or removed.
  * - The cluster's terms, which distinguish the cluster from its restored copies (see core/store_terms.ts).
+ * - The data directory's absolute path, which distinguishes the directory from a copy on the same machine.
  */
 
 import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
@@ -11,11 +12,16 @@ import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import { join } from "../../log/files/paths.ts";
 import type { Disk } from "../../platform/disk.ts";
 
+type NoteDisk = Pick<Disk, "absolutePath" | "exists" | "readFile" | "writeFileAtomic">;
+
 export class StoreNote {
   readonly path: string;
-  readonly #disk: Disk;
+  readonly #disk: NoteDisk;
   readonly #termsPath: string;
+  /** The absolute path of the data directory, URI-encoded so that it fits on one line. */
   readonly #directory: string;
+  /** The encoded path as configured, which may be relative. Earlier releases saved this one. */
+  readonly #configuredDirectory: string;
   /** Each write of the terms file starts from the result of the previous one. */
   readonly #writes = new LimitedRuns(1);
   #writtenFrom: string;
@@ -23,13 +29,14 @@ export class StoreNote {
   #terms: readonly string[];
 
   /** Reads the saved remote storage URL and controller terms from a data directory. Throws `DiskError`. */
-  constructor(disk: Disk, directory: string) {
+  constructor(disk: NoteDisk, directory: string) {
     this.#disk = disk;
     this.path = join(directory, ".sluice_remote_storage");
     this.#termsPath = join(directory, ".sluice_remote_terms");
     const read = (path: string) => disk.exists(path) ? textOf(disk.readFile(path)) : null;
     this.#url = read(this.path);
-    this.#directory = encodeURI(directory);
+    this.#directory = encodeURI(disk.absolutePath?.(directory) ?? directory);
+    this.#configuredDirectory = encodeURI(directory);
     const [from = this.#directory, ...terms] = read(this.#termsPath)?.split(/\r?\n/) ?? [];
     this.#writtenFrom = from;
     this.#terms = terms.filter(isTerm);
@@ -53,7 +60,7 @@ export class StoreNote {
    * be a copy.
    */
   get isElsewhere(): boolean {
-    return this.#writtenFrom !== this.#directory;
+    return this.#writtenFrom !== this.#directory && this.#writtenFrom !== this.#configuredDirectory;
   }
 
   /**

@@ -1,7 +1,7 @@
 /** The disk over node:fs, which Deno, Bun and Node share. Only the directory lock differs between runtimes. */
 
 import * as fs from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve as resolvePath } from "node:path";
 import process from "node:process";
 import {
   type DirectoryEntry,
@@ -255,6 +255,10 @@ export class FsDisk implements Disk, FileTools {
       }
       fs.mkdirSync(path, { recursive: true });
     });
+  }
+
+  absolutePath(path: string): string {
+    return resolvePath(path);
   }
 
   makePrivate(path: string): void {

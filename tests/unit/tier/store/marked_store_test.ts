@@ -1,6 +1,7 @@
 /** Stores that look empty: a folder whose disk is not mounted, and another bucket after its URL was changed. */
 
 import assert from "node:assert/strict";
+import { posix } from "node:path";
 import { FolderStore } from "../../../../src/tier/store/folder_store.ts";
 import { MarkedStore } from "../../../../src/tier/store/marked_store.ts";
 import { StoreNote } from "../../../../src/tier/store/store_note.ts";
@@ -76,6 +77,41 @@ Deno.test("tier: a data directory is recognized at another path from its first u
   assert.equal(new StoreNote(disk, "/data").isElsewhere, false);
   disk.rename("/data", "/copy");
   assert.equal(new StoreNote(disk, "/copy").isElsewhere, true);
+});
+
+/** Opens the note of "data", as a process does whose working directory is `workingDirectory`. */
+function relativeNote(disk: CrashDisk, workingDirectory: string): StoreNote {
+  const absolutePath = (path: string) => posix.resolve(workingDirectory, path);
+  return new StoreNote({
+    absolutePath,
+    exists: (path) => disk.exists(absolutePath(path)),
+    readFile: (path) => disk.readFile(absolutePath(path)),
+    writeFileAtomic: (path, bytes) => disk.writeFileAtomic(absolutePath(path), bytes),
+  }, "data");
+}
+
+Deno.test("tier: a copy with the same relative path is recognized in another working directory", async () => {
+  const disk = new CrashDisk();
+  disk.makeDirectory("/my app/data");
+  await relativeNote(disk, "/my app").write("file:///store");
+  assert.equal(relativeNote(disk, "/my app").isElsewhere, false);
+  disk.rename("/my app", "/copy");
+  assert.equal(relativeNote(disk, "/copy").isElsewhere, true);
+});
+
+Deno.test("tier: a relative path that an earlier release saved is accepted, and then made absolute", async () => {
+  const disk = new CrashDisk();
+  disk.makeDirectory("/app/data");
+  await disk.writeFileAtomic(
+    "/app/data/.sluice_remote_terms",
+    new TextEncoder().encode("data\n00001abcdef0"),
+  );
+  const note = relativeNote(disk, "/app");
+  assert.equal(note.isElsewhere, false);
+  await note.writeTerms(note.terms, { hasWritten: true });
+  disk.rename("/app", "/copy");
+  assert.equal(relativeNote(disk, "/copy").isElsewhere, true);
+  assert.deepEqual(relativeNote(disk, "/copy").terms, ["00001abcdef0"]);
 });
 
 Deno.test("tier: saving the store's URL keeps the terms that are being saved", async () => {
