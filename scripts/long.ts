@@ -31,7 +31,7 @@ const RUNS: readonly (readonly string[])[] = [
     "streams-groups",
   ],
   ["simulate", "--seeds", String(SEEDS), "--from", String(from), "--calm"],
-  ["programs"],
+  ["programs", "--from", String(from)],
   ["crash"],
   ["chaos"],
   ["mixed"],

@@ -30,6 +30,14 @@ Deno.test("runs without a broker over input that is out of order agree, or warn"
 Deno.test("runs anywhere over input that is out of order agree, or warn", () =>
   agree(judgeDisorder(realHost), 10, generateDisorder));
 
+Deno.test("a join follows the stated partitioner of topics that are empty at the start", async () => {
+  assert.equal(await judgeInCluster(realHost)(generateTrial(294)), null);
+});
+
+Deno.test("a join with a global table that changes during the input has a note", async () => {
+  assert.equal(await judgeDisorder(realHost)(generateDisorder(147)), null);
+});
+
 Deno.test("a failure is shrunk to a short program and a few records", async () => {
   const judge: Judge = ({ input }) => Promise.resolve(input.some(({ key }) => key === "a") ? "wrong" : null);
   const lines = (await shrunk(generateTrial(3), "wrong", judge)).split("\n");

@@ -31,7 +31,13 @@ async function runTrial(lab: StreamLab, trial: Trial, lingerMs: number): Promise
   const prng = new Prng(trial.seed);
   const topology = await topologyOfTrial(trial);
   const topics = ["global", ...sourcesOf(tree).map(topicOf)];
-  await lab.createTopics([...topics, ...sinksOf(tree), ...passedTopicsOf(tree)], schedule.partitions);
+  // A partitioner cannot be detected in a nearly empty topic, so the manual tells users to state it.
+  await lab.createTopics(
+    topics,
+    schedule.partitions,
+    schedule.backlog < 1 ? { "key.partitioner": schedule.hash } : {},
+  );
+  await lab.createTopics([...sinksOf(tree), ...passedTopicsOf(tree)], schedule.partitions);
 
   const extracted = sourcesOf(tree).filter(extractsTime).map(topicOf);
   const produce = (topic: string, records: readonly InputRecord[]) => {

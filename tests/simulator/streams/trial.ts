@@ -118,9 +118,13 @@ function withTwins(input: readonly InputRecord[], tree: Tree, prng: Prng): Input
 const hasTwins = (input: readonly InputRecord[]): boolean =>
   input.some(({ time }, index) => index > 0 && time <= input[index - 1]!.time);
 
+/** In a backlog, a global table is loaded first, so a row that follows other input overtakes that input. */
+const updatesGlobalTable = (input: readonly InputRecord[]): boolean =>
+  input.some(({ topic }, index) => topic === "global" && index > 0 && input[index - 1]!.topic !== "global");
+
 /** What is true of a trial's input and functions, and no more, so that few programs are excused by a note. */
 export function assumptionsOf({ tree, input, unitMs }: Trial, partitions: number): Assumptions {
-  const isDisordered = hasTwins(input) ||
+  const isDisordered = hasTwins(input) || updatesGlobalTable(input) ||
     input.some(({ value }) => value === null) && sourcesOf(tree).some(extractsTime);
   return {
     partitionsOf: () => partitions,
