@@ -18,6 +18,7 @@ import { updateTable } from "./mutations/mutation_table.ts";
 import { type Mutation, mutations } from "./mutations/mutations.ts";
 import { PlantedCode } from "./mutations/planted_code.ts";
 import { currentCommit } from "./simulation/simulation_host.ts";
+import { RUNTIME_ENV, runtimeArgs } from "./simulation/simulation_process.ts";
 
 const root = new URL("..", import.meta.url).pathname;
 
@@ -80,17 +81,15 @@ function runOf(
 
 /** Runs seeds in the copy of the sources until one fails, hangs or crashes. */
 function runSeeds(directory: string, run: MutantRun, timeoutMs: number): Promise<SeedReport[]> {
-  const command = "Deno" in globalThis ? process.execPath : "deno";
-  const child = spawn(command, [
-    "run",
-    "-A",
-    "--no-check",
-    "scripts/mutations/mutant.ts",
-    JSON.stringify(run),
-  ], {
-    cwd: directory,
-    stdio: ["ignore", "pipe", "pipe"],
-  });
+  const child = spawn(
+    process.execPath,
+    [...runtimeArgs({ isShort: true }), "scripts/mutations/mutant.ts", JSON.stringify(run)],
+    {
+      env: RUNTIME_ENV,
+      cwd: directory,
+      stdio: ["ignore", "pipe", "pipe"],
+    },
+  );
   const reports: SeedReport[] = [];
   let text = "";
   let errors = "";

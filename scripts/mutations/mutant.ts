@@ -61,6 +61,8 @@ async function main(): Promise<void> {
   const { from, seeds, seconds, nodes: [least, most], generated, mirrored, ...rest } = JSON.parse(
     process.argv[2] ?? "",
   ) as MutantRun;
+  // Stack traces take a tenth of the time, and the report does not show them.
+  Error.stackTraceLimit = 0;
   report({ seed: -1, virtualSeconds: 0, finding: null });
   for (let seed = from; seed < from + seeds; seed++) {
     const nodes = least + new Prng(seed).below(most - least + 1);

@@ -6,6 +6,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import process from "node:process";
 import { createInterface } from "node:readline";
+import { RUNTIME_ENV, runtimeArgs } from "./simulation_process.ts";
 
 /** What became of a seed. */
 export interface SeedOutcome {
@@ -33,30 +34,6 @@ export interface Sharing {
 
 /** The switch that makes a process one of those that are handed seeds. */
 export const WORKER = "--worker";
-
-/**
- * Most of what an event makes is garbage soon after: with room for more of it less is copied, and threads of their own
- * for that would only be in the way of the other processes. An event runs a little of very many functions, few of them
- * often enough to be optimized: compiling all of them the quick way at once saves an eighth.
- * Code and object layouts are kept from one seed to the next, which would otherwise compile them again.
- */
-const ENGINE_FLAGS = [
-  "--single-threaded-gc",
-  "--min-semi-space-size=32",
-  "--max-semi-space-size=64",
-  "--initial-old-space-size=400",
-  "--always-sparkplug",
-  "--no-flush-bytecode",
-  "--retain-maps-for-n-gc=100",
-];
-
-/** Makes glibc reuse the memory of freed buffers, in huge pages, instead of returning it to the kernel. */
-const MALLOC_TUNABLES = [
-  "glibc.malloc.hugetlb=1",
-  "glibc.malloc.mmap_threshold=33554432",
-  "glibc.malloc.trim_threshold=268435456",
-  "glibc.malloc.tcache_count=20000",
-];
 
 /** After so many seeds a process is replaced: its memory is in pieces by then, and takes ever more room. */
 const SEEDS_EACH = 100;
@@ -95,12 +72,9 @@ class Worker {
 
   constructor(args: readonly string[]) {
     const script = new URL("../simulate.ts", import.meta.url).pathname;
-    const before = "Deno" in globalThis
-      ? ["run", "-A", "--no-check", `--v8-flags=${ENGINE_FLAGS.join(",")}`]
-      : [];
-    this.#child = spawn(process.execPath, [...before, script, ...args, WORKER], {
+    this.#child = spawn(process.execPath, [...runtimeArgs({ isShort: false }), script, ...args, WORKER], {
       stdio: ["pipe", "pipe", "inherit"],
-      env: { GLIBC_TUNABLES: MALLOC_TUNABLES.join(":"), ...process.env },
+      env: RUNTIME_ENV,
     });
     createInterface({ input: this.#child.stdout! }).on("line", (line) => this.#onOutcome(JSON.parse(line)));
     this.#child.on("exit", (code, signal) => this.#onExit(signal ?? `exit code ${code}`));
