@@ -134,6 +134,8 @@ const disks: readonly Mutation[] = [
   },
   {
     name: "recover without a sync",
+    exactly: ["forgotten-sync", "kill", "power-cut"],
+    seconds: 30,
     in: "finishSegment",
     find:
       "if (isDurable) yield* rewrite(segment.file(), { from: unflushedFrom, to: end }); if (isDurable && !isSealed) renewSize(segment.file(), end); if (isSealed || isDurable) yield segment.file().sync();",
@@ -206,6 +208,8 @@ const disks: readonly Mutation[] = [
   },
   {
     name: "give a producer id twice",
+    // A single node requests a second block only after an election, which skips blocks.
+    nodes: "3",
     in: "allocateProducerIdsHandler",
     find: "producerIdStart + BLOCK_SIZE",
     replace: "producerIdStart",
