@@ -1,4 +1,7 @@
-/** The data directories of a node: their paths, locks and owners. */
+/**
+ * Prepares the data directories at node startup: resolves their paths, detects lost disks, takes the locks, and writes
+ * or checks `meta.properties`. The directories of the previous run are listed in `sluice.properties` (the "notes").
+ */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { META_PROPERTIES, type MetaProperties, openMetaProperties } from "../quorum/files/meta_properties.ts";
@@ -12,7 +15,7 @@ import { readNotes, setDamagedNotesAside } from "./node_notes.ts";
 import { partitionIn } from "../log/files/directory_entries.ts";
 import { METADATA_LOG } from "../quorum/files/metadata_log.ts";
 
-interface DirectoryWorld {
+interface DirectoryServices {
   readonly disk: Disk;
   readonly logger: Logger;
 }
@@ -37,9 +40,9 @@ export interface NodeMetas {
 
 /**
  * Returns a node's configured log and metadata directories. Throws {@link UsageError} if a directory is listed twice,
- * or if none is usable.
+ * or if none is usable. Also renames a corrupt `sluice.properties`.
  */
-export function nodeDirectories(config: BrokerConfig, { disk, logger }: DirectoryWorld): NodeDirectories {
+export function nodeDirectories(config: BrokerConfig, { disk, logger }: DirectoryServices): NodeDirectories {
   const logs = config.get("log.dirs") ?? config.get("log.dir");
   if (logs.length === 0 || new Set(logs).size < logs.length) {
     throw new UsageError(
@@ -87,7 +90,7 @@ function problemOf(disk: Disk, path: string): string | null {
   }
 }
 
-/** Whether a directory contains logs. A replaced or unmounted disk has none. */
+/** Whether a directory has a recovery point checkpoint, and so was used for logs. A replaced disk has none. */
 export function hasLogs(disk: Disk, directory: string): boolean {
   return disk.exists(`${directory}/${RECOVERY_POINT_CHECKPOINT}`);
 }
@@ -114,7 +117,9 @@ export function directoriesToNote(
   return new Map(ids.filter(([path]) => path !== metadata));
 }
 
-/** Locks directories, and creates missing ones. Throws `DiskError`. */
+/**
+ * Locks the directories, and creates those that do not exist. Skips the lost disks in `missing`. Throws `DiskError`.
+ */
 export function lockDirectories(
   { logs, metadata, missing }: NodeDirectories,
   { disk }: Platform,
@@ -136,8 +141,8 @@ export function lockDirectories(
 }
 
 /**
- * Writes `meta.properties` in each directory. If the file exists, checks its node id and cluster id instead. Throws
- * {@link UsageError}.
+ * Writes `meta.properties` in each directory. If the file exists, checks its node id and cluster id instead. A
+ * directory in `missing` is not touched, and keeps its former id. Throws {@link UsageError}.
  */
 export async function openMetas(
   { logs, metadata, missing }: NodeDirectories,
@@ -157,7 +162,7 @@ export async function openMetas(
   return { metadata: first, logs: others };
 }
 
-/** Refuses a copy of a directory beside its original, before either's logs could give way to the other's. */
+/** Throws if two directories have the same id. One is then a copy, and opening both would discard duplicate logs. */
 function checkDistinct(metas: readonly (readonly [path: string, meta: MetaProperties])[]): void {
   for (const [path, { directoryId }] of metas) {
     const [first] = metas.find(([, meta]) => meta.directoryId === directoryId)!;

@@ -13,7 +13,7 @@ import { every } from "../platform/time/every.ts";
 import type { Timer, Timers } from "../platform/platform.ts";
 
 const FILE = ".sluice_ballast";
-const LOOK_INTERVAL_MS = 500;
+const CHECK_INTERVAL_MS = 500;
 /**
  * The ballast file's size is the smaller of:
  * - `log.reserved.disk.bytes` * `PART_OF_RESERVE`
@@ -23,13 +23,16 @@ const PART_OF_RESERVE = 1 / 16;
 const PART_OF_DISK = 1 / 50;
 /** The ballast file may grow only if the free disk space exceeds the file's target size times this factor. */
 const FREE_SPACE_FACTOR = 4;
-const PIECE_BYTES = 1024 * 1024;
+const GROWTH_STEP_BYTES = 1024 * 1024;
 
 export interface DiskBallastParts {
   readonly disk: Disk;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** Returns `log.reserved.disk.bytes`. The ballast file's size is a fraction of this value; 0 disables the file. */
+  /**
+   * Returns `log.reserved.disk.bytes`. The ballast file's size is a fraction of this value. With 0, no file is created.
+   * A lower value does not shrink an existing file.
+   */
   readonly reservedBytes: () => number;
 }
 
@@ -39,20 +42,20 @@ export class DiskBallast {
   readonly #directory: string;
   readonly #timer: Timer;
 
-  /** If the disk of `directory` is full, removes the ballast file at once, so that the node can start. */
+  /** If the disk of `directory` is full, empties the ballast file at once, so that the node can start. */
   constructor(parts: DiskBallastParts, directory: string) {
     this.#parts = parts;
     this.#directory = directory;
     this.#path = `${directory}/${FILE}`;
-    this.#look(false);
-    this.#timer = every(parts.timers, LOOK_INTERVAL_MS, () => this.#look(true));
+    this.#adjustSize(false);
+    this.#timer = every(parts.timers, CHECK_INTERVAL_MS, () => this.#adjustSize(true));
   }
 
   stop(): void {
     this.#timer.cancel();
   }
 
-  #look(mayFill: boolean): void {
+  #adjustSize(mayFill: boolean): void {
     const { disk, logger, reservedBytes } = this.#parts;
     try {
       const { totalBytes, freeBytes } = disk.space(this.#directory);
@@ -64,7 +67,7 @@ export class DiskBallast {
           bytes: size,
         });
       } else if (mayFill && size < wanted && freeBytes > wanted * FREE_SPACE_FACTOR) {
-        this.#resize(size, Math.min(wanted, size + PIECE_BYTES));
+        this.#resize(size, Math.min(wanted, size + GROWTH_STEP_BYTES));
       }
     } catch (error) {
       // Ignores disk errors, because other components already report a full or failing disk.

@@ -1,4 +1,7 @@
-/** Converts a node's configs to the settings of its log manager. */
+/**
+ * Converts a node's configs to the settings of its log manager, and starts the background tasks that depend on topic
+ * configs.
+ */
 
 import { isCordoned, logConfigOf, percentOrNull } from "../broker/replica/log_configs.ts";
 import { isInternalTopic } from "../core/topic_names.ts";
@@ -39,7 +42,10 @@ export function logManagerOptions(
   };
 }
 
-/** Starts retention, compaction and the expiry of producers. Call it once every log has the configs of its topic. */
+/**
+ * Starts retention, compaction, scrubbing (background checksum verification) and the expiry of producers, and applies
+ * later config changes. Call it once every log has the configs of its topic.
+ */
 export function startCleaning(logs: LogManager, config: BrokerConfig): void {
   logs.startRetention({
     checkIntervalMs: config.get("log.retention.check.interval.ms"),

@@ -1,4 +1,7 @@
-/** Logs the events of partition logs for operators: important events one by one, the others as a summary. */
+/**
+ * Writes the events of partition logs to the server log. Each event gets one line, except that repeated disk failures
+ * are rate-limited. Recoveries are also added up for one summary line.
+ */
 
 import type { Logger } from "../core/logger.ts";
 import { WarningLimiter, type WarningLimiterParts } from "../core/warning_limiter.ts";

@@ -37,8 +37,8 @@ export interface Remains {
 }
 
 /**
- * Reads the quorum state of a stopped controller. Throws {@link UsageError} if the node is not a controller, or knows
- * no voters.
+ * Reads the quorum state of a stopped controller. Throws {@link UsageError} if the directory has no metadata log, or
+ * that log lists no voters.
  */
 export async function readRemains(machine: Machine, directory: string, logger: Logger): Promise<Remains> {
   const meta = readMetaProperties(machine, directory);
@@ -51,7 +51,7 @@ export async function readRemains(machine: Machine, directory: string, logger: L
     );
     const voters = voterSets.at(-1)?.voters ?? [];
     const key = { id: meta.nodeId, directoryId: meta.directoryId };
-    const seat = voters.find((voter) => sameReplica(voter, key));
+    const ownVoter = voters.find((voter) => sameReplica(voter, key));
     if (voters.length === 0) {
       throw new UsageError(
         `the metadata log of node ${meta.nodeId} in "${directory}" has no list of voters; pass the data ` +
@@ -61,9 +61,9 @@ export async function readRemains(machine: Machine, directory: string, logger: L
     return {
       meta,
       // The endpoints can be empty here, because the controller records its endpoints when it becomes the leader.
-      own: seat ?? { ...key, endpoints: [], ...SUPPORTED_KRAFT_VERSIONS },
-      isVoter: seat !== undefined,
-      others: voters.filter((voter) => voter !== seat),
+      own: ownVoter ?? { ...key, endpoints: [], ...SUPPORTED_KRAFT_VERSIONS },
+      isVoter: ownVoter !== undefined,
+      others: voters.filter((voter) => voter !== ownVoter),
       endOffset: logEndOffset,
       endEpoch: epochStarts.at(-1)?.epoch ?? logStartEpoch,
     };

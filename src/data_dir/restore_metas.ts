@@ -3,6 +3,8 @@
  *
  * Users often delete this file, because that is the common advice when Kafka reports a cluster id mismatch. The node
  * would then get a new identity, and would no longer match its cluster or its own data.
+ *
+ * Runs at node startup. The content comes from the backup in `sluice.properties`, which `readNotes` reads.
  */
 
 import { UsageError } from "../core/errors.ts";
@@ -21,8 +23,8 @@ import { hasLogs, type NodeDirectories } from "./directories.ts";
 import { readNotes } from "./node_notes.ts";
 
 /**
- * Restores the file in directories that still have data. `nodeId` is the configured id, if there is one. Throws {@link UsageError} if the file's former content cannot
- * be determined.
+ * Restores the file in directories that still have data. `nodeId` is the configured id, if there is one. Throws
+ * {@link UsageError} if the file's former content cannot be determined.
  */
 export async function restoreMetas(
   { logs, metadata }: NodeDirectories,
@@ -61,8 +63,9 @@ export async function restoreMetas(
 }
 
 /**
- * Whether a directory's file is the `known` one with one wrong character, or without its end. Kafka's format has no
- * checksum. A file that differs in more is another one, and so is one that an operator has changed to the configured id.
+ * Whether a directory's file is the `known` one with exactly one wrong byte, or is a truncated prefix of it. Kafka's
+ * format has no checksum, so any other difference counts as intended. Always false if the configured node id differs
+ * from the known one, because an operator may have edited the file.
  */
 function isDamagedCopy(
   disk: Disk,

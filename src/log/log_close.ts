@@ -1,4 +1,7 @@
-/** Closes a log cleanly, so that the next open does not have to read its batches. */
+/**
+ * Saves a log's state at a clean shutdown, so that the next start needs no recovery. `PartitionLog.close` calls it, and
+ * then closes the files.
+ */
 
 import { DiskError } from "../platform/disk.ts";
 import {
@@ -11,7 +14,10 @@ import type { LogParts } from "./log_parts.ts";
 import type { PartitionLog } from "./partition_log.ts";
 import { join } from "./files/paths.ts";
 
-/** Flushes everything and writes the indexes, the producer snapshot and the epochs. False when the disk failed. */
+/**
+ * Flushes everything and writes the indexes, the producer snapshot and the epochs. Returns false if the next start must
+ * recover the log. A disk error also takes the log offline.
+ */
 export async function closeCleanly(log: PartitionLog, parts: LogParts): Promise<boolean> {
   try {
     if (!await log.flush()) return false;

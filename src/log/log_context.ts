@@ -1,4 +1,4 @@
-/** The services and settings that all logs of a node share. */
+/** The services and settings that all logs of a node share, and the events that logs report to the operator. */
 
 import type { Disk } from "../platform/disk.ts";
 import type { Clock, Platform, Random, Timers } from "../platform/platform.ts";
@@ -52,9 +52,11 @@ export type LogEvent =
   | { readonly kind: "unused"; readonly log: string; readonly message: string }
   /** A log exceeded its share of the disk, and its oldest records were deleted. */
   | { readonly kind: "limited"; readonly log: string; readonly message: string }
-  /** Lost records were put back, here or on another replica, and are being taken in. */
+  /** Lost records were put back, here or on another replica, and are being restored. */
   | { readonly kind: "restored"; readonly log: string; readonly message: string }
-  /** A new leader lacks records, because of its share of the disk or an unclean election. The others delete them too. */
+  /**
+   * A new leader lacks records, because of its share of the disk or an unclean election. The others delete them too.
+   */
   | { readonly kind: "shortened"; readonly log: string; readonly message: string }
   /** A checkpoint, a marker or a background task failed on the file or directory `log`. The logs stay online. */
   | { readonly kind: "failed"; readonly log: string; readonly message: string }

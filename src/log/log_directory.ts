@@ -1,6 +1,9 @@
 /**
- * One data directory: its checkpoint files and its clean-shutdown marker. The logs in it belong to the log
- * manager.
+ * One data directory: its checkpoint files, its clean-shutdown marker, and the marker `.sluice_running`, which
+ * distinguishes a killed process from a power cut. The log manager owns the logs in it.
+ *
+ * A "namesake" is a new log that reuses the name of an earlier log, whose offsets may still be in the checkpoint files.
+ * A directory is "adopted" once its logs have saved their inventories (the files that list their segments).
  */
 
 import { encodeUtf8 } from "../core/bytes/bytes.ts";
@@ -98,20 +101,21 @@ export class LogDirectory {
    */
   isHighWatermarkStale = false;
   /**
-   * Which program last wrote the checkpoints. Kafka and early releases drop the checksums from the checkpoint
-   * files. That of the log start offsets has one only in a directory that was {@link adopt}ed, and must be read first.
+   * Which program last wrote the checkpoints. Kafka and early releases drop the checksums from the checkpoint files.
+   * The checkpoint of log start offsets has a checksum only in a directory that was {@link adopt}ed, and must be read
+   * first.
    */
   lastWriter: LastWriter = "unknown";
   readonly #disk: Disk;
   readonly #loop: Loop;
   #isAdopted = false;
   /** Whether this process has written the checkpoint of log start offsets with a checksum. */
-  #isMarked = false;
+  #hasWrittenStartChecksum = false;
   /** The last content of each checkpoint, so that unchanged ones are not written again. */
   readonly #written = new Map<CheckpointKind, OffsetsByPartition>();
   readonly #writes = new Map(kinds.map((kind) => [kind, new SharedRuns(() => this.#writeCheckpoint(kind))]));
   /** The names of all logs that may have an entry in a checkpoint file on disk. */
-  readonly #named = new Set<string>();
+  readonly #checkpointedNames = new Set<string>();
   /**
    * The new logs that reuse the name of an earlier log. The checkpoint files may still have entries of that earlier
    * log.
@@ -151,13 +155,16 @@ export class LogDirectory {
     }
   }
 
-  /** The offsets in a checkpoint file. A damaged file is reported and counts as empty. */
+  /**
+   * Reads a checkpoint file at startup, and updates {@link lastWriter} and {@link isHighWatermarkStale} from it. A
+   * corrupt or unreadable file is reported and counts as empty.
+   */
   readCheckpoint(kind: CheckpointKind, report: (event: LogEvent) => void): OffsetsByPartition {
     const path = join(this.path, checkpoints[kind].file);
     try {
       const offsets = readOffsetCheckpoint(this.#disk, path);
       if (kind === "epochs") this.#written.set(kind, offsets);
-      else for (const name of offsets.keys()) this.#named.add(name);
+      else for (const name of offsets.keys()) this.#checkpointedNames.add(name);
       const isForeign = () => !hasChecksum(this.#disk.readFile(path));
       if (kind === "logStartOffsets" && this.#disk.exists(path)) {
         // An earlier release may have removed segments and died before its first checkpoint, but it wrote the marker.
@@ -180,7 +187,7 @@ export class LogDirectory {
 
   /**
    * The saved {@link PartitionLog.committedEpochs} and topic ids, by log name. Call it after reading the high
-   * watermarks: if another program has written those, it may have created any topic again, so nothing counts.
+   * watermarks: if another program has written those, it may have created any topic again, so the result is empty.
    */
   readEpochs(report: (event: LogEvent) => void) {
     const epochs = new Map<string, EpochEntry[]>();
@@ -201,8 +208,8 @@ export class LogDirectory {
   }
 
   /**
-   * Notes that every log here is open and has saved its inventory. From now on, a missing inventory is damage, and so is
-   * a log that begins after its saved start offset.
+   * Notes that every log here is open and has saved its inventory. From now on, a missing inventory is damage, and so
+   * is a log that begins after its saved start offset.
    */
   adopt(): void {
     this.#isAdopted = true;
@@ -227,14 +234,14 @@ export class LogDirectory {
   async #writeCheckpoint(kind: CheckpointKind): Promise<void> {
     const isStartOffsets = kind === "logStartOffsets";
     const isAdopted = this.#isAdopted;
-    if (isStartOffsets && isAdopted !== this.#isMarked) this.#written.delete(kind);
+    if (isStartOffsets && isAdopted !== this.#hasWrittenStartChecksum) this.#written.delete(kind);
     const offsets = await runSteps(this.#changed(kind), { loop: this.#loop, what: CHECKPOINTS });
     if (offsets === null) return;
     this.#written.delete(kind);
     const path = join(this.path, checkpoints[kind].file);
     const content = isStartOffsets ? { offsets, isChecked: isAdopted } : { offsets };
     await this.latency.time(writeOffsetCheckpoint(this.#disk, path, content));
-    if (isStartOffsets) this.#isMarked = isAdopted;
+    if (isStartOffsets) this.#hasWrittenStartChecksum = isAdopted;
     this.#written.set(kind, offsets);
   }
 
@@ -246,7 +253,7 @@ export class LogDirectory {
     for (const [name, offset] of this.#offsets(kind)) {
       if (written?.get(name) !== offset) isChanged = true;
       offsets.set(name, offset);
-      if (kind !== "epochs") this.#named.add(name);
+      if (kind !== "epochs") this.#checkpointedNames.add(name);
       yield;
     }
     return isChanged || written?.size !== offsets.size ? offsets : null;
@@ -260,15 +267,15 @@ export class LogDirectory {
     if (kind === "epochs") return yield* this.#epochStarts();
     const { offset } = checkpoints[kind];
     // As in Kafka, the checkpoint files of log start offsets and of cleaner offsets omit logs whose offset is 0.
-    const isNamed = (value: number) =>
+    const needsEntry = (value: number) =>
       value !== 0 || (kind !== "logStartOffsets" && kind !== "cleanerOffsets");
     for (const closed of [this.vanished, this.unopened]) {
-      for (const [name, saved] of closed) if (isNamed(saved[offset])) yield [name, saved[offset]];
+      for (const [name, saved] of closed) if (needsEntry(saved[offset])) yield [name, saved[offset]];
     }
     for (const [name, log] of this.logs) {
       if (kind === "cleanerOffsets" && !log.config.cleanupCompact) continue;
       const value = (this.displaced.get(log) ?? log)[offset];
-      if (isNamed(value)) yield [name, value];
+      if (needsEntry(value)) yield [name, value];
     }
   }
 
@@ -307,7 +314,7 @@ export class LogDirectory {
    * Returns true if a marker was written. Throws DiskError.
    */
   beginNamesake(name: string): boolean {
-    if (!this.#named.has(name)) return false;
+    if (!this.#checkpointedNames.has(name)) return false;
     const path = join(this.path, name);
     this.#disk.makeDirectory(path);
     this.#disk.open(join(path, NAMESAKE_MARKER), { create: true }).close();
@@ -316,12 +323,12 @@ export class LogDirectory {
 
   /** Notes that a log's directory was renamed as deleted or stray. The next log with its name is a namesake. */
   noteRetired(name: string): void {
-    this.#named.add(name);
+    this.#checkpointedNames.add(name);
   }
 
   /** The names of all logs that may have an entry in a checkpoint file. */
   get checkpointedNames(): ReadonlySet<string> {
-    return this.#named;
+    return this.#checkpointedNames;
   }
 
   /** Returns true if the checkpoint entries for `name` may belong to an earlier log with the same name. */
@@ -331,7 +338,7 @@ export class LogDirectory {
 
   /**
    * Rewrites the checkpoint files, so that they no longer hold the offsets of an earlier log with the same name as
-   * `log`. Throws DiskError.
+   * `log`. Then removes the marker that {@link beginNamesake} wrote. Throws DiskError.
    *
    * Concurrent calls share one rewrite, because thousands of logs may be created together.
    */
@@ -348,7 +355,7 @@ export class LogDirectory {
     const release = ({ name }: { readonly name: string }) => {
       const isReplaced = (former: string) =>
         byName.has(former) && this.logs.get(former) === byName.get(former);
-      const formers = namesMarkedAs(name, this.#named);
+      const formers = namesMarkedAs(name, this.#checkpointedNames);
       if (formers.length > 0 && formers.every(isReplaced)) releaseName(this.#disk, join(this.path, name));
     };
     const folders = this.#disk.list(this.path).filter(({ isDirectory }) => isDirectory);
@@ -368,7 +375,7 @@ export class LogDirectory {
     if (!this.#disk.exists(path)) return null;
     const content = new TextDecoder().decode(this.#disk.readFile(path));
     const epoch = Number(/"brokerEpoch"\s*:\s*(\d{1,15})\b/.exec(content)?.[1] ?? -1);
-    if (epoch >= 0) this.#handOver(epoch);
+    if (epoch >= 0) this.#copyEpochToRunningMarker(epoch);
     this.#disk.remove(path);
     // Syncs the removal of the marker. Otherwise the marker could reappear after a crash. The next start would then
     // skip recovery, although records were appended later.
@@ -377,11 +384,12 @@ export class LogDirectory {
   }
 
   /**
-   * Returns the broker epoch of the previous process, if that process was killed; -1 if it had {@link noteLostFile}.
-   * Returns null if that is unknown, or if the machine has rebooted since then, because a reboot may lose unsynced data.
+   * Returns the broker epoch of the previous process, if that process was killed; -1 if it had called
+   * {@link noteLostFile}. Returns null if that is unknown, or if the machine has rebooted since then, because a reboot
+   * may lose unsynced data.
    *
-   * Call it after reading the checkpoints. Kafka leaves the marker as it is, so a marker of this release beside the high
-   * watermarks of another program describes an earlier process. Such a marker is removed.
+   * Call it after reading the checkpoints. Kafka leaves the marker as it is, so a marker of this release beside the
+   * high watermarks of another program describes an earlier process. Such a marker is removed.
    */
   killedEpoch(): number | null {
     const marker = this.#readRunningMarker();
@@ -442,7 +450,7 @@ export class LogDirectory {
    * this process is killed before it gets a new epoch. It proves to the next process that no data was lost since the
    * clean shutdown.
    */
-  #handOver(epoch: number): void {
+  #copyEpochToRunningMarker(epoch: number): void {
     try {
       this.writeRunningMarker(epoch);
     } catch (error) {

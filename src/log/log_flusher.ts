@@ -32,7 +32,9 @@ export interface FlushableLog {
 interface SealedSegment {
   readonly segment: Segment;
   readonly endOffset: number;
-  /** The encoded producer snapshot; null if the log was damaged when the segment was rolled. */
+  /**
+   * The encoded producer snapshot; null if the log was damaged when the segment was rolled, or has been repaired since.
+   */
   snapshot: Uint8Array | null;
 }
 
@@ -64,7 +66,7 @@ export class LogFlusher {
   #running: Promise<void> | null = null;
   #isStopped = false;
   /** Whether the next flush round is delayed because the disk was full or no file could be opened. */
-  #isResting = false;
+  #isAwaitingRetry = false;
   /** Counts truncations. */
   #generation = 0;
   /** The directories that need a sync because files were created in them. */
@@ -105,7 +107,7 @@ export class LogFlusher {
     assert(endOffset > (this.#sealed.at(-1)?.endOffset ?? -1), "segments are sealed in order");
     segment.indexPins++;
     this.#sealed.push({ segment, endOffset, snapshot: this.#log.repair.damage === null ? snapshot : null });
-    this.#kick();
+    this.#startFlush();
   }
 
   /** Resolves true once everything below `offset` is durable, or false if that can no longer happen. */
@@ -113,7 +115,7 @@ export class LogFlusher {
     if (offset <= this.flushedOffset) return DONE;
     const { promise, resolve } = Promise.withResolvers<boolean>();
     this.#waiters.push({ offset, settle: resolve });
-    this.#kick();
+    this.#startFlush();
     return promise;
   }
 
@@ -174,27 +176,27 @@ export class LogFlusher {
     this.#waiters = rest;
   }
 
-  #kick(): void {
+  #startFlush(): void {
     if (this.#running !== null || this.#isStopped) return;
-    this.#isResting = false;
+    this.#isAwaitingRetry = false;
     this.#running = this.#context.pool.flushes.run(() => this.#run()).finally(() => {
       this.#running = null;
-      if (!this.#isResting && (this.#waiters.length > 0 || this.#sealed.length > 0)) this.#kick();
+      if (!this.#isAwaitingRetry && (this.#waiters.length > 0 || this.#sealed.length > 0)) this.#startFlush();
     });
   }
 
   /**
    * Retries the flush after a delay. Waiting is harmless, because the records are already in the file and can be read.
    */
-  #rest(): void {
-    this.#isResting = true;
-    this.#context.timers.after(RETRY_MS, () => this.#kick());
+  #retryLater(): void {
+    this.#isAwaitingRetry = true;
+    this.#context.timers.after(RETRY_MS, () => this.#startFlush());
   }
 
   async #run(): Promise<void> {
     let isSynced = false;
     try {
-      // Waits for the next turn of the event loop, so that all requests that have arrived by then share one sync.
+      // Waits for the next event-loop iteration, so that all requests that have arrived by then share one sync.
       await this.#context.timers.yield(true);
       if (this.#isStopped) return;
       const generation = this.#generation;
@@ -210,7 +212,7 @@ export class LogFlusher {
       if (generation !== this.#generation) return;
       assert(endOffset <= this.#log.logEndOffset, "a flush ends within the log");
       this.#onDurable(endOffset);
-      await this.#saveCompanions(sealed);
+      await this.#saveDerivedFiles(sealed);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       // Ignores errors about files that were removed during this flush. The next flush does not include those files.
@@ -219,7 +221,7 @@ export class LogFlusher {
       // flush is retried only in these cases:
       // - The sync succeeded, and a later step failed with a temporary error.
       // - A file could not be opened because too many files are open.
-      if (isSynced ? error.isPassing : error.code === "too-many-files") this.#rest();
+      if (isSynced ? error.isPassing : error.code === "too-many-files") this.#retryLater();
       else this.#log.fail(error);
     }
   }
@@ -228,7 +230,7 @@ export class LogFlusher {
     // Each sync is timed by itself. A saturated disk takes long for all of them, but is not failing.
     const { latency } = this.#context;
     for (const { segment } of sealed) {
-      // Only a waiting caller justifies a sync out of turn.
+      // Unless a caller is waiting, lets the paced write-back finish first, so that the sync does not flood the disk.
       if (active === null) await segment.drained();
       await latency.time(segment.sync());
     }
@@ -272,7 +274,7 @@ export class LogFlusher {
    * Saves the indexes, producer snapshots and leader epochs for the durable part of the log. Then advances the recovery
    * point.
    */
-  async #saveCompanions(sealed: readonly SealedSegment[]): Promise<void> {
+  async #saveDerivedFiles(sealed: readonly SealedSegment[]): Promise<void> {
     const target = this.flushedOffset;
     const epochs = this.#epochs;
     const { directory } = this.#log;

@@ -224,7 +224,10 @@ export class LogManager {
     return log === undefined ? undefined : this.#logs.outdated.get(log)?.path;
   }
 
-  /** Whether a deleted log still has the name of a partition's directory. `unchecked.onSettled` follows. */
+  /**
+   * Whether the directory of a deleted log still has this partition's name, because open files delay its rename.
+   * `unchecked.onSettled` is called when the name is free.
+   */
   isNameTaken(topic: string, partition: number): boolean {
     const name = partitionDirectoryName(topic, partition);
     return this.directories.some(({ path }) => this.#logs.closing.has(join(path, name)));
@@ -240,6 +243,9 @@ export class LogManager {
    *
    * Also writes the log's topic id file in the background, if the file does not exist yet or was lost in a crash. The
    * id distinguishes this topic from a later topic with the same name.
+   *
+   * If the checkpoints show that the partition had records but its directory has vanished, the new log is marked as
+   * missing those records.
    */
   getOrCreate(topic: string, partition: number, options: { topicId: Uuid; config: LogConfig }): PartitionLog {
     const existing = this.get(topic, partition);
@@ -296,7 +302,10 @@ export class LogManager {
     return log;
   }
 
-  /** Drops the saved offsets of other topics with the name of `log`, which the metadata has named. Throws DiskError. */
+  /**
+   * Drops the saved offsets of other topics with the name of `log`, now that the metadata has confirmed this log.
+   * Throws DiskError.
+   */
   #confirm(log: PartitionLog): void {
     for (const { vanished } of this.directories) vanished.delete(log.name);
     const directory = this.#logs.directoryOf(log);
@@ -356,8 +365,9 @@ export class LogManager {
   }
 
   /**
-   * Deletes a partition's log. The directory is renamed at once, so that the partition can be created again. The
-   * renamed directory is removed after `file.delete.delay.ms`. Does nothing if there is no such log. Throws DiskError.
+   * Deletes a partition's log. The directory is renamed as soon as its files are closed, so that the partition can be
+   * created again. The renamed directory is removed after `file.delete.delay.ms`. Does nothing if there is no such log.
+   * Throws DiskError.
    */
   delete(topic: string, partition: number): void {
     if (this.unchecked.delete(partitionDirectoryName(topic, partition))) return;
@@ -385,7 +395,10 @@ export class LogManager {
     return target;
   }
 
-  /** Returns the saved offsets of another log with records whose place `log` has taken, if there was one. */
+  /**
+   * Returns the checkpointed offsets under the name of `log` if they seem to belong to another log that had records,
+   * for example because the directory was replaced while the node was down.
+   */
   displacedBy(log: PartitionLog) {
     const saved = this.#logs.directoryOf(log).displaced.get(log) ?? this.#logs.unfitting.get(log);
     return saved !== undefined && hadRecords(saved) ? saved : undefined;

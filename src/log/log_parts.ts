@@ -14,8 +14,8 @@ import type { ProducerState } from "./producers/producer_state.ts";
 import type { LogTail } from "./read/tail_cache.ts";
 
 /**
- * The objects that hold the state of a log. They are passed only to the code that appends to the log, truncates it or
- * closes it.
+ * The objects that hold the state of a log. They are passed only to the code that appends to the log, truncates,
+ * compacts, repairs or closes it.
  */
 export interface LogParts {
   /** The last segment is the active one; its indexes are in memory. */
@@ -65,13 +65,19 @@ export interface LogHooks {
   readonly onFailed: (error: DiskError) => void;
   /** Called when the log goes offline. The cause may be a failure of this log or of another log on the same disk. */
   readonly onOffline: () => void;
-  /** Called when corrupt data is found in the log. */
+  /** Called when corrupt data is found in the log, or when it needs a repair for another reason. */
   readonly onDamaged: () => void;
   /** Called when retention has raised the log start offset. */
   readonly onExpired: () => void;
-  /** Asked just before compaction removes the tombstones or the marker of the batch that ends at `endOffset`. */
+  /**
+   * Called for permission just before compaction removes the tombstones or the marker of the batch that ends at
+   * `endOffset`.
+   */
   readonly mayRemoveDeletions: (endOffset: number) => boolean;
-  /** Asked before a pass of compaction: the lowest `compactedTo` of the other replicas; -1 if one does not respond. */
+  /**
+   * Called once per compaction pass. Returns the offset up to which all other replicas are compacted; -1 if one does
+   * not respond.
+   */
   readonly compactedElsewhere: () => Promise<number>;
 }
 

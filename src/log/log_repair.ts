@@ -1,6 +1,11 @@
 /**
- * The part of a log that takes reports of damage and of its repair. Only the log changes its integrity; everybody else
- * reads {@link KnownIntegrity}, and tells this part what has happened.
+ * Records the corruption and data loss of one log and the progress of its repair (`log.repair`), and reports them to
+ * the operator. Readers and recovery report corruption here. The broker drives the repair, and supplies batches from
+ * other replicas. Code outside the log changes the log's integrity state only through this class.
+ *
+ * An offset range is "suspect" until it is checked, "missing" while a repair looks for its batches, and then "repaired"
+ * or "lost". An operator can make a loss "accepted". A log is "short" if it ends before `expectedEnd`, an offset that
+ * it once reached.
  */
 
 import type { BatchSource } from "./compaction/compaction_bounds.ts";
@@ -51,7 +56,10 @@ export class LogRepair {
     if (isClean) integrity.endAtStop = logEndOffset;
   }
 
-  /** Records that the segment with `offset` is corrupt. The segment is not read until it is checked. */
+  /**
+   * Records that the segment with `offset` is corrupt. The segment is not read until it is checked. A log that is not
+   * repairable (the metadata log) only reports its first corruption.
+   */
   noteDamage(what: string, offset: number): void {
     const { integrity, segments } = this.#parts;
     const log = this.#log;
@@ -138,15 +146,15 @@ export class LogRepair {
   }
 
   /**
-   * Called before the newest records are replaced with those of another replica. `isGivenUp` says that the log no longer
-   * waits for the records that it lacked.
+   * Called before the newest records are replaced with those of another replica. `isGivenUp` says that the log no
+   * longer waits for the records that it lacked.
    */
   onEndReplaced({ isGivenUp = false } = {}): void {
     this.#parts.integrity.repairs++;
     if (isGivenUp) this.#parts.integrity.expectedEnd = 0;
   }
 
-  /** Ends the wait of a log that has got back the records that it lacked at its end. */
+  /** Clears `expectedEnd` if the log has reached that offset again. */
   endShortage(): void {
     const { integrity } = this.#parts;
     if (integrity.expectedEnd === 0 || this.#log.isShort) return;
@@ -164,8 +172,8 @@ export class LogRepair {
   }
 
   /**
-   * Advances the log end offset to `offset`, and marks the skipped offsets as missing. `epochs` lists their leader epochs.
-   * Nothing may be appended until the promise resolves. Throws DiskError.
+   * Advances the log end offset to `offset`, and marks the skipped offsets as missing. `epochs` lists their leader
+   * epochs. Nothing may be appended until the promise resolves. Throws DiskError.
    */
   async skipTo(offset: number, epochs: readonly EpochEntry[]): Promise<void> {
     const { state, integrity, inventory, segments, tail, epochs: known } = this.#parts;
@@ -194,7 +202,7 @@ export class LogRepair {
     }
   }
 
-  /** See {@link repairSegments}. */
+  /** Rewrites the corrupt segments with batches from `source`. `isAlone` means that there is no other replica. */
   fillGaps(source: CopySource, { isAlone = false } = {}): Promise<void> {
     return repairSegments(this.#log, this.#parts, { source, isAlone });
   }
@@ -219,7 +227,7 @@ export class LogRepair {
     this.#parts.hooks.onDamaged();
   }
 
-  /** See {@link replaceStaleSegments}. */
+  /** Replaces the segments that {@link markStale} marked with batches from `source`. */
   replaceStale(source: CopySource): Promise<void> {
     return replaceStaleSegments(this.#log, this.#parts, source);
   }

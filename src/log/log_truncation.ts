@@ -1,4 +1,9 @@
-/** Truncates the end of a log, as a follower does when its log diverges from the leader's (KIP-101). */
+/**
+ * Truncates the end of a log, as a follower does when its log diverges from the leader's (KIP-101).
+ *
+ * It also empties a log to restart it at another offset, and runs the rebuild of the producer state after a repair. A
+ * disk error takes the log offline, and the returned promise still resolves.
+ */
 
 import { assert } from "../core/assert.ts";
 import { runSteps } from "../core/work/runner.ts";
@@ -22,12 +27,12 @@ interface CutPoint {
 }
 
 /**
- * The files of truncated segments go at once. New segments take their names, and after a crash a `.deleted` file would
- * make the loss of such a segment look intended.
+ * The files of truncated segments are deleted without delay. New segments take their names, and after a crash a
+ * `.deleted` file would make the loss of such a segment look intended.
  */
 const REMOVAL_DELAY_MS = 0;
 
-/** Runs the truncations of one log, one at a time. */
+/** Runs the truncations of one log. They are not queued: the caller must await one before it starts the next. */
 export class LogTruncation {
   readonly #log: PartitionLog;
   readonly #parts: LogParts;

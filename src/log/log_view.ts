@@ -1,4 +1,7 @@
-/** What the parts of a log read of it. See {@link PartitionLog} for each member. */
+/**
+ * A read-only view of a {@link PartitionLog} for its components, such as the inventory. That class documents each
+ * member.
+ */
 
 import type { Uuid } from "../core/ids.ts";
 import type { SavedBounds } from "./compaction/compaction_bounds.ts";

@@ -96,11 +96,14 @@ export class PartitionLog {
    * A second limit for the size of a segment, set by retention. The lower of this limit and `segment.bytes` applies.
    */
   segmentBytesLimit = Infinity;
-  /** True while this log is the unfinished copy of a move between data directories. Only the mover changes it. */
+  /**
+   * True while this log is the unfinished copy of a move between data directories. Retention and compaction skip such a
+   * log.
+   */
   isFuture = false;
   /**
-   * The copy that a move is writing now. `isPrefix` turns false when a truncation reaches the copied records. Compaction
-   * keeps the tombstones and markers that the copy lacks.
+   * The copy that a move is writing now. `isPrefix` turns false when a truncation reaches the copied records.
+   * Compaction keeps the tombstones and markers that the copy lacks.
    */
   future: { readonly copy: PartitionLog; isPrefix: boolean } | null = null;
   readonly #parts: LogParts;
@@ -114,8 +117,8 @@ export class PartitionLog {
   #rewrites: LimitedRuns | null = null;
   #closed = false;
   /**
-   * Set when a clean close begins. The start offset is then fixed, because the next start compares its checkpoint with the
-   * epoch file that the close saves.
+   * Set when a clean close begins. The start offset is then fixed, because the next start compares its checkpoint with
+   * the leader epoch file that the close saves.
    */
   #isClosing = false;
 
@@ -203,7 +206,10 @@ export class PartitionLog {
   get compaction(): SavedBounds {
     return this.#state.compaction.now;
   }
-  /** Whether the log is compacted. That still holds after the topic has changed to another cleanup policy. */
+  /**
+   * Whether compaction may have removed records, including tombstones and transaction markers. That still holds after
+   * the topic has changed to another cleanup policy.
+   */
   get mayLackDeletions(): boolean {
     return this.config.cleanupCompact || this.compaction.replacementsEnd > this.logStartOffset;
   }
@@ -359,7 +365,7 @@ export class PartitionLog {
   }
 
   /**
-   * Takes the log offline if another program has removed, replaced or cut the file of one of these segments. An open file
+   * Takes the log offline if another program has removed or shortened the file of one of these segments. An open file
    * can still be written and read, but is gone after the next start. Opening the log again finds the damage.
    */
   checkFiles(segments: readonly Segment[] = this.segments.list): void {
@@ -431,7 +437,10 @@ export class PartitionLog {
     return true;
   }
 
-  /** Records that this node is now the leader in `epoch`. The epoch starts at the log end offset, which is not known during a truncation. */
+  /**
+   * Records that this node is now the leader in `epoch`. The epoch starts at the log end offset, which is not known
+   * during a truncation. So the call does nothing then, and the first append records the epoch.
+   */
   beginEpoch(epoch: number): void {
     const { epochs } = this.#parts;
     if (epoch > epochs.latestEpoch && !this.#truncation.isUnderWay) epochs.assign(epoch, this.logEndOffset);
@@ -476,7 +485,8 @@ export class PartitionLog {
 
   /**
    * Truncates the log at `offset`. If `offset` is inside a batch, that whole batch is removed. Resolves when the
-   * truncation is durable, so that a crash cannot bring back the removed records or their metadata.
+   * truncation is durable, so that a crash cannot bring back the removed records or their metadata. It also resolves if
+   * the truncation fails: the log is then offline, or marked as corrupt.
    */
   truncateTo(offset: number): Promise<void> {
     return this.#truncation.truncateTo(offset);
@@ -560,14 +570,18 @@ export class PartitionLog {
     }
   }
 
-  /** Records that the first segments go by a decision. Otherwise they could count as missing after a crash. */
+  /**
+   * Saves the log start offset before the first segments are removed. Otherwise they could count as missing after a
+   * crash.
+   */
   *#recordStart(saveStart: () => Promise<void>): Steps<void> {
     try {
       yield saveStart();
     } catch (error) {
       if (!(error instanceof DiskError && error.isPassing)) throw error;
       if (this.#closed) return;
-      // A full disk needs the room. The epoch file goes instead, because it still shows the old start.
+      // On a full disk, the segments must be removed anyway. The leader epoch file is deleted too, because recovery
+      // would take its old start offset as proof of lost segments.
       this.context.disk.remove(join(this.directory, LEADER_EPOCH_CHECKPOINT));
       this.#parts.epochs.noteSaved([]);
       yield this.context.disk.syncDirectory(this.directory);

@@ -1,6 +1,8 @@
 /**
- * Checks the batches of one append before anything is written: either all of them may be appended or none is. One
- * instance serves all appends of a log, so that a check allocates nothing.
+ * Checks the batches of one append before anything is written: either all of them may be appended or none is.
+ * - {@link AppendCheck} is for a leader, and checks the format, the records and the producer state. A log reuses one
+ *   instance, to avoid allocations, so the result fields are valid only until the next check.
+ * - {@link checkFollowerBatches} is for a follower, and checks only the format, the checksums and the offsets.
  */
 
 import type { Long } from "../../core/bytes/long.ts";
@@ -37,7 +39,7 @@ export class AppendCheck {
   maxTimestamp: Long = -1;
   /**
    * A corrected copy of the client's batch, which is appended instead of the original. Null if the original needs no
-   * correction.
+   * correction, or was corrected in place.
    */
   rewritten: Uint8Array | null = null;
 
@@ -174,8 +176,8 @@ export class AppendCheck {
 /** The offset range and largest timestamp of the batches that a follower has received. */
 export interface FollowerBatches {
   /**
-   * The end of the last batch that has fewer records than offsets, or that follows a gap; 0 if there is none. The
-   * placeholder of lost records does not count.
+   * The end of the last batch that has fewer records than offsets, or that follows a gap; 0 if there is none. Such a
+   * batch shows compaction. A placeholder (an empty batch that occupies the offsets of lost records) does not count.
    */
   readonly sparseTo: number;
   /** The offsets of the placeholders of lost records; null if there are none. */

@@ -1,4 +1,4 @@
-/** The result of an append. */
+/** The options, results and errors of an append to a partition log. */
 
 import type { Long } from "../../core/bytes/long.ts";
 import type { MarkerOptions, ProducerFault, VerificationGuard } from "../producers/producer_state.ts";
@@ -27,7 +27,7 @@ export type AppendError =
   | "needs-slices"
   /** On a follower: a batch starts below the log end offset or overlaps the previous batch. */
   | "unexpected-offset"
-  /** KAFKA_STORAGE_ERROR, retriable: the disk is full. Reads still work. */
+  /** KAFKA_STORAGE_ERROR, retriable: the disk is full, or too many files are open. Reads still work. */
   | "no-space"
   /** KAFKA_STORAGE_ERROR: the log is offline. */
   | "storage-error";

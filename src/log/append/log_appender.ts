@@ -1,6 +1,9 @@
 /**
  * Appends record batches to the end of a log, on a leader or a follower, and rolls the log's segments. An append either
  * writes all its batches with one write, or writes nothing.
+ *
+ * A leader can also stage batches: `stage` checks a batch and assigns its offsets, and `writeStaged` later writes all
+ * staged batches together. Nothing here waits for a sync or advances the high watermark.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -69,7 +72,7 @@ export class LogAppender {
     const baseOffset = this.#parts.state.logEndOffset;
     const lastOffset = baseOffset + check.offsetsTaken - 1;
     const refusal = this.#refuseTooLarge(records.length) ??
-      this.#makeRoom(records.length, lastOffset, this.#usesAppendTime ? nowMs : check.maxTimestamp);
+      this.#rollIfNeeded(records.length, lastOffset, this.#usesAppendTime ? nowMs : check.maxTimestamp);
     if (refusal !== null) return refusal;
     cursor.restart();
     let offset = baseOffset;
@@ -170,7 +173,7 @@ export class LogAppender {
     // gap that does not fit in 32 bits. In that case the log end offset is moved to the end of the gap, so that the
     // next segment starts there.
     if (lastOffset - logEndOffset > MAX_RELATIVE_OFFSET) state.logEndOffset = baseOffset;
-    const refusal = this.#makeRoom(records.length, lastOffset, maxTimestamp);
+    const refusal = this.#rollIfNeeded(records.length, lastOffset, maxTimestamp);
     if (refusal !== null) return refusal;
     const failure = this.#write(new BatchCursor(records));
     if (failure !== null) return failure;
@@ -178,15 +181,17 @@ export class LogAppender {
     // The leader's compaction has removed some of these records, and they may have been tombstones or markers. The
     // topic may have another cleanup policy by now.
     if (checked.sparseTo > 0) state.compaction.onSparse(source, checked.sparseTo);
-    // The cache would serve empty batches as they are.
+    // Reads from the tail cache do not skip empty batches, which some consumers cannot handle.
     if (checked.sparseTo > 0 || checked.lost !== null) this.#parts.tail.clear();
-    // This replica must know of the loss too: to report it, to look for a copy, and to keep retention from the offsets.
+    // The leader sent placeholders, which are empty batches in place of lost records. This replica records the loss
+    // too, so that it reports the loss and looks for the records on other replicas.
     if (checked.lost !== null && this.#log.isRepairable) {
       for (const { from, to } of checked.lost) {
         this.#parts.integrity.add({ kind: "lost", from: Math.max(from, state.logStartOffset), to });
       }
     }
-    // Only the inventory keeps the bounds of compaction, and only a log with two segments notices the loss of that file.
+    // Only the inventory file records that the log has compacted batches. Recovery notices the loss of that file only
+    // if the log has at least two segments.
     if (checked.sparseTo > 0 && this.#log.isRepairable) this.#rollIf(() => this.#parts.segments.count === 1);
     return this.#appended({ baseOffset, lastOffset, appendedAtMs: nowMs, duplicate: false });
   }
@@ -220,7 +225,7 @@ export class LogAppender {
   }
 
   /** Rolls the active segment if it cannot take these batches. */
-  #makeRoom(bytes: number, lastOffset: number, maxTimestamp: Long): AppendRefused | null {
+  #rollIfNeeded(bytes: number, lastOffset: number, maxTimestamp: Long): AppendRefused | null {
     assert(!this.#log.isBusy, "nothing is appended to a log that is closed or being cut");
     assert(this.stagedBytes === 0, "staged batches are written before later ones");
     try {

@@ -1,6 +1,7 @@
 /**
  * Validates the records inside a client's batch, as Kafka's leaders do. A valid checksum proves only that the records
- * arrived unchanged. If the records are valid but a field of the batch header is wrong, that field is corrected.
+ * arrived unchanged. If the records are valid but a field of the batch header is wrong, that field is corrected. A
+ * batch with gaps between its record offsets is rebuilt as `rewritten`.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -84,26 +85,26 @@ export class SentRecords implements SoundRecords {
    * Checks the records in `bytes`, starting at `from`. This is the synchronous form of {@link checkInSteps}. It exists
    * because, for a small batch, a generator would cost more than the check itself.
    */
-  #checkNow(bytes: Uint8Array, from: number, wanted: Wanted): AppendRefused | null {
+  #checkNow(bytes: Uint8Array, from: number, wanted: CheckInput): AppendRefused | null {
     this.#walk.begin(from);
-    const refusal = this.#pass(bytes, wanted.batch.recordsCount, wanted) ??
-      (this.#areUsual(bytes, wanted) ? null : finish(refuseRecords(bytes.subarray(from), wanted)));
+    const refusal = this.#checkEncoding(bytes, wanted.batch.recordsCount, wanted) ??
+      (this.#passesQuickCheck(bytes, wanted) ? null : finish(refuseRecords(bytes.subarray(from), wanted)));
     if (refusal === null) this.#accept(bytes, from, wanted);
     return refusal;
   }
 
   /** Checks the records in `payload`, and yields regularly so that other work can run. */
-  *checkInSteps(payload: Uint8Array, wanted: Wanted): Generator<void, AppendRefused | null> {
+  *checkInSteps(payload: Uint8Array, wanted: CheckInput): Generator<void, AppendRefused | null> {
     const { recordsCount } = wanted.batch;
     this.#walk.begin(0);
     let count = 0;
     do {
       if (count > 0) yield;
       count = Math.min(recordsCount, count + RECORDS_AT_ONCE);
-      const malformed = this.#pass(payload, count, wanted);
+      const malformed = this.#checkEncoding(payload, count, wanted);
       if (malformed !== null) return malformed;
     } while (count < recordsCount);
-    const refusal = this.#areUsual(payload, wanted) ? null : yield* refuseRecords(payload, wanted);
+    const refusal = this.#passesQuickCheck(payload, wanted) ? null : yield* refuseRecords(payload, wanted);
     if (refusal === null) this.#accept(payload, 0, wanted);
     return refusal;
   }
@@ -112,7 +113,7 @@ export class SentRecords implements SoundRecords {
    * Checks the encoding of the next records in the batch. Resumes where the previous call stopped, and stops when
    * `count` records have been checked in total.
    */
-  #pass(bytes: Uint8Array, count: number, { batch }: Wanted): AppendRefused | null {
+  #checkEncoding(bytes: Uint8Array, count: number, { batch }: CheckInput): AppendRefused | null {
     const walk = this.#walk;
     try {
       const isSound = walk.pass(bytes, count) && (count < batch.recordsCount || walk.end(bytes));
@@ -126,7 +127,7 @@ export class SentRecords implements SoundRecords {
    * A quick check of sizes, keys and timestamps. Returns true if all records are valid, and false if
    * {@link refuseRecords} must check them one by one.
    */
-  #areUsual(bytes: Uint8Array, { batch, config, nowMs }: Wanted): boolean {
+  #passesQuickCheck(bytes: Uint8Array, { batch, config, nowMs }: CheckInput): boolean {
     const { hasKeys, minTimestampDelta, maxTimestampDelta } = this.#walk;
     const { baseTimestamp } = batch;
     return (batch.compressionId === 0 || bytes.length <= config.maxDecompressedMessageBytes) &&
@@ -135,14 +136,14 @@ export class SentRecords implements SoundRecords {
       isAllowed(addLongs(baseTimestamp, maxTimestampDelta), config, nowMs);
   }
 
-  #accept(bytes: Uint8Array, from: number, { batch }: Wanted): void {
+  #accept(bytes: Uint8Array, from: number, { batch }: CheckInput): void {
     const { isDense, maxTimestampDelta } = this.#walk;
     // With LogAppendTime all records of a batch have the same time.
-    const isFixed = batch.timestampType === "LogAppendTime";
-    const most = isFixed ? batch.maxTimestamp : addLongs(batch.baseTimestamp, maxTimestampDelta);
+    const hasAppendTime = batch.timestampType === "LogAppendTime";
+    const most = hasAppendTime ? batch.maxTimestamp : addLongs(batch.baseTimestamp, maxTimestampDelta);
     this.maxTimestamp = most > NO_TIMESTAMP ? most : NO_TIMESTAMP;
     this.rewritten = null;
-    if (isDense) mendTimestamps(batch, this.maxTimestamp);
+    if (isDense) correctMaxTimestamp(batch, this.maxTimestamp);
     else {
       const compression = compressionOf(batch);
       this.rewritten = rewriteBatch(batch, bytes.subarray(from), { compression });
@@ -154,7 +155,7 @@ export class SentRecords implements SoundRecords {
  * Corrects the batch's max timestamp. Some clients omit it, including Go clients before 2025. Without the correction,
  * retention would treat their records as old.
  */
-function mendTimestamps(batch: BatchView, maxTimestampMs: Long): void {
+function correctMaxTimestamp(batch: BatchView, maxTimestampMs: Long): void {
   if (batch.maxTimestamp === maxTimestampMs && batch.timestampType === "CreateTime") return;
   setMaxTimestamp(batch.bytes, batch.at, { type: "CreateTime", maxTimestampMs });
 }
@@ -171,14 +172,14 @@ function isAllowed(timestamp: Long, config: LogConfig, nowMs: number): boolean {
 }
 
 /** The inputs of a record check: the batch, the log's configuration and the current time. */
-interface Wanted {
+interface CheckInput {
   readonly batch: BatchView;
   readonly config: LogConfig;
   readonly nowMs: number;
 }
 
 /** Checks each record, and returns an error that lists the invalid ones (KIP-467). Returns null if all are valid. */
-function* refuseRecords(payload: Uint8Array, wanted: Wanted): Generator<void, AppendRefused | null> {
+function* refuseRecords(payload: Uint8Array, wanted: CheckInput): Generator<void, AppendRefused | null> {
   const { batch, config } = wanted;
   const refusal = yield* checkSizes(payload, batch, config.maxDecompressedMessageBytes);
   if (refusal !== null) return refusal;
@@ -207,10 +208,10 @@ export function refuseNamed(records: readonly RefusedRecord[], error: AppendErro
   return { error, message, records };
 }
 
-function wrongTimestamp(record: PassedRecord, { batch, config, nowMs }: Wanted): string | null {
-  const isFixed = batch.timestampType === "LogAppendTime";
-  const timestamp = isFixed ? batch.maxTimestamp : addLongs(batch.baseTimestamp, record.timestampDelta);
-  if (isFixed && (config.messageTimestampType === "LogAppendTime" || timestamp === NO_TIMESTAMP)) {
+function wrongTimestamp(record: PassedRecord, { batch, config, nowMs }: CheckInput): string | null {
+  const hasAppendTime = batch.timestampType === "LogAppendTime";
+  const timestamp = hasAppendTime ? batch.maxTimestamp : addLongs(batch.baseTimestamp, record.timestampDelta);
+  if (hasAppendTime && (config.messageTimestampType === "LogAppendTime" || timestamp === NO_TIMESTAMP)) {
     return "only the broker may set the log append time";
   }
   if (isAllowed(timestamp, config, nowMs)) return null;

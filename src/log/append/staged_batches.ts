@@ -19,7 +19,8 @@ export class StagedBatches {
 
   /**
    * Whether `batch` changes nothing about its producer except the sequence, which it continues. That is false for a
-   * retry, and for the first batch of a producer, an epoch or a transaction.
+   * retry, and for the first batch of a producer, an epoch or a transaction. It is also false while batches of another
+   * idempotent producer are staged. It is always true for a batch without a producer id.
    */
   continuesProducer(batch: BatchView, producers: KnownProducers): boolean {
     const { producerId } = batch;

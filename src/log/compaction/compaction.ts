@@ -5,9 +5,11 @@
  * A pass has two phases:
  * - It reads the dirty records, and maps each key to its last offset. If the map becomes full, the remaining dirty
  *   records wait for the next pass.
- * - It copies every segment, without the records whose key has a later offset in the map.
+ * - It copies the segments up to the end of the mapped range, and merges small ones. The copy omits records whose key
+ *   has a later offset in the map, aborted records, and expired tombstones and transaction markers. A single segment
+ *   that needs no change is not rewritten.
  *
- * The last batch of a segment is kept even if it becomes empty, so that the segment's end offset stays the same.
+ * The last batch of each new segment is kept even if it becomes empty, so that the segment's end offset stays the same.
  * Otherwise recovery and verification would report the removed records as lost.
  */
 
@@ -181,13 +183,18 @@ class Compaction {
     }
   }
 
-  /** `elsewhere` is the offset up to which all other replicas are compacted. */
+  /**
+   * Returns whether the expired tombstones or transaction marker of `batch` may be removed, and if so records the
+   * removal in the log's state. They stay until the other replicas are compacted far enough, or `replicaWaitMs` has
+   * passed since the delete horizon. `elsewhere` is the offset up to which all other replicas are compacted.
+   */
   #releaseDeletions(
     batch: BatchView,
     { overdueMs, elsewhere }: { overdueMs: number; elsewhere: number },
   ): boolean {
     const log = this.#log;
-    // A marker goes after the records of its transaction, and records far behind it may have replaced those.
+    // A marker is removed only after the records of its transaction, which much later records may have replaced. So the
+    // other replicas must be compacted as far as this log.
     const needed = Math.max(batch.nextOffset, batch.isControl ? log.compaction.compactedTo : 0);
     const { replicaWaitMs = Infinity } = this.#options;
     return (needed <= elsewhere || overdueMs >= replicaWaitMs) && log.cleaning.releaseDeletions(needed);
@@ -207,7 +214,7 @@ class Compaction {
           if (!(yield* this.#putBatch(reader.batch))) return;
         }
       }
-      this.#mustBeSound(segment, reader);
+      this.#throwIfCorrupt(segment, reader);
     }
     this.#map.latestOffset = firstUncleanableOffset - 1;
   }
@@ -269,7 +276,7 @@ class Compaction {
     return isMore;
   }
 
-  #mustBeSound(segment: Segment, { fault }: OrderedBatches): void {
+  #throwIfCorrupt(segment: Segment, { fault }: OrderedBatches): void {
     if (fault === null) return;
     if (segment.deleted) throw new Stopped("the segment is being removed");
     const path = segment.path(LOG_SUFFIX);
@@ -337,7 +344,10 @@ class Compaction {
       epochs.entries.some(({ startOffset }) => startOffset === baseOffset);
   }
 
-  /** A replica that copies this log learns of a loss from its placeholder, which must have the mark for that. */
+  /**
+   * Keeps a placeholder (an empty batch in place of lost records), because other replicas learn of the loss from it.
+   * Adds the mark that distinguishes it from a batch emptied by compaction. Returns null if no loss is recorded there.
+   */
   #keptPlaceholder(batch: BatchView): BatchView | null {
     const range = { from: batch.baseOffset, to: batch.nextOffset };
     if (!this.#log.integrity.hasGivenUp(range)) return null;
@@ -369,7 +379,7 @@ class Compaction {
         yield writer.room();
       }
     }
-    this.#mustBeSound(segment, reader);
+    this.#throwIfCorrupt(segment, reader);
   }
 }
 

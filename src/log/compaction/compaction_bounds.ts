@@ -2,22 +2,28 @@
  * What compaction has removed from a log, here or on the replicas that the log was copied from. Replicas compare these
  * offsets to learn whether one can continue the other's log. It does no I/O.
  *
- * A replica that lacks a tombstone keeps the deleted key for ever, and one that lacks a marker keeps the transaction open.
- * So a log can be continued from another if its end or its `compactedTo` reaches the other's `deletionsEnd`. A pass removes
- * tombstones and markers only when that holds for all replicas, or when they are overdue.
+ * A replica that lacks a tombstone keeps the deleted key for ever, and one that lacks a marker keeps the transaction
+ * open. So a log can be continued from another if its end or its `compactedTo` reaches the other's `deletionsEnd`. A
+ * compaction pass removes tombstones and markers only when that holds for all replicas, or after it has waited
+ * `log.cleaner.replica.wait.ms` for them.
+ *
+ * A record is "replaced" by a later record with the same key. A "copy" is a log that is fetched from another log.
  */
 
 export interface SavedBounds {
   /** No record of the log is replaced by a record below this offset. In an unfinished copy, it lies beyond the end. */
   readonly compactedTo: number;
-  /** Tombstones and markers may be gone that a log needs unless it is compacted up to this offset. */
+  /**
+   * Tombstones and transaction markers below this offset may have been removed. A replica that has neither fetched nor
+   * been compacted up to here may have missed them.
+   */
   readonly deletionsEnd: number;
   /**
    * The records that have replaced the removed ones lie below this offset. A log that ends earlier has neither the old
    * nor the new value of some keys.
    */
   readonly replacementsEnd: number;
-  /** The leader epoch in which a copy learnt of those records; -1 if no copy did. */
+  /** The leader epoch of the source from which `replacementsEnd` was taken; -1 if it was set locally. */
   readonly replacementsEpoch: number;
 }
 
@@ -25,11 +31,11 @@ export interface SavedBounds {
 export interface BatchSource {
   readonly highWatermark: number;
   readonly leaderEpoch: number;
-  /** Null if it does not tell, like Kafka and earlier releases. */
+  /** Null if the source does not report its bounds, like Kafka and earlier releases. */
   readonly bounds: Pick<SavedBounds, "compactedTo" | "deletionsEnd"> | null;
 }
 
-/** The bounds of a log of which is known only that it may be compacted in any way up to `offset`. */
+/** Returns worst-case bounds for a log from which compaction may have removed anything below `offset`. */
 export function boundsUpTo(offset: number, { compactedTo = 0 } = {}): SavedBounds {
   return { compactedTo, deletionsEnd: offset, replacementsEnd: offset, replacementsEpoch: -1 };
 }
@@ -81,13 +87,18 @@ export class CompactionBounds {
     this.#change({ replacementsEnd, replacementsEpoch: source?.leaderEpoch ?? -1 });
   }
 
-  /** Called when the log was truncated at `offset`. The rest of it still lacks the records that compaction has removed. */
+  /**
+   * Called when the log was truncated at `offset`. The rest of it still lacks the records that compaction has removed.
+   */
   onTruncated(offset: number): void {
     this.onDirty(offset);
     this.#change({ deletionsEnd: Math.min(this.#now.deletionsEnd, offset) });
   }
 
-  /** Called when the log no longer counts on records from `offset` on. */
+  /**
+   * Like {@link onTruncated}, but the log also stops expecting replacement records from `offset` on, for example after
+   * an unclean election.
+   */
   forgetFrom(offset: number): void {
     this.onTruncated(offset);
     this.#change({ replacementsEnd: Math.min(this.#now.replacementsEnd, offset), replacementsEpoch: -1 });

@@ -79,8 +79,8 @@ function beganBefore(segment: Segment, limitMs: number): boolean {
 const MAX_GROUP_BYTES = 1_500_000_000;
 
 /**
- * Splits the segments below `endOffset` into groups of consecutive segments. Each group is small enough to merge into
- * one segment.
+ * Splits the closed segments that begin below `endOffset` into groups of consecutive segments. Each group is small
+ * enough to merge into one segment.
  */
 export function groupSegments(log: PartitionLog, endOffset: number): Segment[][] {
   const { segmentBytes, segmentIndexBytes, indexIntervalBytes } = log.config;

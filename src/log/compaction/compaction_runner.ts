@@ -1,4 +1,9 @@
-/** Compacts the logs of a node one at a time, the highest dirty ratio first. */
+/**
+ * Compacts the logs of a node one at a time, the highest dirty ratio first.
+ *
+ * The log manager calls `run` again `log.cleaner.backoff.ms` after each run. Future replicas and logs that await a
+ * repair are skipped.
+ */
 
 import { ByteQuota } from "../../core/work/byte_quota.ts";
 import { runSteps } from "../../core/work/runner.ts";
@@ -49,7 +54,7 @@ export interface CompactionState {
   readonly cleanableBytes: number;
   /** The dirty fraction of the compactable data, from 0 to 1. */
   readonly dirtyRatio: number;
-  /** The log is damaged, and is not compacted any more. */
+  /** Compaction failed on corruption or a permanent disk error, and skips the log until a repair or a restart. */
   readonly isUncleanable: boolean;
 }
 
@@ -77,15 +82,16 @@ export class CompactionRunner {
   readonly #context: LogContext;
   readonly #directories: readonly LogDirectory[];
   /**
-   * The logs that could not be compacted because they are damaged. Each log maps to the number of repairs that it had
-   * when compaction failed. Compaction skips the log until it is repaired again or the node restarts.
+   * The logs that could not be compacted because of corruption or a permanent disk error. Each log maps to the number
+   * of repairs that it had when compaction failed. Compaction skips the log until it is repaired again or the node
+   * restarts.
    */
   readonly #uncleanable = new Map<PartitionLog, number>();
   /**
    * The logs whose last compaction failed with a temporary error: a full disk or too many open files. The error is
    * reported only once for each of these logs.
    */
-  readonly #short = new WeakSet<PartitionLog>();
+  readonly #temporarilyFailed = new WeakSet<PartitionLog>();
   readonly #quota: ByteQuota;
   /**
    * True if the last compaction pass did not reduce the log's dirty data, which means that producers write faster than
@@ -105,7 +111,7 @@ export class CompactionRunner {
     return this.settings.backoffMs ?? DEFAULT_BACKOFF_MS;
   }
 
-  /** How many logs are damaged and therefore not compacted any more. */
+  /** How many logs are skipped after corruption or a permanent disk error. */
   get uncleanableCount(): number {
     return this.#uncleanable.size;
   }
@@ -121,7 +127,7 @@ export class CompactionRunner {
     };
   }
 
-  /** Compacts until no log is due. Concurrent calls share one run. */
+  /** Compacts until no due log makes progress. Concurrent calls share one run. */
   run(): Promise<void> {
     this.#running ??= this.#run().finally(() => this.#running = null);
     return this.#running;
@@ -198,9 +204,10 @@ export class CompactionRunner {
     this.#count(result, this.#context.clock.monotonicMs() - startedMs);
     if (result.outcome === "damaged") this.#uncleanable.set(log, repairs);
     if (result.outcome !== "done") return false;
-    this.#short.delete(log);
+    this.#temporarilyFailed.delete(log);
     this.#report(log, result);
-    // A checkpoint that is ahead of the inventory would mean that another program has compacted the log.
+    // A checkpoint that is ahead of the log's inventory file, which has the first dirty offset too, would mean that
+    // another program has compacted the log.
     await this.#attempt(log, () => log.inventory.save());
     await directory.writeCheckpoint("cleanerOffsets");
     return log.firstDirtyOffset > before;
@@ -251,8 +258,8 @@ export class CompactionRunner {
 
   #onFailed(log: PartitionLog, error: DiskError): void {
     const { isPassing } = error;
-    if (isPassing && this.#short.has(log)) return;
-    if (isPassing) this.#short.add(log);
+    if (isPassing && this.#temporarilyFailed.has(log)) return;
+    if (isPassing) this.#temporarilyFailed.add(log);
     else this.#uncleanable.set(log, log.integrity.repairs);
     const message = isPassing
       ? `failed to compact ${log.name}, will retry: ${error.message}`

@@ -1,4 +1,7 @@
-/** The part of a log that compaction works on. */
+/**
+ * The operations through which compaction changes a partition log (`log.cleaning`): it swaps segments, gets permission
+ * to remove tombstones and transaction markers, and records its progress. The pass itself is in compaction.ts.
+ */
 
 import type { LogParts } from "../log_parts.ts";
 import type { LogView } from "../log_view.ts";
@@ -34,18 +37,19 @@ export class LogCleaning {
     this.#parts.tail.dropSegments(old);
   }
 
-  /** See {@link LogHooks.compactedElsewhere}. */
+  /** Queries the offset up to which all other replicas are compacted; -1 if one does not respond. */
   compactedElsewhere(): Promise<number> {
     return this.#parts.hooks.compactedElsewhere();
   }
 
   /**
-   * Returns whether a tombstone or marker may be removed now, which a copy of this log needs unless it is compacted up to
-   * `offset`.
+   * Returns whether a tombstone or marker may be removed now, and if so records the removal in the compaction bounds. A
+   * replica needs the tombstone or marker unless it is compacted up to `offset`. The result is false if a future
+   * replica has not reached `offset`, if an unaccepted loss lies below it, or if the log's owner objects.
    */
   releaseDeletions(offset: number): boolean {
     if (offset > (this.#log.future?.copy.logEndOffset ?? Infinity)) return false;
-    // An operator may still put a lost segment back, with records that this one deletes.
+    // An operator may still put a lost segment back, with records that this tombstone deletes.
     if (this.#log.integrity.within({ from: this.#log.logStartOffset, to: offset }, "lost").length > 0) {
       return false;
     }
@@ -54,7 +58,10 @@ export class LogCleaning {
     return true;
   }
 
-  /** Saves that records go which are replaced by others below `offset`. Call it before a swap. Throws DiskError. */
+  /**
+   * Durably records that compaction is about to remove records whose newer values lie below `offset`. Call it before a
+   * segment swap. Throws DiskError.
+   */
   beforeCompacting(offset: number): Promise<void> {
     const { state: { compaction }, inventory } = this.#parts;
     compaction.onRemoving(Math.max(offset, compaction.now.deletionsEnd));
@@ -68,7 +75,10 @@ export class LogCleaning {
     state.compaction.onCompacted(offset);
   }
 
-  /** Called when this log leads after an unclean election: the records beyond its end are given up. */
+  /**
+   * Called when this log leads after an unclean election: it stops expecting the newer values of compacted keys beyond
+   * its end.
+   */
   onUncleanElection(): void {
     this.#parts.state.compaction.forgetFrom(this.#parts.state.logEndOffset);
   }

@@ -1,6 +1,6 @@
 /**
- * Decides which records of a batch survive compaction, and builds a batch with these records. Tombstones and markers
- * follow KIP-534.
+ * Decides which records of a batch survive compaction, and builds a batch with these records. Superseded, keyless and
+ * aborted records are dropped. Tombstones and markers follow KIP-534.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -34,7 +34,10 @@ export interface RetentionRules {
   /** The wall time. */
   readonly nowMs: number;
   readonly deleteRetentionMs: number;
-  /** Whether the tombstones or the marker of a batch may go, whose delete horizon passed `overdueMs` ago. */
+  /**
+   * Returns whether a batch's tombstones or marker may be removed, `overdueMs` after its delete horizon. If so, the log
+   * records the removal.
+   */
   readonly releaseDeletions: (batch: BatchView, overdueMs: number) => boolean;
 }
 
@@ -88,8 +91,8 @@ export class BatchFilter {
     this.#rewrite = null;
     this.#verdict = undefined;
     try {
-      if (batch.isControl) this.#verdict = this.#judgeControl(batch);
-      else if (this.#rules.outcomes?.isAborted(batch) === true) this.#verdict = this.#nothingOf(batch);
+      if (batch.isControl) this.#verdict = this.#filterMarker(batch);
+      else if (this.#rules.outcomes?.isAborted(batch) === true) this.#verdict = this.#dropAllRecords(batch);
       else {
         const payload = payloadOf(batch, { loop: this.#rules.loop, what: COMPACTION });
         if (payload instanceof Promise) return this.#beginLater(batch, payload);
@@ -184,17 +187,17 @@ export class BatchFilter {
     const batch = this.#batch;
     if (this.#verdict !== undefined) return this.#verdict;
     const kept = this.#kept;
-    if (kept.count === 0) return this.#nothingOf(batch);
+    if (kept.count === 0) return this.#dropAllRecords(batch);
     if (this.#rewrite !== null) {
       const { builder } = this.#rewrite;
       builder.keepLastOffset(batch.lastOffset);
-      return this.#packed(batch, builder.payload, (packed) => new BatchView(builder.build(packed)));
+      return this.#compress(batch, builder.payload, (packed) => new BatchView(builder.build(packed)));
     }
     return kept.count === batch.recordsCount ? batch : this.#withKept(batch, this.#cursor!.payload);
   }
 
   /** Compresses `payload` with the codec of `batch`, and passes the result to `finish`. */
-  #packed(
+  #compress(
     batch: BatchView,
     payload: Uint8Array,
     finish: (packed: Uint8Array) => BatchView,
@@ -211,10 +214,10 @@ export class BatchFilter {
    */
   #withKept(batch: BatchView, payload: Uint8Array): BatchView | Promise<BatchView> {
     const kept = this.#kept;
-    const plain = this.#claim(BATCH_HEADER_BYTES + kept.sizeBytes);
+    const plain = this.#scratchOfSize(BATCH_HEADER_BYTES + kept.sizeBytes);
     kept.copyTo(plain, BATCH_HEADER_BYTES, payload);
     if (batch.compressionId === 0) return this.#finishKept(batch, plain);
-    return this.#packed(batch, plain.subarray(BATCH_HEADER_BYTES), (packed) => {
+    return this.#compress(batch, plain.subarray(BATCH_HEADER_BYTES), (packed) => {
       const bytes = new Uint8Array(BATCH_HEADER_BYTES + packed.length);
       bytes.set(packed, BATCH_HEADER_BYTES);
       return this.#finishKept(batch, bytes);
@@ -234,7 +237,7 @@ export class BatchFilter {
     return new BatchView(bytes);
   }
 
-  #claim(size: number): Uint8Array<ArrayBuffer> {
+  #scratchOfSize(size: number): Uint8Array<ArrayBuffer> {
     if (size > this.#scratch.length) this.#scratch = new Uint8Array(Math.max(size, this.#scratch.length * 2));
     return this.#scratch.subarray(0, size);
   }
@@ -257,7 +260,7 @@ export class BatchFilter {
    * Drops all records of a batch. If this is the producer's latest batch, returns a header without records, which
    * preserves the sequence number. For any other batch, returns null.
    */
-  #nothingOf(batch: BatchView): BatchView | null {
+  #dropAllRecords(batch: BatchView): BatchView | null {
     if (batch.producerId < 0) return null;
     const last = this.#rules.producers.find(batch.producerId)?.batches.at(-1);
     return last !== undefined && last.lastOffset === batch.lastOffset ? withoutRecords(batch) : null;
@@ -267,12 +270,14 @@ export class BatchFilter {
    * Decides whether to keep a transaction marker.
    *
    * The marker stays while any batch of its transaction remains, even an empty batch. Otherwise Kafka would treat the
-   * transaction as open. Once all these batches are removed, the marker stays for another `delete.retention.ms`.
+   * transaction as open. Once all these batches are removed, the marker stays for another `delete.retention.ms`. It
+   * stays longer while another replica needs it. Its empty header remains if the producer's current epoch has no other
+   * batch.
    */
-  #judgeControl(batch: BatchView): BatchView | null {
+  #filterMarker(batch: BatchView): BatchView | null {
     const { producers, nowMs, deleteRetentionMs } = this.#rules;
-    const endsSomething = this.#inTxn.delete(batch.producerId);
-    if (endsSomething || batch.producerId < 0) return batch;
+    const hasRetainedBatches = this.#inTxn.delete(batch.producerId);
+    if (hasRetainedBatches || batch.producerId < 0) return batch;
     if (batch.recordsCount > 0) {
       if (!batch.hasDeleteHorizon) return withHorizon(batch, nowMs + deleteRetentionMs);
       if (!this.#mayLoseDeletions(batch)) return batch;

@@ -1,5 +1,6 @@
 /**
- * Replaces segments with their compacted copy. A crash at any moment leaves either the originals or the copy.
+ * Replaces segments with their compacted or repaired copy. A crash at any moment leaves either the originals or the
+ * copy.
  *
  * 1. The copy is written with the suffix `.cleaned`.
  * 2. When the copy is durable, it is renamed to `.swap`. From now on it is the valid version.
@@ -75,15 +76,17 @@ async function exchange(
     // finished when the log is opened again.
     const isHalfDone = old.some((each) => each.deleted && log.segments.list.includes(each));
     if (isHalfDone && error instanceof DiskError) log.fail(error);
-    if (!isHalfDone) await takeBack(log, compacted);
+    if (!isHalfDone) await undoSwap(log, compacted);
     throw error;
   }
-  await takeBack(log, compacted);
+  await undoSwap(log, compacted);
   return false;
 }
 
 /** Syncs the log's directory. Retries while the disk is full or file descriptors are exhausted. Throws DiskError. */
-async function syncInTime({ context: { disk, timers }, directory }: PartitionLog): Promise<void> {
+async function syncDirectoryWithRetries(
+  { context: { disk, timers }, directory }: PartitionLog,
+): Promise<void> {
   while (true) {
     try {
       return await disk.syncDirectory(directory);
@@ -98,13 +101,13 @@ async function syncInTime({ context: { disk, timers }, directory }: PartitionLog
  * Undoes the swap by renaming the `.swap` file back to `.cleaned`. Otherwise the next start would replace the originals
  * with that file.
  */
-async function takeBack(log: PartitionLog, compacted: Segment): Promise<void> {
+async function undoSwap(log: PartitionLog, compacted: Segment): Promise<void> {
   compacted.close();
   try {
     compacted.rename(CLEANED_SUFFIX);
     // Makes the rename durable before the file is deleted. Deletion shrinks the file gradually, and a power cut must
     // not leave a partial file with the `.swap` name.
-    await syncInTime(log);
+    await syncDirectoryWithRetries(log);
   } catch (error) {
     if (error instanceof DiskError) log.fail(error);
     throw error;

@@ -2,8 +2,8 @@
  * Tells compaction which transactions were aborted, by reading the transaction markers in the log. An aborted record is
  * removed at once, and does not replace the earlier record with the same key.
  *
- * Only durable markers count. A crash could lose any other marker, and the transaction could then end with a different
- * outcome.
+ * Only markers that are flushed and below the high watermark count. A crash could lose any other marker, and the
+ * transaction could then end with a different outcome.
  */
 
 import { addTo, partitionPoint } from "../../core/collections/lists.ts";

@@ -30,7 +30,10 @@ export interface SavedDamage {
   readonly ranges: readonly DamagedRange[];
   /** If the log has lost its last records, the end offset that the log should have. Otherwise 0. */
   readonly expectedEnd: number;
-  /** The offsets whose batches are valid, but must be replaced with the leader's; null if there are none. */
+  /**
+   * The offsets whose batches are valid, but must be replaced with the leader's, for example because this replica
+   * missed tombstones; null if there are none.
+   */
   readonly stale: OffsetRange | null;
 }
 
@@ -46,15 +49,15 @@ export function isReported(range: DamagedRange): boolean {
   return isUnreadable(range) || range.kind === "lost";
 }
 
-/** The integrity of a log as everybody but the log sees it. */
+/** The view of a log's integrity without the methods that change it. */
 export type KnownIntegrity = Readonly<Omit<LogIntegrity, "add" | "remove" | `on${string}`>>;
 
 export class LogIntegrity implements SavedDamage {
   expectedEnd: number;
   stale: OffsetRange | null;
   /**
-   * False if the newest records may be missing, which holds for every log that was opened from the disk. The local files
-   * cannot show such a loss.
+   * False if the newest records may be missing, which holds for every log that was opened from the disk. The local
+   * files cannot show such a loss.
    */
   isEndProven = true;
   /**
@@ -70,7 +73,10 @@ export class LogIntegrity implements SavedDamage {
   restoredAt = -1;
   /** Counts the repairs that have changed a segment or the end of the log, and the accepted losses. */
   repairs = 0;
-  /** Whether lost records are being taken in that an operator has put back, here or on another replica. */
+  /**
+   * Whether lost records are being restored from a segment file that an operator has put back, here or on another
+   * replica.
+   */
   isRestoring = false;
   /** The damaged ranges, sorted by start offset. */
   #ranges: readonly DamagedRange[] = NO_DAMAGE.ranges;
@@ -87,7 +93,10 @@ export class LogIntegrity implements SavedDamage {
     return this.#ranges;
   }
 
-  /** Whether any offset range of the log still needs repair. */
+  /**
+   * Whether any offset range of the log still needs repair. That includes "repaired" ranges, which await the rebuild of
+   * the producer state.
+   */
   get needsRepair(): boolean {
     return this.#ranges.length > 0 &&
       this.#ranges.some((range) => isUnreadable(range) || range.kind === "repaired");
@@ -123,7 +132,10 @@ export class LogIntegrity implements SavedDamage {
       this.#acceptedBefore.some(({ from, to }) => from <= span.from && span.to <= to);
   }
 
-  /** Counts lost offsets as missing again, because another replica has some of them. An accepted loss stays so. */
+  /**
+   * Counts lost offsets as missing again, because another replica has some of them. Offsets whose loss was accepted
+   * need no second acceptance if they are not found.
+   */
   onRestored(span: OffsetRange): void {
     this.isRestoring = true;
     this.#acceptedBefore = [...this.#acceptedBefore, ...this.within(span, "accepted")];
@@ -185,7 +197,10 @@ export class LogIntegrity implements SavedDamage {
     }
   }
 
-  /** Called when the records below `offset` were deleted. They no longer need repair. */
+  /**
+   * Called when the records below `offset` were deleted. Unreadable ranges below it become "repaired", and accepted
+   * losses are forgotten. Unaccepted losses are still reported.
+   */
   onDeleted(offset: number): void {
     this.remove({ from: 0, to: offset }, "accepted");
     for (const range of this.#ranges) {

@@ -55,18 +55,21 @@ export class Inventory {
     const { segments, integrity, isRepairable, compaction, firstDirtyOffset } = this.#log;
     if (!isRepairable) return false;
     const saved = this.#saved;
-    const isPlain = integrity.ranges.length === 0 && integrity.expectedEnd === 0 &&
+    const hasOnlySegmentsToList = integrity.ranges.length === 0 && integrity.expectedEnd === 0 &&
       integrity.stale === null && compaction.replacementsEnd <= firstDirtyOffset && this.#trim() === null;
-    if (saved === null && isPlain && segments.count === 1 && !this.#isClosing) return false;
+    if (saved === null && hasOnlySegmentsToList && segments.count === 1 && !this.#isClosing) return false;
     const now = this.#inventory();
-    if (saved === null) return !isPlain || now.closed.length + now.aborted.length > 0;
+    if (saved === null) return !hasOnlySegmentsToList || now.closed.length + now.aborted.length > 0;
     const { open } = saved;
     const hasGrown = open !== null && open.baseOffset === now.open?.baseOffset &&
       open.writtenTo <= now.open.writtenTo;
     return JSON.stringify(hasGrown ? { ...now, open } : now) !== JSON.stringify(saved);
   }
 
-  /** Saves the inventory. Resolves when the state at the time of the call is durable. Throws DiskError. */
+  /**
+   * Saves the inventory. Resolves when the state at the time of the call is durable. On a full disk it resolves without
+   * saving: the outdated file is then removed, or kept if the log is corrupt. Throws DiskError.
+   */
   save(): Promise<void> {
     if (this.#writes === null && !this.isUnsaved) return Promise.resolve();
     return (this.#writes ??= new SharedRuns(() => this.#write())).run();
@@ -128,6 +131,7 @@ export class Inventory {
     };
   }
 
+  /** The log start offset to save; null if it is the base offset of a segment. */
   #trim(): SavedInventory["trim"] {
     const { logStartOffset: offset, segments } = this.#log;
     const isInside = offset > (segments.list[segments.indexOf(offset)]?.baseOffset ?? offset);

@@ -1,4 +1,7 @@
-/** Compares the files of a log with its inventory. Reads no records. */
+/**
+ * Compares the names and sizes of a log's segment files with its inventory, the file that lists the expected segments.
+ * Log recovery and verification use it to find missing or resized segments. Reads no records, and changes nothing.
+ */
 
 import { DELETED_SUFFIX, LOG_SUFFIX, offsetName, offsetOfName } from "../files/file_names.ts";
 import type { SavedInventory } from "../files/inventory_file.ts";
@@ -40,10 +43,15 @@ function sizesOf({ names, sizeOf }: FoundFiles, suffix: string): Map<number, num
   }));
 }
 
+/** Returns the finding for a segment file that is missing or empty. */
 export function absence(from: number, to: number, state = "missing"): FoundDamage {
   return { kind: "shortened", from, to, reason: `${offsetName(from)}${LOG_SUFFIX} is ${state}` };
 }
 
+/**
+ * An inventory that lacks a segment which it should list is outdated, and gives no findings. The exception is an
+ * unlisted segment over lost offsets: an operator may have restored it, so it is reported as "suspect".
+ */
 export function checkInventory(inventory: SavedInventory, found: FoundFiles): InventoryFindings {
   const { closed, open } = inventory;
   if (open === null) return NO_FINDINGS;

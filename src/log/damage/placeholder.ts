@@ -1,6 +1,6 @@
 /**
  * A placeholder is an empty batch that occupies the offsets of lost records, so that these offsets are never reused. It
- * resembles the empty batches that compaction leaves. Consumers and followers skip it.
+ * resembles the empty batches that compaction leaves. Consumers skip it. Followers copy it, and so learn of the loss.
  */
 
 import { BatchView, NO_PRODUCER_ID, setMaxTimestamp } from "../../records/batch.ts";
@@ -17,8 +17,8 @@ import type { OffsetRange } from "../offset_range.ts";
  */
 const TIMESTAMP_MS = 0;
 /**
- * The base timestamp of a placeholder: "LOST" in ASCII. Kafka's compaction may leave an empty batch with the timestamp 0
- * too, but its base timestamp is -1. So is that of a placeholder from an earlier release.
+ * The base timestamp of a placeholder: "LOST" in ASCII. Kafka's compaction may leave an empty batch with the timestamp
+ * 0 too, but its base timestamp is -1. So is that of a placeholder from an earlier release.
  */
 const MARK = 0x4c4f5354;
 
@@ -33,8 +33,8 @@ export function placeholderFor({ from, to }: OffsetRange, partitionLeaderEpoch: 
 }
 
 /**
- * Returns the placeholder for the first offsets of a range. Each leader epoch gets its own placeholder, so that followers
- * learn where the epochs begin. No placeholder covers more offsets than one segment can hold.
+ * Returns the placeholder for the first offsets of a range. Each leader epoch gets its own placeholder, so that
+ * followers learn where the epochs begin. No placeholder covers more offsets than one segment can hold.
  */
 export function firstPlaceholder({ from, to }: OffsetRange, epochs: KnownEpochs): BatchView {
   const epochEnd = epochs.entries.find(({ startOffset }) => startOffset > from)?.startOffset ?? to;
@@ -42,7 +42,10 @@ export function firstPlaceholder({ from, to }: OffsetRange, epochs: KnownEpochs)
   return new BatchView(placeholderFor(range, epochs.epochAt(from)));
 }
 
-/** Changes the timestamp of an empty batch that compaction has built, if it would pass for an unmarked placeholder. */
+/**
+ * Returns a copy with another timestamp if a batch that compaction has emptied looks like a placeholder. Otherwise
+ * returns `batch`.
+ */
 export function unlikePlaceholder(batch: BatchView): BatchView {
   if (!isPlaceholder(batch)) return batch;
   const bytes = batch.bytes.slice();
@@ -50,7 +53,10 @@ export function unlikePlaceholder(batch: BatchView): BatchView {
   return new BatchView(bytes);
 }
 
-/** Pass `needsMark` for a batch that compaction may have emptied, unless a loss is known there. */
+/**
+ * Whether a batch is a placeholder. With `needsMark`, it must also have {@link MARK}. Set that for a batch that
+ * compaction may have emptied, unless a loss is known there.
+ */
 export function isPlaceholder(batch: BatchView, { needsMark = false } = {}): boolean {
   return batch.recordsCount === 0 && batch.producerId === NO_PRODUCER_ID &&
     batch.maxTimestamp === TIMESTAMP_MS && (!needsMark || batch.baseTimestamp === MARK);

@@ -1,4 +1,7 @@
-/** Reads a whole segment, verifies every batch, and reports where it is damaged. Changes nothing. */
+/**
+ * Reads a whole segment, verifies every batch, and reports where it is damaged. Changes nothing. The scrubber and the
+ * segment repair call it.
+ */
 
 import type { Steps } from "../../core/work/steps.ts";
 import { firstOffsetOf, MisplacedBatches } from "../segments/batch_order.ts";

@@ -4,6 +4,10 @@
  * For each damaged segment, the repair writes a new segment with the valid batches and with copies of the missing
  * batches. It then swaps the two segments as compaction does, so that no valid data is removed before its replacement
  * is durable. The damaged bytes are kept in a `.cut` file.
+ *
+ * The caller's {@link CopySource} supplies the batches. Offsets that it declares lost get placeholders, which are empty
+ * batches. The same code replaces whole "stale" segments: they are valid, but must be fetched from the leader again,
+ * for example after missed tombstones.
  */
 
 import { runSteps, Stopped } from "../../core/work/runner.ts";
@@ -73,7 +77,7 @@ export async function repairSegments(
     if (span.to <= offset) return;
     offset = span.to;
     const isChecked = integrity.within(span, "suspect", "shortened").length === 0;
-    if (isChecked && !await hasNews(options.source, missingIn(log, span))) continue;
+    if (isChecked && !await canResolveAny(options.source, missingIn(log, span))) continue;
     if (log.isBusy || segment.deleted) return;
     if (!await settle(log, segment)) return;
     await log.rewrite(() => new SegmentRepair(log, parts, { ...options, segment }).run());
@@ -91,7 +95,9 @@ export async function replaceStaleSegments(
     const from = Math.max(stale.from, log.logStartOffset);
     const segment = segments.list[segments.indexOf(from)]!;
     if (from < stale.to) {
-      if (!await settle(log, segment) || !await hasNews(source, [{ from, to: log.endOf(segment) }])) return;
+      if (!await settle(log, segment) || !await canResolveAny(source, [{ from, to: log.endOf(segment) }])) {
+        return;
+      }
       if (!await log.rewrite(() => new SegmentRepair(log, parts, { source, segment }).replace())) return;
     }
     // The log may have been marked anew meanwhile.
@@ -102,7 +108,10 @@ export async function replaceStaleSegments(
   }
 }
 
-/** Closes a segment, and returns whether its files are complete, so that it can be replaced. Throws DiskError. */
+/**
+ * Rolls the segment if it is active, and waits for the flusher. Returns whether its files are complete, so that it can
+ * be replaced. Throws DiskError.
+ */
 async function settle(log: PartitionLog, segment: Segment): Promise<boolean> {
   if (segment === log.active) log.roll();
   await log.flusher.idle();
@@ -124,7 +133,7 @@ function missingIn({ integrity, logStartOffset }: PartitionLog, span: OffsetRang
  * Returns whether rewriting the segment would repair anything. That is the case if `source` has a copy of one of these
  * offsets, or can confirm that one of them is lost.
  */
-async function hasNews(source: CopySource, ranges: readonly OffsetRange[]): Promise<boolean> {
+async function canResolveAny(source: CopySource, ranges: readonly OffsetRange[]): Promise<boolean> {
   for (const { from, to } of ranges) {
     for (let offset = from; offset < to;) {
       const copy = await source({ from: offset, to });
@@ -161,21 +170,21 @@ class SegmentRepair {
     this.#truncations = log.truncations;
   }
 
-  get #isWanted(): boolean {
+  get #mayContinue(): boolean {
     return !this.#log.isBusy && this.#log.truncations === this.#truncations && !this.#old.deleted;
   }
 
   /** Fills the damaged parts of the segment, as far as there are copies. */
   async run(): Promise<void> {
-    await this.#whileWanted(async () => {
+    await this.#unlessCancelled(async () => {
       const gaps: Gap[] = [];
       for (const gap of await this.#runSteps(this.#check())) {
-        if (!await this.#staysInPlace(gap)) gaps.push(gap);
+        if (!await this.#tryMarkLostInPlace(gap)) gaps.push(gap);
       }
       // Batches with wrong offsets wait for a copy, unless their records are deleted and need none.
       const mayGo = ({ fault, to }: Gap) =>
         fault !== null && (fault !== WRONG_OFFSET || to <= this.#log.logStartOffset);
-      const hasWork = gaps.some(mayGo) || await hasNews(this.#source, missingIn(this.#log, this.#span));
+      const hasWork = gaps.some(mayGo) || await canResolveAny(this.#source, missingIn(this.#log, this.#span));
       if (hasWork && await this.#rewrite(gaps, { mayLack: true })) await this.#noteFilled(gaps);
       return true;
     });
@@ -185,12 +194,12 @@ class SegmentRepair {
   replace(): Promise<boolean> {
     const start = { offset: this.#span.from, position: 0 };
     const all = { ...this.#span, position: 0, endPosition: this.#old.sizeBytes, fault: null, start };
-    return this.#whileWanted(() => this.#rewrite([all], { mayLack: false }));
+    return this.#unlessCancelled(() => this.#rewrite([all], { mayLack: false }));
   }
 
-  async #whileWanted(task: () => Promise<boolean>): Promise<boolean> {
+  async #unlessCancelled(task: () => Promise<boolean>): Promise<boolean> {
     try {
-      return this.#isWanted && this.#old.sealed && await task();
+      return this.#mayContinue && this.#old.sealed && await task();
     } catch (error) {
       if (!(error instanceof Stopped)) throw error;
       return false;
@@ -201,13 +210,13 @@ class SegmentRepair {
     return await runSteps(steps, {
       loop: this.#log.context,
       what: "log: repair",
-      isStopped: () => !this.#isWanted,
+      isStopped: () => !this.#mayContinue,
     });
   }
 
   /** Writes the segment anew with copies in the place of `gaps`, and returns whether it has replaced the old one. */
   async #rewrite(gaps: readonly Gap[], { mayLack }: { readonly mayLack: boolean }): Promise<boolean> {
-    if (!this.#isWanted) return false;
+    if (!this.#mayContinue) return false;
     this.#mayLack = mayLack;
     const { context, directory } = this.#log;
     const repaired = new Segment({ ...context, directory }, {
@@ -220,7 +229,7 @@ class SegmentRepair {
     repaired.pins++;
     try {
       await this.#runSteps(this.#write(repaired, gaps));
-      return this.#isWanted && await swapSegments(this.#log, [this.#old], repaired);
+      return this.#mayContinue && await swapSegments(this.#log, [this.#old], repaired);
     } finally {
       repaired.pins--;
       if (repaired.path("").endsWith(CLEANED_SUFFIX)) repaired.removeFiles();
@@ -236,10 +245,10 @@ class SegmentRepair {
    *
    * The file then has no placeholder for the range, so a read returns one instead.
    */
-  async #staysInPlace({ from, to, fault }: Gap): Promise<boolean> {
+  async #tryMarkLostInPlace({ from, to, fault }: Gap): Promise<boolean> {
     if (fault !== WRONG_OFFSET) return false;
     const copy = await this.#source({ from, to });
-    if (copy.kind !== "lost" || copy.to < to || !this.#isWanted) return false;
+    if (copy.kind !== "lost" || copy.to < to || !this.#mayContinue) return false;
     this.#log.repair.noteLost({ from, to });
     return true;
   }
@@ -259,8 +268,8 @@ class SegmentRepair {
     const isWanted = (gap: OffsetRange) =>
       integrity.within(gap, "missing").length > 0 ||
       isShortened && (gap.to === span.to || !log.config.cleanupCompact);
-    // A placeholder is replaced if its offsets count as missing again, because a copy has appeared. A repair that crashed
-    // before it recorded the loss leaves the same state.
+    // A placeholder is replaced if its offsets count as missing again, because a copy has appeared. A repair that
+    // crashed before it recorded the loss leaves the same state.
     const isReplaced = (range: OffsetRange) =>
       range.to > log.logStartOffset && integrity.within(range, "missing").length > 0;
     const { gaps, oddEpochs, placeholders } = yield* checkSegment(log, this.#old, { isWanted, isReplaced });
@@ -298,6 +307,7 @@ class SegmentRepair {
    *
    * - If only one batch differs from the cache, the batch is assumed to be wrong.
    * - If several batches differ, the cache is assumed to be wrong.
+   * - If only one batch differs and there is no other replica, the cache drops its entries up to that batch instead.
    */
   *#correctEpoch(odd: OddEpoch): Steps<void> {
     const { integrity, epochs } = this.#parts;

@@ -3,8 +3,9 @@
  * the log lacked batches may be wrong, also in later segments: the aborted-transaction indexes, the producer snapshots,
  * and the producer state with the last stable offset.
  *
- * The replay begins at each repaired segment, and ends at the first snapshot that it confirms, because the later notes
- * follow from that snapshot. The inventory lists the ranges as repaired until all is durable, so a crash repeats the work.
+ * The replay begins at each repaired segment, and ends at the first snapshot that it confirms, because the later
+ * snapshots and indexes follow from that snapshot. The inventory lists the ranges as repaired until all is durable, so
+ * a crash repeats the work.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -44,7 +45,8 @@ export function* rebuildState(log: PartitionLog, parts: LogParts): Steps<void> {
   }
   yield disk.syncDirectory(directory);
   yield log.inventory.save();
-  // The oldest snapshot goes last. After a crash, a snapshot that is right must still mean that all later notes are.
+  // The oldest snapshot goes last. After a crash, a snapshot that is right must still mean that all later snapshots and
+  // indexes are right.
   for (const { offset, bytes } of corrections.snapshots.toReversed()) {
     yield disk.writeFileAtomic(offsetPath(directory, offset, SNAPSHOT_SUFFIX), bytes);
   }
@@ -74,7 +76,7 @@ function* findCorrections(log: PartitionLog): Steps<Corrections> {
     let confirmedAt = -1;
     for (const offset of saved.filter((one) => span.from < one && one <= span.to)) {
       entries = entries.concat(yield* current.advance(segment, offset));
-      const verdict = current.meetSnapshot();
+      const verdict = current.mergeSnapshot();
       if (verdict === "right") confirmedAt = offset;
       if (verdict === "wrong") snapshots.push({ offset, bytes: current.producers.encode() });
     }

@@ -1,9 +1,10 @@
 /**
- * Replays the batches of a repaired log, and corrects the notes that were derived from them: producer snapshots and
- * aborted-transaction indexes. The caller saves the corrections.
+ * Replays the batches of a repaired log, and corrects the saved state that was derived from them: producer snapshots
+ * and aborted-transaction indexes. The caller, state_rebuild.ts, saves the corrections.
  *
- * A note may be older than a loss, and then knows more than the batches. Or it was derived around a gap that is filled
- * now, and knows less. So the batches decide, except where offsets that are still lost explain the difference.
+ * The saved state may predate a loss, and then has information that the batches lack. Or it was derived while batches
+ * were missing that are now restored, and is incomplete. So the replay wins, except where offsets that are still lost
+ * explain the difference. In this file, `noted` is always a value from the saved state.
  */
 
 import type { Long } from "../../core/bytes/long.ts";
@@ -24,8 +25,8 @@ import { isPlaceholder } from "./placeholder.ts";
 
 type ReplayedLog = LogView & { readonly repair: { noteDamage: OnDamage } };
 
-/** The first offset of a producer's transaction, by a note and by the replay; -1 for no transaction. */
-interface Beginnings {
+/** The first offset of a producer's transaction, in the saved state and in the replay; -1 for no transaction. */
+interface TxnFirstOffsets {
   readonly noted: number;
   readonly replayed: number;
 }
@@ -37,7 +38,10 @@ export class StateReplay {
   readonly #holes: OffsetRange[];
   /** The offset of each producer's last marker so far. */
   readonly #markers = new Map<Long, number>();
-  /** The first offsets of the transactions that a snapshot has missed. The later notes have missed them too. */
+  /**
+   * The first offsets of the transactions that a snapshot has missed. The later snapshots and indexes have missed them
+   * too.
+   */
   readonly #missed = new Set<number>();
   #offset: number;
   readonly #onDamage = (reason: string, baseOffset: number) =>
@@ -88,9 +92,9 @@ export class StateReplay {
 
   /**
    * Compares the state with the snapshot at the current offset, and takes over what only the snapshot can know. Removes
-   * a snapshot that is unreadable.
+   * a snapshot that is unreadable. "wrong" means that the caller must replace the snapshot with the merged state.
    */
-  meetSnapshot(): "right" | "wrong" | "unreadable" {
+  mergeSnapshot(): "right" | "wrong" | "unreadable" {
     const { context, directory } = this.#log;
     const saved = new ProducerState();
     const snapshots = [this.#offset];
@@ -102,10 +106,10 @@ export class StateReplay {
       const noted = entry.currentTxnFirstOffset;
       const replayed = own?.currentTxnFirstOffset ?? -1;
       const isBehind = own !== undefined && hasLaterBatch(own, entry);
-      const holds = !(isBehind && noted < 0) &&
-        this.#holds(entry.producerId, { noted, replayed }, this.#offset);
+      const keepsNoted = !(isBehind && noted < 0) &&
+        this.#isExplainedByLoss(entry.producerId, { noted, replayed }, this.#offset);
       const next = isBehind ? own.copy() : entry;
-      next.currentTxnFirstOffset = holds ? noted : replayed;
+      next.currentTxnFirstOffset = keepsNoted ? noted : replayed;
       if (isBehind || next.currentTxnFirstOffset !== noted) isRight = false;
       return { next, noted };
     });
@@ -120,15 +124,20 @@ export class StateReplay {
   /** Chooses the index entry for a marker that is in the log. */
   #abortedTxn(noted: TxnIndexEntry | undefined, replayed: TxnIndexEntry | null): TxnIndexEntry | null {
     if (noted === undefined) return replayed;
-    const beginnings = { noted: noted.firstOffset, replayed: replayed?.firstOffset ?? -1 };
-    const entry = this.#holds(noted.producerId, beginnings, noted.lastOffset) ? noted : replayed;
+    const firstOffsets = { noted: noted.firstOffset, replayed: replayed?.firstOffset ?? -1 };
+    const entry = this.#isExplainedByLoss(noted.producerId, firstOffsets, noted.lastOffset)
+      ? noted
+      : replayed;
     if (entry === null || replayed === null || !this.#hasHole(0, entry.lastOffset)) return entry;
     // Either may lack an open transaction. A last stable offset that is too low only makes a search longer.
     return { ...entry, lastStableOffset: Math.min(noted.lastStableOffset, replayed.lastStableOffset) };
   }
 
-  /** Whether batches that are gone explain why a note at `offset` differs from the replay. */
-  #holds(producerId: Long, { noted, replayed }: Beginnings, offset: number): boolean {
+  /**
+   * Whether batches that are gone explain why the saved state at `offset` differs from the replay. The saved value then
+   * wins.
+   */
+  #isExplainedByLoss(producerId: Long, { noted, replayed }: TxnFirstOffsets, offset: number): boolean {
     if (noted >= 0 && (replayed < 0 || noted < replayed)) {
       // The first records may be gone, unless a marker has ended their transaction since.
       const isGone = noted < this.#log.logStartOffset || this.#hasHole(noted, noted + 1);

@@ -39,7 +39,7 @@ export function isChecked(bytes: Uint8Array): boolean {
   return new TextDecoder().decode(bytes).includes(LABEL);
 }
 
-/** Like {@link decodeChecked}, for a hint that nobody misses: damaged lines count as none. */
+/** Like {@link decodeChecked}, but returns "" for a missing (null) or corrupt file. */
 export function checkedOrEmpty(bytes: Uint8Array | null): string {
   try {
     return bytes === null ? "" : decodeChecked(bytes);

@@ -97,8 +97,8 @@ export function hasChecksum(bytes: Uint8Array): boolean {
 }
 
 /**
- * Replaces a checkpoint of offsets per partition; resolves when it is durable. By default, a file without entries gets no
- * checksum.
+ * Replaces a checkpoint of offsets per partition; resolves when it is durable. By default, a file without entries gets
+ * no checksum.
  */
 export function writeOffsetCheckpoint(
   disk: Disk,

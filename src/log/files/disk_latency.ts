@@ -29,7 +29,10 @@ export class DiskLatency {
     }
   }
 
-  /** Leaves the last `ms` out of all measurements. */
+  /**
+   * Subtracts `ms` from the syncs in progress, and discards the finished measurements. Called after the process has
+   * stalled, so that the stall is not attributed to the disk.
+   */
   disregard(ms: number): void {
     const nowMs = this.#clock.monotonicMs();
     for (const begun of this.#begun) begun.atMs = Math.min(begun.atMs + ms, nowMs);

@@ -36,7 +36,9 @@ export const RECOVERY_POINT_CHECKPOINT = "recovery-point-offset-checkpoint";
 export const LOG_START_OFFSET_CHECKPOINT = "log-start-offset-checkpoint";
 export const HIGH_WATERMARK_CHECKPOINT = "replication-offset-checkpoint";
 export const CLEANER_CHECKPOINT = "cleaner-offset-checkpoint";
-/** A data directory's copy of the last leader epochs of its logs. Each line has a log, an epoch and its start offset. */
+/**
+ * A data directory's copy of the last leader epochs of its logs. Each line has a log, an epoch and its start offset.
+ */
 export const EPOCHS_CHECKPOINT = ".sluice_epochs";
 export const CLEAN_SHUTDOWN_MARKER = ".kafka_cleanshutdown";
 /** Contains the epoch of the broker that uses the directory, and the boot id of the operating system. */

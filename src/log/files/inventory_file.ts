@@ -1,6 +1,7 @@
 /**
- * The format of a log's inventory. Version 2 is one line of JSON, and a line with its checksum. Version 1 is still read;
- * the next change of the inventory writes version 2.
+ * The format of a log's inventory (`.sluice_inventory`), which lists its segments, known corruption and compaction
+ * progress, so that startup can detect missing files. Version 2 is one line of JSON, and a line with its checksum.
+ * Version 1 is still read; the next change of the inventory writes version 2.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -26,7 +27,7 @@ export interface SavedInventory extends SavedDamage {
   readonly closed: readonly ListedSegment[];
   /**
    * The first segment after the `closed` segments; its data may not be durable yet. `writtenTo` is the log end offset
-   * at the time when the inventory was saved.
+   * at the time when the inventory was saved. Null if the log is empty.
    */
   readonly open: { readonly baseOffset: number; readonly writtenTo: number } | null;
   /**
@@ -38,8 +39,8 @@ export interface SavedInventory extends SavedDamage {
   readonly cleanedTo: number | null;
   readonly compaction: SavedBounds;
   /**
-   * The log start offset if it lies inside a segment, so that the files do not show it; otherwise null. `owner` keeps the
-   * inventory of another log from deleting records.
+   * The log start offset if it lies inside a segment, so that the files do not show it; otherwise null. `owner`, a
+   * checksum of the topic id and the log's name, keeps the inventory of another log from deleting records.
    */
   readonly trim: { readonly offset: number; readonly owner: number } | null;
 }

@@ -1,9 +1,15 @@
-/** The default disks of macOS and Windows ignore case: `Orders-0` and `orders-0` are one directory there. */
+/**
+ * Detects case-insensitive file systems, and the name collisions that they cause. They are the default on macOS and
+ * Windows, where `Orders-0` and `orders-0` are one directory.
+ */
 
 import { type Disk, DiskError } from "../../platform/disk.ts";
 import { join } from "./paths.ts";
 
-/** Whether the disk of a formatted data directory ignores case. */
+/**
+ * Whether the disk of a formatted data directory ignores case. Probes for its `meta.properties` under an upper-case
+ * name.
+ */
 export function ignoresCase(disk: Pick<Disk, "exists">, directory: string): boolean {
   return disk.exists(join(directory, "META.PROPERTIES"));
 }

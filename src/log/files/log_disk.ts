@@ -36,7 +36,10 @@ export class LogDisk implements Disk {
     this.#disk = disk;
   }
 
-  /** Makes all later operations fail as if the directory did not exist, because the log is deleted. */
+  /**
+   * Makes all later operations fail as if the directory did not exist, because the log is deleted. Files that are
+   * already open and {@link renameTo} still work.
+   */
   end(): void {
     this.#isGone = true;
   }
@@ -51,7 +54,7 @@ export class LogDisk implements Disk {
     return this.isQuiet ? Promise.resolve() : (this.#quiet ??= Promise.withResolvers()).promise;
   }
 
-  readonly #onUsed = (): void => {
+  readonly #onUseEnded = (): void => {
     if (--this.#uses > 0) return;
     this.#quiet?.resolve();
     this.#quiet = null;
@@ -62,7 +65,7 @@ export class LogDisk implements Disk {
     try {
       return await work;
     } finally {
-      this.#onUsed();
+      this.#onUseEnded();
     }
   }
 
@@ -92,7 +95,7 @@ export class LogDisk implements Disk {
   }
 
   open(path: string, options?: Omit<OpenOptions, "onClosed">): DiskFile {
-    const file = this.#disk.open(this.#at(path), { ...options, onClosed: this.#onUsed });
+    const file = this.#disk.open(this.#at(path), { ...options, onClosed: this.#onUseEnded });
     this.#uses++;
     return file;
   }

@@ -1,7 +1,10 @@
 /**
- * Tells whether the checkpoint entries of a log name can be those of a `-delete` or `-stray` folder. Right after the
- * rename they are, and the folder explains why the log is missing. Once they belong to a later log, the folder must not
- * hide the loss of that log. The folder then gives up the log's name: its `.sluice_owner` names the folder itself.
+ * Decides whether a `-delete` or `-stray` directory explains why a log is missing at startup.
+ *
+ * Checkpoint files list logs by name, and a listed log without a directory normally counts as lost. Right after a log's
+ * directory is renamed, the entries are still its own, so nothing is lost. Once a later log reuses the name, the
+ * renamed directory must not hide the loss of that log. So it "releases" the name: its `.sluice_owner` file is
+ * rewritten to hold the directory's new name instead of `TOPIC-PARTITION`.
  */
 
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
@@ -12,8 +15,8 @@ import { readOwner, saveOwner } from "./owner_file.ts";
 import { baseName } from "./paths.ts";
 
 /**
- * Returns true if the checkpoint entries of the folder's former name belong to another log. `savedId` is their topic id.
- * Throws DiskError.
+ * Returns true if the checkpoint entries of the folder's former name belong to another log. `savedId` is their topic
+ * id. Throws DiskError.
  */
 export function hasReleasedName(disk: Disk, folder: string, savedId: Uuid | null): boolean {
   const owner = ifAccessible(() => readOwner(disk, folder));
@@ -21,7 +24,10 @@ export function hasReleasedName(disk: Disk, folder: string, savedId: Uuid | null
     (owner.name === baseName(folder) || areOtherTopics(owner.topicId as Uuid, savedId));
 }
 
-/** Call it only when no checkpoint file on disk has the offsets of the folder's log. Throws DiskError. */
+/**
+ * Rewrites the owner file with the directory's current name. Call it only when no checkpoint file on disk has the
+ * offsets of the folder's log. Throws DiskError.
+ */
 export function releaseName(disk: Disk, folder: string): void {
   ifAccessible(() => {
     const owner = readOwner(disk, folder);
@@ -29,7 +35,10 @@ export function releaseName(disk: Disk, folder: string): void {
   });
 }
 
-/** The folder may be removed at any time, and a stray folder may belong to another user. */
+/**
+ * Returns null if the directory is gone or access is denied. It may be removed at any time, and a stray directory may
+ * belong to another user.
+ */
 function ifAccessible<T>(use: () => T): T | null {
   try {
     return use();

@@ -2,10 +2,11 @@
  * Sends the new bytes of a data directory's segments to its disk early and evenly, and tells writers when to slow down.
  *
  * Left alone, the kernel collects unwritten pages and writes them all at once. Appends then wait for the file system,
- * on the thread that serves everybody. Write-back promises no durability, so recovery does not count on it.
+ * and block the event loop. Write-back promises no durability, so recovery does not count on it.
  *
  * Files are written in whole pieces of {@link Disk.writeBackBytes}. So no page is written twice, and a quiet partition
- * costs no request. Pieces go in rounds, whose size follows the disk's speed and keeps its queue short.
+ * costs no request. A round is a group of pieces that are submitted together. Its size adapts to the disk's speed, to
+ * keep the disk queue short. Without `writeBackBytes`, this class does nothing.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -19,12 +20,12 @@ export interface GrowingFile {
 }
 
 /**
- * Compaction, repairs and moves wait first, so that they slow no producer. A follower waits last, so that a saturated disk
- * does not cost it its place in the ISR.
+ * Compaction, repairs and moves wait first, so that they slow no producer. A follower waits last, so that a saturated
+ * disk does not cost it its place in the ISR.
  */
 export type Writer = "background" | "producer" | "follower";
 
-/** The pieces of a file that await their round. */
+/** The pieces of a file that await their round. `from` and `to` are piece numbers, not bytes. */
 interface Pieces {
   from: number;
   to: number;
@@ -40,9 +41,9 @@ const MAX_ROUND_PIECES = 1024;
 const GATHER_MS = 100;
 /** The backlog, in rounds, from which on writers wait. */
 const BACKLOG_ROUNDS = { background: 2, producer: 5, follower: 12 } satisfies Record<Writer, number>;
-/** The writers of a file with fewer waiting pieces go on. */
+/** A file with fewer waiting pieces than this is not throttled, except as described at `MANY_PIECES`. */
 const FEW_PIECES = 8;
-/** From so many waiting pieces on, only files with fewer than the average go on. */
+/** With this many waiting pieces in total, the threshold drops to the average per file, between 2 and `FEW_PIECES`. */
 const MANY_PIECES = 768;
 /** Well below the request timeout of clients, and below `replica.lag.time.max.ms`. */
 const MAX_DELAY_MS = 5000;
@@ -116,8 +117,8 @@ export class WriteBack {
   }
 
   /**
-   * Half of the time that the disk takes to bring the backlog down to what `writer` may leave. With a longer wait, a disk
-   * that is faster than expected would fall idle. The next write waits again if the backlog is still there.
+   * Half of the time that the disk takes to bring the backlog down to what `writer` may leave. With a longer wait, a
+   * disk that is faster than expected would fall idle. The next write waits again if the backlog is still there.
    */
   #excessMs(writer: Writer): number {
     const excessPieces = this.#waitingPieces - this.#roundPieces * BACKLOG_ROUNDS[writer];

@@ -1,4 +1,4 @@
-/** Reads a file for the `log` commands: reports each invalid batch, and continues behind it if its end is known. */
+/** Reads a file for the `log` commands: reports each invalid batch, and continues after it if its end is known. */
 
 import type { BatchFault, BatchView } from "../../records/batch.ts";
 import { SegmentReader } from "../segments/segment_reader.ts";

@@ -77,7 +77,9 @@ const kindOfName: Readonly<Record<string, FileKind>> = {
   "quorum-state": "quorum-state",
 };
 
-/** Identifies a file by its path. Returns null if neither Kafka nor Sluice uses such a file name. */
+/**
+ * Identifies a file by its path. Returns null for a file that has no {@link FileKind}, such as the `.sluice_*` files.
+ */
 export function knownFile(path: string): KnownFile | null {
   const name = withoutState(baseName(path));
   const partition = partitionOfDirectory(baseName(parentOf(path)));

@@ -5,7 +5,10 @@ import { DiskError } from "../../platform/disk.ts";
 
 /** A problem in a data directory. */
 export interface Finding {
-  /** "note" means that a broker repairs the problem itself and no data is lost. */
+  /**
+   * "damage" means corrupt or missing data. "note" is informational, such as a leftover file or a problem that the
+   * broker repairs itself.
+   */
   readonly severity: "damage" | "note";
   readonly path: string;
   /** The byte position of the problem in the file; null if the problem has no position. */

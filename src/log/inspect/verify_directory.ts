@@ -56,7 +56,7 @@ export function planVerification(disk: Disk, path: string): VerifyPlan | null {
   if (hasSegments(entries)) {
     return { dataDirectory: parentOf(path), partitions: [path], isWhole: false };
   }
-  const known = soundCheckpoint(disk, join(path, RECOVERY_POINT_CHECKPOINT));
+  const known = readCheckpointOrEmpty(disk, join(path, RECOVERY_POINT_CHECKPOINT));
   const partitions = entries
     .filter(({ name, isDirectory }) => isDirectory && partitionIn(disk, path, name, (one) => known.has(one)))
     .map(({ name }) => join(path, name));
@@ -82,10 +82,12 @@ export async function verifyDirectory(plan: VerifyPlan, options: VerifyOptions):
   if (plan.isWhole) reportMissingLogs(plan.dataDirectory, options);
 }
 
-/** Reports the logs without any segment that had records at a clean stop. After a crash, the entries may be outdated. */
+/**
+ * Reports the logs without any segment that had records at a clean stop. After a crash, the entries may be outdated.
+ */
 function reportMissingLogs(directory: string, { disk, report }: VerifyOptions): void {
   if (!disk.exists(join(directory, CLEAN_SHUTDOWN_MARKER))) return;
-  const ends = soundCheckpoint(disk, join(directory, RECOVERY_POINT_CHECKPOINT));
+  const ends = readCheckpointOrEmpty(disk, join(directory, RECOVERY_POINT_CHECKPOINT));
   const names = new Set(ends.keys());
   const retired = new Set(disk.list(directory).flatMap(({ name }) => namesMarkedAs(name, names)));
   for (const [name, end] of ends) {
@@ -167,7 +169,7 @@ function noteUnused(path: string, report: VerifyReport): void {
 }
 
 /** Reads an offset checkpoint file. Returns no entries if the file is damaged; another check reports the damage. */
-function soundCheckpoint(disk: Disk, path: string): OffsetsByPartition {
+function readCheckpointOrEmpty(disk: Disk, path: string): OffsetsByPartition {
   try {
     return readOffsetCheckpoint(disk, path);
   } catch {
@@ -180,7 +182,7 @@ function partitionFacts(
   directory: string,
   { disk, isLive }: VerifyOptions,
 ): (name: string) => PartitionFacts {
-  const read = (name: string) => soundCheckpoint(disk, join(directory, name));
+  const read = (name: string) => readCheckpointOrEmpty(disk, join(directory, name));
   const recoveryPoints = read(RECOVERY_POINT_CHECKPOINT);
   const highWatermarks = read(HIGH_WATERMARK_CHECKPOINT);
   const logStartOffsets = read(LOG_START_OFFSET_CHECKPOINT);

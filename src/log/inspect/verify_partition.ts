@@ -54,7 +54,7 @@ export async function verifyPartition(options: VerifyPartitionOptions): Promise<
   const { disk, report, directory } = options;
   report.counts.partitions++;
   const names = report.attempt(directory, () => disk.list(directory).map((entry) => entry.name)) ?? [];
-  const epochs = smallFiles(options, names);
+  const epochs = verifySmallFiles(options, names);
   const nextOffset = await verifySegments(options, names, epochs);
   if (nextOffset !== null) compareCheckpoints(options, nextOffset);
   if (names.includes(INVENTORY)) compareInventory(options, { names, epochs });
@@ -76,7 +76,7 @@ export async function verifyPartition(options: VerifyPartitionOptions): Promise<
 }
 
 /** Verifies the partition's small text files, and returns the entries of `leader-epoch-checkpoint`. */
-function smallFiles(
+function verifySmallFiles(
   { disk, report, directory }: VerifyPartitionOptions,
   names: readonly string[],
 ): EpochEntry[] {

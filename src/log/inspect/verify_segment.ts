@@ -1,4 +1,7 @@
-/** Reads all batches of a segment and compares its indexes with them. */
+/**
+ * Verifies one segment: the checksums, offset order and leader epochs of its batches, and its indexes unless the
+ * segment is unfinished. It only reads, and adds its findings to a report.
+ */
 
 import { DecodeError, messageOf } from "../../core/errors.ts";
 import { DiskError } from "../../platform/disk.ts";
@@ -71,7 +74,10 @@ export interface VerifiedSegment {
    * leaves such gaps.
    */
   readonly gapAt: number | null;
-  /** True if invalid batches were found. `nextOffset` is then unreliable, and is not compared with the next segment. */
+  /**
+   * True if invalid batches were found or the file was unreadable; nothing is truncated. `nextOffset` is then
+   * unreliable, and is not compared with the next segment.
+   */
   readonly isCut: boolean;
 }
 
@@ -110,13 +116,14 @@ class Verification {
    * Either the gap is real, or the batch has a corrupt base offset. The offsets of the next batch decide between the
    * two.
    */
-  #early: { readonly batch: BatchOffsets; readonly position: number; readonly from: number } | null = null;
+  #batchAfterGap: { readonly batch: BatchOffsets; readonly position: number; readonly from: number } | null =
+    null;
   readonly #misplaced = new MisplacedBatches();
   /**
    * The batches with wrong offsets that have not been reported yet. `isElsewhere` is true if another segment of the log
    * may hold the same offsets.
    */
-  readonly #oddities: (Damage & { readonly isElsewhere: boolean })[] = [];
+  readonly #unreportedMisplaced: (Damage & { readonly isElsewhere: boolean })[] = [];
   /** The index of the epoch entry that applies to the current offset. */
   #epoch = -1;
 
@@ -133,13 +140,13 @@ class Verification {
     counts.segments++;
     const before = counts.bytes;
     do {
-      while (reader.next()) this.#batch(reader.batch, reader.position, reader.isWhole);
+      while (reader.next()) this.#checkBatch(reader.batch, reader.position, reader.isWhole);
       counts.bytes = before + reader.bytesRead;
     } while (await reader.fill());
     counts.bytes = before + size;
     // Reports the remaining batches with wrong offsets. This step does not detect missing records at the end of the
     // log. A later check finds those by comparing the log end offset with the high watermark.
-    this.#tellMisplaced(this.#options.endOffset ?? Math.max(this.#nextOffset, this.#misplaced.endOffset));
+    this.#reportMisplaced(this.#options.endOffset ?? Math.max(this.#nextOffset, this.#misplaced.endOffset));
     // Skips the final index checks after damage, because the indexes may correctly refer to batches beyond the damage.
     if (!this.#isCut) { for (const check of this.#checks) check.onEnd(); }
     return { nextOffset: this.#nextOffset, gapAt: this.#gapAt, isCut: this.#isCut };
@@ -159,7 +166,7 @@ class Verification {
     } else report.damage(this.#path, what, position);
   };
 
-  #batch(batch: BatchView, position: number, isWhole: boolean): void {
+  #checkBatch(batch: BatchView, position: number, isWhole: boolean): void {
     const { report } = this.#options;
     const { baseOffset, lastOffset, lastOffsetDelta, recordsCount } = batch;
     report.counts.batches++;
@@ -168,18 +175,18 @@ class Verification {
     // Counts the records. A compressed legacy message (magic 0 or 1) has no count in its header, so the decoded count
     // is used.
     report.counts.records += isRead && batch.isWrapper ? readCount : recordsCount;
-    this.#checkEarly(baseOffset);
+    this.#checkBatchAfterGap(baseOffset);
     if (isMisplaced(batch, { from: this.#nextOffset, to: this.#endOffset }, null)) {
       return this.#noteMisplaced(batch, position);
     }
     const firstOffset = firstOffsetOf(batch, this.#nextOffset);
-    const isEarly = firstOffset > this.#nextOffset;
+    const followsGap = firstOffset > this.#nextOffset;
     const isSparse = batch.isWrapper
       ? isRead && readCount <= lastOffset - firstOffset
-      : isEarly || recordsCount <= lastOffsetDelta;
+      : followsGap || recordsCount <= lastOffsetDelta;
     if (isSparse) this.#gapAt ??= position;
-    this.#tellMisplaced(firstOffset);
-    this.#early = isEarly
+    this.#reportMisplaced(firstOffset);
+    this.#batchAfterGap = followsGap
       ? {
         batch: { baseOffset, lastOffset, lastOffsetDelta, isWrapper: false },
         position,
@@ -195,10 +202,10 @@ class Verification {
    * Checks a batch that seemed to follow a gap in the offsets, now that the next batch is known. If the next batch
    * continues from the offsets before the gap, the gap is not real. The checked batch then has a corrupt base offset.
    */
-  #checkEarly(followingOffset: number): void {
-    if (this.#early === null) return;
-    const { batch, position, from } = this.#early;
-    this.#early = null;
+  #checkBatchAfterGap(followingOffset: number): void {
+    if (this.#batchAfterGap === null) return;
+    const { batch, position, from } = this.#batchAfterGap;
+    this.#batchAfterGap = null;
     if (!isMisplaced(batch, { from, to: this.#endOffset }, followingOffset)) return;
     this.#nextOffset = from;
     this.#noteMisplaced(batch, position);
@@ -210,7 +217,7 @@ class Verification {
       ? `unexpected offset ${baseOffset}; expected ${this.#nextOffset} or higher`
       : `offsets ${baseOffset} to ${lastOffset} are out of order`;
     this.#misplaced.add(batch);
-    this.#oddities.push({ position, what, isElsewhere: baseOffset >= this.#options.firstOffset });
+    this.#unreportedMisplaced.push({ position, what, isElsewhere: baseOffset >= this.#options.firstOffset });
   }
 
   /**
@@ -219,10 +226,10 @@ class Verification {
    * A batch is reported as damage if records may be missing. If the batch only duplicates the offsets of other batches,
    * it is reported as a note instead.
    */
-  #tellMisplaced(to: number): void {
+  #reportMisplaced(to: number): void {
     const { report } = this.#options;
     const mayLack = this.#misplaced.mayFill({ from: this.#nextOffset, to });
-    for (const { position, what, isElsewhere } of this.#oddities.splice(0)) {
+    for (const { position, what, isElsewhere } of this.#unreportedMisplaced.splice(0)) {
       if (mayLack || !isElsewhere) report.damage(this.#path, what, position);
       else {
         report.note(
@@ -296,10 +303,10 @@ function indexCheck<Entry>(
   const found = report.attempt(path, () => read(disk.readFile(path)));
   if (found === null) return null;
   if (found.damage !== null) report.damage(path, found.damage.what, found.damage.position);
-  let isTold = false;
+  let isReported = false;
   return check(found.entries, (entry, what) => {
     // Reports only the first wrong entry, because one is enough to show that the index is corrupt.
-    if (!isTold) report.damage(path, what, entry * entryBytes);
-    isTold = true;
+    if (!isReported) report.damage(path, what, entry * entryBytes);
+    isReported = true;
   });
 }

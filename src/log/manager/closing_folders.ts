@@ -1,6 +1,7 @@
 /**
- * Renames the directories of deleted logs. Windows refuses that while a file in the directory is open, and a flush or a
- * read keeps its file open after the log is closed. Such a directory keeps its name until they have ended.
+ * Renames the directories of deleted and stray logs. Windows refuses that while a file in the directory is open, and a
+ * flush or a read keeps its file open after the log is closed. Such a directory keeps its name until its files are
+ * closed, on every platform. After a second, the rename is tried anyway.
  */
 
 import { DiskError } from "../../platform/disk.ts";
@@ -9,7 +10,7 @@ import { within } from "../../platform/time/within.ts";
 import type { LogDisk } from "../files/log_disk.ts";
 
 /** After this wait the rename is tried anyway. A consumer that does not read its response can hold a file for long. */
-const PATIENCE_MS = 1_000;
+const CLOSE_WAIT_MS = 1_000;
 
 interface Closing {
   /** Throws DiskError. */
@@ -56,7 +57,7 @@ export class ClosingFolders {
   }
 
   async #renameWhenQuiet(disk: LogDisk, rename: () => void): Promise<void> {
-    await within(this.#timers, PATIENCE_MS, disk.quiet());
+    await within(this.#timers, CLOSE_WAIT_MS, disk.quiet());
     try {
       rename();
     } catch (error) {
@@ -74,7 +75,7 @@ export class ClosingFolders {
   /** Gives the waiting renames a moment to end, and cancels the rest. */
   async close(): Promise<void> {
     const waiting = Array.from(this.#byPath.values(), ({ done }) => done);
-    if (waiting.length > 0) await within(this.#timers, PATIENCE_MS, Promise.allSettled(waiting));
+    if (waiting.length > 0) await within(this.#timers, CLOSE_WAIT_MS, Promise.allSettled(waiting));
     this.abandon();
   }
 

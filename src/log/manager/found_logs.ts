@@ -1,6 +1,10 @@
 /**
  * Finds the logs that the previous process left in the data directories, and groups them by partition. It does not open
  * them.
+ *
+ * This is the first step of log startup, and it changes the disk: it creates and optionally locks each data directory,
+ * consumes the clean-shutdown marker, and removes `-delete` directories. A log that had records according to the
+ * checkpoints but has no directory is recorded as `vanished`.
  */
 
 import { type Steps, waitFor } from "../../core/work/steps.ts";
@@ -33,6 +37,7 @@ export interface FoundLog {
   readonly isListed: boolean;
   /** Whether the checkpoint files may still hold the offsets of an older log that had the same name. */
   readonly isNamesake: boolean;
+  /** How the previous process stopped: cleanly, killed, or unknown (possibly a power cut). */
   readonly lastEnd: LastEnd;
 }
 
@@ -45,6 +50,7 @@ export interface FoundPartition extends TopicPartition {
    * directories.
    */
   readonly logs: FoundLog[];
+  /** The `-future` directories of unfinished moves. */
   readonly copies: FoundLog[];
 }
 
@@ -134,8 +140,8 @@ export class LogSearch {
   }
 
   /**
-   * Handles the logs that are missing in `directory` and were found in another one. They have moved, so they do not count
-   * as lost. But they take their saved offsets along, which show whether they are older copies.
+   * Handles the logs that are missing in `directory` and were found in another one. They have moved, so they do not
+   * count as lost. But they take their saved offsets along, which show whether they are older copies.
    */
   followMoved({ vanished }: LogDirectory): void {
     for (const [name, saved] of vanished) {
@@ -203,7 +209,10 @@ export function unfittingOffsets(found: FoundLog, { logEndOffset }: PartitionLog
   return saved.topicId === null && logEndOffset < endOf(saved) ? saved : null;
 }
 
-/** A start offset counts by itself: the saved end may be older, and deleted records must not be copied back. */
+/**
+ * Whether the checkpoints show that a log ever had records. A start offset above 0 is enough: the saved end may be
+ * older, and deleted records must not be copied back.
+ */
 export function hadRecords(saved: SavedOffsets): boolean {
   return endOf(saved) > 0 || saved.logStartOffset > 0;
 }

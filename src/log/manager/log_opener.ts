@@ -2,7 +2,8 @@
  * Opens the log of a partition from the files that the previous broker process left on disk.
  *
  * A partition usually has one directory. An interrupted move between data directories can leave more: an unfinished
- * copy, or a second complete log.
+ * copy, or a second complete log. {@link compareLogs} chooses the log to use. The old log of a move is kept until the
+ * metadata names the new directory; other duplicates are discarded. An unfinished copy starts again from the beginning.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -62,11 +63,11 @@ export class LogOpener {
       const left = others.filter((one) =>
         hasMoved(one) && !areOtherTopics(one.log.topicId, current!.log.topicId)
       );
-      if (current !== undefined && hasMoved(current)) yield* this.#judgeMarked(found, current, others);
+      if (current !== undefined && hasMoved(current)) yield* this.#resolveMovedMarker(found, current, others);
       for (const one of others) {
         yield* this.#inherit(current!, one);
         if (left.includes(one)) continue;
-        this.#giveUp(one, current!.log);
+        this.#discard(one, current!.log);
         found.logs.splice(found.logs.indexOf(one.found), 1);
       }
       for (const { log, disk, found: { directory } } of left) {
@@ -90,16 +91,16 @@ export class LogOpener {
     const { directory, name } = one;
     const disk = new LogDisk(this.#context.disk);
     const path = join(directory.path, name);
-    // A finished move between data directories can leave the old log behind. `isLeft` is true for such a log. Its
-    // checkpointed offsets are ignored, because they may belong to a newer copy that was being moved back here.
+    // A finished move between data directories can leave the old log behind. `isOldLogOfMove` is true for such a log.
+    // Its checkpointed offsets are ignored, because they may belong to a newer copy that was being moved back here.
     //
     // An old log is recognized by its `.moved` marker file. A power cut can lose that file, so an unfinished copy in
     // the same data directory also counts as proof.
     const hasCopy = found.copies.some((copy) => copy.directory === directory);
-    const isLeft = found.logs.length > 1
+    const isOldLogOfMove = found.logs.length > 1
       ? hasCopy || isMoved(disk, path)
       : isMoved(disk, path) && !this.#isInterrupted(found, path);
-    const saved = isLeft ? { ...one.saved, highWatermark: 0, recoveryPoint: 0 } : one.saved;
+    const saved = isOldLogOfMove ? { ...one.saved, highWatermark: 0, recoveryPoint: 0 } : one.saved;
     // After a data loss, removes the "running" marker file. At the next start, that file would mean that no data was
     // lost, and this replica could wrongly count as in sync.
     const onLoss = () => {
@@ -111,7 +112,7 @@ export class LogOpener {
       config: this.#parts.configOf(found.topic),
       // An old log was not closed, and the checkpoint no longer has its start offset. Its deleted segments would seem
       // missing.
-      ...isLeft ? { lastWriter: "other" } : {},
+      ...isOldLogOfMove ? { lastWriter: "other" } : {},
       onLoss,
     });
     if (areOtherTopics(saved.topicId, log.topicId)) {
@@ -154,11 +155,11 @@ export class LogOpener {
   }
 
   /**
-   * Decides about a log that is the best of its partition, although it is marked as moved. If its successor is missing,
-   * the log waits for the offline directories. If there are none, it goes on as a log that has lost its end. Throws
-   * DiskError.
+   * Handles a chosen log that has the `.moved` marker. If the move did not finish, or its new log is behind this one,
+   * the marker is removed. If the new log is missing, the log waits for the offline directories. If there are none, it
+   * goes on as a log that has lost its end. Throws DiskError.
    */
-  *#judgeMarked(
+  *#resolveMovedMarker(
     found: FoundPartition,
     { log, disk, found: { directory } }: Opened,
     others: readonly Opened[],
@@ -226,10 +227,10 @@ export class LogOpener {
   }
 
   /**
-   * Discards one of two logs of the same partition; `better` is the log that stays. The discarded log is deleted if a
-   * finished move has left it behind. Otherwise its directory is renamed as stray.
+   * Discards one of two logs of the same partition; `better` is the log that stays. The discarded log is deleted if it
+   * has the `.moved` marker. Otherwise its directory is renamed as stray.
    */
-  #giveUp({ found, log, disk }: Opened, better: PartitionLog): void {
+  #discard({ found, log, disk }: Opened, better: PartitionLog): void {
     const { logs } = this.#parts;
     logs.attach(log, found.directory, disk);
     if (hasMoved({ log, disk })) return logs.remove(log);

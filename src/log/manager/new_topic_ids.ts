@@ -23,7 +23,10 @@ export class NewTopicIds {
     this.#scheduler = scheduler;
   }
 
-  /** Saves the id that a log was created with, in the background. If that fails, the log goes offline. */
+  /**
+   * Saves the id that a log was created with, in the background. A temporary error such as a full disk is retried; any
+   * other disk error takes the log offline.
+   */
   save(log: PartitionLog): void {
     this.#waiting.push(log);
     if (!this.#isSaving) this.#scheduler.inBackground(this.#saveAll());

@@ -1,6 +1,8 @@
 /**
- * The registry of a node's open logs, with the data directory and disk of each. A log stays registered until its
- * directory is renamed as deleted or stray. After that rename, a new log can use the name at once.
+ * The registry of a node's open logs, with the data directory and disk of each. It also deletes logs, renames them as
+ * stray, reopens offline logs, and takes a whole data directory offline after an I/O error.
+ *
+ * A deleted or stray log leaves the registry at once. The rename of its directory may have to wait for open files.
  */
 
 import { runSteps } from "../../core/work/runner.ts";
@@ -37,7 +39,10 @@ interface DeletedLog {
 export class OpenLogs {
   /** The directories whose disk has failed. They stay offline until the next start. */
   readonly failed = new Set<LogDirectory>();
-  /** The saved offsets without a topic id that a log did not reach at startup. It may have replaced their log. */
+  /**
+   * The checkpointed offsets that a log had not reached at startup, if the checkpoints have no topic id. They may
+   * belong to another log with the same name.
+   */
   readonly unfitting = new WeakMap<PartitionLog, SavedOffsets>();
   /** The old logs of moves whose new log was not found, each with the offline directory that probably has it. */
   readonly outdated = new WeakMap<PartitionLog, LogDirectory>();
@@ -170,7 +175,7 @@ export class OpenLogs {
   remove(log: PartitionLog): void {
     const directory = this.directoryOf(log);
     this.#retire(log, DELETE_DIRECTORY_SUFFIX, (target) => {
-      this.#scheduler.after(log.config.fileDeleteDelayMs, () => this.#removeInTurn({ directory, target }));
+      this.#scheduler.after(log.config.fileDeleteDelayMs, () => this.#queueRemoval({ directory, target }));
     });
   }
 
@@ -180,7 +185,7 @@ export class OpenLogs {
   setAside(log: PartitionLog): string {
     const directory = this.directoryOf(log);
     return this.#retire(log, STRAY_DIRECTORY_SUFFIX, (target) => {
-      this.#scheduler.inBackground(this.#keepFiles(directory, target));
+      this.#scheduler.inBackground(this.#syncStrayFiles(directory, target));
     });
   }
 
@@ -205,7 +210,7 @@ export class OpenLogs {
     if (this.closing.has(join(directory.path, name))) return;
     const target = join(directory.path, markedName(partition, uniqueId(random), DELETE_DIRECTORY_SUFFIX));
     disk.rename(join(directory.path, name), target);
-    this.#removeInTurn({ directory, target });
+    this.#queueRemoval({ directory, target });
   }
 
   /**
@@ -236,7 +241,7 @@ export class OpenLogs {
    * Syncs the segments of a log that was renamed to `-stray`, because no later flush covers that log. If an earlier
    * process was killed, the data may still be only in the page cache.
    */
-  async #keepFiles({ path }: LogDirectory, target: string): Promise<void> {
+  async #syncStrayFiles({ path }: LogDirectory, target: string): Promise<void> {
     const { disk } = this.#context;
     for (const { name } of disk.list(target)) {
       if (!name.endsWith(LOG_SUFFIX)) continue;
@@ -247,7 +252,7 @@ export class OpenLogs {
   }
 
   /** Queues the files of a deleted log for removal. The queue is processed in order, in the background. */
-  #removeInTurn(deleted: DeletedLog): void {
+  #queueRemoval(deleted: DeletedLog): void {
     this.#due.push(deleted);
     if (!this.#isRemoving) this.#scheduler.inBackground(this.#removeDue());
   }

@@ -81,7 +81,7 @@ async function syncTogether(
 
 /**
  * Closes logs, several at a time so that their syncs overlap. Stops once `isOver` returns true. `isClean` is true if
- * all logs were closed cleanly.
+ * all logs were closed cleanly. `late` counts the logs that were closed without a flush after the timeout.
  */
 async function closeAll(
   logs: Iterable<PartitionLog>,

@@ -1,7 +1,7 @@
 /**
- * Opens the logs in a node's data directories. After a clean shutdown, no batches are read. After a kill, only a few
- * batches are read. After a power cut, each log is recovered from its recovery point. That can take a long time, so
- * {@link UncheckedLogs} can optionally do it in the background.
+ * Opens the logs in a node's data directories. After a clean shutdown, only a few batches of each log are read. After a
+ * kill, the batch headers from the recovery point on are scanned. After a power cut, each log is recovered from its
+ * recovery point. That can take a long time, so {@link UncheckedLogs} can optionally do it in the background.
  */
 
 import { runSteps } from "../../core/work/runner.ts";
@@ -54,7 +54,7 @@ export class LogStartup {
     this.unchecked = new UncheckedLogs(context, { ...parts, opener: this.#opener });
   }
 
-  /** See {@link LogManager.previousBrokerEpoch}. */
+  /** The broker epoch of the previous process; -1 if it is unknown, or if any data may have been lost (KIP-966). */
   get previousBrokerEpoch(): number {
     return this.#previousBrokerEpoch === Infinity ? -1 : this.#previousBrokerEpoch;
   }

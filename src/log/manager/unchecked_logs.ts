@@ -30,7 +30,7 @@ interface Unchecked {
   readonly found: FoundPartition;
   readonly bytes: number;
   /** True while the log waits for a retry, after too many open files or a full disk. */
-  isResting: boolean;
+  isAwaitingRetry: boolean;
   /** The last error, and how many attempts have failed. */
   failure?: { readonly error: DiskError; readonly attempts: number };
   /** True if the log's partition has been deleted. */
@@ -46,7 +46,8 @@ const PROGRESS_INTERVAL_MS = 10_000;
 export class UncheckedLogs {
   /**
    * Called when a log leaves the recovery queue, because it was opened or deleted, or because its disk failed. If the
-   * log was opened, this call follows its registration synchronously. Also called when a retry has failed.
+   * log was opened, this call follows its registration synchronously. Also called when a retry has failed, and by the
+   * log manager when the directory name of a deleted log becomes free.
    */
   onSettled: (partition: TopicPartition) => void = () => {};
   /** Called when every log has either been opened or failed with a disk error. */
@@ -59,7 +60,7 @@ export class UncheckedLogs {
   readonly #wanted = new Set<Unchecked>();
   readonly #running = new Map<Unchecked, Promise<void>>();
   /** The logs that were not recovered because their disk failed. The next start tries again. */
-  readonly #lost = new Map<string, Unchecked>();
+  readonly #failed = new Map<string, Unchecked>();
   #isStopped = false;
 
   constructor(context: LogContext, parts: UncheckedLogsParts) {
@@ -78,12 +79,12 @@ export class UncheckedLogs {
 
   /** Returns true if a log called `name` exists but is not open. No new log may be created with that name. */
   has(name: string): boolean {
-    return this.#logs.has(name) || this.#lost.has(name);
+    return this.#logs.has(name) || this.#failed.has(name);
   }
 
   /** Returns why a log cannot be recovered. A transient error counts only once a retry has failed too. */
   failureOf(name: string): DiskError | undefined {
-    const failure = (this.#logs.get(name) ?? this.#lost.get(name))?.failure;
+    const failure = (this.#logs.get(name) ?? this.#failed.get(name))?.failure;
     return failure?.error.isPassing && failure.attempts === 1 ? undefined : failure?.error;
   }
 
@@ -102,13 +103,13 @@ export class UncheckedLogs {
   async start(partitions: readonly FoundPartition[], isUrgent: (topic: string) => boolean): Promise<void> {
     const measure = (found: FoundPartition): Unchecked => {
       const bytes = found.logs.reduce((sum, one) => sum + bytesToCheck(this.#context.disk, one), 0);
-      return { found, bytes, isResting: false, isDeleted: false };
+      return { found, bytes, isAwaitingRetry: false, isDeleted: false };
     };
     const measured = await runSteps(mapSteps(partitions, measure), { loop: this.#context, what: CHECK });
     const rank = ({ found }: Unchecked) => isUrgent(found.topic) ? 0 : 1;
     measured.sort((a, b) => rank(a) - rank(b) || a.bytes - b.bytes);
     for (const one of measured) this.#logs.set(one.found.name, one);
-    if (this.#logs.size > 0) this.#tell();
+    if (this.#logs.size > 0) this.#reportProgress();
     this.#checkNext();
   }
 
@@ -117,7 +118,7 @@ export class UncheckedLogs {
    * there is no such log. Throws DiskError.
    */
   delete(name: string): boolean {
-    const one = this.#logs.get(name) ?? this.#lost.get(name);
+    const one = this.#logs.get(name) ?? this.#failed.get(name);
     if (one === undefined) return false;
     one.isDeleted = true;
     if (!this.#running.has(one)) this.#remove(one);
@@ -131,13 +132,13 @@ export class UncheckedLogs {
   }
 
   /** Reports at regular intervals how many logs still have to be checked, until none is left. */
-  #tell(): void {
+  #reportProgress(): void {
     const logs = this.#logs.size;
     const bytes = [...this.#logs.values()].reduce((sum, one) => sum + one.bytes, 0);
     const message = `${logs} logs with ${bytes} bytes are still to be checked`;
     this.#context.report({ kind: "unchecked", log: "", logs, bytes, message });
     if (logs > 0) {
-      this.#parts.scheduler.after(PROGRESS_INTERVAL_MS, () => this.#logs.size > 0 && this.#tell());
+      this.#parts.scheduler.after(PROGRESS_INTERVAL_MS, () => this.#logs.size > 0 && this.#reportProgress());
     }
   }
 
@@ -155,7 +156,7 @@ export class UncheckedLogs {
 
   /** Returns the next log to recover: the smallest requested log, or else the first one in the queue. */
   #next(): Unchecked | undefined {
-    const isReady = (one: Unchecked) => !one.isResting && !this.#running.has(one);
+    const isReady = (one: Unchecked) => !one.isAwaitingRetry && !this.#running.has(one);
     let next: Unchecked | undefined;
     for (const one of this.#wanted) {
       if (isReady(one) && (next === undefined || one.bytes < next.bytes)) next = one;
@@ -168,8 +169,8 @@ export class UncheckedLogs {
   /**
    * Returns true if the recovery of the log `next` may start now.
    *
-   * Normally only one log is recovered at a time. But if a request is waiting for `next`, its recovery may run in
-   * parallel. It then waits only for logs that also have a waiting request and are at most twice as large as `next`.
+   * Normally only one log is recovered at a time. If a request is waiting for `next`, its recovery may run in parallel.
+   * It then waits only for logs that also have a waiting request and are at most twice as large as `next`.
    */
   #mayBegin(next: Unchecked): boolean {
     const running = [...this.#running.keys()];
@@ -183,7 +184,7 @@ export class UncheckedLogs {
       if (adopt === null && this.#isStopped) return;
       adopt?.();
       if (one.isDeleted) this.#remove(one);
-      else if (adopt === null) this.#lose(one);
+      else if (adopt === null) this.#markFailed(one);
       else this.#settle(one);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
@@ -215,12 +216,12 @@ export class UncheckedLogs {
 
   /** Removes a log from the recovery queue after it was opened or deleted. */
   #settle(one: Unchecked): void {
-    this.#lost.delete(one.found.name);
+    this.#failed.delete(one.found.name);
     this.#leave(one);
   }
 
-  #lose(one: Unchecked): void {
-    this.#lost.set(one.found.name, one);
+  #markFailed(one: Unchecked): void {
+    this.#failed.set(one.found.name, one);
     this.#leave(one);
   }
 
@@ -229,7 +230,7 @@ export class UncheckedLogs {
     this.#wanted.delete(one);
     this.onSettled(one.found);
     if (!isLast) return;
-    this.#tell();
+    this.#reportProgress();
     this.onDone();
   }
 
@@ -237,10 +238,10 @@ export class UncheckedLogs {
     if (this.#isStopped) return;
     one.failure = { error, attempts: (one.failure?.attempts ?? 0) + 1 };
     if (error.isPassing) {
-      one.isResting = true;
+      one.isAwaitingRetry = true;
       if (one.failure.attempts > 1) this.onSettled(one.found);
       this.#parts.scheduler.after(RETRY_MS, () => {
-        one.isResting = false;
+        one.isAwaitingRetry = false;
         this.#checkNext();
       });
       return;
@@ -249,7 +250,7 @@ export class UncheckedLogs {
     this.#context.report({ kind: "offline", log: name, message: error.message });
     const failed = [...logs, ...copies].find(({ directory }) => error.path.startsWith(directory.path));
     if (failed !== undefined) this.#parts.logs.onFailed(failed.directory, error);
-    this.#lose(one);
+    this.#markFailed(one);
   }
 
   /** Deletes all files of a partition. Throws DiskError. */

@@ -85,7 +85,11 @@ export function startUpkeep(
   scheduler.every(checkpointIntervalMs, checkpoint("recoveryPoints"));
   scheduler.every(checkpointIntervalMs, () => saveLogStartOffsets(scheduler, directories), 0);
   scheduler.every(FLUSH_CHECK_INTERVAL_MS, flushAndRoll);
-  scheduler.every(FLUSH_CHECK_INTERVAL_MS, () => ([turn, checks] = [turn + 1, 0], checkFiles()));
+  scheduler.every(FLUSH_CHECK_INTERVAL_MS, () => {
+    turn++;
+    checks = 0;
+    return checkFiles();
+  });
   scheduler.every(FLUSH_CHECK_INTERVAL_MS, saveRecoveryPointsEarly);
   scheduler.every(checkpointIntervalMs, () => flushOld(parts));
   scheduler.every(producerIdCheckIntervalMs, expireProducers);
@@ -113,7 +117,10 @@ async function flushOld({ context, logs, scheduler }: UpkeepParts): Promise<void
   }
 }
 
-/** Saves the log start offsets. A directory that is new, or that another program has used, is adopted first. */
+/**
+ * Saves the log start offsets. A directory that is new, or that another program has used, is adopted first: its logs
+ * save their inventories, so that later starts can treat a missing segment as data loss.
+ */
 async function saveLogStartOffsets(
   scheduler: LogScheduler,
   directories: readonly LogDirectory[],
@@ -129,7 +136,10 @@ async function saveLogStartOffsets(
   }
 }
 
-/** Saves a checkpoint file of every directory. Throws DiskError. */
+/**
+ * Saves a checkpoint file of every directory, in order. Throws the first DiskError, and then skips the remaining
+ * directories.
+ */
 export async function writeCheckpoints(
   directories: Iterable<LogDirectory>,
   kind: CheckpointKind,

@@ -1,4 +1,7 @@
-/** Takes the `.cut` files of a log along when it moves. They may have the last copy of acknowledged records. */
+/**
+ * Copies the `.cut` files of a log that moves to another data directory. These files hold bytes that recovery, repair
+ * or truncation removed from the log, and may be the last copy of acknowledged records.
+ */
 
 import { join } from "../files/paths.ts";
 import type { PartitionLog } from "../partition_log.ts";

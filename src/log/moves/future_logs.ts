@@ -1,11 +1,12 @@
 /**
- * Moves logs between the data directories of a node (KIP-113).
+ * Creates, promotes and removes the future logs of moves between a node's data directories (KIP-113). `LogMover` copies
+ * the records.
  *
  * A log is first copied into a directory named `TOPIC-PARTITION.ID-future`. The finished copy is renamed to
  * `TOPIC-PARTITION`. A crash during the copy is safe, because the original log is still complete.
  *
- * The old log is marked, and stays until the metadata names the new directory. Until then, nothing else shows a broker
- * that starts without the new disk that the log has moved there.
+ * The old log gets a `.moved` marker file, and stays until the metadata names the new directory. Until then, nothing
+ * else shows a broker that starts without the new disk that the log has moved there.
  */
 
 import { DiskError } from "../../platform/disk.ts";
@@ -50,7 +51,7 @@ export class FutureLogs {
    */
   readonly #copies = new Map<string, PartitionLog>();
   /** The old logs of finished moves. Each has a function that allows its removal. */
-  readonly #left = new Map<PartitionLog, () => void>();
+  readonly #oldLogs = new Map<PartitionLog, () => void>();
 
   /** `isClosed` is true once the log manager is closed. */
   constructor(
@@ -131,9 +132,9 @@ export class FutureLogs {
    */
   forget(name: string): void {
     this.drop(name);
-    for (const log of this.#left.keys()) {
+    for (const log of this.#oldLogs.keys()) {
       if (log.name !== name) continue;
-      this.#left.delete(log);
+      this.#oldLogs.delete(log);
       this.#remove(log);
     }
   }
@@ -152,14 +153,15 @@ export class FutureLogs {
 
   /**
    * Returns true if the copy can replace the log `current` now. The copy must wait if its data directory still holds an
-   * old log of this partition from an earlier move. Closes the copy's idle files, because its directory gets a new name.
+   * old log of this partition from an earlier move. Closes the copy's idle files, because its directory gets a new
+   * name.
    */
   isReady(current: PartitionLog): boolean {
     const copy = this.#copies.get(current.name);
     if (copy === undefined) return false;
     copy.segments.closeIdleFiles();
     return this.#logs.diskOf(copy).isQuiet && !this.#logs.closing.has(copy.directory) &&
-      ![...this.#left.keys()].some(({ directory }) => directory === copy.directory);
+      ![...this.#oldLogs.keys()].some(({ directory }) => directory === copy.directory);
   }
 
   /**
@@ -189,20 +191,20 @@ export class FutureLogs {
   keep(old: PartitionLog, next: PartitionLog): void {
     const from = this.#logs.directoryOf(old);
     const to = this.#logs.directoryOf(next);
-    const released = new Promise<void>((resolve) => this.#left.set(old, resolve));
-    void this.#leave(old, next, { from, to, released });
+    const released = new Promise<void>((resolve) => this.#oldLogs.set(old, resolve));
+    void this.#removeOldLog(old, next, { from, to, released });
   }
 
   /** Allows the removal of the old logs of `name`. Call it when the metadata names the directory of the current log. */
   release(name: string): void {
-    for (const [log, allow] of this.#left) if (log.name === name) allow();
+    for (const [log, allow] of this.#oldLogs) if (log.name === name) allow();
   }
 
   /**
    * Removes the old log after a move. First waits until the new log is flushed, so that no durable record is lost. Then
    * waits briefly, so that running reads of the old log can finish, and until the log is released.
    */
-  async #leave(
+  async #removeOldLog(
     current: PartitionLog,
     next: PartitionLog,
     { from, to, released }: {
@@ -225,7 +227,7 @@ export class FutureLogs {
       });
       await next.context.timers.sleep(OPEN_READS_MS);
       await released;
-      if (this.#isClosed() || !this.#left.delete(current)) return;
+      if (this.#isClosed() || !this.#oldLogs.delete(current)) return;
       this.#logs.remove(current);
       await from.writeCheckpoints();
     } catch (error) {
@@ -239,8 +241,8 @@ export class FutureLogs {
    * Closes the old logs of finished moves. Unfinished copies are closed with the other logs of their data directory.
    */
   close(): void {
-    for (const log of this.#left.keys()) log.abandon();
-    this.#left.clear();
+    for (const log of this.#oldLogs.keys()) log.abandon();
+    this.#oldLogs.clear();
   }
 }
 

@@ -1,6 +1,7 @@
 /**
  * Copies logs to their target data directories, a few at a time, and replaces each log with its copy when the copy is
- * complete (KIP-113). A copy is a prefix of its log, and begins anew whenever that is in doubt.
+ * complete (KIP-113). A copy is a prefix of its log, and is emptied and restarted whenever that is in doubt, such as
+ * after a truncation, a repair or a broker restart.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -61,8 +62,8 @@ export class LogMover {
   }
 
   /**
-   * Moves a log to a directory, replacing any earlier move request. Does nothing when the log is already there. Throws
-   * DiskError.
+   * Moves a log to a directory, replacing any earlier move request. If the log is already there, only cancels the
+   * earlier move. Resolves when the move is queued, not when it has finished. Throws DiskError.
    */
   async move(log: PartitionLog, directory: LogDirectory): Promise<void> {
     const { futures } = this.#logs;
@@ -144,7 +145,9 @@ export class LogMover {
     if (copy.offline === null) this.#logs.futures.drop(log.name);
   }
 
-  /** Throws if `bytes` more do not fit. A copy that waited for room would keep producers out of its disk. */
+  /**
+   * Throws if `bytes` more do not fit. A copy that waited for free space would keep the disk too full for producers.
+   */
   #mustFit(copy: PartitionLog, bytes: number): void {
     const directory = this.#logs.directoryOf(copy);
     const roomBytes = this.#settings.roomBytes(directory);

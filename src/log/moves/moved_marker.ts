@@ -8,7 +8,10 @@ import { type Disk, DiskError } from "../../platform/disk.ts";
 import { FUTURE_DIRECTORY_SUFFIX, MOVED_MARKER } from "../files/file_names.ts";
 import { join } from "../files/paths.ts";
 
-/** Marks the log in `directory`. On a full disk the marker stays empty, so that logs can leave. Throws DiskError. */
+/**
+ * Marks the log in `directory`. On a full disk the marker stays empty, so that logs can still be moved off that disk.
+ * Throws DiskError.
+ */
 export function markMoved(disk: Disk, directory: string, copyPath: string): void {
   const file = disk.open(join(directory, MOVED_MARKER), { create: true });
   try {

@@ -1,6 +1,6 @@
 /**
- * Rebuilds a log's producer state at an offset: loads the newest snapshot before that offset, and replays the later
- * batches.
+ * Rebuilds a log's producer state at an offset: loads the newest snapshot at or before that offset, and replays the
+ * later batches.
  *
  * The replay also rebuilds lost aborted-transaction indexes. An index entry needs the first offset of the transaction,
  * which is in the producer state but not in the abort marker.
@@ -131,7 +131,8 @@ interface ReplayOptions {
 
 /**
  * Replays the batches of `segments` in the offset range [`from`, `to`), and updates `producers` with them. Throws
- * DiskError.
+ * DiskError. A batch with a wrong checksum is reported to `onDamage`, but is still applied. Only transactional batches
+ * and those that do not continue a known producer's sequence have their checksums verified.
  */
 export function* replayProducers(
   producers: ProducerState,
@@ -141,8 +142,8 @@ export function* replayProducers(
   for (const [index, segment] of segments.entries()) {
     const end = segments[index + 1]?.baseOffset ?? Infinity;
     if (end <= from || segment.baseOffset >= to || segment.sizeBytes === 0) continue;
-    const lost = segment.abortedTxns === null ? new TxnIndex() : null;
-    if (lost !== null) segment.abortedTxns = lost;
+    const rebuiltIndex = segment.abortedTxns === null ? new TxnIndex() : null;
+    if (rebuiltIndex !== null) segment.abortedTxns = rebuiltIndex;
     const unverified: { readonly position: number; readonly offset: number }[] = [];
     const onCorrupt = (offset: number) =>
       onDamage(`crc mismatch in a producer's batch at offset ${offset}`, segment.baseOffset);
@@ -168,7 +169,7 @@ export function* replayProducers(
           const ended = producers.apply(batch, batch.baseOffset, batch.lastOffset);
           if (ended?.aborted === true) aborted = producers.toIndexEntry(ended);
         }
-        if (aborted !== null) lost?.append(aborted);
+        if (aborted !== null) rebuiltIndex?.append(aborted);
         onBatch?.(batch, aborted);
         return true;
       },

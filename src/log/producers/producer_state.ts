@@ -1,11 +1,14 @@
 /**
  * Tracks the idempotent and transactional producers of a partition (KIP-98, KIP-360). Decides whether a batch may be
- * appended, is a duplicate, or is out of sequence.
+ * appended, is a duplicate, or is out of sequence. Also tracks the open transactions, which determine the last stable
+ * offset.
  *
- * The state depends only on the batches in the log, so followers and recovery can rebuild it by replaying them.
+ * Apart from expiry and pending verifications, the state depends only on the batches in the log, so followers and
+ * recovery can rebuild it by replaying them.
  *
- * As in Kafka 4, a producer without state may begin with any sequence. The error UNKNOWN_PRODUCER_ID is never returned,
- * because a producer cannot handle it without risking a duplicate.
+ * As in Kafka 4, a producer without state may begin with any sequence, except that a transaction of version 2 must
+ * begin at 0. The error UNKNOWN_PRODUCER_ID is never returned, because a producer cannot handle it without risking a
+ * duplicate.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -172,7 +175,7 @@ export class ProducerState {
   }
 
   /**
-   * The first offset of the earliest undecided transaction, or -1. A transaction is undecided while it is open or its
+   * The first offset of the earliest unstable transaction, or -1. A transaction is unstable while it is open or its
    * marker is not replicated.
    */
   get firstUnstableOffset(): number {

@@ -68,11 +68,11 @@ class HeaderReader extends BatchView {
 const scratch = new Uint8Array(BATCH_HEADER_BYTES);
 
 /**
- * Reads whole batches from the page cache, starting at the requested offset.
+ * Returns the file range of whole batches in the page cache, starting at the requested offset.
  *
  * Returns null if the caller must use a normal disk read instead:
  * - The data or the index is not in memory.
- * - The data is damaged.
+ * - The data is corrupt, or this process has not recently written or verified it.
  * - Empty batches must be skipped.
  */
 export function readCached(
@@ -97,7 +97,8 @@ export function readCached(
   // further partition gets only the little space that remains.
   if (isLarge && !options.minOneBatch) return NO_RECORDS;
   if (!header.isCached(position, isLarge ? sizeBytes : options.maxBytes)) return null;
-  // The first batch of an epoch is kept even if it is empty. Only a read from the disk can drop it from a run of such.
+  // Stops before the next leader epoch. Compaction keeps an epoch's first batch even if it is empty, and only the
+  // asynchronous read can drop consecutive empty batches, which crash some consumers.
   const nextEpoch = options.skipEmptyBatches === true && log.mayHaveEmptyBatches
     ? log.epochs.entries.find(({ startOffset }) => startOffset > header.lastOffset)
     : undefined;

@@ -1,4 +1,7 @@
-/** Records in the page cache: they go from their file to the socket without passing through process memory. */
+/**
+ * The result of a read whose records are in the page cache. A large range goes from its file to the socket without a
+ * copy (sendfile), if the connection allows that. Otherwise it is read synchronously into the response.
+ */
 
 import { assert } from "../../core/assert.ts";
 import { DiskError, type DiskFile } from "../../platform/disk.ts";
@@ -53,6 +56,7 @@ export class FileRecords implements RecordsSource {
     if (!isWhole) throw recordsCutOff();
   }
 
+  /** Keeps the file open for a zero-copy send. Returns null if the caller must use {@link writeTo} instead. */
   hold(mayBeFile: boolean): HeldFile | null {
     return mayBeFile && this.staysInFile ? holdRange(this.#place) : null;
   }

@@ -49,10 +49,11 @@ export function offsetForTimestamp(log: PartitionLog, timestampMs: Long): Promis
 /** Finds the record with the largest timestamp in the log. If there are several, returns the first. */
 export function offsetOfMaxTimestamp(log: PartitionLog): Promise<TimestampSearch> {
   return search(log, function* () {
-    const isCut = (segment: Segment) => segment.baseOffset < log.logStartOffset;
+    const hasDeletedRecords = (segment: Segment) => segment.baseOffset < log.logStartOffset;
     const found = yield* findLargest(
       log,
-      (segment) => isCut(segment) ? largestOfRecords(log, segment) : waitFor(largestTimestamp(log, segment)),
+      (segment) =>
+        hasDeletedRecords(segment) ? largestOfRecords(log, segment) : waitFor(largestTimestamp(log, segment)),
     );
     // "gone" means that no record has the timestamp that was found in the time index. Kafka writes such index entries
     // for batches that compaction has emptied. In that case, the search runs again and reads the records instead of the

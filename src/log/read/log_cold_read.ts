@@ -1,4 +1,9 @@
-/** Reads records that are not in memory from the segment files, without blocking the event loop. */
+/**
+ * Reads records that are not in memory from the segment files, without blocking the event loop.
+ *
+ * A read that finds corruption marks the segment for repair. A wrong offset index is rebuilt, and a permanent disk
+ * error takes the log offline. For consumers, empty batches are skipped.
+ */
 
 import { DiskError } from "../../platform/disk.ts";
 import { BatchCursor } from "../../records/batch.ts";
@@ -161,8 +166,9 @@ async function readNext(
 }
 
 /**
- * Returns a placeholder for batches with wrong offsets, or null if their loss is not known yet. These batches stay in the
- * file, and a replica that copies the log learns of a loss only from a placeholder.
+ * Returns a placeholder (an empty batch that covers lost offsets) for batches with wrong offsets, or null if their loss
+ * is not known yet. These batches stay in the file, and a replica that copies the log learns of a loss only from a
+ * placeholder.
  */
 function readLost(
   { integrity, epochs }: PartitionLog,

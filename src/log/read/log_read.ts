@@ -19,7 +19,8 @@ export interface ReadOptions {
   readonly skipEmptyBatches?: boolean;
   /**
    * Whether to verify each batch's leader epoch against the log's epoch cache; false by default. This matters for
-   * followers: they take their epochs from the batches, and no checksum covers the epoch field.
+   * followers: they take their epochs from the batches, and no checksum covers the epoch field. Only a {@link ColdRead}
+   * makes this check.
    */
   readonly checkEpochs?: boolean;
 }

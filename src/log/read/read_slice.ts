@@ -15,7 +15,7 @@ export async function readSlice(log: PartitionLog, offset: number, upTo: number)
   return bytesOf(log, offset, first.kind === "cold" ? await first.load() : first);
 }
 
-/** Like `readSlice`, but returns null when it would have to wait for the disk. */
+/** Like `readSlice`, but returns null when it would have to wait for the disk. It does not verify leader epochs. */
 export function readSliceNow(log: PartitionLog, offset: number, upTo: number): Uint8Array | null {
   const read = log.read(offset, SLICE_BYTES, { upTo, minOneBatch: true });
   return read.kind === "cold" ? null : bytesOf(log, offset, read);

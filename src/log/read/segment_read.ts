@@ -1,4 +1,7 @@
-/** Reads batches that are not cached in memory from a segment's file. */
+/**
+ * Reads batches that are not cached in memory from a segment's file. It verifies their checksums and offsets.
+ * Corruption is returned as a {@link SegmentDamage}, not thrown.
+ */
 
 import { BatchView, checkFrame, headerBytes, verifyBatch } from "../../records/batch.ts";
 import { firstOffsetOf, isMisplaced, MisplacedBatches } from "../segments/batch_order.ts";
@@ -108,12 +111,12 @@ export async function readSegment(
     }
     const wanted = { ...truth, upTo, maxBytes, remaining };
     if (size <= maxBytes && from + size <= bytes.length) {
-      return sound(segment, bytes, { ...wanted, from }, position);
+      return verifiedBatches(segment, bytes, { ...wanted, from }, position);
     }
     segment.readBuffers.release(bytes);
     const one = await readUpTo(segment, position + from, size);
     if (one.length < size) return SHORTENED;
-    return sound(segment, one, { ...wanted, from: 0, maxBytes: size }, position + from);
+    return verifiedBatches(segment, one, { ...wanted, from: 0, maxBytes: size }, position + from);
   }
   return search.isMissing(truth.endOffset) ? new MisplacedOffsets(truth.endOffset) : null;
 }
@@ -122,7 +125,12 @@ export async function readSegment(
  * Verifies the requested batches in `bytes`, and returns them or the damage. `position` is the file position of
  * `bytes`.
  */
-function sound(segment: Segment, bytes: Uint8Array, wanted: BatchesWanted, position: number): SegmentRead {
+function verifiedBatches(
+  segment: Segment,
+  bytes: Uint8Array,
+  wanted: BatchesWanted,
+  position: number,
+): SegmentRead {
   const end = endOfSound(bytes, wanted);
   if (typeof end === "string") {
     segment.readBuffers.release(bytes);
@@ -164,7 +172,7 @@ class OffsetSearch {
 
   /**
    * Called after the search has skipped batches with corrupt offsets. Returns true if one of them may hold the
-   * requested offset. `to` is the base offset of the next valid batch.
+   * requested offset. `to` is the base offset of the next valid batch. The call forgets the skipped batches.
    */
   isMissing(to: number): boolean {
     const mayBe = this.#misplaced.mayFill({ from: this.nextOffset, to });
@@ -184,7 +192,7 @@ class OffsetSearch {
       if (fault !== null) return new SegmentDamage(fault);
       const gap = { from: this.nextOffset, to: this.#truth.endOffset };
       const leavesGap = firstOffsetOf(batch, gap.from) > gap.from;
-      const following = leavesGap ? await this.#offsetBehind(batch, position) : null;
+      const following = leavesGap ? await this.#followingOffset(batch, position) : null;
       if (isMisplaced(batch, gap, following)) this.#misplaced.add(batch);
       else {
         const isMissing = this.isMissing(firstOffsetOf(batch, this.nextOffset));
@@ -206,7 +214,7 @@ class OffsetSearch {
   }
 
   /** Returns the base offset of the batch that follows the given batch, or null if there is none. */
-  async #offsetBehind({ bytes, at, sizeBytes }: BatchView, position: number): Promise<number | null> {
+  async #followingOffset({ bytes, at, sizeBytes }: BatchView, position: number): Promise<number | null> {
     const next = at + sizeBytes;
     const { sizeBytes: end } = this.#segment;
     const known = offsetAt(bytes, next, end - position);

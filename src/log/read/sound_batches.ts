@@ -28,8 +28,9 @@ export interface BatchesWanted {
 /**
  * Verifies the batches in `bytes`. Returns the position where they end, or a description of the damage.
  *
- * One damaged batch fails the whole read, including the valid batches before it. The damaged batch could be an abort
- * marker, and without it a consumer would treat the aborted records as committed.
+ * A batch with an invalid length or misplaced offsets only ends the result before it. A wrong checksum or leader epoch
+ * fails the whole read, including the valid batches before it. The damaged batch could be an abort marker, and without
+ * it a consumer would treat the aborted records as committed.
  */
 export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | string {
   const { from, upTo, remaining, endOffset, epochs } = wanted;

@@ -1,8 +1,9 @@
 /**
  * Keeps the most recently appended bytes in memory, so that a fetch at the end of a log needs no file read.
  *
- * The bytes are stored in chunks, and all logs share one memory budget. When the budget is used up, a new chunk takes
- * over the buffer of the oldest chunk of any log. Reusing buffers avoids garbage collection.
+ * The bytes are stored in chunks, and all logs share one memory budget. When the budget is used up, the oldest chunks
+ * of any log are evicted, and a new chunk reuses an evicted buffer of the same size. Reusing buffers avoids garbage
+ * collection.
  */
 
 import type { HeldFile } from "../../platform/network/held_bytes.ts";
@@ -125,6 +126,10 @@ export class TailSlice implements RecordsSource {
     return endOffsetAt(this.#chunk, this.#from + this.#length);
   }
 
+  /**
+   * Returns the same bytes as a file range for a zero-copy send, if the connection prefers that (`ratherFile`) and the
+   * range is large and in the page cache. Returns null if the caller must use {@link writeTo}.
+   */
   hold(_mayBeFile: boolean, ratherFile: boolean): HeldFile | null {
     const { byteLength } = this;
     const { segment, position } = this.#chunk;

@@ -1,6 +1,6 @@
 /**
- * Saves the bytes that recovery or repair removes from a log, so that an operator can inspect them. These bytes are
- * nearly always a batch whose write was interrupted by a crash.
+ * Saves the bytes that recovery, repair or a truncation of committed records removes from a log, so that an operator
+ * can inspect them. These bytes are nearly always a batch whose write was interrupted by a crash.
  *
  * The bytes go to a `.cut` file that is named after the segment and the time, such as
  * `00000000000000000042.log.1700000000000.cut`. Kafka ignores these files. If there are too many files or they are too
@@ -25,7 +25,7 @@ const COPY_BYTES = 1024 * 1024;
 export class CutRecords {
   readonly #context: LogContext;
   readonly #directory: string;
-  /** The `.cut` files that were created to keep the bytes that recovery removed from the log. */
+  /** The paths of the `.cut` files that this instance has created. */
   readonly #made = new Set<string>();
   #failure: string | null = null;
 
@@ -123,7 +123,7 @@ export class CutRecords {
 
 /**
  * Keeps the records in `range` in `.cut` files, before a truncation removes them. They may be the last copy of
- * acknowledged records. Returns a text that names the offsets and the files, or null if there are none.
+ * acknowledged records. Returns a text that names the offsets and the files, or null if the range is empty.
  */
 export async function keepRecords(log: LogView, range: OffsetRange): Promise<string | null> {
   const { segments, context } = log;

@@ -1,6 +1,6 @@
 /**
- * Verifies the leader epochs of a log against its batches when the log is opened. The epoch file has no checksum and may
- * be an older copy. A wrong entry would let a diverged replica keep its uncommitted records.
+ * Verifies the leader epochs of a log against its batches when the log is opened. The epoch file has no checksum and
+ * may be an older copy. A wrong entry would let a diverged replica keep its uncommitted records.
  */
 
 import type { Steps } from "../../core/work/steps.ts";

@@ -9,7 +9,8 @@ import { scanBatches, skipDamage } from "../segments/segment_scan.ts";
  * Adds the leader epochs of consecutive batches to the epoch cache.
  *
  * A batch's epoch may be corrupt, because the checksum does not cover it. So an epoch that does not fit between its
- * neighbours is ignored, such as the 9 in the sequence 3, 9, 4.
+ * neighbours is ignored, such as the 9 in the sequence 3, 9, 4. The last batch has no successor, so its epoch is always
+ * accepted.
  */
 export class EpochLearner {
   readonly #epochs: LeaderEpochCache;

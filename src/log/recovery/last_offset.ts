@@ -1,4 +1,8 @@
-/** Corrects the base offset of a log's last batch. No checksum covers it, and no later batch contradicts it. */
+/**
+ * Corrects the base offset of a log's last batch. No checksum covers it, and no later batch contradicts it.
+ *
+ * Recovery calls it when a log does not end at the offset that a clean shutdown saved.
+ */
 
 import type { Steps } from "../../core/work/steps.ts";
 import { setBaseOffset } from "../../records/batch.ts";
@@ -8,9 +12,10 @@ import { scanBatches } from "../segments/segment_scan.ts";
 const OFFSET_BYTES = 8;
 
 /**
- * Moves the last batch of `active` back if it leaves a gap, and if without that gap the log ends exactly at
- * `endOffset`, where it was closed. Otherwise consumers and followers would get its records a second time. Not for
- * a segment with compacted batches. Returns a description of the change, or null. Throws DiskError.
+ * Lowers the base offset of the last batch in the file of `active` if an offset gap precedes it, and if without that
+ * gap the log ends exactly at `endOffset`, where it was closed. Otherwise consumers and followers would get its records
+ * a second time. Not for a segment with compacted batches. Returns a description of the change, or null. Throws
+ * DiskError.
  */
 export function* correctLastOffset(active: Segment, endOffset: number): Steps<string | null> {
   let last = { position: 0, expected: 0, found: 0, nextOffset: active.baseOffset, endPosition: 0 };

@@ -1,6 +1,9 @@
 /**
- * What the last process that used a log guarantees about its files. Recovery uses only these guarantees, and never
- * asks how that process stopped or which program it was.
+ * What the last process that used a log guarantees about its files. Recovery uses only these guarantees, and never asks
+ * how that process stopped or which program it was.
+ *
+ * The inventory is the file in which Sluice lists a log's segments. To trim a log is to raise its start offset, as
+ * DeleteRecords does.
  */
 
 import type { SavedInventory } from "../files/inventory_file.ts";
@@ -55,8 +58,8 @@ export interface Expectations {
   readonly denseFrom: number;
 }
 
-/** Adopts a log from its last writer. The rest of recovery does not know who that was. */
-export function adopt(writer: LastWriter, inventory: SavedInventory | null): Expectations {
+/** Returns what recovery may expect of a log that `writer` used last. */
+export function expectationsOf(writer: LastWriter, inventory: SavedInventory | null): Expectations {
   const foreign: Expectations = {
     listing: null,
     recordsAllChanges: false,

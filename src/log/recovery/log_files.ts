@@ -1,4 +1,7 @@
-/** Lists the files of a log that is being opened. Nothing here changes the disk. */
+/**
+ * Lists the files of a log that is being opened, creates its `Segment` objects, and loads their aborted-transaction
+ * indexes. Nothing here changes the disk.
+ */
 
 import { messageOf } from "../../core/errors.ts";
 import { UNREAD } from "../append/roll_policy.ts";

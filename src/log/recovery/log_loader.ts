@@ -1,6 +1,10 @@
 /**
- * Opens a log in three phases: it reads the facts, decides by the tables in recovery_table.ts, and applies the decision.
- * The scan of the log's end then repeats these phases for each segment, because the first invalid batch ends it.
+ * Opens one partition log, and recovers it if necessary:
+ * 1. Finishes an interrupted segment swap of compaction.
+ * 2. Compares the segment files with the checkpoints and the inventory, the file that lists the expected segments.
+ * 3. Decides what to do about each difference (recovery_table.ts), and applies that plan.
+ * 4. Scans the end of the log after an unclean shutdown, and restores the leader epochs and the producer state.
+ * 5. Marks corrupt or missing offsets. The broker repairs them later, from other replicas.
  */
 
 import { runSteps } from "../../core/work/runner.ts";
@@ -89,13 +93,17 @@ function* recoverLog(files: LogFiles, options: OpenLogOptions): Steps<PartitionL
     log.repair.reportDamage(opened.suspects[0]!.reason);
     log.readsPastGaps = true;
   }
-  // The first inventory of an intact log is written in the background, because thousands of writes would slow the start.
+  // The first inventory of an intact log is written in the background, because thousands of writes would slow the
+  // start.
   if (inventory !== null || log.isShort || log.integrity.needsRepair) yield log.inventory.save();
   for (const name of plan.deletedSegments) context.disk.remove(join(directory, name));
   return log;
 }
 
-/** Marks the log as short if a checkpoint or the inventory (`listedEnd`) shows that it once had more records. */
+/**
+ * Marks the log as short (missing its newest records) if a checkpoint or the inventory (`listedEnd`) shows that it once
+ * had more records.
+ */
 function checkLogEnd(
   log: PartitionLog,
   { committedEpochs = [], savedEpochs, recoveryPoint, highWatermark, shutdown, onLoss }: SavedState,

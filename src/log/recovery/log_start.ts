@@ -1,4 +1,8 @@
-/** Decides where a log starts. The checkpoint, the inventory and the leader epochs each say so, and each may be wrong. */
+/**
+ * Decides the log start offset when a log is opened. Normally it is the higher of the offsets in the checkpoint and in
+ * the log's inventory file (`trimmedTo`). After a clean shutdown, it is cross-checked against the first leader epoch,
+ * so that a corrupt checkpoint deletes no records. A "trim" is a DeleteRecords request. Does no I/O.
+ */
 
 import { LEADER_EPOCH_CHECKPOINT, LOG_START_OFFSET_CHECKPOINT } from "../files/file_names.ts";
 import { decide, START_CASES } from "./recovery_table.ts";

@@ -5,7 +5,7 @@ import { DiskError } from "../../platform/disk.ts";
 import { OFFSET_INDEX_SUFFIX } from "../files/file_names.ts";
 import type { LogContext } from "../log_context.ts";
 import { ProducerState } from "../producers/producer_state.ts";
-import { isSaved } from "../segments/log_segments.ts";
+import { trySaveIndexes } from "../segments/log_segments.ts";
 import type { Segment } from "../segments/segment.ts";
 import {
   type OnDamage,
@@ -24,13 +24,17 @@ interface ProducerSources extends Pick<SavedState, "directory" | "config" | "exp
   readonly segments: readonly Segment[];
   readonly logEndOffset: number;
   readonly onDamage: OnDamage;
-  /** True if neither the inventory nor a recovery has confirmed the aborted transactions of the active segment. */
+  /**
+   * True if neither a checksum in the log's inventory file nor a recovery has confirmed the aborted transactions of the
+   * active segment.
+   */
   readonly isActiveUnlisted: boolean;
 }
 
 /**
- * Restores the producer state of a log. `isSaved` in the result is true if a snapshot at the log end offset exists.
- * Also saves the aborted-transaction indexes that had to be rebuilt. Throws DiskError.
+ * Restores the producer state of a log. `isSaved` in the result is true if a snapshot at the log end offset was loaded
+ * and the active segment's aborted-transaction index needed no rebuild. Also saves the aborted-transaction indexes that
+ * had to be rebuilt. Throws DiskError.
  */
 export function* openProducers(
   context: LogContext,
@@ -53,13 +57,14 @@ export function* openProducers(
   const rebuilt = unindexed.filter(({ sealed }) => sealed);
   for (const segment of rebuilt) {
     yield segment.replaceAbortedTxns().catch((error) => {
-      // A full disk must not prevent the start. The next one finds the index unlisted or changed, and rebuilds it again.
+      // A full disk must not prevent the start. The next one finds the index unlisted or changed, and rebuilds it
+      // again.
       if (!(sources.expected.recordsAllChanges && error instanceof DiskError && error.isPassing)) throw error;
     });
     if (context.disk.exists(segment.path(OFFSET_INDEX_SUFFIX))) continue;
     // Also rebuilds the missing offset and time indexes. Without them, the next start would replay this segment again.
     yield* rebuildIndexes(segment, indexIntervalBytes, segments[segments.indexOf(segment) + 1]?.baseOffset);
-    yield isSaved(segment);
+    yield trySaveIndexes(segment);
   }
   // Makes the rebuilt aborted-transaction indexes durable. If a crash lost them, no later recovery would rebuild them,
   // and consumers would get aborted records.

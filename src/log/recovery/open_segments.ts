@@ -1,4 +1,8 @@
-/** Finds the end of a log's valid batches when the log is opened. */
+/**
+ * Finds the end of a log's valid batches when the log is opened. After a clean shutdown, it reads only the end of the
+ * active segment. If that is inconsistent, or the shutdown was unclean, it runs the recovery scan, which may truncate
+ * the log.
+ */
 
 import type { Steps } from "../../core/work/steps.ts";
 import { LOG_SUFFIX, OFFSET_INDEX_SUFFIX } from "../files/file_names.ts";
@@ -15,12 +19,14 @@ export interface OpenedSegments {
   readonly list: Segment[];
   readonly nextOffset: number;
   /**
-   * - "whole": as a clean stop has left it, so nothing was checked.
+   * - "whole": as a clean stop has left it, so no recovery scan was needed.
    * - "scanned": as a crash has left it. Recovery has checked the unsynced batches, and cut off an incomplete one.
    * - "in doubt": recovery has cut off a batch that was once written whole, so records are missing.
    */
   readonly end: "whole" | "scanned" | "in doubt";
-  /** The segments with damaged bytes, or with a wrong offset or leader epoch. They were not truncated and need a repair. */
+  /**
+   * The segments with damaged bytes, or with a wrong offset or leader epoch. They were not truncated and need a repair.
+   */
   readonly suspects: readonly { readonly baseOffset: number; readonly reason: string }[];
   /** The end of the last compacted batch, if recovery has met one; otherwise 0. */
   readonly sparseTo: number;

@@ -1,17 +1,19 @@
 /**
- * Recovers a log after an unclean stop.
+ * Recovers a log after an unclean stop, or when its active segment is inconsistent after a clean one.
  *
  * Data after the recovery point may be lost, partly written or out of order. For that part of the log, recovery:
  * - verifies every batch;
  * - truncates the log at the first batch that is incomplete or has a wrong checksum;
  * - truncates the log where a power cut lost the end of a segment;
- * - rebuilds the indexes, leader epochs and producer state, because their files may be wrong too.
+ * - rebuilds the offset and time indexes and the leader epochs, because their files may be wrong too. The producer
+ *   state is rebuilt later, in open_producers.ts.
  *
  * Recovery is faster if the process was killed but the machine kept running, because no written data is lost. It then
- * reads only the batch headers, skips most checksums, and does not wait for a sync.
+ * reads only the batch headers, skips most checksums, and does not sync the active segment.
  *
  * Some damage cannot come from a crash, for example an invalid batch that was already synced. Recovery marks such a
- * segment for repair and does not truncate the log.
+ * segment for repair and does not truncate the log. There are two exceptions: invalid bytes at the very end of the log
+ * are always truncated, and a log that is not repairable (the metadata log) is truncated at the first invalid batch.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -204,13 +206,16 @@ function hasUnsyncedGap(
 
 interface SegmentRecovery extends RecoveryOptions {
   readonly endOffset: number;
-  /** Below this offset, a crash cannot have caused an invalid batch. Its segment is marked for repair, and not truncated. */
+  /**
+   * Below this offset, a crash cannot have caused an invalid batch. Its segment is marked for repair, and not
+   * truncated.
+   */
   readonly damageBelow: number;
 }
 
 /**
- * Scans one segment and rebuilds its indexes. If all written data is known to be present, reads only the batch headers.
- * Does a full scan if any header looks wrong.
+ * Scans one segment and rebuilds its indexes. After a kill without a reboot, reads only the batch headers. Does a full
+ * scan of a repairable log if a header looks wrong or the offsets have gaps.
  */
 function* recoverSegment(segment: Segment, options: SegmentRecovery): Steps<RecoveredSegment> {
   if (options.shutdown.isCacheIntact) {

@@ -1,4 +1,7 @@
-/** Decides what to do with the files of a log, and does it. */
+/**
+ * Plans and applies the file changes that precede the recovery scan of a log. The input is the differences between the
+ * segment files and the inventory, the file that lists the expected segments. No records are repaired here.
+ */
 
 import type { FoundDamage } from "../damage/inventory_check.ts";
 import { CLEANED_SUFFIX, DELETED_SUFFIX, INVENTORY, LOG_SUFFIX } from "../files/file_names.ts";
@@ -14,7 +17,9 @@ export interface RecoveryPlan {
   readonly obsoleteFiles: readonly string[];
   /** The `.log.deleted` files. They prove that a deletion was intended, so they stay until the inventory is saved. */
   readonly deletedSegments: readonly string[];
+  /** The segments that overlap a listed segment. They are renamed to `.cut` files, which the log does not read. */
   readonly setAside: readonly FoundDamage[];
+  /** The offset ranges that the caller marks for repair from another replica. */
   readonly repairs: readonly FoundDamage[];
   /** The base offset of the active segment, if that is missing. */
   readonly missingActive: number | null;

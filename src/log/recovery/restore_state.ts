@@ -1,4 +1,10 @@
-/** Builds the in-memory state of a log from its segments: its offsets, leader epochs, producers and compaction bounds. */
+/**
+ * Builds the in-memory state of a log from its segments: its offsets, leader epochs, producers and compaction bounds.
+ *
+ * It runs whenever an existing log is opened, and also changes the disk: the recovery scan may truncate the log,
+ * segments below the start offset are deleted, and the leader epoch file may be rewritten. The inventory is the file
+ * that lists the log's segments and compaction progress.
+ */
 
 import type { Steps } from "../../core/work/steps.ts";
 import { boundsUpTo } from "../compaction/compaction_bounds.ts";
@@ -95,8 +101,8 @@ export function* restoreState(
 }
 
 /**
- * Returns how far the log is compacted. If the checkpoint and the inventory differ, the lower first dirty offset counts.
- * A compaction that starts too late would drop a tombstone and keep an older value of its key.
+ * Returns how far the log is compacted. If the checkpoint and the inventory differ, the lower first dirty offset
+ * counts. A compaction that starts too late would drop a tombstone and keep an older value of its key.
  */
 function* compactionOffsets(
   segments: readonly Segment[],

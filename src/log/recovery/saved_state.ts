@@ -1,4 +1,8 @@
-/** Reads what the small files of a log say about it. Nothing here changes the disk. */
+/**
+ * Collects the saved state of a log as input to its recovery: the checkpointed offsets from the caller, the topic id,
+ * the leader epochs, the owner file (topic id and directory name) and the inventory (the list of expected segments).
+ * Nothing here changes the disk.
+ */
 
 import type { Uuid } from "../../core/ids.ts";
 import { ownerOf } from "../damage/inventory.ts";
@@ -10,8 +14,8 @@ import { areOtherTopics, decodePartitionMetadata } from "../files/partition_meta
 import { baseName } from "../files/paths.ts";
 import type { LogConfig } from "../log_config.ts";
 import {
-  adopt,
   type Expectations,
+  expectationsOf,
   type LastEnd,
   type LastWriter,
   type Shutdown,
@@ -85,7 +89,7 @@ export function readSavedState(files: LogFiles, given: OpenLogOptions): SavedSta
   return {
     ...options,
     shutdown: SHUTDOWNS[lastEnd],
-    expected: adopt(lastWriter, inventory),
+    expected: expectationsOf(lastWriter, inventory),
     isRepairable,
     topicId,
     storedTopicId,

@@ -1,6 +1,7 @@
 /**
- * Finds where the segment files of a log differ from its inventory, or leave a gap. It reads only the segments that the
- * inventory does not describe, and changes nothing on the disk.
+ * Finds where the segment files of a log differ from its inventory (the file that lists the expected segments and their
+ * sizes), or leave an offset gap. It runs when the log is opened, and recovery_plan.ts acts on the result. It reads
+ * batches only in and around segments that do not match the inventory, and changes nothing on the disk.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -86,7 +87,9 @@ export function* readDifferences(
   return { differences, listedTo, settledOffset, endOffset };
 }
 
-/** Finds the unlisted segments that begin among the records of a listed one. They would hide the rest of its records. */
+/**
+ * Finds the unlisted segments that begin among the records of a listed one. They would hide the rest of its records.
+ */
 function* findOverlapping(
   segments: readonly Segment[],
   { closed, open }: SavedInventory,

@@ -1,4 +1,7 @@
-/** Reads where the records of closed segments end. */
+/**
+ * Scans batch headers during log recovery, to find where segments end, which offsets are missing between segments, and
+ * how far the log is compacted ("sparse"). A placeholder is an empty batch that occupies the offsets of lost records.
+ */
 
 import type { Steps } from "../../core/work/steps.ts";
 import type { Disk } from "../../platform/disk.ts";
@@ -11,8 +14,8 @@ import type { Segment } from "../segments/segment.ts";
 import { scanBatches } from "../segments/segment_scan.ts";
 
 /**
- * Returns the gaps between segments that end above `from`, and at most at `to`. Reads only the end of a segment, unless a
- * gap follows it. Throws DiskError.
+ * Returns the gaps between segments that end above `from`, and at most at `to`. Reads only the end of a segment, unless
+ * a gap follows it. Throws DiskError.
  */
 export function* gapsBetween(
   disk: Disk,
@@ -43,8 +46,8 @@ export function* sparseEndOf(segments: readonly Segment[]): Steps<number> {
 }
 
 /**
- * Returns the offsets after a segment's last batch, after the last that is no placeholder, and after the last that shows
- * compaction. Returns null if the batches from the file position `from` on are damaged, which a read reports.
+ * Returns the offsets after a segment's last batch, after the last that is no placeholder, and after the last that
+ * shows compaction. Returns null if the batches from the file position `from` on are damaged, which a read reports.
  */
 export function* endsOf(
   segment: Segment,

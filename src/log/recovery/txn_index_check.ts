@@ -1,6 +1,9 @@
 /**
  * Finds the indexes of aborted transactions that cannot be trusted. Those files have no checksum of their own, and a
  * wrong one would show aborted records to consumers. An index that is set to null here is rebuilt with the producers.
+ *
+ * It runs when a log is opened, and drops indexes only in memory. The expected checksums come from the inventory
+ * (`listing`), the file that lists the log's segments.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -32,7 +35,8 @@ export function dropChangedTxnIndexes(
 
 /**
  * Drops the indexes from `listedTo` on, for which the inventory has no checksum. A corrupt segment keeps its index,
- * because it may have lost the abort markers from which the index would be rebuilt.
+ * because it may have lost the abort markers from which the index would be rebuilt. Does nothing if the inventory
+ * covers all closed segments.
  */
 export function* dropUnlistedTxnIndexes(
   segments: readonly Segment[],

@@ -21,7 +21,10 @@ export const PIECE_BYTES = 2 * 1024 * 1024;
 /** The pause after each piece, so that other work can use the disk and the event loop. */
 const PAUSE_MS = 16;
 
-/** Shrinks a file piece by piece while `isWanted` allows it. Throws DiskError. */
+/**
+ * Shrinks a file piece by piece while `isWanted` allows it. The first piece stays, and the caller deletes the file.
+ * Throws DiskError.
+ */
 export async function shrinkGradually(
   context: Pick<LogContext, "disk" | "timers">,
   path: string,

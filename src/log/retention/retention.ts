@@ -1,7 +1,7 @@
 /**
- * Retention finds the oldest segments of a log that exceed the log's time or size limit (KIP-58's delete policy). It
- * removes only whole segments that lie below the high watermark, and so are replicated. With remote storage, this
- * module handles the local retention.
+ * Retention finds the oldest segments of a log that exceed the log's time or size limit (`cleanup.policy=delete`) or
+ * its share of the disk. It removes only whole segments that lie below the high watermark, and so are replicated. With
+ * remote storage, this module handles the local retention.
  */
 
 import { runSteps } from "../../core/work/runner.ts";
@@ -28,7 +28,10 @@ export interface RetentionOptions {
  */
 const URGENT_DELETE_DELAY_MS = 1000;
 
-/** Removes the segments that exceed the limits of the log's configuration. Returns the bytes removed. */
+/**
+ * Removes the segments that exceed the limits of the log's configuration. The log start offset is raised first, and the
+ * segments are removed in the background. So the result, the decrease in the log's size so far, may not include them.
+ */
 export async function enforceRetention(
   log: PartitionLog,
   clock: Pick<RetentionClock, "limitMs">,
@@ -55,7 +58,7 @@ async function removeOld(
 ): Promise<void> {
   const { retentionMs, retentionBytes, fileDeleteDelayMs } = log.config;
   const { truncations } = log;
-  const tooOld = retentionMs < 0 ? 0 : await runSteps(endOfOld(log, clock.limitMs(retentionMs)), {
+  const tooOld = retentionMs < 0 ? 0 : await runSteps(endOfExpired(log, clock.limitMs(retentionMs)), {
     loop: log.context,
     what: "log: retention",
   });
@@ -65,7 +68,7 @@ async function removeOld(
   const end = Math.max(tooOld, tooMuch);
   if (log.giveUpCopied === null || !isTiered(log)) log.expireTo(end, fileDeleteDelayMs);
   else if (end > log.logStartOffset) log.giveUpCopied(end);
-  if (isTiered(log)) await closeOld(log, clock);
+  if (isTiered(log)) await rollExpiredActive(log, clock);
   const share = options.maxBytes ?? Infinity;
   if (log.sizeBytes <= share) return;
   log.expireTo(
@@ -78,7 +81,7 @@ async function removeOld(
  * Rolls the active segment of a tiered log when its records exceed the local retention. The segment can then be copied
  * to remote storage, which must happen before it can be deleted locally.
  */
-async function closeOld(log: PartitionLog, clock: Pick<RetentionClock, "limitMs">): Promise<void> {
+async function rollExpiredActive(log: PartitionLog, clock: Pick<RetentionClock, "limitMs">): Promise<void> {
   const { active, config: { retentionMs, retentionBytes } } = log;
   if (active.sizeBytes === 0 || log.logEndOffset > log.highWatermark) return;
   const isOld = retentionMs >= 0 && await writtenMs(log, active) < clock.limitMs(retentionMs);
@@ -94,7 +97,7 @@ async function closeOld(log: PartitionLog, clock: Pick<RetentionClock, "limitMs"
  * Returns the offset up to which time-based retention may delete the log. A segment has expired if all its records are
  * older than the timestamp `limitMs`. The search stops at the first segment that has not expired.
  */
-function* endOfOld(log: PartitionLog, limitMs: number): Steps<number> {
+function* endOfExpired(log: PartitionLog, limitMs: number): Steps<number> {
   let end = 0;
   for (const segment of [...log.segments.list]) {
     if (!mayGo(log, segment)) break;

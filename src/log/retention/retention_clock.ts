@@ -2,7 +2,8 @@
  * The clock that retention uses.
  *
  * The wall clock may be set ahead by mistake, for example on a machine without a clock battery. All records would then
- * look old. So retention ignores a forward jump for one day, which leaves time to correct the clock.
+ * look old. So retention ignores a forward jump for one day, which leaves time to correct the clock. Downtime of 15
+ * minutes or more counts as a jump too, because a starting node cannot tell the two apart.
  *
  * A backward jump takes effect immediately. It is harmless, because it only makes retention keep records longer.
  */
@@ -12,7 +13,7 @@ import type { Clock } from "../../platform/platform.ts";
 /** The smallest forward change of the wall clock that counts as a jump. Smaller corrections are normal. */
 const JUMP_MS = 15 * 60_000;
 /** How long retention ignores a clock jump, measured on the monotonic clock. */
-const DOUBT_MS = 24 * 3_600_000;
+const IGNORE_JUMP_MS = 24 * 3_600_000;
 
 /** A recent forward jump of the wall clock. Retention ignores it for one day, in case the clock was set by mistake. */
 export interface DoubtfulTime {
@@ -56,7 +57,10 @@ export class RetentionClock {
     this.#jumps = doubtful.map(({ leftMs, ...jump }) => ({ ...jump, untilMs: monotonicMs + leftMs }));
   }
 
-  /** The expiry cutoff for `retentionMs`, in Unix milliseconds. Records from before this time have expired. */
+  /**
+   * The expiry cutoff for `retentionMs`, in Unix milliseconds. Records from before this time have expired. A record's
+   * age excludes the ignored jumps since it was written, so records from after a jump expire normally.
+   */
   limitMs(retentionMs: number): number {
     let limitMs = this.look() - retentionMs;
     for (const { fromMs, byMs } of this.#jumps) if (limitMs >= fromMs) limitMs += byMs;
@@ -77,7 +81,7 @@ export class RetentionClock {
     if (byMs < 0) this.#takeBack(-byMs);
     this.#jumps = this.#jumps.filter((jump) => jump.byMs >= JUMP_MS && monotonicMs < jump.untilMs);
     if (byMs >= JUMP_MS) {
-      this.#jumps.push({ fromMs: wallMs - byMs, byMs, untilMs: monotonicMs + DOUBT_MS });
+      this.#jumps.push({ fromMs: wallMs - byMs, byMs, untilMs: monotonicMs + IGNORE_JUMP_MS });
       this.#onJump(byMs);
     }
     return wallMs - this.#jumps.reduce((sum, jump) => sum + jump.byMs, 0);

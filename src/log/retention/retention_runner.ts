@@ -1,4 +1,8 @@
-/** Applies retention to all logs of a node. */
+/**
+ * Applies retention to all logs of a node, except future replicas. The log manager calls `run` every
+ * `log.retention.check.interval.ms`, and `runShares` every few seconds. A log's "share" is its size limit under
+ * `log.retention.disk.percent` and the topic's `retention.disk.percent`.
+ */
 
 import { runSteps } from "../../core/work/runner.ts";
 import type { Steps } from "../../core/work/steps.ts";
@@ -57,6 +61,7 @@ export class RetentionRunner {
 
   /**
    * Enforces retention by disk percentage: removes data from the largest logs that use more of the disk than they may.
+   * Also limits their segment sizes, and detects and saves jumps of the wall clock.
    */
   async runShares(): Promise<void> {
     this.clock.look();

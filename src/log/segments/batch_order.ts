@@ -1,5 +1,5 @@
 /**
- * Detects batches with wrong offsets. Such a batch stays on the disk, and all readers skip it. There are two causes:
+ * Detects batches with wrong offsets. Such a batch stays on the disk, but is never served. There are two causes:
  * - The batch's base offset is corrupt. The checksum does not cover that field.
  * - The offsets in the log decrease, because of the Kafka bug KAFKA-3919.
  */

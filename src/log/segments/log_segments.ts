@@ -1,4 +1,7 @@
-/** The segments of a log, in ascending order; the last one is active. */
+/**
+ * The segments of a log, in ascending order; the last one is active. This class also loads or rebuilds their indexes on
+ * demand, and deletes the files of removed segments after a delay.
+ */
 
 import { assert } from "../../core/assert.ts";
 import { runSteps } from "../../core/work/runner.ts";
@@ -136,7 +139,10 @@ export class LogSegments {
     await this.#building.get(segment);
   }
 
-  /** Builds missing or invalid indexes of `segment` from its batches. It warns unless that `isExpected`. Throws DiskError. */
+  /**
+   * Builds missing or invalid indexes of `segment` from its batches. Reports the rebuild to the operator unless
+   * `isExpected` is set. Throws DiskError.
+   */
   async rebuildIndexes(
     segment: Segment,
     indexIntervalBytes: number,
@@ -159,7 +165,7 @@ export class LogSegments {
       const indexes = segment.indexes!;
       const message = `rebuilt the indexes of ${segment.path(LOG_SUFFIX)}`;
       if (!isExpected) this.#context.report({ kind: "rebuilt", log: baseName(this.directory), message });
-      segment.indexesBuilt = !segment.sealed || segment.deleted || await isSaved(segment);
+      segment.indexesBuilt = !segment.sealed || segment.deleted || await trySaveIndexes(segment);
       return indexes;
     } catch (error) {
       // Drops the partly built indexes, because they may lack the newest records.
@@ -208,19 +214,19 @@ export class LogSegments {
   }
 
   async #removeFiles(segments: readonly Segment[]): Promise<void> {
-    if (!await this.#isRemovalDurable(segments)) return;
+    if (!await this.#tryPersistRemoval(segments)) return;
     for (const segment of segments) {
       // Returns true if the `.deleted` files still belong to this segment. A newer segment with the same base offset
       // uses the same file names when it is removed. The files then belong to the newer segment, which may still have
       // readers.
-      const hasNames = () => this.#lastRemoved.get(segment.baseOffset) === segment;
+      const ownsFiles = () => this.#lastRemoved.get(segment.baseOffset) === segment;
       try {
-        if (segment.sizeBytes > PIECE_BYTES && hasNames()) {
-          await shrinkGradually(this.#context, segment.path(LOG_SUFFIX), hasNames);
+        if (segment.sizeBytes > PIECE_BYTES && ownsFiles()) {
+          await shrinkGradually(this.#context, segment.path(LOG_SUFFIX), ownsFiles);
         }
         segment.close();
         this.#removed.delete(segment);
-        if (!hasNames()) continue;
+        if (!ownsFiles()) continue;
         this.#lastRemoved.delete(segment.baseOffset);
         await segment.removeFilesAside();
       } catch (error) {
@@ -230,7 +236,7 @@ export class LogSegments {
     }
   }
 
-  async #isRemovalDurable(segments: readonly Segment[]): Promise<boolean> {
+  async #tryPersistRemoval(segments: readonly Segment[]): Promise<boolean> {
     try {
       await this.beforeRemoval();
       // Makes the renames durable before any file is deleted. Otherwise a power cut could leave a partly deleted file
@@ -312,7 +318,7 @@ export class LogSegments {
  * Saves newly built indexes. Returns false if the disk is full; the indexes then stay in memory only, and are rebuilt
  * after eviction. Throws DiskError.
  */
-export async function isSaved(segment: Segment): Promise<boolean> {
+export async function trySaveIndexes(segment: Segment): Promise<boolean> {
   try {
     await segment.replaceIndexes();
     return true;

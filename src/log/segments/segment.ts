@@ -1,7 +1,10 @@
 /**
  * A segment is a `.log` file of batches that starts at a base offset. It has an offset index and a time index. Only the
  * last (active) segment of a log is written. The indexes of the active segment stay in memory, and are saved to their
- * files when the segment is sealed.
+ * files by the log's flusher after the segment is sealed, or at a clean shutdown.
+ *
+ * The segment also holds its aborted transactions, and tracks which bytes may be served without checksum verification
+ * ("sound" bytes). A pool may close its file at any time unless it is pinned; the next use reopens it.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -39,7 +42,7 @@ export const ABORTED_LAST = [TIME_INDEX_SUFFIX, OFFSET_INDEX_SUFFIX, LOG_SUFFIX,
 
 /**
  * How long verified bytes of a segment are trusted. After that they are verified again, because the operating system
- * may have re-read them from the disk.
+ * may have re-read them from the disk. Each append restarts this period.
  */
 const TRUST_MS = 10 * 60_000;
 /**
@@ -104,7 +107,9 @@ export class Segment implements Poolable, GrowingFile {
   sealed = false;
   /** True if the indexes were rebuilt from the batches, because the index files were missing or invalid. */
   indexesBuilt = false;
+  /** Set on each use of the file, so that the pool evicts other segments first. */
   used = false;
+  /** While positive, the pool neither closes the file nor evicts the indexes. */
   pins = 0;
   /**
    * While this counter is positive, the indexes stay in memory, because they are not saved yet. Unlike `pins`, it does
@@ -283,6 +288,7 @@ export class Segment implements Poolable, GrowingFile {
       : this.indexes.offsets.memoryBytes + this.indexes.times.memoryBytes;
   }
 
+  /** Closes the file and evicts the indexes until their next use. */
   giveUp(): void {
     this.#pool.drop(this);
     this.#file?.close();
@@ -311,12 +317,12 @@ export class Segment implements Poolable, GrowingFile {
     return this.#writeBack?.delayMs(this, writer) ?? 0;
   }
 
-  /** See {@link WriteBack.roomFor}. */
+  /** Returns a delay that a background writer must await if the disk is behind; otherwise undefined. */
   room(): Promise<void> | undefined {
     return this.#writeBack?.roomFor(this);
   }
 
-  /** See {@link WriteBack.drained}. */
+  /** Resolves when no bytes of the segment are queued for write-back. That does not make them durable. */
   drained(): Promise<void> | undefined {
     return this.#writeBack?.drained(this);
   }
@@ -326,6 +332,10 @@ export class Segment implements Poolable, GrowingFile {
     if (!this.deleted) await this.withFile((file) => file.sync());
   }
 
+  /**
+   * Writes a range from the page cache to the disk, and returns the milliseconds taken. A write error is not thrown
+   * here, but by every later use of the file.
+   */
   async writeBack(from: number, length: number): Promise<number> {
     let isOpen = false;
     try {

@@ -2,6 +2,8 @@
  * Limits the resources that segments hold: file descriptors, and the indexes of sealed segments. A segment reopens its
  * file and reloads its indexes on the next use. So a broker with ten thousand partitions does not need ten thousand
  * open files or loaded indexes.
+ *
+ * The limits are soft: pinned segments are never evicted.
  */
 
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
@@ -66,7 +68,7 @@ export class SegmentPool {
     this.#indexBytes += indexBytes - (this.#holders.get(segment) ?? 0);
     this.#holders.set(segment, indexBytes);
     segment.used = true;
-    this.#makeRoom(segment);
+    this.#evictOverLimit(segment);
   }
 
   /** Forgets a segment that has released its resources. */
@@ -75,7 +77,10 @@ export class SegmentPool {
     this.#holders.delete(segment);
   }
 
-  /** Closes some idle segment files, least recently used first. Returns false if no file is idle. */
+  /**
+   * Evicts up to an eighth of the segments, in eviction order, when the process runs out of file descriptors. Skips
+   * pinned segments, and returns false if there are no others.
+   */
   closeSome(): boolean {
     let left = Math.ceil(this.#holders.size / 8);
     const idle = [...this.#holders.keys()].filter(({ pins }) => pins === 0);
@@ -83,7 +88,7 @@ export class SegmentPool {
     return idle.length > 0;
   }
 
-  #makeRoom(newcomer: Poolable): void {
+  #evictOverLimit(newcomer: Poolable): void {
     // Visits each segment at most twice. A recently used segment needs two visits: the first clears its `used` flag,
     // and the second evicts it.
     let looks = this.#holders.size * 2;

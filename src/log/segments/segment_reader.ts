@@ -20,7 +20,7 @@ import {
 } from "../../records/batch.ts";
 
 const WINDOW_BYTES = 1024 * 1024;
-/** The size of a read behind a batch whose records were skipped. The next batch is probably large too. */
+/** The size of a read after a batch whose records were skipped. The next batch is probably large too. */
 const HEADER_READ_BYTES = 4096;
 
 export interface SegmentReaderOptions {
@@ -83,7 +83,7 @@ export class SegmentReader {
     return this.#nextAt >= this.#options.to;
   }
 
-  /** The bytes behind the current batch that are already in memory. */
+  /** The bytes after the current batch that are already in memory. */
   get ahead(): Uint8Array {
     return this.#window.subarray(Math.min(this.#nextAt - this.#windowAt, this.#held), this.#held);
   }

@@ -1,6 +1,7 @@
 /**
- * Scans the batches of a segment file in bounded memory. The scan ends after the last valid batch, and returns the
- * reason why it ended. It throws only when the disk fails.
+ * Scans the batches of a segment file in bounded memory. By default, the scan ends at the first invalid batch and
+ * returns its fault. With `onFault`, it can continue at the next valid batch. Checksums are verified only with
+ * `checkCrc`. It throws only when the disk fails.
  */
 
 import { type Steps, waitFor } from "../../core/work/steps.ts";
@@ -70,7 +71,9 @@ export interface ScanResult {
   readonly fault: ScanFault | null;
 }
 
-/** One scan of a segment file. It checks the order of the batches, and searches for the next batch behind damage. */
+/**
+ * One scan of a segment file. It checks the order of the batches, and searches for the next batch after corrupt bytes.
+ */
 class Scan {
   readonly #file: Pick<DiskFile, "read">;
   readonly #options: ScanOptions;
@@ -93,14 +96,14 @@ class Scan {
       const result = yield* this.#scanFrom(position);
       const { end, fault } = result;
       if (fault === null || fault === "torn offset" || this.#options.onFault?.(fault) !== true) return result;
-      const next = yield* this.#findBehind(end, fault);
+      const next = yield* this.#findAfterCorruption(end, fault);
       if (next === null) return result;
       position = next;
       this.#unverifiedAt = null;
     }
   }
 
-  #findBehind(damagedAt: number, fault: ScanFault): Steps<number | null> {
+  #findAfterCorruption(damagedAt: number, fault: ScanFault): Steps<number | null> {
     const { to, order, mayBeTorn = false } = this.#options;
     const file = this.#file;
     return findNextBatch(file, {
@@ -130,7 +133,7 @@ class Scan {
       while (reader.next()) {
         const { position } = reader;
         const following = this.#leavesGap(batch) ? yield* this.#followingOffset(reader) : null;
-        if (this.#stepsOver(batch, following)) {
+        if (this.#skipOrAdvance(batch, following)) {
           if (this.#options.onMisplaced?.(batch, position) === false) {
             return { end: position, fault: "torn offset" };
           }
@@ -151,7 +154,7 @@ class Scan {
    * Returns true if a batch has wrong offsets and must be skipped. Otherwise advances the expected offset.
    * `followingOffset` is the base offset of the next batch.
    */
-  #stepsOver(batch: BatchView, followingOffset: number | null): boolean {
+  #skipOrAdvance(batch: BatchView, followingOffset: number | null): boolean {
     const { order } = this.#options;
     if (order === undefined) return false;
     const from = this.#nextOffset ?? batch.baseOffset;
@@ -160,7 +163,7 @@ class Scan {
     return false;
   }
 
-  /** The base offset of the batch behind the reader's current one; null if there is no batch. */
+  /** The base offset of the batch after the reader's current one; null if there is no batch. */
   *#followingOffset(reader: SegmentReader): Steps<number | null> {
     const position = reader.position + reader.batch.sizeBytes;
     const remaining = this.#options.to - position;

@@ -16,7 +16,10 @@ interface IndexedLog {
   readonly config: LogConfig;
 }
 
-/** Returns a file position before which all records of `segment` are older than `timestampMs`. Throws DiskError. */
+/**
+ * Returns a file position before which all records of `segment` are older than `timestampMs`. If the index entry is
+ * wrong, returns 0, and rebuilds the indexes of a sealed segment once. Throws DiskError.
+ */
 export function* positionBefore(log: IndexedLog, segment: Segment, timestampMs: Long): Steps<number> {
   const { offsets, times } = yield* waitFor(
     log.segments.ensureIndexes(segment, log.config.indexIntervalBytes),
