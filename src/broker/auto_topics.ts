@@ -1,4 +1,8 @@
-/** Creates missing topics that clients ask for, when `auto.create.topics.enable` allows it. */
+/**
+ * Creates missing topics through the controller: those in Metadata requests, the coordinators' internal topics,
+ * dead-letter topics, and the internal topics of streams groups. The callers decide whether creation is allowed, for
+ * example by `auto.create.topics.enable`.
+ */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { messageOf } from "../core/errors.ts";
@@ -23,15 +27,16 @@ export interface TopicToCreate {
 }
 
 /**
- * Returns the replication factor for a coordinator's topic: the configured value, but at most the number of brokers.
- * Without this limit, a cluster with too few brokers could never create the topic, and clients would hang.
+ * Returns the replication factor for a coordinator's topic: the configured value, but at most the number of live
+ * brokers. With several brokers per machine (`broker.cores`), machines are counted instead. Without this limit, a
+ * cluster with too few brokers could never create the topic, and clients would hang.
  */
 export function possibleReplicas(configured: number, { image }: MetadataCache, config: BrokerConfig): number {
   const alive = [...image.brokers.values()].filter(({ id }) => isAlive(image, id));
   return Math.max(1, Math.min(configured, replicaPlaces(alive, config.values)));
 }
 
-/** A function that sends a CreateTopics request to the controller, with the permissions of the client. */
+/** A function that sends a CreateTopics request to the controller, as a client or as this broker. */
 export type AskController = (request: CreateTopicsRequest) => Promise<Decoded<typeof createTopics.response>>;
 
 /** A topic that is being created. `settle` passes the resulting error code to all requests that wait for the topic. */
@@ -61,7 +66,7 @@ const VISIBLE_TIMEOUT_MS = 5_000;
  * How long a response waits for a topic to be created. The wait is short, because it also delays later responses on the
  * connection. After the timeout the client gets LEADER_NOT_AVAILABLE and retries.
  */
-const ANSWER_TIMEOUT_MS = 500;
+const RESPONSE_TIMEOUT_MS = 500;
 /**
  * How long the broker remembers a deleted topic. During this time, the first request for the topic gets
  * UNKNOWN_TOPIC_OR_PARTITION, because the client may only be checking that the topic is gone.
@@ -81,7 +86,7 @@ interface AutoTopicsParts extends Pick<Platform, "timers" | "clock"> {
 export class AutoTopics {
   readonly #parts: AutoTopicsParts;
   /** Creations in progress by topic name; each resolves with an error code. */
-  readonly #underWay = new Map<string, Promise<number>>();
+  readonly #inProgress = new Map<string, Promise<number>>();
   /** The deletion time of each recently deleted topic, by topic name, oldest first. */
   readonly #deletedAtMs = new Map<string, number>();
 
@@ -112,14 +117,15 @@ export class AutoTopics {
    * `ask` sends the CreateTopics requests on behalf of the client, so that the client's permissions and quotas apply.
    *
    * The first request for a recently deleted topic gets UNKNOWN_TOPIC_OR_PARTITION, because the client may only be
-   * checking that the topic is gone. Kafka returns this error to the first request for any missing topic.
+   * checking that the topic is gone. The topic is still created again. Kafka returns this error to the first request
+   * for any missing topic.
    */
   async createForClient(names: readonly string[], ask: AskController): Promise<ReadonlyMap<string, number>> {
     const partitions = this.#parts.config.get("num.partitions");
     this.#begin(names.map((name) => ({ name, partitions, replicationFactor: -1 })), ask);
-    const gone = names.filter((name) => this.#isJustDeleted(name));
+    const gone = names.filter((name) => this.#takeRecentDeletion(name));
     const told = new Set(gone);
-    const codes = await this.#answers(names.filter((name) => !told.has(name)));
+    const codes = await this.#awaitErrorCodes(names.filter((name) => !told.has(name)));
     for (const name of gone) codes.set(name, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     return codes;
   }
@@ -150,7 +156,7 @@ export class AutoTopics {
   }
 
   /** Returns true if the topic was deleted recently. Only the first call after the deletion returns true. */
-  #isJustDeleted(name: string): boolean {
+  #takeRecentDeletion(name: string): boolean {
     const deletedAtMs = this.#deletedAtMs.get(name) ?? -Infinity;
     this.#deletedAtMs.delete(name);
     return this.#parts.clock.monotonicMs() - deletedAtMs < DELETION_REMEMBERED_MS;
@@ -167,28 +173,28 @@ export class AutoTopics {
     this.#begin([topic], (request) => {
       return this.#parts.channel.send(createTopics, request, { timeoutMs: CREATE_TIMEOUT_MS });
     });
-    return (await this.#answers([topic.name])).get(topic.name)!;
+    return (await this.#awaitErrorCodes([topic.name])).get(topic.name)!;
   }
 
   /**
    * Waits briefly for topics that are being created, and returns an error code for each. A topic that is not ready in
    * time gets LEADER_NOT_AVAILABLE.
    */
-  async #answers(names: readonly string[]): Promise<Map<string, number>> {
+  async #awaitErrorCodes(names: readonly string[]): Promise<Map<string, number>> {
     const codes = new Map<string, number>(names.map((name) => [name, ErrorCode.LEADER_NOT_AVAILABLE]));
     if (names.length === 0 || !this.#parts.channel.hasController) return codes;
-    const all = names.map(async (name) => codes.set(name, await this.#underWay.get(name)!));
-    await within(this.#parts.timers, ANSWER_TIMEOUT_MS, Promise.all(all));
+    const all = names.map(async (name) => codes.set(name, await this.#inProgress.get(name)!));
+    await within(this.#parts.timers, RESPONSE_TIMEOUT_MS, Promise.all(all));
     return codes;
   }
 
   /** Starts the creation of the topics that are not being created yet. */
   #begin(topics: readonly TopicToCreate[], ask: AskController): void {
-    const begun = topics.filter(({ name }) => !this.#underWay.has(name)).map((topic): Creation => {
+    const begun = topics.filter(({ name }) => !this.#inProgress.has(name)).map((topic): Creation => {
       const { promise, resolve } = Promise.withResolvers<number>();
-      this.#underWay.set(topic.name, promise);
+      this.#inProgress.set(topic.name, promise);
       const settle = (errorCode: number) => {
-        this.#underWay.delete(topic.name);
+        this.#inProgress.delete(topic.name);
         resolve(errorCode);
       };
       return { topic, settle };
@@ -244,8 +250,8 @@ export class AutoTopics {
       const errorCode = result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
       if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) return true;
       refusals.push({ topic: name, reason: result?.errorMessage ?? errorCode });
-      // Like Kafka, reports placement errors as LEADER_NOT_AVAILABLE, so that clients retry until there are enough
-      // brokers.
+      // Every error except an invalid name becomes LEADER_NOT_AVAILABLE, so that clients retry, for example until there
+      // are enough brokers.
       settle(errorCode === ErrorCode.INVALID_TOPIC_EXCEPTION ? errorCode : ErrorCode.LEADER_NOT_AVAILABLE);
       return false;
     });

@@ -189,7 +189,8 @@ export class Broker {
     // WriteTxnMarkers requests wait for replication, so they use their own connections and do not block other requests.
     const markerPeers = this.#newPeers("markers", metadata);
     const verifierPeers = this.#newPeers("transactions", metadata);
-    // A stopping leader is fenced during its handover, and stops once it has responded. That response must still arrive.
+    // A stopping leader is fenced during its handover, and stops once it has responded. That response must still
+    // arrive.
     const handsOver = (id: NodeId) =>
       [...replicas.partitions()].some(({ role }) => role.predecessor?.id === id);
     const repairPeers = this.#newPeers("repair", metadata, handsOver);
@@ -549,7 +550,10 @@ export class Broker {
     }));
   }
 
-  /** Starts fetching for a follower, unless its log is too damaged. */
+  /**
+   * Starts a repair of the replica if it needs one. Then starts or stops fetching, according to its role and repair
+   * state.
+   */
   #follow(partition: Partition): void {
     const { fetchers } = this.#replication;
     this.#damaged.look(partition);
@@ -620,14 +624,17 @@ export class Broker {
     this.#lifecycle?.move(endpoints);
   }
 
-  /** Announces to the controller that this broker will stop, and hands its partitions over to their new leaders. */
+  /**
+   * Performs the controlled shutdown that precedes {@link stop}. Waits for running share group jobs, asks the
+   * controller to move the leaderships, and lets the new leaders copy the last records and the record locks.
+   */
   async leave(): Promise<void> {
     const { metadata, replicas, shares, nodeId } = this.#context;
     await shares.drain();
-    const hasHeirs = metadata.aliveBrokers().some((id) => id !== nodeId);
-    const isDismissed = await this.#lifecycle?.stop();
+    const hasOtherBrokers = metadata.aliveBrokers().some((id) => id !== nodeId);
+    const isShutdownGranted = await this.#lifecycle?.stop();
     // The controller's response can arrive before the metadata that names the new leaders.
-    if (isDismissed && hasHeirs) {
+    if (isShutdownGranted && hasOtherBrokers) {
       await metadata.waitFor((image) => !isAlive(image, nodeId), FENCING_TIMEOUT_MS);
       // A broker that stopped while it still accepts writes would leave its successors without the last records.
       const mustHandOver = ({ isLeader, state }: Partition) => isLeader && state.isr.length > 1;

@@ -35,16 +35,17 @@ export function brokerAddress(broker: AddressParts, id: NodeId, context: Request
   const isShared = known?.endpoints.some((one) => one.name === listener) === true;
   if (!isShared) return peerAddress(broker, id) ?? local;
   const address = broker.metadata.endpoint(id, listener) ?? local;
-  return isBeside(broker, known, listener) ? { host: local.host, port: address.port } : address;
+  return isColocated(broker, known, listener) ? { host: local.host, port: address.port } : address;
 }
 
 /**
- * Returns true if the broker `other` runs on this machine, and the listener has no advertised address.
+ * Returns true if the broker `other` runs on this machine with the same host, and the listener has no advertised
+ * address. Always false with `broker.cores=1`.
  *
  * The client may be unable to resolve this machine's host name. So for such a broker, the client gets the same host
  * that it already uses for its current connection.
  */
-function isBeside(broker: AddressParts, other: BrokerImage, listener: string): boolean {
+function isColocated(broker: AddressParts, other: BrokerImage, listener: string): boolean {
   if (broker.config.get("broker.cores") === "1" || broker.advertised.has(listener)) return false;
   const own = broker.metadata.image.brokers.get(broker.nodeId);
   const hostOf = (one: BrokerImage) => one.endpoints.find(({ name }) => name === listener)?.host;

@@ -1,4 +1,7 @@
-/** Connects a broker to the code that runs mirrors, which is loaded only when a cluster has or creates a mirror. */
+/**
+ * Connects a broker to the code that runs mirrors, which is loaded only when a cluster has or creates a mirror. A
+ * mirror copies topics from another cluster, its source.
+ */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
 import type { NodeId } from "../core/ids.ts";

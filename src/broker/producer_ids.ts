@@ -34,7 +34,7 @@ export class ProducerIds {
     return { producerId: this.#next++ };
   }
 
-  /** A new producer id without waiting; null when none is available. */
+  /** A new producer id without waiting; if none is available, starts a refill and returns null. */
   take(): number | null {
     if (!this.isEmpty) return this.#next++;
     void this.refill();

@@ -2,8 +2,8 @@
  * Sends a broker's requests to the active controller over one connection. The connection is in memory if this node is
  * both broker and controller.
  *
- * A request that does not reach the active controller is retried until its timeout. A change of controller triggers an
- * immediate retry.
+ * A request is retried until its timeout after NOT_CONTROLLER or a failed connection. If only the response was lost,
+ * the controller receives the request twice. A change of controller triggers an immediate retry.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -49,7 +49,7 @@ export class ControllerChannel {
   readonly #options: ControllerChannelOptions;
   #link: Link | undefined;
   /** Retired connections. They take no new requests, and stay open only to receive outstanding responses. */
-  readonly #left = new Map<Link, ClientConnection>();
+  readonly #retired = new Map<Link, ClientConnection>();
   #closed = false;
   readonly #pauses = new Set<() => void>();
   readonly #listeners = new Set<() => void>();
@@ -97,7 +97,7 @@ export class ControllerChannel {
     send: (connection: ClientConnection, timeoutMs: number) => Promise<Response>,
     options: {
       readonly timeoutMs?: number;
-      /** How long to wait while there is no active controller. Default: the request timeout. */
+      /** No failed attempt is retried after this time, but one in flight may use all of `timeoutMs`. */
       readonly leaderTimeoutMs?: number;
     } = {},
   ): Promise<Response> {
@@ -120,7 +120,7 @@ export class ControllerChannel {
         } catch (error) {
           reason = error;
           if (connection === undefined) this.#drop(link);
-          else this.#leave(link, connection, error);
+          else this.#retire(link, connection, error);
         }
       }
       if (this.#closed || clock.monotonicMs() + backoffMs > Math.min(deadlineMs, leaderlessMs)) {
@@ -130,7 +130,7 @@ export class ControllerChannel {
         api: name,
         reason: messageOf(reason),
       });
-      if (!this.#hasMoved(link)) await this.#pause(backoffMs);
+      if (!this.#hasControllerChanged(link)) await this.#pause(backoffMs);
     }
   }
 
@@ -155,11 +155,11 @@ export class ControllerChannel {
   }
 
   #links(): readonly Link[] {
-    return this.#link === undefined ? [...this.#left.keys()] : [...this.#left.keys(), this.#link];
+    return this.#link === undefined ? [...this.#retired.keys()] : [...this.#retired.keys(), this.#link];
   }
 
   /** Whether the active controller has changed since the request was sent. */
-  #hasMoved(link: Link | null): boolean {
+  #hasControllerChanged(link: Link | null): boolean {
     const address = this.#options.controllerAddress();
     return address !== null && (link === null || !isSameAddress(address, link.address));
   }
@@ -213,16 +213,16 @@ export class ControllerChannel {
    * Retires a connection, so that the next request opens a new one. Requests in progress are not retried, because the
    * controller may be executing them.
    */
-  #leave(link: Link, connection: ClientConnection, reason: unknown): void {
+  #retire(link: Link, connection: ClientConnection, reason: unknown): void {
     if (this.#link === link) this.#link = undefined;
     connection.retire(reason);
-    this.#left.set(link, connection);
-    for (const [one, { closed }] of this.#left) if (closed) this.#left.delete(one);
+    this.#retired.set(link, connection);
+    for (const [one, { closed }] of this.#retired) if (closed) this.#retired.delete(one);
   }
 
   #drop(link: Link): void {
     if (this.#link === link) this.#link = undefined;
-    this.#left.delete(link);
+    this.#retired.delete(link);
     link.giveUp(new NetworkError("closed", "switching to another controller"));
   }
 }

@@ -56,7 +56,10 @@ export function forwardToController<A extends Api>(
   }, times);
 }
 
-/** Returns how long a request may take: the time that it allows, or `defaultMs` if it names none. */
+/**
+ * Returns the timeouts of a forwarded request. Retries end shortly before the request's own timeout, or before
+ * `defaultMs` if it has none. An attempt in flight may take the longer of the two.
+ */
 function timesOf({ timeoutMs = 0 }: { readonly timeoutMs?: number }, defaultMs: number) {
   const allowedMs = timeoutMs > 0 ? timeoutMs : defaultMs;
   return { timeoutMs: Math.max(allowedMs, defaultMs), leaderTimeoutMs: LEADERLESS_SHARE * allowedMs };

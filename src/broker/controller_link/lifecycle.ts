@@ -77,13 +77,13 @@ const SHUTDOWN_TIMEOUT_MS = 5_000;
  * How long a stopping broker tries to reach a controller. The timeout is short, because all controllers may already be
  * down when the whole cluster is stopping.
  */
-const FAREWELL_TIMEOUT_MS = 2_000;
+const SHUTDOWN_RETRY_TIMEOUT_MS = 2_000;
 const RETRY_MS = 100;
 /**
  * How long to wait for the local metadata to show that this broker was removed. The wait begins when the controller
  * reports a stale broker epoch, which can be a sign of removal.
  */
-const REMOVAL_NEWS_MS = 500;
+const REMOVAL_WAIT_MS = 500;
 /** How often a node that was removed from the cluster tries to register again. */
 const REREGISTER_INTERVAL_MS = 1_000;
 /** The heartbeat interval while a broker waits to be unfenced, or to stop. */
@@ -109,35 +109,35 @@ export class BrokerLifecycle {
   #epoch = -1;
   #stopping = false;
   #stopped = false;
-  #leave: ((isDismissed: boolean) => void) | undefined;
-  #unfenced: (() => void) | undefined;
+  #resolveShutdown: ((isShutdownGranted: boolean) => void) | undefined;
+  #resolveUnfenced: (() => void) | undefined;
   /** The metadata image whose offset was sent in the last heartbeat. */
-  #told: MetadataImage;
+  #reportedImage: MetadataImage;
   /** Ends the pause between two heartbeats. */
   #wake: (() => void) | undefined;
   /** The cordoned directories in the last heartbeat. */
-  #toldCordoned = "";
+  #reportedCordoned = "";
   /** The directories that the last heartbeat reported as nearly full. */
-  #toldFull = "";
+  #reportedFull = "";
   /**
    * When the last heartbeat was sent, on the monotonic clock, if the response said that this broker is unfenced.
    * Otherwise -Infinity.
    */
   #unfencedMs = -Infinity;
   /** Whether an operator removed this node from the cluster while it was running. */
-  #isKeptOut = false;
+  #isRemoved = false;
   /** Whether the controller has asked that the next heartbeat include the size and throughput of the partitions. */
-  #mustTellLoads = false;
+  #mustReportLoads = false;
   readonly #warnings: WarningLimiter;
   /** The current endpoints of this broker. */
   #endpoints: readonly EndpointImage[];
   /** Whether the endpoints have changed since the last registration. */
-  #hasMoved = false;
+  #hasNewEndpoints = false;
 
   constructor(options: LifecycleOptions) {
     this.#options = options;
     this.#warnings = new WarningLimiter(options, { logsNewReason: true });
-    this.#told = options.metadata.image;
+    this.#reportedImage = options.metadata.image;
     this.#endpoints = options.endpoints;
   }
 
@@ -160,14 +160,14 @@ export class BrokerLifecycle {
    */
   async start(): Promise<void> {
     await this.#register();
-    const unfenced = new Promise<void>((resolve) => this.#unfenced = resolve);
+    const unfenced = new Promise<void>((resolve) => this.#resolveUnfenced = resolve);
     // A new controller has received no heartbeats yet, so send one at once.
     const unwatch = this.#options.channel.onChange(() => this.#wake?.());
-    void this.#beat().finally(unwatch);
+    void this.#heartbeatLoop().finally(unwatch);
     await unfenced;
   }
 
-  /** Sends a heartbeat at once. */
+  /** Ends the pause before the next heartbeat. Does nothing while a heartbeat is in flight. */
   tell(): void {
     this.#wake?.();
   }
@@ -175,7 +175,7 @@ export class BrokerLifecycle {
   /** Registers the broker again with new endpoints. The incarnation id stays the same. */
   move(endpoints: readonly EndpointImage[]): void {
     this.#endpoints = endpoints;
-    this.#hasMoved = true;
+    this.#hasNewEndpoints = true;
     this.#wake?.();
   }
 
@@ -186,14 +186,14 @@ export class BrokerLifecycle {
   async stop(): Promise<boolean> {
     if (this.#epoch < 0 || this.#stopping) return false;
     this.#stopping = true;
-    const left = new Promise<boolean>((resolve) => this.#leave = resolve);
-    const timer = this.#options.timers.after(SHUTDOWN_TIMEOUT_MS, () => this.#leave?.(false));
+    const left = new Promise<boolean>((resolve) => this.#resolveShutdown = resolve);
+    const timer = this.#options.timers.after(SHUTDOWN_TIMEOUT_MS, () => this.#resolveShutdown?.(false));
     this.#wake?.();
-    const isDismissed = await left;
+    const isShutdownGranted = await left;
     timer.cancel();
     this.#stopped = true;
     this.#wake?.();
-    return isDismissed;
+    return isShutdownGranted;
   }
 
   async #register(): Promise<void> {
@@ -202,10 +202,10 @@ export class BrokerLifecycle {
     // broker's previous process, so the loop retries until that process's session has expired.
     //
     // The time spent waiting for a response does not count, because a controller that hangs does not expire sessions.
-    let rivalMs = 0;
+    let duplicateIdMs = 0;
     while (!this.#stopped) {
       let isTaken = false;
-      this.#hasMoved = false;
+      this.#hasNewEndpoints = false;
       const registrant = { ...this.#options, endpoints: this.#endpoints };
       try {
         const previousBrokerEpoch = this.#epoch >= 0 ? this.#epoch : previousEpoch;
@@ -234,24 +234,24 @@ export class BrokerLifecycle {
           continue;
         }
         isTaken = response.errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION;
-        this.#complain(
+        this.#logProblem(
           "the controller rejected the registration of this broker",
           errorInfo(response.errorCode).name,
         );
       } catch (error) {
-        this.#complain("could not register with the controller", messageOf(error));
+        this.#logProblem("could not register with the controller", messageOf(error));
       }
-      if (isTaken && rivalMs > this.#options.sessionTimeoutMs * DUPLICATE_ID_TIMEOUTS) {
+      if (isTaken && duplicateIdMs > this.#options.sessionTimeoutMs * DUPLICATE_ID_TIMEOUTS) {
         throw idIsTaken(nodeId);
       }
       await timers.sleep(RETRY_MS);
-      rivalMs = isTaken ? rivalMs + RETRY_MS : 0;
+      duplicateIdMs = isTaken ? duplicateIdMs + RETRY_MS : 0;
     }
   }
 
-  async #beat(): Promise<void> {
+  async #heartbeatLoop(): Promise<void> {
     while (!this.#stopped) {
-      if ((this.#hasMoved || this.#lacksDirectories) && !this.#stopping) await this.#register();
+      if ((this.#hasNewEndpoints || this.#lacksDirectories) && !this.#stopping) await this.#register();
       const waitMs = await this.#heartbeat();
       if (!this.#stopped) await this.#pause(waitMs);
     }
@@ -271,13 +271,13 @@ export class BrokerLifecycle {
   /** Sleeps until the next heartbeat, or until one is needed earlier. */
   async #pause(waitMs: number): Promise<void> {
     const { metadata, directories } = this.#options;
-    if (directories().full.join() !== this.#toldFull || this.#hasMoved && !this.#stopping) return;
+    if (directories().full.join() !== this.#reportedFull || this.#hasNewEndpoints && !this.#stopping) return;
     const woken = new Promise<void>((resolve) => this.#wake = resolve);
     const timer = this.#options.timers.after(waitMs, () => this.#wake?.());
-    // `#told` is the metadata image at the time when the last heartbeat was sent. Comparing with that image also
-    // detects changes that arrived while the heartbeat was in flight.
-    const told = this.#told;
-    void metadata.waitFor((image) => this.#isNews(told, image), waitMs).then((hasNews) => {
+    // `#reportedImage` is the metadata image at the time when the last heartbeat was sent. Comparing with that image
+    // also detects changes that arrived while the heartbeat was in flight.
+    const told = this.#reportedImage;
+    void metadata.waitFor((image) => this.#needsHeartbeat(told, image), waitMs).then((hasNews) => {
       if (hasNews) this.#wake?.();
     });
     await woken;
@@ -293,10 +293,10 @@ export class BrokerLifecycle {
    * - It lets another broker stop only when all heartbeats show that the new partition leaders are known.
    * - It responds to a change of a topic only when all heartbeats show that the change is applied.
    */
-  #isNews(before: MetadataImage, image: MetadataImage): boolean {
+  #needsHeartbeat(before: MetadataImage, image: MetadataImage): boolean {
     if (before.offset < this.#epoch && image.offset >= this.#epoch) return true;
     // Reports a change of the cordoned directories at once, because a cordoned directory must not get new replicas.
-    if (this.#options.directories().cordoned.join() !== this.#toldCordoned) return true;
+    if (this.#options.directories().cordoned.join() !== this.#reportedCordoned) return true;
     if (before.topics.byId !== image.topics.byId || before.configs !== image.configs) return true;
     if (before.brokers === image.brokers) return false;
     for (const broker of image.brokers.values()) {
@@ -310,16 +310,16 @@ export class BrokerLifecycle {
   /** Sends one heartbeat; resolves with the delay until the next one. */
   async #heartbeat(): Promise<number> {
     const { channel, nodeId, metadata, heartbeatIntervalMs } = this.#options;
-    const isFarewell = this.#stopping;
+    const isShutdownRequest = this.#stopping;
     const { offline, cordoned, full, slow } = this.#options.directories();
     // If all log directories have failed, the broker cannot lead any partition, so it asks to be fenced.
-    const isUseless = offline.length > 0 && offline.length === this.#options.logDirs.length;
-    this.#toldCordoned = cordoned.join();
-    this.#toldFull = full.join();
-    this.#told = metadata.image;
+    const haveAllDirsFailed = offline.length > 0 && offline.length === this.#options.logDirs.length;
+    this.#reportedCordoned = cordoned.join();
+    this.#reportedFull = full.join();
+    this.#reportedImage = metadata.image;
     // A controller that is only slow may already be moving the leaderships, so a stopping broker waits for it.
-    const timeouts = isFarewell
-      ? { timeoutMs: SHUTDOWN_TIMEOUT_MS, leaderTimeoutMs: FAREWELL_TIMEOUT_MS }
+    const timeouts = isShutdownRequest
+      ? { timeoutMs: SHUTDOWN_TIMEOUT_MS, leaderTimeoutMs: SHUTDOWN_RETRY_TIMEOUT_MS }
       : { timeoutMs: Math.max(heartbeatIntervalMs * 2, 1_000) };
     const sentMs = this.#options.clock.monotonicMs();
     try {
@@ -327,25 +327,25 @@ export class BrokerLifecycle {
         brokerId: nodeId,
         brokerEpoch: this.#epoch,
         currentMetadataOffset: metadata.image.offset,
-        wantFence: isUseless,
-        wantShutDown: isFarewell,
-        offlineLogDirs: isUseless ? [] : offline,
+        wantFence: haveAllDirsFailed,
+        wantShutDown: isShutdownRequest,
+        offlineLogDirs: haveAllDirsFailed ? [] : offline,
         cordonedLogDirs: cordoned,
         fullLogDirs: full,
         slowLogDirs: slow,
-        loads: this.#mustTellLoads ? this.#options.loads?.() ?? [] : null,
-        disks: this.#mustTellLoads ? this.#options.disks?.() ?? null : null,
+        loads: this.#mustReportLoads ? this.#options.loads?.() ?? [] : null,
+        disks: this.#mustReportLoads ? this.#options.disks?.() ?? null : null,
         topicDefaults: this.#options.topicDefaults?.() ?? null,
         confirmsChanges: true,
         storeTerms: this.#options.storeTerms?.() ?? null,
       }, timeouts);
-      if (response.errorCode === ErrorCode.STALE_BROKER_EPOCH && !isFarewell) {
-        if (await this.#wasRemoved() && !this.#mayReturn()) {
-          this.#complain(
+      if (response.errorCode === ErrorCode.STALE_BROKER_EPOCH && !isShutdownRequest) {
+        if (await this.#wasRemoved() && !this.#detectReadmission()) {
+          this.#logProblem(
             "this broker is no longer part of the cluster",
             "it was removed from the cluster; you can stop it",
-            // The node itself warns of a recorded removal, if it lasts.
-            this.#isKeptOut ? "info" : "warn",
+            // If the metadata records the removal, other code in this node logs the warning.
+            this.#isRemoved ? "info" : "warn",
           );
           return heartbeatIntervalMs;
         }
@@ -353,26 +353,26 @@ export class BrokerLifecycle {
         return 0;
       }
       if (response.errorCode !== ErrorCode.NONE) {
-        this.#complain(
+        this.#logProblem(
           "the controller rejected a heartbeat",
           errorInfo(response.errorCode).name,
-          isFarewell ? "info" : "warn",
+          isShutdownRequest ? "info" : "warn",
         );
-        if (isFarewell) this.#leave?.(false);
+        if (isShutdownRequest) this.#resolveShutdown?.(false);
         return RETRY_MS;
       }
       this.#warnings.clear();
-      this.#mustTellLoads = response.tellLoads;
+      this.#mustReportLoads = response.tellLoads;
       this.#options.onHeard?.();
       this.#unfencedMs = response.isFenced ? -Infinity : sentMs;
-      if (!response.isFenced) this.#unfenced?.();
-      if (response.shouldShutDown) this.#leave?.(true);
+      if (!response.isFenced) this.#resolveUnfenced?.();
+      if (response.shouldShutDown) this.#resolveShutdown?.(true);
       const isAwaited = response.isFenced || response.tellLoads || this.#stopping;
       return isAwaited ? FAST_HEARTBEAT_MS : heartbeatIntervalMs;
     } catch (error) {
-      // If this lasts, the node warns that it has no controller, or the controller that it misses this broker.
-      this.#complain("no response to a heartbeat", messageOf(error), "info");
-      if (isFarewell) this.#leave?.(false);
+      // Only "info": a lasting loss of contact has its own warnings, on this node and on the controller.
+      this.#logProblem("no response to a heartbeat", messageOf(error), "info");
+      if (isShutdownRequest) this.#resolveShutdown?.(false);
       return RETRY_MS;
     }
   }
@@ -384,21 +384,21 @@ export class BrokerLifecycle {
   #wasRemoved(): Promise<boolean> {
     const { metadata, nodeId } = this.#options;
     const epoch = this.#epoch;
-    return metadata.waitFor((image) => image.offset >= epoch && !image.brokers.has(nodeId), REMOVAL_NEWS_MS);
+    return metadata.waitFor((image) => image.offset >= epoch && !image.brokers.has(nodeId), REMOVAL_WAIT_MS);
   }
 
   /**
    * Returns true if an operator has allowed this removed node to rejoin the cluster. Returns true only once: on the
    * first call after the metadata shows the permission.
    */
-  #mayReturn(): boolean {
-    const wasKeptOut = this.#isKeptOut;
-    this.#isKeptOut = isRemoved(this.#options.metadata.image, this.#options.nodeId);
-    return wasKeptOut && !this.#isKeptOut;
+  #detectReadmission(): boolean {
+    const wasRemoved = this.#isRemoved;
+    this.#isRemoved = isRemoved(this.#options.metadata.image, this.#options.nodeId);
+    return wasRemoved && !this.#isRemoved;
   }
 
   /** Logs a problem once, not at every attempt. */
-  #complain(what: string, reason: string, level: "info" | "warn" = "warn"): void {
+  #logProblem(what: string, reason: string, level: "info" | "warn" = "warn"): void {
     this.#warnings.warn(what, { reason }, { level });
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Splits a large request to the controller into smaller requests, and merges their responses. Related items stay in the
- * same request.
+ * Splits a large CreateTopics, CreatePartitions or DeleteTopics request to the controller into smaller requests, and
+ * merges their responses. Related items stay in the same request.
  *
  * Each request becomes one batch in the metadata log, and nodes apply a batch without pausing. So without splitting, a
  * large request would block the event loop of every node.

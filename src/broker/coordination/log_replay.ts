@@ -1,4 +1,6 @@
-/** Replays the log of a coordinator's partition. */
+/**
+ * Replays the log of a coordinator's partition, when this broker becomes its leader and loads the coordinator's state.
+ */
 
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
@@ -9,9 +11,9 @@ import { BatchCursor } from "../../records/batch.ts";
 import { RecordCursor } from "../../records/record.ts";
 
 /**
- * The least work between two yields, about a millisecond of CPU time. Time slices are measured by the clock, so on a busy
- * machine one may end after a single step. With a step for each batch, clients would wait for thousands of event-loop
- * iterations.
+ * The least work between two yields, about a millisecond of CPU time. Time slices are measured by the clock, so on a
+ * busy machine one may end after a single step. With a step for each batch, clients would wait for thousands of
+ * event-loop iterations.
  */
 const STEP_BYTES = 32 * 1024;
 

@@ -1,6 +1,6 @@
 /**
- * Writes the records of a coordinator's shard to its partition, and reports the result to the shard. A failed write
- * only affects its own group or transaction.
+ * Writes the records of a coordinator's shard to its partition, and reports the result to the shard. A record that
+ * cannot be encoded fails only its own append. A batch that the log rejects fails all appends that share it.
  */
 
 import { messageOf } from "../../core/errors.ts";

@@ -5,7 +5,7 @@
  * A request is sent only if the metadata names the wrong directory. This happens when:
  * - a broker with several directories has chosen the directory itself,
  * - a replica has moved to another directory, which may be offline by now,
- * - the log of a replica cannot be opened, so that it must leave the ISR, or
+ * - the log of a replica is corrupt or cannot be opened, and is reported in `LOST_DIRECTORY` to leave the ISR, or
  * - a disk was replaced, so that its directory has a new id.
  */
 
@@ -29,11 +29,17 @@ export interface DirectoryAssignmentsParts {
   readonly timers: Timers;
   readonly image: () => MetadataImage;
   readonly find: (topic: string, index: number) => Partition | undefined;
-  /** The id of the directory that a partition's log is in. */
+  /**
+   * The id of the directory that a partition's log is in, or `LOST_DIRECTORY` if the replica must leave the ISR for a
+   * repair.
+   */
   readonly directoryOf: (partition: Partition) => Uuid | undefined;
   /** The id of the offline directory that a replica has moved to, if only its old log is here. */
   readonly awaitedDirectory: (topic: string, index: number) => Uuid | undefined;
-  /** Describes a replica whose log keeps failing to open; undefined for any other. */
+  /**
+   * Describes a replica whose log keeps failing to open; undefined for any other. `isNew` means that it has never had a
+   * log.
+   */
   readonly openFailure: (topic: string, index: number) => { readonly isNew: boolean } | undefined;
   /** Called when the metadata names the directory of a replica, or has no directory ids. */
   readonly onKnown: (partition: Partition) => void;
@@ -47,6 +53,10 @@ interface Assignment {
   readonly topicId: Uuid;
   readonly index: number;
   readonly directory: Uuid;
+  /**
+   * Set if the log cannot be opened. `emptyInEpoch` is the leader epoch if a leaderless partition waits for this
+   * replica although it has never had a log; otherwise -1.
+   */
   readonly failure?: { readonly isUnopened: true; readonly emptyInEpoch: number };
 }
 
@@ -104,7 +114,8 @@ export class DirectoryAssignments {
 
   /**
    * Returns the directory assignment to report for a partition. Returns null if the metadata already has the right
-   * directory, or if this broker has no replica. Calls `onKnown` if it is due.
+   * directory, or if this broker has no replica. Also calls `onKnown` if the metadata has the right directory, or no
+   * directory ids.
    */
   #assignmentOf(topic: TopicImage | undefined, index: number): Assignment | null {
     const partition = topic?.partitions[index];

@@ -24,11 +24,11 @@ interface Guarded {
   readonly directory: string;
   isFull: boolean;
   /** How many more bytes producers may append before the free space must be checked again. */
-  trustedBytes: number;
+  bytesUntilCheck: number;
   totalBytes: number | null;
 }
 
-const LOOK_INTERVAL_MS = 250;
+const CHECK_INTERVAL_MS = 250;
 /**
  * A nearly full disk accepts produce requests again when its free space reaches this multiple of the reserved space.
  */
@@ -42,22 +42,25 @@ export class DiskGuard {
   constructor(parts: DiskGuardParts, directories: readonly string[]) {
     this.#parts = parts;
     for (const directory of directories) {
-      const guarded = { directory, isFull: false, trustedBytes: 0, totalBytes: null };
+      const guarded = { directory, isFull: false, bytesUntilCheck: 0, totalBytes: null };
       this.#directories.set(directory, guarded);
-      this.#look(guarded);
+      this.#checkFreeSpace(guarded);
     }
-    this.#timer = every(parts.timers, LOOK_INTERVAL_MS, () => {
-      for (const guarded of this.#directories.values()) this.#look(guarded);
+    this.#timer = every(parts.timers, CHECK_INTERVAL_MS, () => {
+      for (const guarded of this.#directories.values()) this.#checkFreeSpace(guarded);
     });
   }
 
-  /** Whether a producer may append `bytes` in a directory. */
+  /**
+   * Returns whether a producer may append in a directory. Also counts `bytes`, which may trigger a check of the free
+   * space.
+   */
   admits(directory: string, bytes: number): boolean {
     const guarded = this.#directories.get(directory);
     if (guarded === undefined) return true;
     if (!guarded.isFull) {
-      guarded.trustedBytes -= bytes;
-      if (guarded.trustedBytes < 0) this.#look(guarded);
+      guarded.bytesUntilCheck -= bytes;
+      if (guarded.bytesUntilCheck < 0) this.#checkFreeSpace(guarded);
     }
     return !guarded.isFull;
   }
@@ -82,7 +85,7 @@ export class DiskGuard {
     this.#timer.cancel();
   }
 
-  #look(guarded: Guarded): void {
+  #checkFreeSpace(guarded: Guarded): void {
     const { disk, logger, reservedBytes } = this.#parts;
     const { directory } = guarded;
     try {
@@ -91,7 +94,7 @@ export class DiskGuard {
       guarded.totalBytes = totalBytes;
       // Until the next check, producers may fill half of the unreserved free space. They always get at least a quarter
       // of the reserved space, so that checks do not become too frequent.
-      guarded.trustedBytes = Math.max((freeBytes - reserved) / 2, reserved / 4);
+      guarded.bytesUntilCheck = Math.max((freeBytes - reserved) / 2, reserved / 4);
       const wasFull = guarded.isFull;
       guarded.isFull = reserved > 0 && freeBytes < (wasFull ? reserved * RESUME_FACTOR : reserved);
       if (guarded.isFull === wasFull) return;

@@ -78,7 +78,10 @@ export class LogMoves {
     }));
   }
 
-  /** Starts to move a replica to a log directory; resolves with the error code of the response. */
+  /**
+   * Starts to move a replica to a log directory; resolves with the error code of the response. A replica that is not on
+   * this broker yet gets REPLICA_NOT_AVAILABLE, but is later created in that directory.
+   */
   async move(topic: string, index: number, path: string): Promise<number> {
     const { logs, replicas, logger, config } = this.#parts;
     const directory = logs.directories.find((one) => one.path === path);

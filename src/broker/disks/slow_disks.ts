@@ -19,8 +19,10 @@ export interface SlowDisksParts {
   readonly onChange: () => void;
 }
 
-const LOOK_INTERVAL_MS = 500;
-/** A look that is later than this shows that the process was held up. It then learns late of a sync's end, too. */
+const CHECK_INTERVAL_MS = 500;
+/**
+ * A check that is later than this shows that the process was stalled. The stall inflates sync times, so it is ignored.
+ */
 const MAX_LATE_MS = 100;
 /** How long a disk must be fast before it counts as recovered, so that leaders do not move back and forth. */
 const RECOVERY_MS = 30_000;
@@ -30,12 +32,12 @@ export class SlowDisks {
   /** Maps the path of each slow directory to the time at which a slow sync was last seen there. */
   readonly #slow = new Map<string, number>();
   readonly #timer: Timer;
-  #lookedAtMs: number;
+  #checkedAtMs: number;
 
   constructor(parts: SlowDisksParts) {
     this.#parts = parts;
-    this.#lookedAtMs = parts.clock.monotonicMs();
-    this.#timer = every(parts.timers, LOOK_INTERVAL_MS, () => this.#look());
+    this.#checkedAtMs = parts.clock.monotonicMs();
+    this.#timer = every(parts.timers, CHECK_INTERVAL_MS, () => this.#check());
   }
 
   /** The directories with a slow disk. */
@@ -47,22 +49,22 @@ export class SlowDisks {
     this.#timer.cancel();
   }
 
-  #look(): void {
+  #check(): void {
     const { directories, clock, logger, slowMs, onChange } = this.#parts;
     const nowMs = clock.monotonicMs();
     const limitMs = slowMs() || Infinity;
-    const passedMs = nowMs - this.#lookedAtMs;
-    this.#lookedAtMs = nowMs;
+    const passedMs = nowMs - this.#checkedAtMs;
+    this.#checkedAtMs = nowMs;
     for (const { path, latency } of directories) {
-      if (passedMs > LOOK_INTERVAL_MS + MAX_LATE_MS) {
+      if (passedMs > CHECK_INTERVAL_MS + MAX_LATE_MS) {
         latency.disregard(passedMs);
         continue;
       }
       const tookMs = Math.round(latency.takeLongest());
-      const calmSinceMs = this.#slow.get(path);
+      const lastSlowMs = this.#slow.get(path);
       if (tookMs >= limitMs) {
         this.#slow.set(path, nowMs);
-        if (calmSinceMs !== undefined) continue;
+        if (lastSlowMs !== undefined) continue;
         logger.warn(
           "a disk is slow: asking the controller to move the leadership of its partitions to other " +
             "brokers",
@@ -72,7 +74,7 @@ export class SlowDisks {
           },
         );
         onChange();
-      } else if (calmSinceMs !== undefined && nowMs - calmSinceMs >= RECOVERY_MS) {
+      } else if (lastSlowMs !== undefined && nowMs - lastSlowMs >= RECOVERY_MS) {
         this.#slow.delete(path);
         logger.info("a disk is no longer slow", { directory: path });
         onChange();

@@ -1,4 +1,7 @@
-/** Reads one partition for a Fetch, after checking the client's epochs and offset. */
+/**
+ * Reads one partition for a Fetch or a share group, from the local log or from remote storage, after checking the
+ * client's epochs and offset. A follower's first read also updates its replication progress.
+ */
 
 import type { Long } from "../../core/bytes/long.ts";
 import { abortedTransactions } from "../../log/producers/aborted_transactions.ts";
@@ -53,7 +56,7 @@ export interface PartitionReadOptions {
   readonly isFirst: boolean;
 }
 
-/** The response for one partition. Offsets are -1 when the partition is unknown. */
+/** The response for one partition. Offsets are -1 if it has an error. */
 export interface PartitionRead {
   /** This broker's replica of the partition. It may be set even if no records were read. */
   readonly replica: Partition | undefined;
@@ -193,7 +196,10 @@ function servingReplica(
   return isFollower ? replica : found;
 }
 
-/** Like {@link finish}, for a follower. Both bounds hold for the records even if a pass ends while they are read. */
+/**
+ * Like {@link finish}, but adds the log's compaction bounds for a follower. `compactedTo` is taken before the load and
+ * `deletionsEnd` after it, so both are valid even if a compaction ends in between.
+ */
 function finishCompacted(
   partition: Partition,
   reader: Reader,
@@ -227,7 +233,7 @@ function finish(
   if (records.byteLength === 0) return describe(partition, reader);
   const described = describe(partition, reader, records);
   if (!reader.readCommitted) return described;
-  if (partition.log.integrity.needsRepair) return withoutTransactions(described, records);
+  if (partition.log.integrity.needsRepair) return refuseIfTransactional(described, records);
   const aborted = abortedTransactions(partition.log, wanted.fetchOffset, records);
   return aborted.length === 0 ? described : {
     ...described,
@@ -239,7 +245,7 @@ function finish(
  * Serves a read_committed fetch from a damaged log. Returns a storage error if any batch is transactional. The log may
  * have lost abort markers, so aborted records could look committed.
  */
-function withoutTransactions(described: PartitionRead, records: RecordsSource): PartitionRead {
+function refuseIfTransactional(described: PartitionRead, records: RecordsSource): PartitionRead {
   const bytes = new Uint8Array(records.byteLength);
   records.writeTo(bytes);
   return [...batches(bytes)].some((batch) => batch.isTransactional)

@@ -52,14 +52,14 @@ export function planFetch(
     const session = sessionEpoch === FINAL_EPOCH ? null : beginSession(broker, request, context);
     const requested = requestedPartitions(broker, request, byTopicId);
     if (session !== null) { for (const one of requested) name(session, one); }
-    const partitions = session === null ? requested : whatChanged(broker, session, { request, context });
+    const partitions = session === null ? requested : beginSessionRead(broker, session, { request, context });
     return { session, incremental: false, byTopicId, partitions };
   }
   const nowMs = broker.platform.clock.monotonicMs();
   const session = broker.fetchSessions.use(sessionId, sessionEpoch, { usesTopicIds: byTopicId, nowMs });
   if (typeof session === "number") return session;
   updateSession(broker, session, request);
-  const partitions = whatChanged(broker, session, { request, context });
+  const partitions = beginSessionRead(broker, session, { request, context });
   return { session, incremental: true, byTopicId, partitions };
 }
 
@@ -78,7 +78,7 @@ function beginSession(
 }
 
 /** The partitions to check for a request: all that have changed since the last response. */
-function whatChanged(
+function beginSessionRead(
   { access, config }: PlanParts,
   session: FetchSession,
   { request, context }: { readonly request: FetchRequest; readonly context: RequestContext },

@@ -1,5 +1,6 @@
 /**
- * The two kinds of Fetch senders: consumers and followers. All differences in how a Fetch treats them are in this file.
+ * The two kinds of Fetch senders: consumers and followers. Each class has the rules for one kind: permissions, readable
+ * offsets, size limits, throttling and redirects. The Fetch handler creates one reader per request.
  */
 
 import { NO_NODE, type NodeId, nodeId } from "../../core/ids.ts";

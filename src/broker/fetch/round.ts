@@ -55,9 +55,14 @@ export interface Round {
   readonly partitions: readonly FetchedPartition[];
   /** The result for each entry of `partitions`, in the same order. */
   readonly reads: readonly PartitionRead[];
-  /** The size of the records that are worth a response. */
+  /**
+   * The record bytes that count towards `minBytes`. For a consumer, a lone empty batch at the log end does not count.
+   */
   readonly bytes: number;
-  /** Whether the response must be sent at once: it has an error, a diverging log, or records from remote storage. */
+  /**
+   * Whether the response must be sent at once: it has an error, a diverging log, a preferred read replica, records from
+   * remote storage, or a new high watermark for a follower that serves consumers.
+   */
   readonly urgent: boolean;
   /** Whether records are still being loaded from remote storage. */
   readonly isComing: boolean;

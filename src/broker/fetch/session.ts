@@ -19,11 +19,14 @@ export interface FetchedPartition {
   fetchOffset: number;
   lastFetchedEpoch: number;
   logStartOffset: number;
-  /** See the fields of a follower's request. */
+  /** How far a follower's log is compacted, if that is beyond its end; otherwise 0. */
   compactedTo: number;
+  /** Whether a follower is replacing its old segments, and must not join the ISR yet. */
   isStale: boolean;
+  /** Whether a follower has waited for its disk before this fetch. */
   isDiskBehind: boolean;
   maxBytes: number;
+  /** The high watermark that was last sent to the client; -1 if none was. */
   toldHighWatermark: number;
   /** The log start offset that was last sent to the client. -1 forces the partition into the next response. */
   toldLogStartOffset: number;
@@ -109,7 +112,7 @@ export function sessionKey(usesTopicIds: boolean, partition: FetchedPartition): 
   return `${usesTopicIds ? partition.topicId : partition.topic}/${partition.index}`;
 }
 
-/** The sessions of one broker, at most `maxSessions` of them. */
+/** The sessions of one broker. Only the sessions of followers may exceed `maxSessions`. */
 export class FetchSessions {
   readonly #random: Random;
   /** Ordered by last use, least recently used first. */

@@ -46,8 +46,9 @@ class SessionLink implements FetchWaiter {
   }
 
   /**
-   * Handles news while no fetch is waiting. The session stops listening to the partition until its next read, because
-   * further changes add nothing. So an abandoned session costs almost no work while it stays in the session cache.
+   * Handles a change of the partition while no fetch is waiting. The session stops listening to the partition until its
+   * next read, because further changes add nothing. So an abandoned session costs almost no work while it stays in the
+   * session cache.
    */
   #onMissed(): void {
     this.#links.hasMissed = true;
@@ -56,7 +57,9 @@ class SessionLink implements FetchWaiter {
 }
 
 export class SessionLinks {
-  /** True if a partition had news since the current request began, while that request was not waiting. */
+  /**
+   * True if a partition got records or a new state since the current request began, while that request was not waiting.
+   */
   hasMissed = false;
   /** The fetch request that is currently waiting on this session, or null. */
   waiting: FetchWatch | null = null;

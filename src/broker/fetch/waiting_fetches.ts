@@ -70,7 +70,8 @@ export class WaitingFetches {
   }
 
   /**
-   * Notifies the waiting consumers that the log was truncated or went offline. Their next response shows the change.
+   * Notifies the waiting consumers that the log was truncated, has a new start offset or went offline. They keep
+   * waiting, and their next response shows the change.
    */
   onLogChanged(): void {
     this.readers.onMoved();

@@ -45,12 +45,12 @@ export class GroupCoordinator {
    */
   onMetadata(change: MetadataChange): void {
     const gone: DeletedTopic[] = [];
-    let isOther = change.security;
+    let affectsPatterns = change.security;
     for (const topic of change.topics.values()) {
       if (topic.after === null) gone.push({ name: topic.name, topicId: topic.id });
-      isOther ||= topic.before === null || topic.after === null;
+      affectsPatterns ||= topic.before === null || topic.after === null;
     }
-    if (isOther) this.#topicsVersion++;
+    if (affectsPatterns) this.#topicsVersion++;
     if (gone.length === 0) return;
     void runSteps(this.#forget(gone), { loop: this.#parts, what: `${OFFSETS_TOPIC}: topicsDeleted` });
   }
@@ -103,7 +103,7 @@ export class GroupCoordinator {
    * Logs a warning if `__consumer_offsets` has records of unknown types, such as those of a newer Kafka. The
    * broker keeps these records but does not use them. The warning is logged once, after all its shards are loaded.
    */
-  #tellKept(): void {
+  #warnOfUnknownTypes(): void {
     const shards = [...this.shards];
     if (this.shards.isIncomplete || shards.some(({ isLoaded }) => !isLoaded)) return;
     const types = [...new Set(shards.flatMap(({ unknownTypes }) => [...unknownTypes]))].sort((a, b) => a - b);
@@ -119,7 +119,7 @@ export class GroupCoordinator {
     return new GroupRunner({
       counters: this.counters,
       topics: () => metadata.image.topics,
-      onLoaded: () => this.#tellKept(),
+      onLoaded: () => this.#warnOfUnknownTypes(),
       partition,
       config: groupConfigOf(config, {
         overridesOf: (groupId) =>

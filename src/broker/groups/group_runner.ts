@@ -1,4 +1,8 @@
-/** Runs the group shard of one `__consumer_offsets` partition that this broker leads. */
+/**
+ * Runs the group shard of one `__consumer_offsets` partition that this broker leads. The shard is the state machine of
+ * the partition's groups, and `ShardRunner` loads it and writes its records. This subclass adds the record format,
+ * metrics and warnings.
+ */
 
 import { GroupShard } from "../../coordinator/group/group_shard.ts";
 import { refuseGroupRequest } from "../../coordinator/group/refusal.ts";
@@ -67,12 +71,12 @@ export class GroupRunner extends ShardRunner<GroupEvent, GroupRequest, GroupReco
     for (const { to } of effects.transitions) {
       if (to === "CompletingRebalance") this.#parts.counters.rebalances++;
     }
-    for (const group of effects.tooLarge) this.#tellTooLarge(group);
+    for (const group of effects.tooLarge) this.#warnTooLarge(group);
     if (event.type === "loaded") this.#parts.onLoaded();
     return effects;
   }
 
-  #tellTooLarge(group: string): void {
+  #warnTooLarge(group: string): void {
     const { config } = this.#parts;
     this.#warnings.warn(
       "cannot store a consumer group: the metadata and assignments of its members are too large for one " +

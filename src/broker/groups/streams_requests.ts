@@ -27,7 +27,9 @@ export function servesStreams(
     (metadata.image.features.get(STREAMS_VERSION) ?? 0) > 0;
 }
 
-/** Checks the size of a topology and the names of its topics. This comes before the check of the client's rights. */
+/**
+ * Checks the size of a topology and the names of its topics. This comes before the check of the client's permissions.
+ */
 export function topicsRefusal(topology: Topology): Refusal | null {
   const invalid = (message: string) => refuse(ErrorCode.STREAMS_INVALID_TOPOLOGY, message);
   const tooLarge = sizeProblem(topology);

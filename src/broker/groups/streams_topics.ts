@@ -1,4 +1,7 @@
-/** Creates the internal topics of a streams group (KIP-1071) with the rights of a member, and says why that fails. */
+/**
+ * Creates the internal topics of a streams group (KIP-1071) with the permissions of the member whose heartbeat found
+ * them missing. Remembers the failures for heartbeat and describe responses.
+ */
 
 import type { InternalTopic } from "../../coordinator/group/streams/topology.ts";
 import { createTopics } from "../../protocol/messages/19_create_topics.ts";

@@ -66,7 +66,7 @@ export function produceHandler(broker: BrokerContext): Handler {
       writeGroup,
       pendingAcks: null,
     };
-    return hasOneBatch(request) ? appendOnly(broker, attempt) : appendAll(broker, attempt);
+    return hasOneBatch(request) ? appendSingleBatch(broker, attempt) : appendAll(broker, attempt);
   }, { advertisedMin: 0, overlap: "same" });
 }
 
@@ -76,7 +76,7 @@ function hasOneBatch({ transactionalId, topicData }: ProduceRequest): boolean {
 }
 
 /** Appends the batch of a single-batch request. This is synchronous unless the batch needs preparation first. */
-function appendOnly(
+function appendSingleBatch(
   broker: BrokerContext,
   attempt: Attempt,
 ): Answer | Promise<Answer> | Steps<Answer | Promise<Answer>> {
@@ -162,7 +162,7 @@ function answerTo(
     return NO_RESPONSE;
   }
   return pendingAcks === null || pendingAcks.isSettled
-    ? tellLeaders(broker, response, context)
+    ? addCurrentLeaders(broker, response, context)
     : answerAfter(broker, pendingAcks, response, attempt);
 }
 
@@ -176,11 +176,15 @@ async function answerAfter(
   counters.waitingProduces++;
   await pendingAcks.settled(broker.platform.timers, request.acks === ACKS_ALL ? request.timeoutMs : null);
   counters.waitingProduces--;
-  return tellLeaders(broker, response, context);
+  return addCurrentLeaders(broker, response, context);
 }
 
 /** Adds the current leader to each partition result that failed because this broker is not the leader (KIP-951). */
-function tellLeaders(broker: BrokerContext, response: Answers, context: RequestContext): ProduceResponse {
+function addCurrentLeaders(
+  broker: BrokerContext,
+  response: Answers,
+  context: RequestContext,
+): ProduceResponse {
   if (context.apiVersion < FIRST_LEADER_VERSION) return response;
   let leaders: CurrentLeaders | undefined;
   for (const { name, topicId, partitionResponses } of response.responses) {

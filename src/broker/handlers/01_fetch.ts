@@ -4,6 +4,9 @@
  * The first batch is returned even if it exceeds the byte limits; otherwise a consumer could never get past a large
  * batch. If the fetch offset is inside a batch, the whole batch is returned.
  *
+ * Consumers and followers both use this handler. Sluice adds two request fields: `isRepair` hands the request to
+ * repair/repair_reads.ts, and `wakesSessionId` ends the wait of that session's current fetch.
+ *
  * Versions:
  * - v7+ has incremental sessions (KIP-227).
  * - v9+ checks leader epochs (KIP-320).
@@ -142,7 +145,7 @@ function waitThenAnswer(broker: BrokerContext, fetch: Fetch, first: Round): Prom
       if (links?.waiting === watch) links.waiting = null;
     };
     const watch = new FetchWatch(places, wait, broker.platform.timers, () => {
-      takeBack();
+      unwatchConnection();
       leave();
       // This callback may run inside another request's append, so it must not throw.
       try {
@@ -155,7 +158,7 @@ function waitThenAnswer(broker: BrokerContext, fetch: Fetch, first: Round): Prom
         reject(error);
       }
     });
-    const takeBack = context.connection.onClose(() => {
+    const unwatchConnection = context.connection.onClose(() => {
       watch.abandon();
       leave();
     });
@@ -180,7 +183,7 @@ function respond(broker: BrokerContext, fetch: Fetch, round: Round): FetchRespon
     const read = round.reads[index]!;
     if (plan.incremental && !hasNews(wanted, read)) continue;
     countRead(broker, fetch.reader, wanted, read);
-    // Remembers the high watermark and log start offset that were sent to the follower. A follower ignores both offsets
+    // Remembers the high watermark and log start offset that were sent to the client. A follower ignores both offsets
     // if the response has a diverging epoch. In that case, stores -1, which means "not sent".
     const isTaken = read.divergingEpoch === undefined;
     wanted.toldHighWatermark = isTaken ? read.highWatermark : -1;

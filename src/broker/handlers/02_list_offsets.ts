@@ -2,7 +2,7 @@
  * ListOffsets (2): looks up offsets by timestamp. Negative timestamps have special meanings:
  * - -1: the latest offset; with read_committed (v2+), the last stable offset
  * - -2: the earliest offset
- * - -3: the record with the largest timestamp (KIP-734, v7+)
+ * - -3: the record with the largest timestamp in the local log (KIP-734, v7+)
  * - -4: the earliest offset on the local disk (KIP-405, v8+)
  * - -5: the latest offset in remote storage (KIP-1005, v9+)
  * - -6: the earliest offset that is not in remote storage yet (KIP-1023, v11+)
@@ -53,7 +53,7 @@ const specialSince: ReadonlyMap<Long, number> = new Map([
 const onlyLocal: ReadonlySet<Long> = new Set([LATEST, MAX_TIMESTAMP, EARLIEST_LOCAL]);
 
 type Position = Required<Pick<Answer, "timestamp" | "offset" | "leaderEpoch">>;
-const nowhere: Position = { timestamp: -1, offset: -1, leaderEpoch: -1 };
+const NOT_FOUND: Position = { timestamp: -1, offset: -1, leaderEpoch: -1 };
 
 export function listOffsetsHandler(broker: BrokerContext): Handler {
   return handler(listOffsets, function* (request, context) {
@@ -122,7 +122,7 @@ function answerOne(broker: BrokerContext, asked: Asked, requested: Requested): A
   const answer = (position: Position | number): Answer => {
     // A new leader's high watermark may at first be lower than offsets that clients have already seen. Until it has
     // caught up, the client gets a retriable error (KIP-207).
-    if (isBehind && (timestamp === LATEST || position === nowhere)) return refuse(notYet(asked.context));
+    if (isBehind && (timestamp === LATEST || position === NOT_FOUND)) return refuse(notYet(asked.context));
     return typeof position === "number"
       ? refuse(position)
       : { partitionIndex, errorCode: ErrorCode.NONE, ...position };
@@ -165,12 +165,12 @@ function lookUp(
       return startOf(partition, log.logStartOffset);
     case LATEST_TIERED:
       return (partition.tier?.endOffset ?? -1) < 0
-        ? nowhere
+        ? NOT_FOUND
         : startOf(partition, partition.tier!.endOffset - 1);
     case EARLIEST_PENDING_UPLOAD: {
-      if (partition.tier === null) return nowhere;
+      if (partition.tier === null) return NOT_FOUND;
       const offset = Math.max(partition.tier.endOffset, partition.startOffset);
-      return offset < end ? startOf(partition, offset) : nowhere;
+      return offset < end ? startOf(partition, offset) : NOT_FOUND;
     }
     case MAX_TIMESTAMP:
       return offsetOfMaxTimestamp(log).then((found) => below(end, found));
@@ -219,6 +219,6 @@ async function lookUpInStore(
 function below(end: number, found: TimestampSearch): Position | number {
   if (found === "storage-error") return ErrorCode.KAFKA_STORAGE_ERROR;
   if (found === "corrupt-message") return ErrorCode.CORRUPT_MESSAGE;
-  if (found === null || found.offset >= end) return nowhere;
+  if (found === null || found.offset >= end) return NOT_FOUND;
   return { timestamp: found.timestampMs, offset: found.offset, leaderEpoch: found.leaderEpoch };
 }

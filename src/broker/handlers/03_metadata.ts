@@ -9,8 +9,9 @@
  *
  * A client needs the DESCRIBE permission on a topic to see it in the list, or to learn whether it exists.
  *
- * If the request auto-creates a topic, the response already has the topic's leaders, rather than LEADER_NOT_AVAILABLE.
- * But a topic that was just deleted is first reported as unknown.
+ * If the request auto-creates a topic, the response waits briefly for the topic's leaders, and has LEADER_NOT_AVAILABLE
+ * only if creation fails or takes longer. A topic that was just deleted is created again too, but is first reported as
+ * unknown.
  */
 
 import { mapSteps, type Steps, waitFor } from "../../core/work/steps.ts";
@@ -41,10 +42,10 @@ type RequestedTopic = NonNullable<MetadataRequest["topics"]>[number];
 export function metadataHandler(broker: BrokerContext): Handler {
   return handler(metadata, function* (request, context): Steps<MetadataResponse> {
     const { topics: asked } = request;
-    const isTooEarly = context.apiVersion < 12 &&
+    const hasUnsupportedIds = context.apiVersion < 12 &&
       asked?.some(({ name, topicId }) => name === null || topicId !== ZERO_UUID) === true;
     // Versions 10 and 11 have a field for ids but do not support requests by id.
-    if (isTooEarly) {
+    if (hasUnsupportedIds) {
       const topics = asked!.map(({ name, topicId }) =>
         refuse(ErrorCode.INVALID_REQUEST, { name: name ?? "", topicId })
       );

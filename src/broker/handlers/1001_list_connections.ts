@@ -10,7 +10,9 @@ import type { BrokerContext } from "../context.ts";
 /** Longer names are cut to this length. Clients choose their own names, and long ones would make the response large. */
 const MAX_NAME_LENGTH = 255;
 
-/** A client at its quota alternates between delays and requests, so it counts as throttled for this long after a delay. */
+/**
+ * A client at its quota alternates between delays and requests, so it counts as throttled for this long after a delay.
+ */
 const THROTTLED_FOR_MS = 10_000;
 
 const shortened = (name: string | null) => name?.slice(0, MAX_NAME_LENGTH).toWellFormed() ?? null;

@@ -1,6 +1,6 @@
 /**
  * ShareJobs (1002, a Sluice extension): lists the unfinished records of a share group in one partition, cancels one, or
- * ends its wait. A change needs the permissions of a worker, which could finish the record too.
+ * makes a delayed one available now. A change needs the permissions of a worker, which could finish the record too.
  */
 
 import { runSteps } from "../../core/work/runner.ts";

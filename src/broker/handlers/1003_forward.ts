@@ -1,6 +1,10 @@
 /**
- * Forward (1003, a Sluice extension): a follower begins, acknowledges or ends the forwarding of partitions. It needs
- * CLUSTER_ACTION, like its Fetch. A refusal closes the connection; the follower then fetches, and learns the reason.
+ * Forward (1003, a Sluice extension): a follower begins, acknowledges or ends push replication, in which the leader
+ * sends new batches without waiting for a Fetch. The request has no response of its own: the connection's `Forwarder`
+ * pushes the batches as responses.
+ *
+ * The follower needs CLUSTER_ACTION, like its Fetch. A refusal closes the connection; the follower then fetches, and
+ * learns the reason.
  */
 
 import { forward } from "../../protocol/own/forward.ts";

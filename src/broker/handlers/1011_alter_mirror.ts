@@ -1,4 +1,8 @@
-/** AlterMirror (1011, Sluice's own): checks that this broker can read a new source, and forwards the request. */
+/**
+ * AlterMirror (1011, Sluice's own): changes a mirror, which copies topics from another cluster, its source. If the
+ * request names a source, this broker first checks that it can read it. The request is then forwarded to the
+ * controller.
+ */
 
 import { messageOf } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";

@@ -1,4 +1,7 @@
-/** DescribeMirrors (1013, Sluice's own). The response names only the topics and groups that the user may describe. */
+/**
+ * DescribeMirrors (1013, a Sluice extension): the state of the mirrors, which copy topics from other clusters. The
+ * response names only the topics and groups that the user may describe.
+ */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { describeMirrors, type MirrorNotice } from "../../protocol/own/mirrors.ts";

@@ -1,4 +1,7 @@
-/** FetchMirrorSource (1014, Sluice's own). It uses the mirror's credentials, so it needs more than READ. */
+/**
+ * FetchMirrorSource (1014, a Sluice extension): reads a mirrored topic from its source cluster on behalf of a client.
+ * It uses the mirror's credentials, so it needs ALTER on the cluster as well as READ on the topic.
+ */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { fetchMirrorSource } from "../../protocol/own/mirrors.ts";

@@ -1,7 +1,8 @@
 /**
  * DeleteRecords (21): raises the log start offset of partitions, so that earlier records are no longer read and their
  * segments can be deleted (KIP-107). -1 means the high watermark. The response is sent when all live replicas have
- * raised their log start offset and the controller has recorded it, or on timeout.
+ * raised their log start offset and the controller has recorded it, or on timeout. If every replica, live or not, has
+ * raised it, the controller is awaited only briefly.
  */
 
 import { begin, waitFor } from "../../core/work/steps.ts";
@@ -79,7 +80,7 @@ async function deleteBelow(
   const target = offset === HIGH_WATERMARK ? partition.highWatermark : offset;
   if (target < 0 || target > partition.highWatermark) return refuse(ErrorCode.OFFSET_OUT_OF_RANGE);
   const { tier } = partition;
-  if (tier !== null && !await isGivenUpInStore(tier, target)) return refuse(ErrorCode.KAFKA_STORAGE_ERROR);
+  if (tier !== null && !await raiseRemoteStart(tier, target)) return refuse(ErrorCode.KAFKA_STORAGE_ERROR);
   partition.raiseLogStart(target);
   // If the log start offset is still below the target, a disk error occurred while segments were being removed.
   if (partition.log.logStartOffset < target) return refuse(ErrorCode.KAFKA_STORAGE_ERROR);
@@ -111,7 +112,7 @@ async function whenDeleted(
  * Raises the start offset in remote storage, and returns false if that fails. This is done before the local deletion,
  * because future leaders of the partition read the start offset from remote storage.
  */
-async function isGivenUpInStore(tier: PartitionTier, offset: number): Promise<boolean> {
+async function raiseRemoteStart(tier: PartitionTier, offset: number): Promise<boolean> {
   try {
     await tier.whenLoaded();
     await tier.raiseStart(offset);

@@ -21,7 +21,7 @@ export function initProducerIdHandler(broker: BrokerContext): Handler {
   return handler(initProducerId, async (request, context) => {
     const refuse = (errorCode: number) => ({ errorCode, producerId: -1, producerEpoch: -1 });
     const { transactionalId, transactionTimeoutMs: timeoutMs, producerId, producerEpoch } = request;
-    const problem = rightsProblem(broker, transactionalId, context);
+    const problem = authorizationError(broker, transactionalId, context);
     if (problem !== null) return refuse(problem);
     if ((producerId === -1) !== (producerEpoch === -1)) return refuse(ErrorCode.INVALID_REQUEST);
     if (transactionalId === null) {
@@ -47,7 +47,7 @@ export function initProducerIdHandler(broker: BrokerContext): Handler {
  * Returns an authorization error code, or null if the client may get a producer id. For an idempotent producer, WRITE
  * on any topic is enough (KIP-679).
  */
-function rightsProblem(
+function authorizationError(
   { access }: BrokerContext,
   transactionalId: string | null,
   context: RequestContext,

@@ -67,8 +67,8 @@ export function addPartitionsToTxnHandler(broker: BrokerContext): Handler {
 }
 
 /**
- * Handles an AddPartitionsToTxn request from a broker that has received transactional records. For its own partitions,
- * the local broker calls this function directly.
+ * Handles an AddPartitionsToTxn request from a broker that has received transactional records. If that broker is also
+ * the transaction's coordinator, it calls this function directly.
  */
 export async function addPartitionsOfBroker(
   broker: BrokerContext,

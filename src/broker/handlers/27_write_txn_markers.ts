@@ -53,7 +53,8 @@ export function* writeTxnMarkers(
       if (typeof partition === "number" || partition.settings.mirror === undefined) {
         return writeOne(broker, partition, marker);
       }
-      // A marker would take an offset of the source. A local transaction has no records here, so it needs none.
+      // A mirrored topic keeps the offsets of its source cluster, so no marker may be appended. A local transaction has
+      // no records here, and needs none.
       return Promise.resolve(isCoordinator ? ErrorCode.NONE : ErrorCode.POLICY_VIOLATION);
     },
   );

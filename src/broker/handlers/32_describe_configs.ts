@@ -3,6 +3,8 @@
  *
  * A resource is a topic, a broker, a group or a client metrics subscription. A broker resource is either this broker's
  * id, or "" for the cluster-wide defaults.
+ *
+ * The file also has {@link applyBrokerConfigs}, which the metadata publisher calls when configs change.
  */
 
 import { brokerConfigs, configsOf } from "../../metadata/image.ts";

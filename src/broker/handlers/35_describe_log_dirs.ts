@@ -2,8 +2,9 @@
  * DescribeLogDirs (35): returns each log directory with its disk space (v4+, KIP-827) and the sizes of its replicas.
  *
  * Sluice extends the response:
- * - It always says which disks are slow.
- * - On request (a tagged field), it includes the broker's time and build, and the segments and damage of each replica.
+ * - It always says which disks are slow or saturated.
+ * - On request (a tagged field), it includes the broker's time and build, the segments, corruption, throughput and
+ *   remote size of each replica, and the logs that cannot be opened. Another field requests the stray directories.
  */
 
 import { addTo } from "../../core/collections/lists.ts";

@@ -20,8 +20,8 @@ export function describeDelegationTokenHandler({ metadata, config, access }: Bro
     const wanted = owners &&
       new Set(owners.map(({ principalType, principalName }) => `${principalType}:${principalName}`));
     const tokens = [...metadata.image.delegationTokens.values()].filter((token) => {
-      if (wanted !== null && !peopleOf(token).some((name) => wanted.has(name))) return false;
-      return peopleOf(token).includes(principalText(principal)) ||
+      if (wanted !== null && !principalsOf(token).some((name) => wanted.has(name))) return false;
+      return principalsOf(token).includes(principalText(principal)) ||
         access.has(context, TokenRight.DESCRIBE, token.tokenId) ||
         access.has(context, UserRight.DESCRIBE_TOKENS, token.owner);
     });
@@ -30,7 +30,7 @@ export function describeDelegationTokenHandler({ metadata, config, access }: Bro
 }
 
 /** The owner, requester and renewers of a token. */
-function peopleOf({ owner, requester, renewers }: DelegationTokenRecord): readonly string[] {
+function principalsOf({ owner, requester, renewers }: DelegationTokenRecord): readonly string[] {
   return [owner, requester, ...renewers];
 }
 

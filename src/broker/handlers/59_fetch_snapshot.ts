@@ -1,6 +1,7 @@
 /**
- * FetchSnapshot (59): returns the producer state at the start of a replica's log, always in one response. Followers
- * send this request.
+ * FetchSnapshot (59): returns the producer state of a partition at the offset `snapshotId.endOffset`, always in one
+ * response. A follower requests it from the leader before it empties its log and restarts at that offset. No KRaft
+ * snapshot is involved.
  *
  * Kafka's brokers do not serve this API, so it is advertised only to Sluice's own clients.
  */

@@ -65,7 +65,7 @@ export function describeTopicPartitionsHandler(broker: BrokerContext): Handler {
   });
 }
 
-/** A request with a cursor must also list the cursor's topic. */
+/** A request with a cursor must list the cursor's topic, unless it requests all topics. */
 function isCursorValid({ cursor, topics }: DescribeTopicPartitionsRequest): boolean {
   if (cursor === null) return true;
   const isAsked = topics.length === 0 || topics.some(({ name }) => name === cursor.topicName);
@@ -82,7 +82,8 @@ function refuseAll({ topics }: DescribeTopicPartitionsRequest): DescribeTopicPar
 
 /** Splits `items` into two lists: those that pass `test`, and those that fail it. */
 function partition<T>(items: readonly T[], test: (item: T) => boolean): readonly [T[], T[]] {
-  const [yes, no]: [T[], T[]] = [[], []];
+  const yes: T[] = [];
+  const no: T[] = [];
   for (const item of items) (test(item) ? yes : no).push(item);
   return [yes, no];
 }

@@ -5,8 +5,9 @@
  * A request lists only the partitions to add to its share session or to remove from it. Like Kafka, the broker does not
  * check that the client is a group member or has these partitions assigned.
  *
- * Kafka's clients get their response when its acknowledgements are stored. Sluice's workers get new records at once, and
- * the result of those acknowledgements with a later response. So they work while the state is written and replicated.
+ * Kafka clients get their response when its acknowledgements are stored. Sluice's own share consumers (workers) get new
+ * records at once, and the result of those acknowledgements with a later response. So they work while the state is
+ * written and replicated.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -143,8 +144,8 @@ function updateSession({ metadata }: BrokerContext, { request, session: { partit
 }
 
 /**
- * Acquires records from the session's partitions. A partition is in the result if it has records or an error. It is
- * also included if it is new in the session, or if its previous result was an error.
+ * Acquires records from the session's partitions. A partition is in the result if it has records, an error or a count
+ * of deleted records. It is also included if it is new in the session, or if its previous result was an error.
  */
 async function fetch(broker: BrokerContext, asked: Asked): Promise<FetchResult[]> {
   const { request, context, session } = asked;

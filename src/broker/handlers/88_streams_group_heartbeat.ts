@@ -1,6 +1,6 @@
 /**
  * StreamsGroupHeartbeat (88): membership in a group whose Kafka Streams tasks the broker assigns (KIP-1071). The rules
- * are in coordinator/group/streams. This handler creates the missing internal topics, with the member's rights.
+ * are in coordinator/group/streams. This handler creates the missing internal topics, with the member's permissions.
  * v1: the status for missing client tags, and a recovery lag of 64 bits.
  */
 

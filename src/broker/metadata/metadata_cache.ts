@@ -92,7 +92,7 @@ export class MetadataCache {
     return endpoints.find((one) => one.name === listener) ?? endpoints[0] ?? null;
   }
 
-  /** Resolves with true once `condition` holds for the image, with false after `timeoutMs`. */
+  /** Resolves with true once `condition` holds for the image, with false after `timeoutMs` or on {@link close}. */
   waitFor(condition: (image: MetadataImage) => boolean, timeoutMs: number): Promise<boolean> {
     if (condition(this.#image)) return Promise.resolve(true);
     return new Promise((resolve) => {

@@ -39,16 +39,16 @@ export class MetadataPublisher {
    * During startup, the newest metadata image, which is not applied yet. The field becomes null when an image contains
    * this broker's registration and is applied.
    */
-  #behind: MetadataImage | null;
+  #startupImage: MetadataImage | null;
 
   constructor(options: PublisherOptions) {
     this.#options = options;
-    this.#behind = options.context.metadata.image;
+    this.#startupImage = options.context.metadata.image;
   }
 
   onImage(image: MetadataImage, change: MetadataChange): void {
-    if (this.#behind === null) return this.#apply(image, change);
-    this.#behind = image;
+    if (this.#startupImage === null) return this.#apply(image, change);
+    this.#startupImage = image;
     for (const { id, after } of change.topics.values()) {
       if (after === null && !change.isFromSnapshot) this.#options.context.replicas.deletedTopics.add(id);
     }
@@ -63,9 +63,9 @@ export class MetadataPublisher {
    */
   catchUp(): void {
     const { epoch, context: { metadata } } = this.#options;
-    const image = this.#behind;
+    const image = this.#startupImage;
     if (image === null || epoch() < 0 || image.offset < epoch()) return;
-    this.#behind = null;
+    this.#startupImage = null;
     this.#apply(image, compareImages(metadata.image, image));
   }
 

@@ -165,6 +165,7 @@ export class BrokerMetrics {
     }
   }
 
+  /** Returns a group's lag in one partition; -1 means unknown. `committed` is null without a committed offset. */
   #lag(
     topic: string,
     index: number,

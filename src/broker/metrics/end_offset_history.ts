@@ -33,17 +33,17 @@ interface History {
 
 export class EndOffsetHistory {
   readonly #histories = new WeakMap<Followed, History>();
-  #lookedMs: number;
+  #sampledMs: number;
 
   /** `nowMs` is the current wall-clock time. All times in this class use the wall clock. */
   constructor(nowMs: number) {
-    this.#lookedMs = nowMs;
+    this.#sampledMs = nowMs;
   }
 
   /** Samples all partitions of this broker. */
   look(partitions: Iterable<Followed>, nowMs: number): void {
-    for (const partition of partitions) this.#lookAt(partition, nowMs);
-    this.#lookedMs = nowMs;
+    for (const partition of partitions) this.#sample(partition, nowMs);
+    this.#sampledMs = nowMs;
   }
 
   /**
@@ -56,7 +56,7 @@ export class EndOffsetHistory {
     const before = partitionPoint(moves.length, (index) => moves[index]!.endOffset <= offset);
     const move = moves[before];
     // The record arrived after the last sample.
-    if (move === undefined) return this.#lookedMs;
+    if (move === undefined) return this.#sampledMs;
     const from = before === 0 ? startOffset : moves[before - 1]!.endOffset;
     const share = (offset - from) / (move.endOffset - from);
     return move.fromMs + share * (move.toMs - move.fromMs);
@@ -70,7 +70,7 @@ export class EndOffsetHistory {
     return this.#histories.get(partition)?.startMs ?? null;
   }
 
-  #lookAt(partition: Followed, nowMs: number): void {
+  #sample(partition: Followed, nowMs: number): void {
     const { highWatermark } = partition;
     const history = this.#histories.get(partition);
     if (history === undefined) {
@@ -85,7 +85,7 @@ export class EndOffsetHistory {
       history.moves = [];
       return;
     }
-    history.moves.push({ endOffset: highWatermark, fromMs: this.#lookedMs, toMs: nowMs });
+    history.moves.push({ endOffset: highWatermark, fromMs: this.#sampledMs, toMs: nowMs });
     if (history.moves.length > CAPACITY) history.moves = merged(history.moves);
   }
 }

@@ -6,8 +6,8 @@ import type { PartitionLog } from "../../log/partition_log.ts";
 import type { Segment } from "../../log/segments/segment.ts";
 
 /**
- * Returns the newest timestamp among the records up to and including `offset`, in Unix milliseconds. Returns null if no
- * timestamp is known.
+ * Estimates, from the sparse time index or the segment's bounds, the newest timestamp among the records up to and
+ * including `offset`, in Unix milliseconds. Returns null if no timestamp is known.
  */
 export function timestampBefore(log: PartitionLog, offset: number): number | null {
   const { segments } = log;

@@ -1,4 +1,8 @@
-/** A batch that has its offsets. It can still fail: in its write, or while it waits for replicas or for a flush. */
+/**
+ * Tracks a produced batch from the assignment of its offsets to its acknowledgement. `result` is the partition's entry
+ * in the Produce response. It starts as a success and is overwritten on failure, because the batch can still fail: in
+ * its write, or while it waits for replicas or for a flush.
+ */
 
 import type { Appended, AppendRefused } from "../../log/append/append_result.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -41,6 +45,9 @@ export class AcceptedBatch implements GroupMember, OffsetWaiter, PendingAck {
     return this.#appended.lastOffset + 1;
   }
 
+  /**
+   * Updates metrics and the audit log, throttles the producer if a disk lags, and starts the wait that `acks` requires.
+   */
   onWritten(): void {
     const { broker, partition, records, attempt: { request, context } } = this.#offer;
     const { duplicate, baseOffset } = this.#appended;
@@ -65,15 +72,20 @@ export class AcceptedBatch implements GroupMember, OffsetWaiter, PendingAck {
     this.#finish(ErrorCode.NONE);
   }
 
-  /** Called when all in-sync replicas have the batch, or when this broker has stopped leading before that. */
+  /**
+   * Called when all in-sync replicas have the batch, or when this broker loses the leadership or fails to flush before
+   * that.
+   */
   settle(isReplicated: boolean): void {
     const { hasEnoughInSync, log } = this.partition;
     // The ISR may have shrunk below min.insync.replicas in the meantime.
     if (isReplicated) {
       this.#finish(hasEnoughInSync ? ErrorCode.NONE : ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND);
-    } else {this.#finish(
+    } else {
+      this.#finish(
         log.offline === null ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.KAFKA_STORAGE_ERROR,
-      );}
+      );
+    }
   }
 
   onTimeout(): void {

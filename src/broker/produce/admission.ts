@@ -70,7 +70,8 @@ export interface Refusal {
 
 /**
  * The result of one admission step. Null passes the batch to the next step, and an error rejects it. A promise means
- * that the batch is being prepared asynchronously, while other requests are served.
+ * that the batch is being prepared asynchronously, while other requests are served. The remaining steps are then
+ * skipped, and only `rechecks` run: the preparation includes recompression.
  */
 export type Verdict = Refusal | AppendRefused | Promise<Prepared> | null;
 type Step = (offer: Offer) => Verdict;
@@ -126,6 +127,7 @@ function refuse(errorCode: number, message: string | null = null): Refusal {
   return { errorCode, message: message && `produce: ${message}` };
 }
 
+/** Authorizes a write to the topic of deployed stream applications, and adds the sender's principal to each record. */
 function signProgram(offer: Offer): Verdict {
   const { context } = offer.attempt;
   if (!mayWritePrograms(offer.broker.access, context)) return refuse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);

@@ -1,5 +1,6 @@
 /**
- * Handles produced batches that take long to decompress, without blocking other requests.
+ * Handles produced batches that take long to decompress, without blocking other requests. All batches of a topic with
+ * schema validation take this path too.
  *
  * Before the append, such a batch is decompressed, validated, and compressed with the topic's codec. Only one batch is
  * handled at a time, to limit memory use.

@@ -23,7 +23,9 @@ export function refusalOfLog({ broker, partition, data }: Offer, refused: Append
   const refusal = { ...refuse(data.index, errorCode, refused.message), recordErrors: errorsOf(refused) };
   // Includes the log start offset in the error response, so that the producer can tell whether its earlier records were
   // deleted (KIP-360).
-  return isWhole(refused) ? { ...refusal, logStartOffset: partition.log.logStartOffset } : refusal;
+  return reportsLogStartOffset(refused)
+    ? { ...refusal, logStartOffset: partition.log.logStartOffset }
+    : refusal;
 }
 
 export function accepted(index: number, result: Appended): PartitionResult {
@@ -40,7 +42,7 @@ export function accepted(index: number, result: Appended): PartitionResult {
  * Returns true if the log rejected the batch because of its records or the producer's state. Returns false if the
  * reason was the batch's size, its checksum or a disk error.
  */
-function isWhole({ error }: AppendRefused): boolean {
+function reportsLogStartOffset({ error }: AppendRefused): boolean {
   return error !== "corrupt-message" && error !== "message-too-large" && error !== "record-list-too-large" &&
     error !== "storage-error" && error !== "no-space";
 }

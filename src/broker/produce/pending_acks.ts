@@ -8,7 +8,10 @@ export interface PendingAck {
   onTimeout(): void;
 }
 
-/** All batches of a request share one timer and one callback, because a promise for each would cost more than its append. */
+/**
+ * All batches of a request share one timer and one callback, because a promise for each would cost more than its
+ * append.
+ */
 export class PendingAcks {
   readonly #batches: PendingAck[] = [];
   #unsettled = 0;
@@ -28,7 +31,10 @@ export class PendingAcks {
     if (--this.#unsettled === 0) this.#onSettled?.();
   }
 
-  /** Resolves when all batches have their result. Call it after the last {@link add}. Null means no timeout. */
+  /**
+   * Resolves when all batches have their result. Call it after the last {@link add}, and only if {@link isSettled} is
+   * false; otherwise it never resolves. Null means no timeout.
+   */
   settled(timers: Timers, timeoutMs: number | null): Promise<void> {
     return new Promise((resolve) => {
       const timer = timeoutMs === null ? null : timers.after(timeoutMs, () => {

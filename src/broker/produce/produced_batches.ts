@@ -1,4 +1,8 @@
-/** Appends a producer's records to one partition, and returns the result. */
+/**
+ * Authorizes, checks and appends one partition's batch for the Produce handler. A successful result is provisional: the
+ * batch may only be staged for a combined write, and `AcceptedBatch` overwrites the result if the write or replication
+ * fails.
+ */
 
 import { type Steps, waitFor } from "../../core/work/steps.ts";
 import type { VerificationGuard } from "../../log/producers/producer_state.ts";

@@ -1,7 +1,7 @@
 /**
- * Checks writes to the topic that holds the deployed stream programs. Brokers execute the programs in this topic. For
- * that reason, a write needs the ALTER permission on the cluster, and the broker adds the sender's identity to each
- * record.
+ * Checks writes to the topic that holds the deployed stream applications ("programs" in the code), and describes them
+ * for the audit log. Brokers execute the applications in this topic. For that reason, a write needs the ALTER
+ * permission on the cluster, and the broker adds the sender's identity to each record.
  */
 
 import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";

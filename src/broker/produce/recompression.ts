@@ -69,7 +69,8 @@ export interface ReadyBatch {
 
 /**
  * Recompresses a batch with the topic's codec. Returns `records` unchanged if {@link recompressionOf} returns null.
- * Decompression stops as soon as the batch is certain to exceed `max.message.bytes`.
+ * Decompression stops as soon as the batch is certain to exceed `max.message.bytes`. Returns `NEEDS_SLICES` if the
+ * batch is too large to decompress synchronously; the caller then processes it in time slices.
  */
 export function inTopicCodec(
   records: Uint8Array,

@@ -1,5 +1,6 @@
 /**
- * Gives the batches in flight behind a refused one the same retriable error, so that none overtakes it.
+ * Gives the batches in flight behind a refused one the same retriable error, so that none overtakes it. This applies to
+ * idempotent and transactional producers. To "hold back" a batch means to reject it in this way; nothing is queued.
  *
  * Left to the log, such a batch does harm in one of two ways:
  * - If the log does not know the producer yet, it accepts any sequence. librdkafka then reports the refused batch as
@@ -78,10 +79,13 @@ export class RefusedBatches {
     if (refusals.size > MAX_REFUSALS) refusals.delete(refusals.keys().next().value!);
   }
 
-  /** Returns the error of the refused batch that `batch` would overtake, or NONE. */
+  /**
+   * Returns the error of the refused batch that `batch` would overtake, or NONE. The call consumes the remembered
+   * refusal, so the caller must pass a new rejection to {@link onRefused}.
+   */
   errorAhead(connection: Connection, batch: SentBatch | null, partition: Partition): number {
     if (batch === null) return ErrorCode.NONE;
-    if (this.#holdsBack(batch, partition)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    if (this.#holdBackOnce(batch, partition)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const refusals = this.#last.get(connection);
     if (refusals === undefined || refusals.size === 0) return ErrorCode.NONE;
     const key = keyOf(batch);
@@ -97,7 +101,7 @@ export class RefusedBatches {
   }
 
   /** Whether an earlier batch of an unknown producer may have failed on another broker. True once for each producer. */
-  #holdsBack({ producerId, baseSequence }: SentBatch, partition: Partition): boolean {
+  #holdBackOnce({ producerId, baseSequence }: SentBatch, partition: Partition): boolean {
     const { leaderEpoch } = partition;
     const mayFollowOther = baseSequence > 0 && leaderEpoch > 0 && partition.state.replicas.length > 1;
     if (!mayFollowOther || (partition.log.producers.find(producerId)?.lastSequence ?? -1) >= 0) return false;

@@ -1,6 +1,7 @@
 /**
  * For topics that require it, checks that each record of a batch refers to a schema that is registered for the topic.
- * Tombstones and missing keys need no schema.
+ * With `schema.data.validation`, the data must also match the schema. Null keys and values need no schema. One invalid
+ * record rejects the whole produced batch.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -73,7 +74,7 @@ export class SchemaChecks {
 }
 
 /** A key or value that cannot be validated from the cache alone. */
-interface Open extends SchemaData {
+interface PendingCheck extends SchemaData {
   readonly index: number;
   readonly rule: PartRule;
 }
@@ -87,7 +88,7 @@ class BatchCheck {
   readonly #topic: string;
   readonly #checksData: boolean;
   readonly #schemas: RegisteredSchemas;
-  #group: Open[] = [];
+  #group: PendingCheck[] = [];
   /**
    * Whether the schema cache was refreshed for this batch. If so, the cache has all schemas that were registered before
    * the batch arrived.
@@ -117,7 +118,7 @@ class BatchCheck {
     if (named === null) {
       const message = `the ${part} has no schema id; expected a zero byte and a 4-byte id at its start`;
       this.refused.push({ index, message });
-    } else if (this.#needsParser(rule) || !this.#isOf(named, `${this.#topic}-${part}`)) {
+    } else if (this.#needsParser(rule) || !this.#isRegistered(named, `${this.#topic}-${part}`)) {
       this.#group.push({ ...named, index, rule });
     }
   }
@@ -127,7 +128,7 @@ class BatchCheck {
     for (const open of this.#group.splice(0)) {
       const { part, strategy } = open.rule;
       const subject = strategy === "TopicNameStrategy" ? `${this.#topic}-${part}` : null;
-      const schema = this.#isOf(open, subject) || await this.#isOfNow(open, subject)
+      const schema = this.#isRegistered(open, subject) || await this.#recheckOrReject(open, subject)
         ? this.#schemas.find(open.schema)
         : null;
       if (schema !== null && this.#needsParser(open.rule)) items.push({ schema, data: open.data, open });
@@ -149,7 +150,7 @@ class BatchCheck {
           const subject = strategy === "RecordNameStrategy"
             ? result.recordName
             : `${this.#topic}-${result.recordName}`;
-          if (!this.#isOf(open, subject)) await this.#isOfNow(open, subject);
+          if (!this.#isRegistered(open, subject)) await this.#recheckOrReject(open, subject);
         }
       }
       if (this.isOver) return;
@@ -161,7 +162,7 @@ class BatchCheck {
   }
 
   /** Whether the schema is known to be registered under `subject`. If `subject` is null, any subject counts. */
-  #isOf({ schema: name }: SchemaData, subject: string | null): boolean {
+  #isRegistered({ schema: name }: SchemaData, subject: string | null): boolean {
     const schema = this.#schemas.find(name);
     return schema !== null && (subject === null || schema.isOf(subject));
   }
@@ -170,12 +171,12 @@ class BatchCheck {
    * Refreshes the schema cache, then checks whether the schema is registered under `subject`. If the schema is not
    * registered there, rejects the record and returns false.
    */
-  async #isOfNow(open: Open, subject: string | null): Promise<boolean> {
+  async #recheckOrReject(open: PendingCheck, subject: string | null): Promise<boolean> {
     if (!this.#isFresh) await this.#schemas.refresh();
     this.#isFresh = true;
     if (typeof open.schema === "string") await this.#schemas.indexGuids();
-    if (this.#isOf(open, subject)) return true;
-    const where = this.#isOf(open, null) ? ` under "${subject}"` : "";
+    if (this.#isRegistered(open, subject)) return true;
+    const where = this.#isRegistered(open, null) ? ` under "${subject}"` : "";
     const message = `the ${open.rule.part} refers to schema ${open.schema}, which is not registered${where}`;
     this.refused.push({ index: open.index, message });
     return false;

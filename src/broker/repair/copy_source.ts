@@ -1,7 +1,7 @@
 /**
  * Finds copies of a replica's missing batches on the other replicas, or decides that the batches are lost. Only the
- * leader declares a loss, after every replica has responded and remote storage was checked. Followers adopt the
- * leader's decision.
+ * leader declares a loss, after every replica has responded and remote storage was checked, or after an operator has
+ * accepted the loss. Followers adopt the leader's decision.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -30,13 +30,14 @@ type Holding =
   | { readonly kind: "batches"; readonly to: number; readonly batches: Uint8Array }
   /** The replica's log has no batch at these offsets, and the replica knows of no damage. */
   | { readonly kind: "gap"; readonly to: number }
+  /** The replica has an empty batch that stands for records that were declared lost. */
   | { readonly kind: "placeholder"; readonly to: number }
   /**
    * The replica has no usable data: it is damaged too, its history differs, or its log does not cover these offsets.
    */
   | { readonly kind: "nothing"; readonly to: number };
 
-/** The other replicas, and then those that were moved away and may still have their logs. */
+/** The other replicas, and then those that a reassignment has removed and that may still have their logs. */
 export function holdersOf(others: Pick<OtherReplicas, "of">, partition: Partition): Set<NodeId> {
   return new Set([...others.of(partition), ...partition.formerReplicas]);
 }
@@ -51,13 +52,13 @@ export async function findCopy(
   range: OffsetRange,
 ): Promise<RepairBatches & { readonly answer?: ReplicaAnswer }> {
   let { to } = range;
-  let isEveryoneHeard = true;
+  let haveAllResponded = true;
   let ofLeader: (RepairBatches & { readonly answer: ReplicaAnswer }) | undefined;
   for (const id of holdersOf(others, partition)) {
     const answer = await others.ask(partition, id, { offset: range.from, maxBytes: REPAIR_BYTES });
     if (answer === null) {
       // A former replica has usually deleted its log.
-      if (partition.state.replicas.includes(id)) isEveryoneHeard = false;
+      if (partition.state.replicas.includes(id)) haveAllResponded = false;
       continue;
     }
     const copy = { ...copyIn(partition, answer, range), answer };
@@ -74,8 +75,8 @@ export async function findCopy(
   if (log.config.tier !== null && range.from < log.copiedTo) {
     return await fromStore(partition, { ...range, to });
   }
-  const isStoreHeard = log.config.tier === null || tier?.isReconciled === true;
-  const isLost = isEveryoneHeard && isStoreHeard || log.integrity.mayLose({ ...range, to });
+  const isRemoteChecked = log.config.tier === null || tier?.isReconciled === true;
+  const isLost = haveAllResponded && isRemoteChecked || log.integrity.mayLose({ ...range, to });
   return { kind: isLost ? "lost" : "unknown", to };
 }
 
@@ -129,7 +130,9 @@ async function fromStore(partition: Partition, range: OffsetRange): Promise<Repa
   return { kind: log.integrity.mayLose({ ...range, to }) ? "lost" : "unknown", to };
 }
 
-/** Returns the copy of the first offsets of `range` in another replica's response; "lost" if that replica has lost them. */
+/**
+ * Returns the copy of the first offsets of `range` in another replica's response; "lost" if that replica has lost them.
+ */
 export function copyIn(partition: Partition, answer: ReplicaAnswer, range: OffsetRange): RepairBatches {
   const held = holdingOf(partition, answer, range);
   const origin = `broker ${answer.id}`;

@@ -1,5 +1,5 @@
 /**
- * Repairs replicas whose log is damaged, offline, or missing its last records. Kafka leaves this to the operator. The
+ * Repairs replicas whose log is corrupt, offline, or missing its last records. Kafka leaves this to the operator. The
  * steps:
  *
  * - The broker reports the replica to the controller as lost (AssignReplicasToDirs with `DirectoryId.LOST`, KIP-858).
@@ -7,6 +7,10 @@
  * - The broker copies the missing records from the other replicas.
  *
  * If the damaged replica is the last one in the ISR, it stays there and serves the records that it still has.
+ *
+ * The same retry loop, one per replica, has two more jobs. It lets a newly elected leader copy the last records of the
+ * previous leader (handover) or of the other replicas (end check), even if nothing is corrupt. It also replaces the
+ * stale segments of a compacted log, which may hold keys that the leader has deleted.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -83,7 +87,7 @@ export class DamagedReplicas {
   isLost(partition: Partition): boolean {
     if (!this.#states.has(partition)) return false;
     const { state, localId, log } = partition;
-    const isHeld = this.#isHeld(partition);
+    const isHeld = this.#hasOtherLiveIsrMember(partition);
     // An eligible replica has the mark only because its log could not be opened. The partition is waiting for it.
     const isMarked = directoryOf(state, localId) === LOST_DIRECTORY &&
       ![...state.isr, ...state.elr].includes(localId);
@@ -98,7 +102,7 @@ export class DamagedReplicas {
   }
 
   /** Whether another replica is in sync and alive. */
-  #isHeld({ state, localId }: Partition): boolean {
+  #hasOtherLiveIsrMember({ state, localId }: Partition): boolean {
     return state.isr.some((id) => id !== localId && this.#parts.isAlive(id));
   }
 
@@ -121,7 +125,7 @@ export class DamagedReplicas {
   look(partition: Partition): void {
     // Clients wait for a handover, so it does not wait for the back-off of a repair.
     if (partition.role.predecessor !== null && !partition.role.isCutting) this.#states.get(partition)?.wake();
-    if (this.#states.has(partition) || !this.#needsCare(partition)) return;
+    if (this.#states.has(partition) || !this.#needsAttempt(partition)) return;
     const warnings = new WarningLimiter(this.#parts, { logsNewReason: true });
     const repair: RepairState = { wake() {}, triedMs: null, warnings };
     this.#states.set(partition, repair);
@@ -150,7 +154,7 @@ export class DamagedReplicas {
     await partition.log.inventory.save();
   }
 
-  #needsCare(partition: Partition): boolean {
+  #needsAttempt(partition: Partition): boolean {
     const { closed, log, role } = partition;
     if (closed || partition.isMovedAway) return false;
     // An offline log can be repaired only if it can be reopened. Other code reports a disk that has failed completely.
@@ -165,12 +169,12 @@ export class DamagedReplicas {
     await timers.yield();
     for (
       let pauseMs = FIRST_PAUSE_MS;
-      this.#needsCare(partition);
+      this.#needsAttempt(partition);
       pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)
     ) {
       onChanged(partition);
       await this.#attempt(partition, repair);
-      if (!this.#needsCare(partition)) break;
+      if (!this.#needsAttempt(partition)) break;
       await new Promise<void>((resolve) => {
         const timer = timers.after(pauseMs, resolve);
         repair.wake = () => (timer.cancel(), resolve());
@@ -190,7 +194,7 @@ export class DamagedReplicas {
       if (partition.role.awaitsEndCheck && partition.role.predecessor === null) {
         await this.#checkEnd(partition);
       }
-      if (log.integrity.stale !== null) await this.#renew(partition, repair);
+      if (log.integrity.stale !== null) await this.#replaceStale(partition, repair);
       if (log.integrity.needsRepair) await this.#repairs.run(() => this.#repair(partition, repair));
       log.repair.endShortage();
       if (!log.isBusy) await log.inventory.save();
@@ -233,7 +237,7 @@ export class DamagedReplicas {
       if (copy.kind !== "found" || copy.answer === undefined || !mayReviveKeys(log, range, copy.answer)) {
         return copy;
       }
-      if (!this.#mayRenew(partition)) this.#warnOfRevival(partition, repair, range.from);
+      if (!this.#mayReplaceStale(partition)) this.#warnOfRevival(partition, repair, range.from);
       // A leader must not serve such keys, so it hands over first.
       else if (partition.isLeader) return { kind: "unknown", to: range.to };
       else if (integrity.stale?.from !== log.logStartOffset) {
@@ -241,21 +245,25 @@ export class DamagedReplicas {
       }
       return copy;
     }, { isAlone: partition.state.replicas.length === 1 });
-    if (partition.isLeader && partition.tier !== null) leaveToStore(log);
+    if (partition.isLeader && partition.tier !== null) dropUpToTieredSegment(log);
     const isReadable = () => !log.isBusy && integrity.needsRepair && !integrity.ranges.some(isUnreadable);
     if (isReadable()) await partition.role.pause(() => isReadable() ? log.finishRepair() : Promise.resolve());
   }
 
-  /** Whether a leader may have a better log than this one. It may not have the records yet that were put back. */
-  #mayRenew(partition: Partition): boolean {
-    return !partition.log.integrity.isRestoring && (!partition.isLeader || this.#isHeld(partition));
+  /**
+   * Whether stale segments may be replaced from the current or the next leader. False while records from a restored
+   * file are being recovered, because that leader may not have them yet.
+   */
+  #mayReplaceStale(partition: Partition): boolean {
+    return !partition.log.integrity.isRestoring &&
+      (!partition.isLeader || this.#hasOtherLiveIsrMember(partition));
   }
 
   /** Replaces stale segments. They stay, with a warning, if no replica has better ones. */
-  async #renew(partition: Partition, repair: RepairState): Promise<void> {
+  async #replaceStale(partition: Partition, repair: RepairState): Promise<void> {
     const { log, log: { integrity } } = partition;
     const copy = () => copyStaleSegments(this.#parts.others, partition);
-    if (this.#mayRenew(partition) && await this.#repairs.run(copy) || integrity.stale === null) return;
+    if (this.#mayReplaceStale(partition) && await this.#repairs.run(copy) || integrity.stale === null) return;
     this.#warnOfRevival(partition, repair, integrity.stale.from);
     log.repair.keepStale();
   }
@@ -290,7 +298,7 @@ export class DamagedReplicas {
  * Uses remote storage in place of a missing local segment. Finds the last missing segment that has a remote copy, and
  * drops the local log up to the end of that segment. Consumers then read those offsets from remote storage.
  */
-function leaveToStore(log: PartitionLog): void {
+function dropUpToTieredSegment(log: PartitionLog): void {
   const last = log.segments.list.findLast((segment) =>
     segment.sizeBytes === 0 && segment.baseOffset < log.copiedTo &&
     log.integrity.within({ from: segment.baseOffset, to: log.endOf(segment) }, "missing").length > 0

@@ -3,7 +3,11 @@
  * starts to lead. Otherwise the followers would truncate their logs to match the leader, and the last copies of these
  * records would be lost.
  *
- * This is the unclean recovery of KIP-966, but the elected replica performs it.
+ * This is the unclean recovery of KIP-966, but the elected replica performs it. The repair loop in damaged_replicas.ts
+ * repeats the check until the replica leads. If another log has a later leader epoch, its records also replace
+ * diverging local ones. A planned leader change uses {@link copyEnds} too.
+ *
+ * An "old copy" is the log of the last leader that has come back in an earlier state, for example from a backup.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -27,7 +31,7 @@ type Others = Pick<OtherReplicas, "of" | "ask">;
 
 /**
  * Asks every live replica for its log end offset, and copies the records that the local log lacks. Returns the replicas
- * that have no such records any more. Throws DiskError.
+ * that responded and from which nothing is left to copy. Throws DiskError.
  *
  * If the local log is known to have lost its last records, two more rules apply:
  * - The check completes only after all replicas have responded, or after an operator has accepted the loss.
@@ -48,7 +52,7 @@ export async function checkEnd(others: Others, partition: Partition): Promise<re
 
 /**
  * Asks the replicas `ids` for their log end offsets, and copies the records that the local log lacks. `compared` lists
- * the replicas that have no such records any more. Throws DiskError.
+ * the replicas that responded and from which nothing is left to copy. Throws DiskError.
  */
 export async function copyEnds(
   others: Pick<Others, "ask">,
@@ -76,8 +80,9 @@ export async function copyEnds(
 }
 
 /**
- * Deletes the records that the other replicas have deleted since this old copy was made. No other leader takes their
- * word for that, because it may have the only copy. With remote storage, the store knows the start of the log.
+ * Deletes the records that the other replicas have deleted since this old copy was made. Only an old copy adopts their
+ * log start offset: any other leader may hold the last replica of those records. With remote storage, the store knows
+ * the start of the log.
  */
 async function takeStart(partition: Partition, answers: readonly ReplicaAnswer[]): Promise<void> {
   const { log, role } = partition;
@@ -150,8 +155,8 @@ function deletedEpochOf({ log: { logStartOffset, logEndOffset, epochs }, leaderE
 }
 
 /**
- * Copies the records that another replica has beyond the end of this log. Returns false if the copy was interrupted.
- * Throws DiskError.
+ * Truncates this log where it diverges from another replica's, and copies that replica's records from there on. Returns
+ * false if the copy was interrupted. Throws DiskError.
  */
 async function takeEnd(
   others: Pick<Others, "ask">,

@@ -1,5 +1,6 @@
 /**
- * Compares two replicas by their batches.
+ * Detects a fork: two replicas that have different records at the same offset, although their leader epochs agree. An
+ * out-of-sync follower checks this before it appends, and a new leader before it copies missing records.
  *
  * Leader epochs tell where two logs diverge only while no epoch is used twice (KIP-101). A controller that is restored
  * from a backup uses them again, and so does a copy of the cluster. Two logs that have the same batch at an offset are

@@ -1,5 +1,6 @@
 /**
- * Keeps a log that has lost its last records from taking others in their place. A replica that was away may have
+ * Limits what a new leader copies after its log has lost its last records (`isShort`). The log still knows their leader
+ * epochs (`formerEpochs`), and must not accept different records in their place. A replica that was offline may have
  * uncommitted records of an older epoch at the same offsets.
  */
 

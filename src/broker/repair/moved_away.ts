@@ -1,6 +1,7 @@
 /**
- * Keeps the log of a replica that a reassignment has removed, until a remaining replica has checked its files and lacks
- * nothing. A replica in the ISR may have lost a file without knowing it, and this log may be the only other copy.
+ * Keeps the log of a replica that a reassignment has removed, until an in-sync replica has checked its files and lacks
+ * nothing. A replica in the ISR may have lost a file without knowing it, and this log may be the only other copy. This
+ * file only polls the other replicas; the replica manager deletes the log afterwards.
  */
 
 import type { Logger } from "../../core/logger.ts";
@@ -56,7 +57,9 @@ async function isNeeded({ others, metadata }: MovedAwayParts, partition: Partiti
   return true;
 }
 
-/** Whether this log has records whose loss another replica has accepted. That replica looks for them, and copies them. */
+/**
+ * Whether this log has records whose loss another replica has accepted. That replica looks for them, and copies them.
+ */
 async function hasGivenUpRecords(partition: Partition, other: ReplicaAnswer): Promise<boolean> {
   const sameUpTo = commonEnd(historyOf(partition), other);
   for (const { from, to } of other.acceptedLosses ?? []) {

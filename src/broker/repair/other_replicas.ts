@@ -48,9 +48,9 @@ export interface ReplicaAnswer extends History {
    * requested offset.
    */
   readonly missingTo: number;
-  /** See {@link SavedBounds}; 0 by default. */
+  /** Compaction may have removed tombstones and transaction markers below this offset; 0 by default. */
   readonly deletionsEnd?: number;
-  /** See {@link SavedBounds}. Kafka and earlier releases do not tell. */
+  /** The offset up to which the log is compacted. Kafka and earlier releases do not report it. */
   readonly compactedTo?: number | undefined;
   /** Whether an operator has accepted the loss of the requested offset; false by default. */
   readonly isLossAccepted?: boolean;
@@ -144,7 +144,7 @@ export class OtherReplicas {
         // empty list are used instead.
         logEndOffset: Math.max(response.logEndOffset, highWatermark),
         epochs: response.epochs ?? [],
-        batches: soundBatches(data.records ?? new Uint8Array(0)),
+        batches: verifiedBatches(data.records ?? new Uint8Array(0)),
       };
     } catch (error) {
       const fields = { partition: partition.log.name, replica: id, reason: messageOf(error) };
@@ -157,7 +157,7 @@ export class OtherReplicas {
 /**
  * Verifies the batches of a response and returns them without a trailing partial batch. Throws if a batch is corrupt.
  */
-function soundBatches(records: Uint8Array): Uint8Array {
+function verifiedBatches(records: Uint8Array): Uint8Array {
   const cursor = new BatchCursor(records);
   while (cursor.next()) {
     const fault = verifyBatch(records, cursor.at);

@@ -2,9 +2,12 @@
  * Serves repair fetches: Fetch requests with `isRepair` set, in which a damaged replica asks for its missing records.
  *
  * Both leaders and followers respond, with records up to their log end offset. The response includes their leader
- * epochs, so that the damaged replica can check that the two logs have not diverged. A new leader uses the same request to
- * copy the end of the log, and names its leader epoch in it. A replica that was moved away uses it to learn whether it may
- * delete its log.
+ * epochs, so that the damaged replica can check that the two logs have not diverged. A new leader uses the same request
+ * to copy the end of the log, and names its leader epoch in it. A replica that a reassignment has removed (`leavingId`)
+ * uses it to learn whether it may delete its log.
+ *
+ * The request can change this replica's state. A newer leader epoch makes it stop leading, and a `leavingId` makes it
+ * check its own files.
  */
 
 import type { NodeId } from "../../core/ids.ts";

@@ -1,7 +1,9 @@
 /**
  * Looks for records that were declared lost, and that an operator has since put back on another replica. Such records
- * count as missing again, so that the usual repair copies them. Also learns of a loss that was accepted there, and
- * notices a local file that was put back with the size of the damaged one.
+ * count as missing again, so that the usual repair copies them. The search also adopts an operator's acceptance of the
+ * loss from another replica, and finds records in a restored local file that has the same size as the corrupt one.
+ *
+ * It runs in the background when a replica with lost records changes its state or reports corruption.
  */
 
 import { SharedRuns } from "../../core/work/shared_runs.ts";

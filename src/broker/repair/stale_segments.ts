@@ -1,9 +1,10 @@
 /**
- * Copies a compacted log again, if it may hold keys that the leader has deleted or lack values that the leader has. This
- * is the last resort: compaction waits for all replicas, so that they can continue each other's logs.
+ * Copies a compacted log again, if it may hold keys that the leader has deleted or lack values that the leader has.
+ * This is the last resort: compaction waits for all replicas, so that they can continue each other's logs.
  *
- * The replica gives up no record before it has the leader's. It first fetches the leader's newer records as usual, and then
- * replaces its old segments one by one, oldest first. The inventory keeps its progress.
+ * The replica gives up no record before it has the leader's. It first fetches the leader's newer records as usual, and
+ * then replaces its old segments one by one, oldest first. The progress is saved on disk. The repair loop in
+ * damaged_replicas.ts calls this module.
  */
 
 import type { OffsetRange } from "../../log/offset_range.ts";
@@ -27,7 +28,10 @@ export function mayReviveKeys(log: PartitionLog, range: OffsetRange, other: Repl
   return log.mayLackDeletions && (lacksDeletions || hasDeletedRecords);
 }
 
-/** Replaces stale segments until the leader has no answer. Returns false if it has lost records that they hold. */
+/**
+ * Replaces stale segments as far as the leader can supply them now. Returns false if the leader has lost records that
+ * these segments hold. True does not mean that all are replaced.
+ */
 export async function copyStaleSegments(
   others: Pick<OtherReplicas, "ask">,
   partition: Partition,

@@ -1,6 +1,7 @@
 /**
  * The new leader's half of a planned change of leader: it copies the records that the old leader acknowledged with
- * acks=1 and that no follower had fetched yet. Kafka loses these records.
+ * acks=1 and that no follower had fetched yet. Kafka loses these records. The repair loop in damaged_replicas.ts calls
+ * {@link takeOver} until the handover ends.
  */
 
 import type { Partition } from "../replica/partition.ts";
@@ -9,8 +10,8 @@ import { copyEnds } from "./end_check.ts";
 import { commonEnd, historyOf } from "./other_replicas.ts";
 
 /**
- * Makes one attempt to copy the end of the predecessor's log. The partition begins to lead when that has succeeded, when
- * the predecessor is gone, or when the time for a handover is over. Throws DiskError.
+ * Makes one attempt to copy the end of the predecessor's log. The partition begins to lead when that has succeeded,
+ * when the predecessor is gone, or when the time for a handover is over. Throws DiskError.
  */
 export async function takeOver(
   { others, isAlive, clock, logger }: Pick<DamagedReplicasParts, "others" | "isAlive" | "clock" | "logger">,

@@ -1,4 +1,7 @@
-/** The purgatory of Produce with acks=all: requests that wait until a partition's high watermark passes an offset. */
+/**
+ * A purgatory for one partition. Writes with acks=all wait in one instance for the high watermark, and DeleteRecords
+ * requests wait in another for the low watermark.
+ */
 
 import { Deque } from "../../core/collections/deque.ts";
 
@@ -8,8 +11,8 @@ export interface OffsetWaiter {
 }
 
 /**
- * The requests that wait for an offset of one partition. The queue is sorted by offset, because appends and deletions
- * happen in offset order.
+ * The requests that wait for an offset of one partition. They complete in arrival order, which is normally offset
+ * order. A waiter with a lower offset, such as a retried batch, also waits for those before it.
  */
 export class OffsetWaiters {
   readonly #waiters = new Deque<OffsetWaiter>();
@@ -19,7 +22,7 @@ export class OffsetWaiters {
   }
 
   /**
-   * Resolves with true when all records below `offset` are replicated. Resolves with false if this broker loses the
+   * Resolves with true when the watermark reaches `offset`. Resolves with false if this broker loses the
    * partition's leadership first.
    */
   wait(offset: number): Promise<boolean> {
@@ -30,14 +33,14 @@ export class OffsetWaiters {
     this.#waiters.pushLast(waiter);
   }
 
-  /** Called when all records below `offset` are sufficiently replicated. */
+  /** Called when the watermark has reached `offset`. */
   onReached(offset: number): void {
     while (this.#waiters.size > 0 && this.#waiters.first()!.offset <= offset) {
       this.#waiters.takeFirst()!.settle(true);
     }
   }
 
-  /** Called when this broker no longer leads the partition. */
+  /** Called when this broker no longer leads the partition, or a flush has failed. */
   onLost(): void {
     while (this.#waiters.size > 0) this.#waiters.takeFirst()!.settle(false);
   }

@@ -55,10 +55,10 @@ export class Partition {
   readonly #deletions = new OffsetWaiters();
   #state: PartitionImage;
   #hasBeenInSync = false;
-  /** On a follower: the log start offset that the leader told last. */
+  /** On a follower: the log start offset that the leader last reported; Infinity if there is none. */
   leaderStartOffset = Infinity;
   /** Whether the last election was unclean, and this replica has not begun to lead since. */
-  #isUnmarked = false;
+  #needsUncleanMark = false;
   /**
    * The leader's view of its followers. Null if this broker is a follower, or if the partition has only one replica.
    */
@@ -141,7 +141,8 @@ export class Partition {
   }
 
   /**
-   * The log start offset that is reported to consumers. It is -1 (unknown) in two cases:
+   * The log start offset that is reported to consumers. For a tiered topic whose local log starts above 0, it is -1
+   * (unknown) in two cases:
    * - The list of remote segments is not loaded yet.
    * - This broker is a follower, which knows only its local log.
    */
@@ -218,7 +219,7 @@ export class Partition {
     if (state.isr.length > 1 && state.isr.includes(localId) && !before.isr.includes(localId)) {
       log.repair.onEndProven();
     }
-    if (state.leader !== before.leader) this.#isUnmarked = needsMark(before, state);
+    if (state.leader !== before.leader) this.#needsUncleanMark = needsMark(before, state);
     this.role.onAssigned(before);
     if (this.isLeader && wasLeader) this.#context.counters.onIsr(before.isr, state.isr);
     if (state.leader !== before.leader || state.leaderEpoch !== before.leaderEpoch) this.fetches.finish();
@@ -342,7 +343,10 @@ export class Partition {
     return durable;
   }
 
-  /** Resolves with true when every in-sync replica has all records below `endOffset`. */
+  /**
+   * Resolves with true when every in-sync replica has all records below `endOffset`. Resolves with false if the
+   * leadership is lost or a flush fails first.
+   */
   replicated(endOffset: number): true | Promise<boolean> {
     if (this.highWatermark >= endOffset) return true;
     return new Promise((settle) => this.whenReplicated({ offset: endOffset, settle }));
@@ -401,7 +405,7 @@ export class Partition {
     if (leading === null || !this.isLeader) return;
     const point = this.#point;
     if (leading.mayShrink(point) || leading.mayExpandToAny(point)) this.#context.onIsrWish(this);
-    this.#recordStart();
+    this.#requestStartRecording();
     this.#confirmDeletions();
     // A follower that is about to join the ISR also holds back the high watermark. If that follower has fallen behind
     // again, it no longer counts, and the high watermark can advance.
@@ -452,15 +456,15 @@ export class Partition {
   raiseLogStart(offset: number): void {
     this.log.raiseLogStartOffset(offset);
     this.fetches.finish();
-    this.#recordStart();
+    this.#requestStartRecording();
   }
 
-  #recordStart(): void {
+  #requestStartRecording(): void {
     if (this.isLeader && hasUnrecordedStart(this.log, this.#state)) this.#context.onIsrWish(this);
   }
 
   /** Deletes the records below `offset`, which an earlier leader has deleted without this replica. */
-  #takeStart(offset: number): void {
+  #applyRecordedStart(offset: number): void {
     const { log } = this;
     const range = { from: log.logStartOffset, to: offset };
     if (range.to <= range.from || log.offline !== null || log.config.tier !== null) return;
@@ -478,7 +482,7 @@ export class Partition {
     this.fetches.replicas.onReadable(0);
     this.fetches.onLogChanged();
     this.#context.onExpired(this);
-    this.#recordStart();
+    this.#requestStartRecording();
   }
 
   /** On a follower: called after the leader's records were appended. */
@@ -545,15 +549,18 @@ export class Partition {
       this.#deletions.onLost();
     }
     if (effects.includes("lead")) {
-      if (this.#isUnmarked) markUncleanElection(this);
-      this.#isUnmarked = false;
+      if (this.#needsUncleanMark) markUncleanElection(this);
+      this.#needsUncleanMark = false;
       this.fetches.onLeader(this.log);
       this.#reportShortened();
     }
     if (this.isLeader) this.#lead();
   }
 
-  /** Warns if this new leader lacks records that the old one served, and a share of the disk limits its log. */
+  /**
+   * Warns if this new leader lacks records that the old one served, because retention by disk percentage has deleted
+   * them here.
+   */
   #reportShortened(): void {
     const { log, leaderStartOffset: from } = this;
     this.leaderStartOffset = Infinity;
@@ -568,14 +575,14 @@ export class Partition {
   #lead(): void {
     const state = this.#state;
     this.log.beginEpoch(state.leaderEpoch);
-    this.#takeStart(deletedBelow(this.log, state));
+    this.#applyRecordedStart(deletedBelow(this.log, state));
     const at = this.#point;
     if (state.replicas.length === 1) this.#leading = null;
     else this.#leading ??= new LeaderState(this.#context, state, at);
     const wishes = state.leaderRecoveryState !== 0 ||
       this.#leading?.mayExpandToAny(at) === true;
     if (wishes) this.#context.onIsrWish(this);
-    this.#recordStart();
+    this.#requestStartRecording();
     this.#confirmDeletions();
     this.#advance();
     // A new leader flushes the records that it appended while it was a follower. With `flush.messages=1`, these records

@@ -36,7 +36,10 @@ export interface PartitionContext extends LeaderContext {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly counters: BrokerCounters;
-  /** Called when the leader wants to change the ISR. {@link Partition.proposeIsr} returns the new ISR. */
+  /**
+   * Called when the leader needs an AlterPartition request: to change the ISR, to report its recovery, or to record its
+   * log start offset. {@link Partition.proposeIsr} returns the new ISR.
+   */
   readonly onIsrWish: (partition: Partition) => void;
   /**
    * Called when this replica starts or stops acting as leader or follower without any change in the metadata. For
@@ -45,7 +48,7 @@ export interface PartitionContext extends LeaderContext {
   readonly onLateRole: (partition: Partition) => void;
   /** Called when the partition's log is damaged or has gone offline. */
   readonly onDamaged: (partition: Partition) => void;
-  /** See {@link LogHooks.compactedElsewhere}. */
+  /** Resolves with the offset up to which all other replicas are compacted; -1 if one does not respond. */
   readonly compactedElsewhere: (partition: Partition) => Promise<number>;
   /** Called when retention has removed records of the partition. */
   readonly onExpired: (partition: Partition) => void;

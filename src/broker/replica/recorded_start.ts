@@ -1,8 +1,10 @@
 /**
- * A trim and retention do not wait for a replica that is away. So the leader records its log start offset in the
- * metadata, and every later leader deletes those records before it serves any. Followers take the start of their leader.
+ * Keeps deleted records from reappearing after a leader change. DeleteRecords and retention do not wait for an offline
+ * replica. So the leader records its log start offset in the metadata, and every later leader deletes those records
+ * before it serves any. Followers take the start of their leader.
  *
- * Remote storage keeps the start of its partitions itself, and a single replica misses nothing.
+ * Nothing is recorded for a partition with a single replica, or for a tiered one, whose start offset is in remote
+ * storage.
  */
 
 import type { PartitionLog } from "../../log/partition_log.ts";

@@ -1,4 +1,10 @@
-/** Manages the partitions that have a replica on this broker, and keeps them up to date with the metadata log. */
+/**
+ * Manages the partitions that have a replica on this broker, and keeps them up to date with the metadata log. It opens
+ * and deletes their logs, applies topic configs, retries logs that fail to open, and sets stray logs aside. Request
+ * handlers look partitions up here.
+ *
+ * A replica that a reassignment has removed has "moved away". It is "leaving" until no other replica needs its log.
+ */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import type { TopicConfig } from "../../config/table.ts";
@@ -54,7 +60,7 @@ export interface ReplicaManagerParts extends Pick<Platform, "clock" | "timers"> 
 
 /** The callbacks through which the replica manager reports partition events to the rest of the broker. */
 export interface ReplicaEvents {
-  /** Called when a partition's leader wants to change its ISR. */
+  /** Called when a partition's leader needs an AlterPartition request, usually to change its ISR. */
   readonly onIsrWish: (partition: Partition) => void;
   /** Called when a partition is added or its state changes. */
   readonly onRole: (partition: Partition) => void;
@@ -93,8 +99,8 @@ interface HostedTopic {
 }
 
 /**
- * A partition of this broker whose log is not open. Either the log still awaits its check at startup, or opening it
- * failed.
+ * A partition of this broker whose log is not open. The log still awaits its check at startup, has failed to open, is
+ * in an offline directory, or waits for the deletion of an old log with the same name.
  */
 interface Unopened {
   /** The partition's leader, replicas and ISR from the metadata. */
@@ -135,7 +141,7 @@ export class ReplicaManager {
   isClosed = false;
   /** When each follower last fetched. */
   readonly #heardMs = new Map<NodeId, number>();
-  #openAgain: Timer | null = null;
+  #reopenTimer: Timer | null = null;
   /**
    * True once the initial metadata is applied. Only then can the broker recognize stray logs, which are logs that the
    * metadata does not assign to this broker.
@@ -269,7 +275,7 @@ export class ReplicaManager {
     if (this.#parts.metadata.topic(topic)?.partitions[index] === undefined) {
       return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     }
-    return this.#whyNotHere(this.#byName.get(topic), index);
+    return this.#notServedError(this.#byName.get(topic), index);
   }
 
   leaderById(topicId: Uuid, index: number): Partition | number {
@@ -278,7 +284,7 @@ export class ReplicaManager {
     const topic = this.#parts.metadata.topicById(topicId);
     if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
     if (topic.partitions[index] === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    return this.#whyNotHere(this.#byId.get(topicId), index);
+    return this.#notServedError(this.#byId.get(topicId), index);
   }
 
   /**
@@ -308,7 +314,7 @@ export class ReplicaManager {
   *apply(image: MetadataImage, change: MetadataChange): Generator<void> {
     // One change may delete a topic and create it again under the same name, so old logs are removed first.
     for (const topic of change.topics.values()) if (topic.after === null) yield* this.#drop(topic);
-    // A replica must know of a promotion before a later change makes it the leader.
+    // A replica must know that its mirrored topic has become writable before a later change makes it the leader.
     if (change.configs.some(({ type }) => type === ConfigResourceType.BROKER)) this.#refreshMirrors(image);
     for (const topic of change.topics.values()) {
       if (topic.after !== null) yield* this.#update(image, topic.after, topic.partitions);
@@ -320,8 +326,8 @@ export class ReplicaManager {
 
   /**
    * Renames stray logs, which are logs that the metadata does not assign to this broker. As in Kafka, they are
-   * kept on disk, because the metadata might be from a backup or another cluster. Only a log whose topic has a recorded
-   * deletion is deleted.
+   * kept on disk, because the metadata might be from a backup or another cluster. A log is deleted instead if its topic
+   * has a recorded deletion, or if a reassignment has removed the replica and no other replica needs it.
    */
   setStraysAside(): void {
     this.#knowsStrays = true;
@@ -348,7 +354,9 @@ export class ReplicaManager {
     }
   }
 
-  /** Lets a replica leave that was moved away while this broker was down. Returns false if the log is no such replica. */
+  /**
+   * Lets a replica leave that was moved away while this broker was down. Returns false if the log is no such replica.
+   */
   #leaveLate(log: PartitionLog, { topic: name, partition: index }: TopicPartition): boolean {
     const { metadata: { image }, nodeId } = this.#parts;
     const topic = image.topics.byName.get(name);
@@ -380,7 +388,7 @@ export class ReplicaManager {
   /** Completes all requests that wait for a partition. The log manager closes the logs. */
   close(): void {
     this.isClosed = true;
-    this.#openAgain?.cancel();
+    this.#reopenTimer?.cancel();
     for (const partition of this.partitions()) partition.close();
     for (const { leaving } of this.#byId.values()) {
       for (const { partition } of leaving.values()) partition.close();
@@ -405,7 +413,7 @@ export class ReplicaManager {
    * Returns the error code for a partition that exists but that this broker does not serve. `hosted` is the partition's
    * topic, or undefined if this broker has no partition of that topic.
    */
-  #whyNotHere(hosted: HostedTopic | undefined, index: number): number {
+  #notServedError(hosted: HostedTopic | undefined, index: number): number {
     if (hosted === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const { unchecked } = this.logs;
     if (unchecked.want(partitionDirectoryName(hosted.name, index))) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
@@ -524,7 +532,9 @@ export class ReplicaManager {
     }
   }
 
-  /** Waits for a log that needs recovery. The recovery has its own retries, and a failed disk is reported as a whole. */
+  /**
+   * Waits for a log that needs recovery. The recovery has its own retries, and a failed disk is reported as a whole.
+   */
   #awaitCheck(hosted: HostedTopic, index: number, state: PartitionImage): void {
     const { logs, nodeId, hasFailed } = this.#parts;
     const before = hosted.unopened.get(index);
@@ -541,7 +551,10 @@ export class ReplicaManager {
     // An I/O error gets no timer, because each attempt on a dying disk may block the process.
     if (error.code === "io") return this.#reportOffline(hosted, index, rest, error);
     const hasLasted = before.error !== undefined || nowMs - failedMs >= LASTING_MS;
-    this.#openAgain ??= timers.after(hasLasted ? REOPEN_MS : FIRST_REOPEN_MS, () => this.#openFailed());
+    this.#reopenTimer ??= timers.after(
+      hasLasted ? REOPEN_MS : FIRST_REOPEN_MS,
+      () => this.#retryFailedOpens(),
+    );
     if (hasLasted) this.#reportOffline(hosted, index, { ...rest, failedMs }, error);
     else hosted.unopened.set(index, { ...rest, failedMs });
   }
@@ -560,8 +573,8 @@ export class ReplicaManager {
     onAwaiting({ topicId: hosted.id, index });
   }
 
-  #openFailed(): void {
-    this.#openAgain = null;
+  #retryFailedOpens(): void {
+    this.#reopenTimer = null;
     for (const hosted of this.#byId.values()) {
       for (const [index, { failedMs }] of [...hosted.unopened]) {
         if (failedMs !== undefined) this.#openLate(hosted, index);

@@ -5,16 +5,16 @@
  * | role         | what it promises                                                                       |
  * | ------------ | -------------------------------------------------------------------------------------- |
  * | following    | Only a fetcher appends.                                                                |
- * | checking-end | Elected, but serves nobody until it has the records that other replicas have behind it. |
+ * | checking-end | Elected, but serves nobody until it has the records that others have beyond its end.   |
  * | leading      | Elected in the newest epoch that it has heard of, and its log lacks no last records.   |
  * | handing-over | Takes no writes, and keeps its log for its successor to copy.                          |
  * | truncating   | One task has the log to itself. The role that comes afterwards follows all events.     |
  * | closed       | Never changes again.                                                                   |
  *
- * A planned change of leader loses no record, not even one with acks=1. The old leader goes to handing-over when the
- * metadata or a request of its successor shows the new epoch. The successor stays in checking-end until it has copied
- * the rest of the old leader's log. Neither waits longer than {@link HANDOVER_MS}. A successor from outside the ISR waits
- * for a last leader that is down too, for up to {@link AHEAD_TIMEOUT_MS}.
+ * A planned change of leader that completes in time loses no record, not even one with acks=1. The old leader goes to
+ * handing-over when the metadata or a request of its successor shows the new epoch. The successor stays in checking-end
+ * until it has copied the rest of the old leader's log. Neither waits longer than {@link HANDOVER_MS}. A successor from
+ * outside the ISR waits for a last leader that is down too, for up to {@link AHEAD_TIMEOUT_MS}.
  *
  * The driver, which is `RoleDriver`, must follow these rules:
  * - Carry out the effects of a step in order, before the next step.
@@ -68,7 +68,7 @@ interface CheckingEnd extends Omit<Leading, "name"> {
   readonly isInDoubt: boolean;
   /** The replicas that probably have records beyond the local log end. The check waits for their responses. */
   readonly ahead: readonly Awaited[];
-  /** Whether this replica led last, and has come back as an older copy of itself. */
+  /** Whether this replica led last, and has come back in an earlier state, for example from a backup. */
   readonly isOldCopy: boolean;
   /** Whether a follower has shown such records after this replica had begun to lead. */
   readonly isRepeated: boolean;
@@ -130,7 +130,7 @@ export const FIRST_ROLE: NotElected = { name: "following", heardEpoch: -1 };
 export function stepRole(before: Role, event: RoleEvent, facts: RoleFacts): RoleStep {
   if (before.name === "closed") return { role: before, effects: [] };
   const role = withTruncation(before, event, settle(react(steadyRoleOf(before), event, facts), facts));
-  assertPromises(role, facts);
+  assertInvariants(role, facts);
   return { role, effects: effectsOf(before, role) };
 }
 
@@ -188,8 +188,8 @@ function assigned(
 }
 
 /**
- * Whether the leader changed while the old one was well. The controller takes a leader that has failed out of the ISR,
- * and leaves it among the replicas.
+ * Whether the leader changed while the old one was healthy. The controller takes a leader that has failed out of the
+ * ISR, and leaves it among the replicas.
  */
 export function isPlanned(before: PartitionImage | null, after: PartitionImage): before is PartitionImage {
   if (before === null || before.leader === NO_NODE || after.leader === NO_NODE) return false;
@@ -278,7 +278,7 @@ function withTruncation(before: Role, event: RoleEvent, next: SteadyRole): Role 
   return before.name === "truncating" && event.type !== "truncated" ? { ...before, next } : next;
 }
 
-function assertPromises(role: Role, { state, localId, isShort }: RoleFacts): void {
+function assertInvariants(role: Role, { state, localId, isShort }: RoleFacts): void {
   const steady = steadyRoleOf(role);
   if (steady.name === "closed") return;
   if (isElected(steady)) {

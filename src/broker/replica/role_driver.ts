@@ -1,4 +1,8 @@
-/** Runs the step function in role.ts for one replica: it holds the role, the running truncation and the handover. */
+/**
+ * Runs the step function in role.ts for one replica: it holds the role, the running truncation and the handover. In a
+ * handover, a former leader accepts no writes and keeps its log until the new leader has copied the last records. Each
+ * `Partition` owns one driver.
+ */
 
 import type { NodeId } from "../../core/ids.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
@@ -35,7 +39,7 @@ export class RoleDriver {
   readonly #context: RoleContext;
   #role: Role = FIRST_ROLE;
   /** Resolves when the current truncation is done; null while there is none. */
-  #cutting: Promise<void> | null = null;
+  #truncation: Promise<void> | null = null;
   /** The handover in progress: `ended` resolves when `end` is called. */
   #handover: { readonly ended: Promise<void>; readonly end: () => void } | null = null;
 
@@ -56,12 +60,12 @@ export class RoleDriver {
     return isElected(steadyRoleOf(this.#role));
   }
 
-  /** Whether the replica was elected, and has not served for longer than a handover may take. */
+  /** Whether the replica was elected, and still does not serve after the time that a handover may take. */
   get isOverdue(): boolean {
     return this.#context.clock.monotonicMs() - this.#waitingSinceMs > HANDOVER_MS;
   }
 
-  /** Whether the log is being truncated, which blocks appends. */
+  /** Whether a truncation or a repair has exclusive access to the log, which blocks other appends. */
   get isCutting(): boolean {
     return this.#role.name === "truncating";
   }
@@ -122,28 +126,28 @@ export class RoleDriver {
 
   /** Runs `task` while this replica neither leads nor fetches, so that nothing else is appended. */
   async pause(task: () => Promise<void>): Promise<void> {
-    while (this.#cutting !== null) await this.#cutting;
+    while (this.#truncation !== null) await this.#truncation;
     if (this.name !== "closed") await this.#truncate(task, true);
   }
 
   async #truncate(task: () => Promise<void>, isPaused: boolean): Promise<void> {
     this.#step({ type: "truncate", isPaused });
     const { promise, resolve } = Promise.withResolvers<void>();
-    this.#cutting = promise;
+    this.#truncation = promise;
     if (isPaused) this.#owner.onLateRole();
     try {
       await task();
     } finally {
-      this.#cutting = null;
+      this.#truncation = null;
       resolve();
       this.#owner.onTruncated();
-      this.#stepLate({ type: "truncated" });
+      this.#stepAndNotify({ type: "truncated" });
     }
   }
 
   /** Called when the last records of the {@link predecessor} are copied, or cannot be had. */
   onTookOver(): void {
-    this.#stepLate({ type: "tookOver" });
+    this.#stepAndNotify({ type: "tookOver" });
   }
 
   /**
@@ -152,7 +156,7 @@ export class RoleDriver {
    */
   onSuccessorAsks(leaderEpoch: number, offset: number): void {
     const known = this.#owner.state().leaderEpoch;
-    if (leaderEpoch > known) this.#stepLate({ type: "successorAsks", leaderEpoch });
+    if (leaderEpoch > known) this.#stepAndNotify({ type: "successorAsks", leaderEpoch });
     if (leaderEpoch >= known && offset >= this.#owner.log().logEndOffset) this.endHandover();
   }
 
@@ -163,7 +167,7 @@ export class RoleDriver {
 
   /** Completes the end check. `compared` lists the replicas that responded. */
   onEndChecked(compared: readonly NodeId[]): void {
-    this.#stepLate({ type: "endChecked", compared });
+    this.#stepAndNotify({ type: "endChecked", compared });
   }
 
   /**
@@ -174,7 +178,7 @@ export class RoleDriver {
    */
   onFollowerAhead(id: NodeId): boolean {
     if (this.#next({ type: "followerAhead", id }).role.name === "leading") return false;
-    this.#stepLate({ type: "followerAhead", id });
+    this.#stepAndNotify({ type: "followerAhead", id });
     return true;
   }
 
@@ -185,7 +189,7 @@ export class RoleDriver {
     return stepRole(this.#role, event, facts);
   }
 
-  #stepLate(event: RoleEvent): void {
+  #stepAndNotify(event: RoleEvent): void {
     this.#step(event);
     if (this.name !== "closed") this.#owner.onLateRole();
   }

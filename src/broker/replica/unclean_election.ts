@@ -2,8 +2,9 @@
  * Makes the replicas of a compacted log agree after an unclean election.
  *
  * A replica that is copying a compacted log lacks the earlier values of keys before it has their later ones. If it wins
- * the election, the later ones are gone for good. Two logs then differ even where their epochs agree, so all followers must
- * copy the new leader's log again. After the election of a whole log, they only truncate theirs where it diverges.
+ * the election, the later ones are gone for good. Two logs then differ even where their epochs agree, so all followers
+ * must copy the new leader's log again. The new leader forces this by appending an empty batch, the mark. If its log is
+ * "whole", which means that it was not in the middle of such a copy, followers only truncate theirs where it diverges.
  */
 
 import { TRANSACTIONS_TOPIC } from "../../core/topic_names.ts";
@@ -33,8 +34,8 @@ export function needsMark(before: PartitionImage, state: PartitionImage): boolea
 }
 
 /**
- * Warns of the election, and marks it in a log that is not whole. The coordinator of transactions needs the mark in any
- * case. Call it before the new leader appends.
+ * Warns of the election, and marks it in a log that is not whole. `__transaction_state` is marked even if it is whole,
+ * so that its coordinator learns of the loss. An empty log is never marked. Call it before the new leader appends.
  */
 export function markUncleanElection(
   { log, topic, leaderEpoch }: {
@@ -59,8 +60,8 @@ export function markUncleanElection(
 }
 
 /**
- * Appends an empty batch, like one that compaction has emptied. Unless the log is whole, it counts as a removed tombstone,
- * so every replica that ends before it copies the log again. Returns the reason for a failure, or null.
+ * Appends an empty batch, like one that compaction has emptied. Unless the log is whole, it counts as a removed
+ * tombstone, so every replica that ends before it copies the log again. Returns the reason for a failure, or null.
  */
 function appendMark(
   log: PartitionLog,

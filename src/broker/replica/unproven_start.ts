@@ -1,4 +1,7 @@
-/** A rule that a leader and its follower must apply alike. */
+/**
+ * Decides whether an empty follower must restart its log at the leader's log start offset. Both sides evaluate this for
+ * a Fetch, and must agree: the follower to restart its log, the leader to track the follower's progress.
+ */
 
 import type { PartitionLog } from "../../log/partition_log.ts";
 

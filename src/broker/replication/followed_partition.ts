@@ -17,8 +17,8 @@ import type { WarningLimiter } from "../../core/warning_limiter.ts";
 /** A partition in a Fetch response. */
 export type FetchedData = Decoded<typeof fetch["response"]>["responses"][number]["partitions"][number];
 
-/** The part of a partition's data that a fetch and a flow have in common. */
-type News =
+/** The part of a partition's data that a Fetch response and a push from the leader (forwarding) have in common. */
+type ReplicatedData =
   & Pick<FetchedData, "records" | "highWatermark" | "logStartOffset">
   & Partial<Pick<FetchedData, "compaction">>;
 
@@ -41,8 +41,8 @@ export class FollowedPartition {
   /** False once the partition has another leader or epoch. */
   isActive = true;
   /**
-   * Whether the partition may be fetched: its log is not being truncated or flushed, and it is not in back-off after a
-   * failure.
+   * Whether the partition may be fetched: its log is not being truncated, flushed or compared, and it is not throttled,
+   * forwarded, or in back-off after a failure.
    */
   isReady = true;
   /** Whether the disk had no room at the last check. The follower then asks for as few records as possible. */
@@ -51,15 +51,15 @@ export class FollowedPartition {
   isDiskBehind = false;
   /** Whether the log ended before the leader's high watermark at the last response, or may do so before the first. */
   isBehind: boolean;
-  /** How many more fetches must bring records before the partition is forwarded. A single one is not worth a flow. */
+  /** How many more fetches must bring records before the leader is asked to push them instead (forwarding). */
   fetchesToWait = 1;
   /** Created at the first error of a request for this partition. */
   warnings: WarningLimiter | null = null;
   /** Failures since the last success. */
   failures = 0;
-  /** The reason why the log rejected the last fetched records; empty if it accepted them. */
+  /** The reason why the log last rejected fetched records; empty if it never has. */
   refusal = "";
-  /** Whether the records of the last Fetch response begin at an offset below the local log end offset. */
+  /** Whether the last rejected records began at an offset below the local log end offset. */
   isMisplaced = false;
   /** Whether the log is known to have the leader's batches, and not only its epochs. */
   isCompared: boolean;
@@ -72,7 +72,9 @@ export class FollowedPartition {
     this.isBehind = !this.isCompared;
   }
 
-  /** Whether the log must be compared with the leader's before it takes records. An empty log has nothing to compare. */
+  /**
+   * Whether the log must be compared with the leader's before it takes records. An empty log has nothing to compare.
+   */
   get needsComparison(): boolean {
     const { log } = this.partition;
     return !this.isCompared && log.logEndOffset > log.logStartOffset;
@@ -116,7 +118,7 @@ export class FollowedPartition {
   }
 
   /** Appends the received records and applies the leader's high watermark and log start offset. Synchronous. */
-  take({ records, highWatermark, logStartOffset, compaction: bounds = null }: News): Taken {
+  take({ records, highWatermark, logStartOffset, compaction: bounds = null }: ReplicatedData): Taken {
     const { partition } = this;
     const { log } = partition;
     this.isCompared = true;

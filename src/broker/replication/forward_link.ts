@@ -1,8 +1,10 @@
 /**
- * The follower's side of forwarding (see forwarder.ts), on a standing connection to one leader.
+ * The follower's side of forwarding (see forwarder.ts), on a dedicated connection to one leader. With forwarding, the
+ * leader pushes new batches to an in-sync follower without waiting for a Fetch. This class appends and acknowledges
+ * them. A "flow" is the forwarding of one partition in one leader epoch.
  *
- * A partition is either fetched or forwarded, never both. It goes back to its fetcher when the leader ends its flow, when
- * the log does not simply take the records, and when the connection is lost or silent.
+ * A partition is either fetched or forwarded, never both. It goes back to its fetcher when the leader ends its flow,
+ * when the log cannot append the records at once, and when the connection is lost or silent.
  */
 
 import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
@@ -53,11 +55,11 @@ export class ForwardLink {
   #lastId = 0;
   /** The epoch that this broker had when it connected. */
   #brokerEpoch = -1;
-  /** The news for the next request. */
+  /** The flows that the next request reports as begun, changed and ended. */
   #begun: Encodable<typeof forward.request>["begun"][number][] = [];
   readonly #changed = new Set<Flow>();
   #ended: number[] = [];
-  #isSendComing = false;
+  #isSendScheduled = false;
   #ping: Timer | null = null;
   /** For how long the leader has sent nothing, counted in pings. */
   #silentMs = 0;
@@ -69,13 +71,13 @@ export class ForwardLink {
   }
 
   /**
-   * Offers a partition that has just appended the records of a Fetch from `address`. Returns whether it is forwarded from
-   * now on; the fetcher must then leave it alone.
+   * Offers a partition that has just appended the records of a Fetch from `address`. Returns whether it is forwarded
+   * from now on; the fetcher must then leave it alone.
    */
   take(followed: FollowedPartition, address: Address): boolean {
     const { partition, leaderEpoch } = followed;
     const isInSync = partition.state.isr.includes(partition.localId);
-    if (!isInSync || !this.#isPlain(partition) || followed.fetchesToWait-- > 0) return false;
+    if (!isInSync || !this.#canAppendNow(partition) || followed.fetchesToWait-- > 0) return false;
     if (this.#connection === null) {
       if (!this.#isConnecting && this.#fetchesToWait-- <= 0) void this.#connect(address);
       return false;
@@ -135,8 +137,8 @@ export class ForwardLink {
     this.disconnect();
   }
 
-  /** Whether an append is all that the partition's records need. */
-  #isPlain(partition: Partition): boolean {
+  /** Whether the log can append now: it is not being truncated, and its disk is neither full nor lagging. */
+  #canAppendNow(partition: Partition): boolean {
     return !partition.role.isCutting && this.#parts.hasRoom(partition) &&
       partition.log.active.diskDelayMs("follower") === 0;
   }
@@ -158,7 +160,10 @@ export class ForwardLink {
     this.#pingLater();
   }
 
-  /** Reports the first of a row of failures. The fetcher warns if the leader is really out of reach. */
+  /**
+   * Disconnects, and logs repeated failures only at debug level. The fetcher warns if the leader is really out of
+   * reach.
+   */
   #onLost(reason: unknown): void {
     const { logger, leaderId: leader } = this.#parts;
     const level = reason instanceof InvariantError ? "error" : this.#isFailing ? "debug" : "info";
@@ -190,7 +195,7 @@ export class ForwardLink {
     const { followed, followed: { partition, partition: { log } } } = flow;
     const startBefore = log.logStartOffset;
     const records = parts.length === 0 ? null : joinBatches(parts);
-    const isAppendable = log.logEndOffset === flow.endOffset && this.#isPlain(partition) &&
+    const isAppendable = log.logEndOffset === flow.endOffset && this.#canAppendNow(partition) &&
       this.#leavesNoGap(flow, records);
     const taken = isAppendable ? followed.take({ records, highWatermark, logStartOffset }) : "retry";
     if (taken === "retry" || taken === "failed") this.#giveBack(flow);
@@ -220,7 +225,9 @@ export class ForwardLink {
     return false;
   }
 
-  /** With `flush.messages=1`, acknowledges after each flush. Records keep coming meanwhile, and share the next flush. */
+  /**
+   * With `flush.messages=1`, acknowledges after each flush. Records keep coming meanwhile, and share the next flush.
+   */
   async #flush(flow: Flow): Promise<void> {
     if (flow.isFlushing) return;
     flow.isFlushing = true;
@@ -242,14 +249,14 @@ export class ForwardLink {
 
   /** The responses that arrive together get one request. */
   #sendSoon(): void {
-    if (this.#isSendComing) return;
-    this.#isSendComing = true;
+    if (this.#isSendScheduled) return;
+    this.#isSendScheduled = true;
     void Promise.resolve().then(this.#send);
   }
 
   readonly #send = (): void => {
     this.#post(false);
-    this.#isSendComing = false;
+    this.#isSendScheduled = false;
   };
 
   #post(isPing: boolean): void {
@@ -269,7 +276,9 @@ export class ForwardLink {
     this.#connection?.post(forward, request);
   }
 
-  /** A ping tells the leader that this follower is alive, as a waiting Fetch would, and proves the same of the leader. */
+  /**
+   * A ping tells the leader that this follower is alive, as a waiting Fetch would, and proves the same of the leader.
+   */
   #pingLater(): void {
     const { connection: { timers, requestTimeoutMs }, settings } = this.#parts;
     const pingMs = Math.max(MIN_PING_MS, settings.maxWaitMs);

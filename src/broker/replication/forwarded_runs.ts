@@ -1,4 +1,7 @@
-/** Merges the forwarded responses that a follower receives together, so that each partition needs only one write. */
+/**
+ * Merges the responses that a leader has pushed to a follower and that arrive together, so that a partition usually
+ * needs only one write. A "flow" is the stream of one partition's batches, and a "run" is the data for one append.
+ */
 
 import type { forward } from "../../protocol/own/forward.ts";
 import type { Decoded } from "../../protocol/schema.ts";
@@ -19,8 +22,9 @@ export interface ForwardedRun {
 const MAX_RUN_BYTES = 1024 * 1024;
 
 /**
- * Returns the runs of `responses`; those of one flow are in order. `freeBytes` tells how much the active segment of a flow
- * can still take. Parts beyond that are not merged, so that the follower rolls a full segment where the leader did.
+ * Returns the runs of `responses`; those of one flow are in order. `freeBytes` tells how much the active segment of a
+ * flow can still take. Parts beyond that are not merged, so that the follower rolls a full segment where the leader
+ * did.
  */
 export function forwardedRuns(
   responses: readonly ForwardResponse[],

@@ -1,8 +1,10 @@
 /**
- * The leader's side of forwarding, for one follower's connection: sends the batches of a partition as they are appended.
+ * The leader's side of forwarding, for one follower's connection: sends the batches of a partition as they are
+ * appended, without waiting for a Fetch. The follower's Forward requests begin, acknowledge and end "flows", one per
+ * partition and leader epoch.
  *
  * - A flow begins where a Fetch has just ended, so the follower's log is known to match up to there.
- * - The appends of one turn of the event loop leave in one write. They are read from the log only when the connection
+ * - The appends of one event-loop iteration leave in one write. They are read from the log only when the connection
  *   has written everything before, so a slow follower costs one response of memory and holds up no other.
  * - Anything unusual ends the flow, and the follower fetches again. Only Fetch catches up and finds where logs diverge.
  */
@@ -42,7 +44,7 @@ interface Flow extends FetchWaiter {
   sentOffset: number;
 }
 
-interface FlowNews {
+interface FlowUpdate {
   readonly id: number;
   readonly highWatermark: number;
   readonly logStartOffset: number;
@@ -59,7 +61,7 @@ export class Forwarder {
   readonly #due = new Set<Flow>();
   readonly #moved = new Set<Flow>();
   #ended: number[] = [];
-  #isSendComing = false;
+  #isSendScheduled = false;
 
   constructor(parts: ForwarderParts) {
     this.#parts = parts;
@@ -114,7 +116,7 @@ export class Forwarder {
   }
 
   /** Whether this broker still leads in the flow's epoch, with the follower in sync and not ahead. */
-  #isInStep({ partition, leaderEpoch, replicaId, sentOffset }: Flow): boolean {
+  #isFlowValid({ partition, leaderEpoch, replicaId, sentOffset }: Flow): boolean {
     return partition.isLeader && partition.leaderEpoch === leaderEpoch &&
       sentOffset <= partition.log.logEndOffset &&
       partition.leading?.follower(replicaId)?.counts === true;
@@ -123,7 +125,7 @@ export class Forwarder {
   /** Passes the follower's progress to the partition. Returns false if the flow must end. */
   #acknowledge(flow: Flow, { brokerEpoch, fetchOffset, logStartOffset }: Progress): boolean {
     const { partition, replicaId } = flow;
-    if (!this.#isInStep(flow) || fetchOffset > flow.sentOffset) return false;
+    if (!this.#isFlowValid(flow) || fetchOffset > flow.sentOffset) return false;
     // The follower may have left the flow, and its Fetch on the other connection has been quicker.
     const known = partition.leading!.follower(replicaId)!;
     if (fetchOffset < known.endOffset || logStartOffset < known.logStartOffset) return false;
@@ -132,20 +134,20 @@ export class Forwarder {
   }
 
   #sendSoon(): void {
-    if (this.#isSendComing) return;
-    this.#isSendComing = true;
+    if (this.#isSendScheduled) return;
+    this.#isSendScheduled = true;
     this.#parts.pushes.whenWritten(this.#send);
   }
 
   readonly #send = (): void => {
-    const flows: FlowNews[] = [];
+    const flows: FlowUpdate[] = [];
     let bytes = 0;
     const behind: Flow[] = [];
     for (const flow of this.#due) {
       if (bytes >= RESPONSE_BYTES) break;
       this.#due.delete(flow);
       this.#moved.delete(flow);
-      const news = this.#isInStep(flow) ? this.#read(flow) : null;
+      const news = this.#isFlowValid(flow) ? this.#read(flow) : null;
       if (news === null) this.#end(flow);
       else {
         flows.push(news);
@@ -157,13 +159,13 @@ export class Forwarder {
     for (const flow of behind) this.#due.add(flow);
     const ended = this.#ended;
     this.#ended = [];
-    this.#isSendComing = false;
+    this.#isSendScheduled = false;
     this.#parts.pushes.push(this.#parts.handler, { flows, ended });
     if (this.#due.size > 0) this.#sendSoon();
   };
 
   /** Reads the next records of a flow. Returns null if they are not at hand in memory. */
-  #read(flow: Flow): FlowNews | null {
+  #read(flow: Flow): FlowUpdate | null {
     const { id, partition, partition: { log }, sentOffset } = flow;
     const read = log.read(sentOffset, flow.maxBytes, {
       upTo: log.logEndOffset,

@@ -35,7 +35,7 @@ export interface IsrManagerParts extends Pick<Platform, "clock" | "timers"> {
 
 type Answer = Decoded<typeof alterPartition["response"]>["topics"][number]["partitions"][number];
 
-interface Wish {
+interface IsrChange {
   readonly partition: Partition;
   readonly proposal: IsrProposal;
 }
@@ -47,12 +47,12 @@ const MAX_NAMED = 3;
 export class IsrManager {
   readonly #parts: IsrManagerParts;
   readonly #warnings: WarningLimiter;
-  #wishing = new Set<Partition>();
+  #queued = new Set<Partition>();
   /** ISR changes with an unknown outcome. The controller may have applied them, so they are sent again unchanged. */
-  #unsettled: Wish[] = [];
+  #unsettled: IsrChange[] = [];
   /** The partitions whose ISR was changed by the last response. */
   #changed: string[] = [];
-  #isAsking = false;
+  #isSending = false;
   #mustPause = false;
   #stopped = false;
   #timer: Timer | undefined;
@@ -77,8 +77,8 @@ export class IsrManager {
 
   /** Queues a partition whose leader wants to change its ISR, and starts a request if none is in progress. */
   onWish(partition: Partition): void {
-    this.#wishing.add(partition);
-    if (!this.#isAsking && !this.#stopped) void this.#ask();
+    this.#queued.add(partition);
+    if (!this.#isSending && !this.#stopped) void this.#sendQueued();
   }
 
   /** Checks the ISR of every partition. Called periodically, and when brokers start, stop or are fenced. */
@@ -93,8 +93,8 @@ export class IsrManager {
     }
   }
 
-  async #ask(): Promise<void> {
-    this.#isAsking = true;
+  async #sendQueued(): Promise<void> {
+    this.#isSending = true;
     // Yields first, so that all changes caused by one image or one fetch go into one request.
     await this.#parts.timers.yield();
     while (!this.#stopped) {
@@ -103,24 +103,24 @@ export class IsrManager {
       if (!await this.#send(wishes) && !this.#stopped) await this.#parts.timers.sleep(RETRY_MS);
     }
     this.#warnings.clear();
-    this.#isAsking = false;
+    this.#isSending = false;
   }
 
-  #take(): Wish[] {
+  #take(): IsrChange[] {
     this.#mustPause = false;
     const wishes = this.#unsettled.filter(({ partition, proposal }) => partition.isCurrent(proposal));
     this.#unsettled = [];
     const { epoch } = this.#parts.broker();
-    for (const partition of this.#wishing) {
+    for (const partition of this.#queued) {
       const proposal = partition.proposeIsr(epoch);
       if (proposal !== null) wishes.push({ partition, proposal });
     }
-    this.#wishing.clear();
+    this.#queued.clear();
     return wishes;
   }
 
   /** Resolves with false when some of the ISR changes should be retried after a delay. */
-  async #send(wishes: readonly Wish[]): Promise<boolean> {
+  async #send(wishes: readonly IsrChange[]): Promise<boolean> {
     const reason = await this.#request(wishes);
     if (reason === null) return this.#unsettled.length === 0 && !this.#mustPause;
     if (!this.#stopped) {
@@ -134,7 +134,7 @@ export class IsrManager {
    * Sends one AlterPartition request and applies the results. Resolves with null on success, or with the reason if the
    * whole request failed.
    */
-  async #request(wishes: readonly Wish[]): Promise<string | null> {
+  async #request(wishes: readonly IsrChange[]): Promise<string | null> {
     const { id: brokerId, epoch: brokerEpoch } = this.#parts.broker();
     if (brokerEpoch < 0) return "this broker is not registered yet";
     try {
@@ -148,7 +148,7 @@ export class IsrManager {
     }
   }
 
-  #settle(wishes: readonly Wish[], { topics }: Decoded<typeof alterPartition["response"]>): void {
+  #settle(wishes: readonly IsrChange[], { topics }: Decoded<typeof alterPartition["response"]>): void {
     const answers = new Map<string, Answer>();
     for (const { topicId, partitions } of topics) {
       for (const answer of partitions) answers.set(`${topicId}/${answer.partitionIndex}`, answer);
@@ -159,7 +159,7 @@ export class IsrManager {
       // Ignores the result if newer metadata has arrived in the meantime, because that metadata already shows the
       // outcome of the request. The partition's ISR is then checked again.
       if (!partition.isCurrent(proposal)) {
-        this.#wishing.add(partition);
+        this.#queued.add(partition);
         continue;
       }
       const answer = answers.get(`${partition.topicId}/${partition.index}`);
@@ -181,7 +181,7 @@ export class IsrManager {
   }
 
   /** Handles the controller's result for one partition. Returns false if the ISR change must be retried. */
-  #settleOne(wish: Wish, answer: Answer): boolean {
+  #settleOne(wish: IsrChange, answer: Answer): boolean {
     const { partition } = wish;
     const { topic, index } = partition;
     const { errorCode } = answer;
@@ -194,13 +194,13 @@ export class IsrManager {
       case ErrorCode.INELIGIBLE_REPLICA:
       case ErrorCode.OPERATION_NOT_ATTEMPTED:
       case ErrorCode.INVALID_REQUEST:
-        // The controller knows something that has not reached this broker yet, such as a follower that was fenced or has
-        // restarted. Each fetch of that follower would repeat the proposal, so the next request waits.
+        // The controller knows something that has not reached this broker yet, such as a follower that was fenced or
+        // has restarted. Each fetch of that follower would repeat the proposal, so the next request waits.
         this.#parts.logger.debug("the ISR change was rejected", fields);
         partition.withdrawIsr();
         this.#mustPause = true;
         // The controller must still learn that a leader has recovered.
-        if (partition.state.leaderRecoveryState !== 0) this.#wishing.add(partition);
+        if (partition.state.leaderRecoveryState !== 0) this.#queued.add(partition);
         return true;
       case ErrorCode.UNKNOWN_TOPIC_ID:
       case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
@@ -221,7 +221,7 @@ export class IsrManager {
     }
   }
 
-  #apply({ partition, proposal: { logStart } }: Wish, answer: Answer): void {
+  #apply({ partition, proposal: { logStart } }: IsrChange, answer: Answer): void {
     const { state } = partition;
     const isr = answer.isr as NodeId[];
     if (answer.leaderEpoch !== state.leaderEpoch || answer.partitionEpoch < state.partitionEpoch) return;
@@ -251,13 +251,13 @@ export class IsrManager {
       ...logStart && { logStart },
     });
     // Checks the partition again, because another follower may have caught up in the meantime.
-    this.#wishing.add(partition);
+    this.#queued.add(partition);
   }
 }
 
-function topicsOf(wishes: readonly Wish[]) {
+function topicsOf(wishes: readonly IsrChange[]) {
   const byTopic = Map.groupBy(wishes, ({ partition }) => partition.topicId);
-  return [...byTopic].map(([topicId, ofTopic]: [Uuid, Wish[]]) => ({
+  return [...byTopic].map(([topicId, ofTopic]: [Uuid, IsrChange[]]) => ({
     topicId,
     partitions: ofTopic.map(({ partition: { index }, proposal }) => ({
       partitionIndex: index,

@@ -4,10 +4,12 @@
  * The follower sends the next request as soon as it has appended the fetched records, because the offsets in that
  * request acknowledge the records to the leader.
  *
- * One request is in flight at a time. If a partition is added or a repair has a question while it waits at the leader,
- * the follower ends that wait, so that neither is delayed.
+ * One request is in flight at a time. If a partition is added or a repair needs the connection while the request waits
+ * at the leader, the follower ends that wait, so that neither is delayed.
  *
- * A partition that is in sync and gets records leaves the session for the {@link ForwardLink}, until that gives it back.
+ * A partition that is in sync and gets records leaves the session for the {@link ForwardLink}, a second connection on
+ * which the leader pushes new batches (`replica.forwarding.enable`). The link returns the partition to the session on
+ * any problem.
  */
 
 import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
@@ -80,7 +82,7 @@ export class LeaderFetcher {
   /** The request in flight. It is "woken" once the leader was asked to answer it now. */
   #request: "none" | "sent" | "woken" = "none";
   /** The broker epoch that this broker had when the fetch session started. */
-  #sessionOf = -1;
+  #sessionBrokerEpoch = -1;
   #failures = 0;
   readonly #warnings: WarningLimiter;
   #backoff: Timer | null = null;
@@ -218,9 +220,9 @@ export class LeaderFetcher {
     const { id, epoch } = self();
     // Starts a new fetch session if this broker's epoch has changed. The leader checks the broker epoch (KIP-903), so
     // it must receive all partitions again with the new epoch.
-    if (epoch !== this.#sessionOf) {
+    if (epoch !== this.#sessionBrokerEpoch) {
       this.#requests.restart(this.#ready());
-      this.#sessionOf = epoch;
+      this.#sessionBrokerEpoch = epoch;
     }
     const request = {
       replicaId: id,
@@ -343,7 +345,8 @@ export class LeaderFetcher {
     if (followed.needsComparison) return void this.#comparisons.compare(followed, { isAccepted: true });
     followed.isFull = !this.#parts.hasRoom(followed.partition);
     if (followed.isFull && data.records !== null && data.records.length > 0) {
-      // Drops the records but takes the leader's log start offset, because a trim is what makes room on this disk.
+      // Drops the records but takes the leader's log start offset, because deleting old records frees space on this
+      // disk.
       followed.take({ ...data, records: null });
       return this.#resume(followed, SPACE_CHECK_MS);
     }
@@ -373,13 +376,13 @@ export class LeaderFetcher {
     const diskMs = followed.partition.log.active.diskDelayMs(isBehind ? "producer" : "follower");
     followed.isDiskBehind = diskMs > 0;
     if (diskMs > 0) this.#resume(followed, diskMs);
-    else if (bytes > 0 && !isBehind && this.#handOver(followed)) this.#hold(followed);
+    else if (bytes > 0 && !isBehind && this.#tryForwarding(followed)) this.#hold(followed);
     else if (followed.partition.needsFlush) this.#repairs.flush(followed);
     else this.#requests.onChanged(followed);
   }
 
   /** Offers a partition to the forward link, if both brokers take part in forwarding. */
-  #handOver(followed: FollowedPartition): boolean {
+  #tryForwarding(followed: FollowedPartition): boolean {
     const connection = this.#connection!;
     return this.#parts.settings.isForwarding && connection.versionsOf(forward) !== undefined &&
       this.#link.take(followed, connection.address);
@@ -392,6 +395,9 @@ export class LeaderFetcher {
     this.#requests.onUnready(followed);
   }
 
+  /**
+   * Fetches a partition again after `delayMs`, and after any truncation, flush, log comparison or throttle that is due.
+   */
   #resume(followed: FollowedPartition, delayMs: number, { skipsComparison = false } = {}): void {
     this.#link.drop(followed);
     if (delayMs > 0) {

@@ -1,6 +1,6 @@
 /**
- * The replication state of a partition leader: each follower's progress, the committed ISR, the requested ISR, and the
- * high watermark.
+ * The replication state of a partition leader: each follower's progress, the committed ISR, and the requested ISR. From
+ * these it computes ISR proposals, and how far `Partition` may advance the high watermark.
  *
  * While an ISR change is pending, the controller may have the old or the new ISR (KIP-497), and could elect a member of
  * either. So the high watermark waits for the members of both.
@@ -179,7 +179,8 @@ export class LeaderState {
 
   /**
    * Returns whether compaction may remove a tombstone or marker that ends at `endOffset`. It waits for the followers
-   * that are catching up, but not for those that are away: they copy the log again when they return.
+   * that are catching up, but not for those that have stopped fetching. A true result clears their `isCopyingWhole`, so
+   * they copy the log again when they return.
    */
   mayRemoveDeletions(endOffset: number, nowMs: number): boolean {
     const behind = this.#followers.filter((one) => !one.counts && one.endOffset < endOffset);
@@ -188,7 +189,10 @@ export class LeaderState {
     return true;
   }
 
-  /** Returns whether a follower may have missed a tombstone or marker, so that it must copy the log again. */
+  /**
+   * Returns whether a follower may have missed a tombstone or marker, so that it must copy the log again. Also updates
+   * the follower's `isCopyingWhole`.
+   */
   mustCopyAgain(
     id: NodeId,
     { fetchOffset, logStartOffset, compactedTo }: Record<
@@ -226,7 +230,7 @@ export class LeaderState {
   /**
    * Computes the ISR to request from the controller, and stores it as the pending proposal. Returns null if no request
    * is needed. A request is needed if the ISR has changed, if the leader must report its recovery from an unclean
-   * election (KIP-704), or if it has other news for the controller.
+   * election (KIP-704), or if it has a log start offset to record (`hasNews`).
    */
   propose(at: LeaderPoint, brokerEpoch: number, { hasNews = false } = {}): readonly IsrMember[] | null {
     if (this.#proposed !== null) return null;
@@ -275,7 +279,8 @@ export class LeaderState {
    * min.insync.replicas (KIP-966), so even a slow follower can reach it. A slow follower would then join and leave the
    * ISR again and again.
    *
-   * It must also have deleted what the leader has deleted. Otherwise it could be elected, and serve those records again.
+   * It must also have deleted what the leader has deleted. Otherwise it could be elected, and serve those records
+   * again.
    */
   #mayJoin(follower: FollowerProgress, at: LeaderPoint): boolean {
     const { logStartOffset = 0, highWatermark, endOffset, nowMs } = at;

@@ -1,8 +1,11 @@
 /**
- * Compares the batches of a follower that is out of sync with the leader's, before it appends any or joins the ISR.
+ * Compares the last batch of a follower that is out of sync with the leader's, before it appends any or joins the ISR.
+ * Leader epochs alone can miss a divergence, because a restored controller reuses them. If the batches differ, the
+ * follower's log is emptied and replicated again.
  *
- * The comparison comes before the first fetch, because the leader counts a follower that has fetched. If the epochs of
- * the two logs differ, the fetch goes first: the leader may want this follower's records or its log start offset.
+ * The comparison comes before the first fetch, because a fetch can make the leader add the follower to the ISR. If the
+ * epochs of the two logs differ, the fetch goes first: the leader may want this follower's records or its log start
+ * offset.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -75,7 +78,9 @@ export class LogComparisons {
   }
 }
 
-/** Whether the leader will answer a fetch with a divergence. It lists no epochs from before they went back. */
+/**
+ * Whether the leader will answer a fetch with a divergence. Offsets before its first cached epoch cannot be compared.
+ */
 function epochsDiverge(
   { partition: { log }, lastFetchedEpoch }: FollowedPartition,
   leader: History,

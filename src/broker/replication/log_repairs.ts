@@ -2,9 +2,11 @@
  * Repairs a follower's log that does not match the leader's log. A repair does one of these:
  * - It truncates the log where the two logs diverge.
  * - It empties the log and restarts it at the leader's log start offset.
+ * - It marks a compacted log as stale, so that its segments are replaced with the leader's.
  * - It waits and lets the follower try again.
  *
- * Fetching pauses only for the partition that is being repaired.
+ * The fetcher calls this class. Committed records that a truncation removes are saved in `.cut` files, except when a
+ * compacted log is copied again. Fetching pauses only for the partition that is being repaired.
  */
 
 import type { ClientConnection } from "../../client/connection/connection.ts";
@@ -86,7 +88,7 @@ export class LogRepairs {
     const fields = { partition: followed.name, leader: leaderId, reason: errorInfo(errorCode).name };
     switch (errorCode) {
       case ErrorCode.OFFSET_OUT_OF_RANGE:
-        return void this.#comeIntoRange(followed);
+        return void this.#handleOutOfRange(followed);
       case ErrorCode.FENCED_LEADER_EPOCH:
         // The leader has a newer epoch. The partition waits until that epoch arrives in the metadata.
         logger.debug("the leader has a newer epoch", fields);
@@ -132,7 +134,7 @@ export class LogRepairs {
       if (isCopiedAgain) {
         logger.info("emptied a compacted log, because its leader runs an earlier release", fields);
       } else if (to < highWatermark) {
-        // Acknowledged records are lost. It happens only after an unclean leader election.
+        // Acknowledged records are lost. The usual cause is an unclean leader election.
         logger.warn("truncated a log below its high watermark", { ...fields, highWatermark });
       } else if (to < from) logger.info("truncated a log to match the leader", fields);
       // Backs off if the truncation changed nothing. Otherwise the leader could return the same divergence in an
@@ -239,7 +241,7 @@ export class LogRepairs {
    * Handles OFFSET_OUT_OF_RANGE: requests the leader's start and end offsets, and truncates or restarts the local log
    * to fit them.
    */
-  async #comeIntoRange(followed: FollowedPartition): Promise<void> {
+  async #handleOutOfRange(followed: FollowedPartition): Promise<void> {
     const { logger, localId, backoffMs, hold, resume } = this.#parts;
     hold(followed);
     const range = await this.#ask(followed, (leader) => leaderOffsets(leader, followed, localId));

@@ -19,7 +19,7 @@ export class ReplicaFetchers {
   /** The fetchers of each leader. Each slot in the array serves a subset of that leader's partitions. */
   readonly #fetchers = new Map<NodeId, (LeaderFetcher | undefined)[]>();
   /** For each followed partition: its leader, and the index of the fetcher (`share`) that fetches it. */
-  readonly #places = new Map<Partition, FetcherAssignment>();
+  readonly #assignments = new Map<Partition, FetcherAssignment>();
   #perLeader: number;
   #closed = false;
 
@@ -34,15 +34,15 @@ export class ReplicaFetchers {
     if (this.#closed) return;
     const { leader } = partition.state;
     const isFollowed = leader !== NO_NODE && leader !== this.#nodeId && partition.log.offline === null;
-    const before = this.#places.get(partition);
-    const share = this.#shareOf(partition);
+    const before = this.#assignments.get(partition);
+    const share = this.#fetcherIndexOf(partition);
     const isElsewhere = before !== undefined && (before.leader !== leader || before.share !== share);
     if (before !== undefined && (!isFollowed || isElsewhere)) this.onGone(partition);
     if (!isFollowed) return;
     let fetchers = this.#fetchers.get(leader);
     if (fetchers === undefined) this.#fetchers.set(leader, fetchers = []);
     const fetcher = fetchers[share] ??= this.#create(leader);
-    this.#places.set(partition, { leader, share });
+    this.#assignments.set(partition, { leader, share });
     fetcher.follow(partition);
   }
 
@@ -50,22 +50,22 @@ export class ReplicaFetchers {
   resize(perLeader: number): void {
     if (perLeader === this.#perLeader) return;
     this.#perLeader = perLeader;
-    for (const partition of [...this.#places.keys()]) this.onRole(partition);
+    for (const partition of [...this.#assignments.keys()]) this.onRole(partition);
   }
 
   /**
    * Returns the index of the fetcher for a partition. The partitions of a topic are spread over the fetchers in
    * round-robin order.
    */
-  #shareOf({ topicId, index }: Partition): number {
+  #fetcherIndexOf({ topicId, index }: Partition): number {
     return this.#perLeader === 1 ? 0 : (topicId.charCodeAt(0) + index) % this.#perLeader;
   }
 
   /** Stops fetching a partition that has left this broker or no longer has a leader to follow. */
   onGone(partition: Partition): void {
-    const place = this.#places.get(partition);
+    const place = this.#assignments.get(partition);
     if (place === undefined) return;
-    this.#places.delete(partition);
+    this.#assignments.delete(partition);
     const fetchers = this.#fetchers.get(place.leader);
     const fetcher = fetchers?.[place.share];
     fetcher?.unfollow(partition);
@@ -80,7 +80,7 @@ export class ReplicaFetchers {
    * to this replica for records that the replica has already deleted (KIP-392).
    */
   onExpired(partition: Partition): void {
-    const place = this.#places.get(partition);
+    const place = this.#assignments.get(partition);
     if (place !== undefined) this.#fetchers.get(place.leader)?.[place.share]?.tell(partition);
   }
 
@@ -93,6 +93,6 @@ export class ReplicaFetchers {
     this.#closed = true;
     for (const fetcher of [...this.#fetchers.values()].flat()) fetcher?.close();
     this.#fetchers.clear();
-    this.#places.clear();
+    this.#assignments.clear();
   }
 }

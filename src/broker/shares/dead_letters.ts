@@ -4,8 +4,9 @@
  * When a record is rejected or reaches the delivery limit, an entry about it goes to the group's dead-letter topic.
  * That entry is called a dead letter.
  *
- * A letter that the topic refuses holds up no other. A whole letter is then set aside and tried again. A copy that is
- * too large is written without the record's content.
+ * A dead letter that the topic rejects does not block the others. With `errors.deadletterqueue.whole.record.enable`
+ * ("whole letters"), it is retried until it is written. Otherwise one that is too large is written without the key and
+ * value, and any other is dropped.
  *
  * A record may get two dead letters, because a new leader repeats the unfinished writes of the previous leader.
  */
@@ -71,7 +72,7 @@ export class DeadLetterWriter {
   readonly #share: LedShare;
   readonly #work: Work;
   /** The records whose whole letter was refused, by offset. Their next attempt comes with `#retry`. */
-  readonly #setAside = new Set<number>();
+  readonly #deferredOffsets = new Set<number>();
   #retry: Timer | null = null;
   #isRunning = false;
 
@@ -98,7 +99,7 @@ export class DeadLetterWriter {
     const pending: GivenUp[] = [];
     for (const range of this.#share.state?.deadLetters ?? []) {
       for (let offset = range.first; offset <= range.last && pending.length < MAX_LETTERS; offset++) {
-        if (!this.#setAside.has(offset)) pending.push({ ...range, first: offset, last: offset });
+        if (!this.#deferredOffsets.has(offset)) pending.push({ ...range, first: offset, last: offset });
       }
     }
     return pending;
@@ -175,7 +176,7 @@ export class DeadLetterWriter {
     shares.counters.deadLetterFailures++;
     if (share.config.hasWholeLetters) {
       warn("the write will be retried");
-      this.#putAside(offset);
+      this.#retryLater(offset);
     } else if (isTooLarge && (key !== null || value !== null)) {
       warn("it is written without the key and value");
       await this.#write(topic, [letterOf(share, pending.find(({ first }) => first === offset)!)], pending);
@@ -185,12 +186,12 @@ export class DeadLetterWriter {
     }
   }
 
-  #putAside(offset: number): void {
-    this.#setAside.add(offset);
+  #retryLater(offset: number): void {
+    this.#deferredOffsets.add(offset);
     if (this.#share.error !== null) return;
     this.#retry ??= this.#broker.platform.timers.after(REFUSED_RETRY_MS, () => {
       this.#retry = null;
-      this.#setAside.clear();
+      this.#deferredOffsets.clear();
       this.start();
     });
   }

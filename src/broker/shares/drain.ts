@@ -1,6 +1,7 @@
 /**
- * Lets the running jobs end before a broker stops. Locks are kept only in memory, and a partition without another
- * in-sync replica has no next leader to take them over (lock_handover.ts). Its jobs would run again after the restart.
+ * Delays a broker's shutdown until the running jobs end. A job is a record that a share consumer has acquired. Locks
+ * are kept only in memory, and a partition without another in-sync replica has no next leader to take them over
+ * (lock_handover.ts). Its jobs would run again after the restart.
  */
 
 import type { Logger } from "../../core/logger.ts";

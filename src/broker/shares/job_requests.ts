@@ -1,4 +1,7 @@
-/** Answers an operator's requests about the jobs of a share partition. It reads their keys and due times from the log. */
+/**
+ * Serves the ShareJobs API on a partition's leader: lists jobs, cancels one, or makes one available now. A job is a
+ * record that a share group has not finished. Keys and due times are read from the log.
+ */
 
 import { invalidState } from "../../coordinator/share/acknowledgements.ts";
 import type { JobFacts } from "../../coordinator/share/jobs.ts";
@@ -27,7 +30,9 @@ interface JobList extends RequestError {
     readonly key: Uint8Array | null;
     readonly limit: string | null;
   })[];
+  /** The offset at which the next request continues; -1 if the list is complete. */
   readonly nextOffset: number;
+  /** The number of offsets that open transactions hide from a read_committed group. */
   readonly hiddenOffsets?: number;
 }
 

@@ -1,6 +1,7 @@
 /**
  * Runs a share partition on the partition's leader, for one leader epoch. It loads the state, stores changes, runs the
- * timer for deadlines, and wakes waiting fetches.
+ * timer for deadlines, and wakes waiting fetches. It also starts dead-letter writes, and passes the record locks on
+ * after a planned leader change. A "worker" is a share consumer, and a "job" is a record that it processes.
  */
 
 import type { Moment } from "../../coordinator/shard.ts";
@@ -42,7 +43,7 @@ export interface LedShareParts {
   readonly groupId: string;
   readonly partition: Partition;
   readonly config: () => ShareConfig;
-  /** Whether a member goes on with its locks at the next leader. */
+  /** Whether a member can keep its record locks at the next leader. */
   readonly followsLocks: (member: string) => boolean;
   readonly onClosed: () => void;
 }
@@ -125,7 +126,10 @@ export class LedShare {
     return this.config.readCommitted ? this.partition.lastStableOffset : this.partition.highWatermark;
   }
 
-  /** The error with which this share partition was closed; null while it is open. */
+  /**
+   * The error with which this share partition was closed; null while it is open. Reading it closes the share partition
+   * if its leader epoch has ended.
+   */
   get error(): RequestError | null {
     const { isLeader, leaderEpoch } = this.partition;
     if (this.#error === null && (!isLeader || leaderEpoch !== this.#leaderEpoch)) this.#resign();
@@ -153,8 +157,9 @@ export class LedShare {
   }
 
   /**
-   * Whether the records were sorted under other configs for due times or keys. Fetches then acquire nothing, and the
-   * state is built again when the last lock has ended: only the log knows the keys of the locked records.
+   * Whether the records were loaded under other configs for delayed delivery or key ordering. Fetches then acquire
+   * nothing, and the state is built again when the last lock has ended: only the log knows the keys of the locked
+   * records.
    */
   get isOutdated(): boolean {
     const { delays, ordersKeys } = this.config;
@@ -178,7 +183,10 @@ export class LedShare {
     return state !== null && (state.counts.acquired > 0 || state.hasWrite || this.#writing !== null);
   }
 
-  /** Counts and logs unfinished offsets whose records are gone. The next fetch of a worker tells it, too. */
+  /**
+   * Counts and logs unfinished offsets whose records are gone. The next ShareFetch response to a Sluice worker reports
+   * the count too.
+   */
   onDeleted(offsets: number, reason: string): void {
     if (offsets === 0) return;
     this.#parts.broker.shares.counters.deleted += offsets;
@@ -233,7 +241,7 @@ export class LedShare {
   addWaiter(waiter: ShareWaiter): void {
     this.#waiters.add(waiter);
     this.hurry();
-    if (this.#hasNews) this.#wakeWaiters();
+    if (this.#shouldWakeWaiters) this.#wakeWaiters();
   }
 
   removeWaiter(waiter: ShareWaiter): void {
@@ -298,8 +306,8 @@ export class LedShare {
   }
 
   /**
-   * Closes at the end of the leader epoch, and keeps the locks for the next one. The successor may be heard of before the
-   * metadata, which tells whether the change is planned. If it is not, the handover drops the locks then.
+   * Closes at the end of the leader epoch, and keeps the locks for the next one. The successor may be heard of before
+   * the metadata, which tells whether the change is planned. If it is not, the handover drops the locks then.
    */
   #resign(): void {
     const state = this.#state;
@@ -420,7 +428,7 @@ export class LedShare {
   }
 
   async #write(state: SharePartition): Promise<void> {
-    // A worker's next jobs leave first, so that it runs them while the write is made.
+    // Yields so that the fetch response is sent first. The worker then processes its next records during the write.
     await this.#parts.broker.platform.timers.yield(true);
     if (!this.#mayWrite) return void (this.#writing = null);
     this.#lingerEndMs = this.#parts.broker.platform.clock.monotonicMs() + LINGER_MS;
@@ -466,7 +474,7 @@ export class LedShare {
   }
 
   /** Whether a waiting fetch should try again, because there may be records to acquire or an error to report. */
-  get #hasNews(): boolean {
+  get #shouldWakeWaiters(): boolean {
     if (this.error !== null) return true;
     return this.mayAcquire && (this.stateToFetch?.nextOffset ?? Infinity) < this.readableEnd;
   }
@@ -486,7 +494,7 @@ export class LedShare {
       await this.#parts.broker.platform.timers.yield();
       this.#wake = "running" as "running" | "again";
       for (const waiter of [...this.#waiters]) {
-        if (!this.#hasNews) break;
+        if (!this.#shouldWakeWaiters) break;
         await waiter.attempt();
       }
     }

@@ -1,4 +1,7 @@
-/** Builds the dead letters of records that a share group has given up (KIP-1191), and packs them into batches. */
+/**
+ * Builds the dead-letter records ("letters") for records that a share consumer has rejected or that have reached the
+ * delivery limit (KIP-1191), and packs them into batches.
+ */
 
 import type { GivenUp } from "../../coordinator/share/share_partition.ts";
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
@@ -79,7 +82,10 @@ export function* packed(letters: readonly Letter[], maxBytes: number): Generator
   if (pack.length > 0) yield pack;
 }
 
-/** Builds the batch of a pack. One that is too large is compressed as its record was, or else with gzip. */
+/**
+ * Builds the batch of a pack. One that is too large is compressed as its record was, or else with gzip. The result may
+ * still exceed `maxBytes`.
+ */
 export async function packedBatch(
   pack: readonly Letter[],
   maxBytes: number,

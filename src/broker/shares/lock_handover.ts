@@ -1,5 +1,6 @@
 /**
- * Carries record locks across a planned change of leader, so that running jobs go on and are not repeated.
+ * Transfers the record locks of share groups in a planned leader change, so that records in progress are not
+ * redelivered. Each broker has one instance, which acts for both the old and the new leader.
  *
  * The old leader stores the acknowledgements that it has taken, and leaves its locks here. The new leader asks for them
  * as soon as it is named, and reads no group's state before it has the response. The workers then renew and acknowledge
@@ -24,7 +25,7 @@ import { isPlanned } from "../replica/role.ts";
 /** How long the old leader tries to store its last acknowledgements. */
 export const LAST_WRITE_MS = 3_000;
 /** How long the old and the new leader wait for each other. */
-const PATIENCE_MS = LAST_WRITE_MS + 1_000;
+const HANDOVER_TIMEOUT_MS = LAST_WRITE_MS + 1_000;
 
 interface HandoverParts {
   readonly nodeId: NodeId;
@@ -38,7 +39,7 @@ interface HandoverPartition {
   readonly index: number;
 }
 
-interface LedPlace extends HandoverPartition {
+interface PartitionWithEpoch extends HandoverPartition {
   readonly leaderEpoch: number;
 }
 
@@ -55,6 +56,7 @@ interface Kept extends HandoverPartition {
   groups: GroupLocks[];
   /** Resolves when `groups` is complete. */
   arrived: Promise<unknown>;
+  /** The number of promises passed to `keep` that are still pending. */
   awaited: number;
 }
 
@@ -69,7 +71,7 @@ export class LockHandover {
   readonly #kept = new Map<string, Kept>();
   /** The old leaders whose responses are due; one entry for each request. */
   readonly #asked: NodeId[] = [];
-  #onFewer = () => {};
+  #onKeptChanged = () => {};
 
   constructor(broker: HandoverParts, peers: Peers) {
     this.#broker = broker;
@@ -112,11 +114,11 @@ export class LockHandover {
   }
 
   /** Removes and returns the locks of partitions that another broker leads now. */
-  async give(places: readonly LedPlace[]) {
+  async give(places: readonly PartitionWithEpoch[]) {
     const { metadata, nodeId, platform: { clock } } = this.#broker;
     const isKnown = (image: MetadataImage) =>
       places.every((place) => (stateOf(image, place)?.leaderEpoch ?? Infinity) >= place.leaderEpoch);
-    await metadata.waitFor(isKnown, PATIENCE_MS);
+    await metadata.waitFor(isKnown, HANDOVER_TIMEOUT_MS);
     const wanted = places.flatMap((place) => this.#kept.get(keyOf(place)) ?? []);
     await Promise.all(wanted.map(({ arrived }) => arrived));
     const nowMs = clock.monotonicMs();
@@ -136,11 +138,13 @@ export class LockHandover {
     });
   }
 
-  /** Asks for the locks of partitions that were handed to this broker, and drops those that another change has ended. */
+  /**
+   * Asks for the locks of partitions that were handed to this broker, and drops those that another change has ended.
+   */
   onMetadata({ topics }: MetadataChange): void {
     const { nodeId, metadata } = this.#broker;
     if (topics.size === 0 || metadata.topic(SHARE_STATE_TOPIC) === undefined) return;
-    const wanted = new Map<NodeId, LedPlace[]>();
+    const wanted = new Map<NodeId, PartitionWithEpoch[]>();
     for (const { id: topicId, before: old, after: now, partitions } of topics.values()) {
       for (const index of partitions) {
         const before = old?.partitions[index];
@@ -148,7 +152,7 @@ export class LockHandover {
         if (before === undefined || before.leaderEpoch === after?.leaderEpoch) continue;
         const isKept = after !== undefined && keepsLocks(before, after);
         if (isKept && (before.leader === nodeId || before.leader === after.leader)) continue;
-        if (this.#kept.delete(keyOf({ topicId, index }))) this.#onFewer();
+        if (this.#kept.delete(keyOf({ topicId, index }))) this.#onKeptChanged();
         if (!isKept || after.leader !== nodeId) continue;
         addTo(wanted, before.leader, { topicId, index, leaderEpoch: after.leaderEpoch });
       }
@@ -167,18 +171,18 @@ export class LockHandover {
       (kept.awaited > 0 || kept.groups.some((group) => isLive(group, clock.monotonicMs())));
     const isOver = () => ![...this.#kept.values()].some(isDue);
     if (isOver()) return;
-    const over = new Promise<void>((resolve) => this.#onFewer = () => void (isOver() && resolve()));
-    await within(timers, PATIENCE_MS, over);
+    const over = new Promise<void>((resolve) => this.#onKeptChanged = () => void (isOver() && resolve()));
+    await within(timers, HANDOVER_TIMEOUT_MS, over);
   }
 
-  async #ask(leader: NodeId, partitions: readonly LedPlace[]): Promise<Map<string, GroupLocks[]>> {
+  async #ask(leader: NodeId, partitions: readonly PartitionWithEpoch[]): Promise<Map<string, GroupLocks[]>> {
     const { logger, platform: { clock, timers } } = this.#broker;
     const byPlace = new Map<string, GroupLocks[]>();
     this.#asked.push(leader);
     try {
       const response = await within(
         timers,
-        PATIENCE_MS,
+        HANDOVER_TIMEOUT_MS,
         this.#peers.send(leader, shareLocks, { partitions }),
       );
       const nowMs = clock.monotonicMs();
@@ -203,7 +207,7 @@ export class LockHandover {
     kept.groups = groups.filter((group) => isLive(group, nowMs));
     const isEmpty = kept.groups.length + kept.awaited === 0;
     if (isEmpty && this.#kept.get(keyOf(kept)) === kept) this.#kept.delete(keyOf(kept));
-    this.#onFewer();
+    this.#onKeptChanged();
   }
 }
 

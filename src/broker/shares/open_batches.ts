@@ -1,6 +1,6 @@
 /**
- * Keeps the large batches from which a broker's share groups have taken records last. A worker takes a few records at a
- * time, and each of its fetches would otherwise read and decode the whole batch again.
+ * An LRU cache of the large decoded ("open") batches that a broker's share partitions are reading. A share consumer
+ * takes a few records at a time, and each of its fetches would otherwise read and decode the whole batch again.
  */
 
 import type { ShareBatch } from "./share_batch.ts";

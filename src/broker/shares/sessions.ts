@@ -38,7 +38,7 @@ export interface AcknowledgeResult {
   readonly storedEpoch?: number | undefined;
 }
 
-/** Acknowledgements whose response has left before they were stored. */
+/** Acknowledgements whose response was sent before they were stored. */
 interface Postponed {
   readonly result: Promise<AcknowledgeResult>;
   /** The time of that response. */
@@ -56,11 +56,11 @@ export interface ShareSession {
   /** The partitions of the share session, keyed by {@link partitionKey}. */
   readonly partitions: Map<string, SessionPartition>;
   nextEpoch: number;
-  /** Whether the member goes on with its locks at a partition's next leader. */
+  /** Whether the member can keep its record locks at a partition's next leader. */
   followsLocks: boolean;
   /** The session's ShareFetch request that is still waiting for its response; null if there is none. */
   fetch: { finish(): void } | null;
-  /** Oldest first. */
+  /** The acknowledgements whose results a later response must report, oldest first. */
   readonly postponed: Postponed[];
   /** Stops watching the connection. */
   unwatch: () => void;

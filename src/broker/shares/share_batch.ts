@@ -65,7 +65,10 @@ export class ShareBatch implements OfferedBatch {
       records.length * PLACE_BYTES;
   }
 
-  /** Finds the records. Returns whether other work may have run meanwhile. */
+  /**
+   * Decompresses the batch, and indexes each record's position, key hash and due time. Returns whether other work may
+   * have run meanwhile.
+   */
   *open(): Steps<boolean> {
     if (this.#opened !== null) return false;
     const { view } = this;
@@ -95,8 +98,8 @@ export class ShareBatch implements OfferedBatch {
   }
 
   /**
-   * The bytes to send for the ranges that a fetch has acquired, which ascend. If that saves half of the bytes, they are a
-   * batch without the other records, such as compaction would leave.
+   * The bytes to send for the ranges that a fetch has acquired, which ascend. If that saves half of the bytes, they are
+   * a batch without the other records, such as compaction would leave.
    */
   bytesFor(acquired: readonly AcquiredRange[]): Uint8Array {
     const { view } = this;

@@ -65,8 +65,8 @@ const MAX_READ_BYTES = 1024 * 1024;
 
 export class ShareFetch implements ShareWaiter {
   /**
-   * Resolves with the result for each partition. A partition is left out if it is still loading or has reached its
-   * limit of record locks.
+   * Resolves with the result for each partition. A partition is left out if nothing can be acquired from it now, for
+   * example because it is still loading or has reached its limit of record locks.
    */
   readonly result: Promise<ReadonlyMap<LedShare, Fetched>>;
   readonly #broker: ShareFetchParts;
@@ -78,7 +78,7 @@ export class ShareFetch implements ShareWaiter {
   #records = 0;
   #bytes = 0;
   #running: Promise<void> | null = null;
-  #isWanted = false;
+  #needsAnotherAttempt = false;
   #isOverdue: boolean;
   #isDone = false;
 
@@ -99,10 +99,10 @@ export class ShareFetch implements ShareWaiter {
   }
 
   attempt(): Promise<void> {
-    this.#isWanted = true;
+    this.#needsAnotherAttempt = true;
     return this.#running ??= this.#run().finally(() => {
       this.#running = null;
-      if (this.#isWanted && !this.#isDone) void this.attempt();
+      if (this.#needsAnotherAttempt && !this.#isDone) void this.attempt();
     });
   }
 
@@ -115,7 +115,7 @@ export class ShareFetch implements ShareWaiter {
   }
 
   async #run(): Promise<void> {
-    this.#isWanted = false;
+    this.#needsAnotherAttempt = false;
     if (this.#isDone) return;
     try {
       const isLast = this.#isOverdue;

@@ -1,4 +1,7 @@
-/** Checks and helpers that the share group handlers have in common. The error messages are the same as Kafka's. */
+/**
+ * The code that the share group handlers have in common: it validates and authorizes requests, applies
+ * acknowledgements, waits until they are stored, and builds responses. The error messages are the same as Kafka's.
+ */
 
 import type { Uuid } from "../../core/ids.ts";
 import {
@@ -61,7 +64,8 @@ export const UNKNOWN_PARTITION: RequestError = failure(
 );
 
 /**
- * Checks whether the client may change the offsets of a share group. Returns the error for the whole request, or null.
+ * Checks whether the client has the permission `right` on a share group, for an admin request. Returns the error for
+ * the whole request, or null.
  */
 export function checkOffsetsChange(
   { shares, access }: ShareRequestParts,
@@ -106,7 +110,10 @@ export interface InSession {
   readonly context: RequestContext;
 }
 
-/** Applies the acknowledgements of a request. Returns a result for each of its partitions, or a promise until it is stored. */
+/**
+ * Applies the acknowledgements of a request. Returns a result for each of its partitions, or a promise until it is
+ * stored.
+ */
 export function acknowledge(
   broker: ShareRequestParts,
   { topics, isRenewAck }: Pick<ShareAcknowledgeRequest, "topics" | "isRenewAck">,
@@ -136,7 +143,10 @@ export function acknowledge(
   });
 }
 
-/** Returns the share partition, or an error code. A worker that follows its locks may come before the first fetch. */
+/**
+ * Returns the share partition, or an error code. A member that keeps its locks across a leader change (`followsLocks`)
+ * may acknowledge before its first fetch here, so its share partition is loaded on demand.
+ */
 function shareToAcknowledge(
   { replicas }: ShareRequestParts,
   { group, followsLocks }: ShareSession,

@@ -28,8 +28,8 @@ interface SharesParts extends ShareServices {
 }
 
 /**
- * The connections for requests about share state, for those that carry records, and for those that take over locks. On a
- * shared connection, a request that waits would block the others.
+ * The connections for requests about share state, for those that carry records, and for those that take over locks. On
+ * a shared connection, a request that waits would block the others.
  */
 export type SharePeers = Readonly<Record<"states" | "records" | "locks", Peers>>;
 
@@ -42,7 +42,10 @@ class ShareCounters {
   /** The number of acknowledged records, indexed by acknowledgement type. */
   readonly acknowledged = [0, 0, 0, 0, 0];
   expiredLocks = 0;
-  /** The number of records that retention deleted before the share group had finished processing them. */
+  /**
+   * The number of records that retention, compaction or DeleteRecords deleted before the share group had finished
+   * processing them.
+   */
   deleted = 0;
   /** The number of records that were rejected or have reached the delivery limit. */
   givenUp = 0;

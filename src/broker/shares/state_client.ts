@@ -44,7 +44,7 @@ export const stateApis = {
 } as const;
 
 /** How long a request to the share coordinator is retried. It stays below the 30 s after which clients time out. */
-const PATIENCE_MS = 15_000;
+const RETRY_TIMEOUT_MS = 15_000;
 const RETRY = { firstMs: 10, maxMs: 500 };
 /** The extra time that a response may take beyond the coordinator's own timeout. */
 const NETWORK_MS = 1_000;
@@ -84,7 +84,7 @@ export class StateClient {
    */
   async ask(key: ShareKey, operation: StateOperation, isWanted = () => true): Promise<StateResponse> {
     const { platform: { clock, timers, random }, metadata } = this.#broker;
-    const endMs = clock.monotonicMs() + PATIENCE_MS;
+    const endMs = clock.monotonicMs() + RETRY_TIMEOUT_MS;
     for (let attempt = 1;; attempt++) {
       const response = await this.#askOnce(key, operation);
       // UNKNOWN_TOPIC_OR_PARTITION is retried if this broker knows the partition, because the coordinator's metadata

@@ -1,7 +1,9 @@
 /**
- * Reads the stored state of a share partition, and makes it anew if it is lost. A group records in its own log which
- * states exist. A power cut or an unclean election can take a state and leave that record, and then nothing else would
- * initialize the state again.
+ * Reads the stored state of a share partition, for its leader. If the state is missing although a group member is
+ * assigned the partition, initializes it again at the log start offset, so all records are redelivered.
+ *
+ * The group coordinator records which states it has initialized, and never repeats that. A power failure or an unclean
+ * election can lose the state while that record survives.
  */
 
 import {
@@ -15,7 +17,7 @@ import type { Partition } from "../replica/partition.ts";
 import type { Shares } from "./shares.ts";
 
 /** How many of the log's latest leader epochs the share coordinator gets, to compare its state with. */
-const TOLD_EPOCHS = 100;
+const MAX_SENT_EPOCHS = 100;
 
 interface Reader {
   readonly key: ShareKey;
@@ -53,5 +55,5 @@ export async function readState(
 }
 
 function leaderLogOf({ log }: Partition): LeaderLog {
-  return { endOffset: log.logEndOffset, epochs: log.epochs.entries.slice(-TOLD_EPOCHS) };
+  return { endOffset: log.logEndOffset, epochs: log.epochs.entries.slice(-MAX_SENT_EPOCHS) };
 }

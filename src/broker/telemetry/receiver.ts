@@ -142,6 +142,7 @@ export class TelemetryReceiver {
     }
   }
 
+  /** Returns the metrics of each client. Also expires the gauges of silent clients, and removes unused instances. */
   clients(): ClientSample[] {
     const nowMs = this.#parts.clock.monotonicMs();
     const isWanted = this.#subscriptions().length > 0;

@@ -3,7 +3,7 @@
 import type { ClientSeries } from "../../metrics/samples.ts";
 import type { DataPoint } from "./otlp.ts";
 
-/** One client cannot take the room of all others. */
+/** Keeps one client from using up the broker's limit on series. */
 const MAX_SERIES_OF_CLIENT = 1_000;
 /** A series with a longer name or longer attributes is left out, because cut ones could collide. */
 const MAX_NAME_LENGTH = 255;
@@ -13,7 +13,7 @@ const MAX_ATTRIBUTES_LENGTH = 1_000;
 export interface Report {
   /** By name and attributes. */
   readonly series: ReadonlyMap<string, ClientSeries>;
-  /** The number of data points that found no room. */
+  /** The number of data points that were dropped for exceeding a limit on count or length. */
   readonly leftOut: number;
   /** The group of a consumer; empty for other clients. */
   readonly groupId: string;

@@ -1,7 +1,7 @@
 /**
  * Sends the markers of decided transactions to the leaders of their partitions. Sending is retried until each partition
- * has its marker or is deleted. Markers for the same remote broker are batched into one request per iteration of the
- * event loop.
+ * has its marker or is deleted, or until this broker is no longer the coordinator. Markers for the same remote broker
+ * are batched into one request per iteration of the event loop.
  */
 
 import { addTo } from "../../core/collections/lists.ts";
@@ -30,7 +30,7 @@ export interface MarkerSenderParts {
   readonly writeLocally: (request: WriteTxnMarkersRequest) => Promise<WriteTxnMarkersResponse>;
 }
 
-/** The markers of one transaction, and the callback for when all are written. */
+/** The markers of one transaction, and a callback that reports each subset of partitions as it is done. */
 export interface MarkerJob {
   readonly markers: Markers;
   /**
@@ -42,7 +42,7 @@ export interface MarkerJob {
 }
 
 /** The partitions of one `MarkerJob` whose markers go to the same broker. */
-interface Share {
+interface MarkerDelivery {
   readonly job: MarkerJob;
   readonly partitions: TopicPartition[];
   readonly attempt: number;
@@ -56,7 +56,7 @@ const FENCED_BACKOFF_MS = 30_000;
 export class MarkerSender {
   readonly #parts: MarkerSenderParts;
   /** The markers to send at the end of this iteration of the event loop, by destination broker. */
-  #outgoing = new Map<NodeId, Share[]>();
+  #outgoing = new Map<NodeId, MarkerDelivery[]>();
 
   constructor(parts: MarkerSenderParts) {
     this.#parts = parts;
@@ -66,7 +66,7 @@ export class MarkerSender {
     this.#route({ job, partitions: [...job.markers.partitions], attempt: 1 });
   }
 
-  #route({ job, partitions, attempt }: Share): void {
+  #route({ job, partitions, attempt }: MarkerDelivery): void {
     const { metadata } = this.#parts;
     const byLeader = Map.groupBy(
       partitions,
@@ -81,7 +81,7 @@ export class MarkerSender {
     }
   }
 
-  #enqueue(leader: NodeId, share: Share): void {
+  #enqueue(leader: NodeId, share: MarkerDelivery): void {
     if (this.#outgoing.size === 0) void this.#parts.timers.yield().then(() => this.#flush());
     addTo(this.#outgoing, leader, share);
   }
@@ -97,8 +97,8 @@ export class MarkerSender {
     }
   }
 
-  async #deliver(leader: NodeId, all: readonly Share[]): Promise<void> {
-    const shares: Share[] = [];
+  async #deliver(leader: NodeId, all: readonly MarkerDelivery[]): Promise<void> {
+    const shares: MarkerDelivery[] = [];
     const markers: WriteTxnMarkersRequest["markers"][number][] = [];
     for (const share of all) {
       const coordinatorEpoch = share.job.coordinatorEpoch();
@@ -119,7 +119,7 @@ export class MarkerSender {
     }
   }
 
-  #onAnswer(share: Share, answer: WriteTxnMarkersResponse["markers"][number] | undefined): void {
+  #onAnswer(share: MarkerDelivery, answer: WriteTxnMarkersResponse["markers"][number] | undefined): void {
     const errors = new Map<string, number>();
     for (const { name, partitions } of answer?.topics ?? []) {
       for (const { partitionIndex, errorCode } of partitions) {
@@ -148,7 +148,7 @@ export class MarkerSender {
    * The rejection is normal if another broker has become the transaction's coordinator. Otherwise the transaction
    * cannot complete, and its producer is blocked.
    */
-  #warn({ job }: Share, { topic, partition }: TopicPartition, errorCode: number): void {
+  #warn({ job }: MarkerDelivery, { topic, partition }: TopicPartition, errorCode: number): void {
     this.#parts.logger.warn("a partition rejected a transaction marker", {
       transactionalId: job.markers.transactionalId,
       topic,
@@ -157,7 +157,7 @@ export class MarkerSender {
     });
   }
 
-  #retry({ job, partitions, attempt }: Share, backoffMs?: number): void {
+  #retry({ job, partitions, attempt }: MarkerDelivery, backoffMs?: number): void {
     if (job.coordinatorEpoch() === null) return;
     const delayMs = backoffMs ?? Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** (attempt - 1));
     this.#parts.timers.after(delayMs, () => {
@@ -172,7 +172,7 @@ function isFenced(errorCode: number): boolean {
 }
 
 function toMarker(
-  { job, partitions }: Share,
+  { job, partitions }: MarkerDelivery,
   coordinatorEpoch: number,
 ): WriteTxnMarkersRequest["markers"][number] {
   const { producer, isCommit, transactionVersion } = job.markers;

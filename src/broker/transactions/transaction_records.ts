@@ -1,6 +1,6 @@
 /**
- * Encodes the records of `__transaction_state`: an int16 for the record type, then the key; an int16 version, then
- * the value.
+ * Encodes and decodes the records of `__transaction_state`: an int16 for the record type, then the key; an int16
+ * version, then the value.
  */
 
 import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";

@@ -1,4 +1,8 @@
-/** Runs the transaction shard of one `__transaction_state` partition that this broker leads. */
+/**
+ * Runs the transaction shard of one `__transaction_state` partition that this broker leads. The shard is the state
+ * machine of the partition's transactional ids, and `ShardRunner` loads it and writes its records. This subclass adds
+ * the record format, sends transaction markers, and tells the shard of unclean elections in the log.
+ */
 
 import { TransactionShard } from "../../coordinator/transaction/transaction_shard.ts";
 import type {

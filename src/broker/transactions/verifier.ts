@@ -62,8 +62,9 @@ export class Verifier {
   }
 
   /**
-   * Resolves with NONE when the partition may be written to. While the previous transaction is still ending, the
-   * request is retried for at most `add.partitions.to.txn.retry.backoff.max.ms`.
+   * Resolves with NONE when the partition may be written to, otherwise with an error code. While the previous
+   * transaction is still ending, a request that adds the partition is retried for at most
+   * `add.partitions.to.txn.retry.backoff.max.ms`.
    */
   async verify(question: Question): Promise<number> {
     const { config, clock, timers } = this.#parts;
