@@ -10,7 +10,7 @@ export type ShownPlan = Infer<typeof shownPlanSchema>;
 
 export const RISK_TEXTS = { data: "loses data", access: "may lock out" } as const;
 
-/** Formats the offsets from `from` up to, but without, `to`. */
+/** Formats the offsets from `from` (inclusive) to `to` (exclusive). */
 export function offsetsText(from: number, to: number): string {
   return to - from === 1 ? `offset ${from}` : `offsets ${from} to ${to - 1}`;
 }

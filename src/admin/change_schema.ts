@@ -1,4 +1,6 @@
-/** The schemas of plans and their changes. They have a file of their own, because the dashboard's bundle needs none. */
+/**
+ * The schemas of plans and their changes. They are separate from change.ts to keep them out of the dashboard bundle.
+ */
 
 import { anyJson, integer, list, named, oneOf, optional, string, struct } from "./schema.ts";
 

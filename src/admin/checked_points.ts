@@ -1,4 +1,7 @@
-/** Resolves a position that a user has typed, and refuses a number that plainly means another time than it says. */
+/**
+ * Resolves a log position that a user has typed to offsets. Rejects a number that is evidently a time in the wrong
+ * unit, such as Unix seconds, because it would silently select all records or none.
+ */
 
 import type { Cluster } from "../client/cluster.ts";
 import { type Position, startingPoints } from "../client/consumer/positions.ts";
@@ -7,10 +10,13 @@ import type { Isolation } from "../client/offsets.ts";
 import { OperationError } from "./errors.ts";
 import { compactDate, FIRST_MS, LAST_MS } from "./positions.ts";
 
-/** An offset that is at most this far beyond the end may be meant as one. */
+/** A number at most this far beyond the end of some partition is accepted as an offset. */
 const NEAR_OFFSETS = 1_000_000;
 
-/** The recent time that a number is in seconds, microseconds or nanoseconds, or as a date such as 20260131. */
+/**
+ * Tries `number` as Unix seconds, microseconds, nanoseconds and a date such as 20260131. Returns the first result
+ * between 2008 and tomorrow, in Unix milliseconds; undefined if there is none.
+ */
 function mistakenTime(number: number, nowMs: number): number | undefined {
   const date = compactDate(String(number)) ?? 0;
   return [number * 1e3, number / 1e3, number / 1e6, date].map(Math.floor)
@@ -23,7 +29,13 @@ export const checkedPoints: typeof startingPoints = async (cluster, places, posi
   return await startingPoints(cluster, places, position, isolation);
 };
 
-/** Throws {@link OperationError} if a mistaken time would select all records or none. Other positions cost no request. */
+/**
+ * Throws {@link OperationError} if the position looks like a time in the wrong unit, and is either
+ * - an offset far beyond the end of every partition, or
+ * - a timestamp that selects other offsets than the corrected time would, unless the records use that unit too.
+ *
+ * A position that does not look like such a time costs no request.
+ */
 export async function refuseMistakenTime(
   cluster: Cluster,
   places: readonly TopicPartition[],

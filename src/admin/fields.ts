@@ -193,7 +193,7 @@ export function positionOr(otherwise: string): OptionalSchema<Position> {
   };
 }
 
-/** The output field of a reader that says what it could not find out. */
+/** The output field in which an operation lists the reasons why its result may be incomplete. */
 export const warnings = optional(
   list(string(), { description: "Present if the result may be incomplete or wrong: the reasons." }),
 );

@@ -1,4 +1,6 @@
-/** Finds long-running transactions, and the partitions in which they block read_committed consumers. */
+/**
+ * Finds long-running transactions, and the partitions in which they block read_committed consumers, for the dashboard.
+ */
 
 import { describeTransaction, isOpen, listTransactions, openIn } from "../client/admin/transactions.ts";
 import type { Cluster } from "../client/cluster.ts";
@@ -29,7 +31,7 @@ export interface BlockedPartition extends TopicPartition {
 }
 
 export interface OpenTransaction {
-  /** Null if no running coordinator knows the transaction. It then hangs, unless it is unknown. */
+  /** Null if no running coordinator knows the transaction. It is then hanging, unless `isUnknown` is set. */
   readonly transactionalId: string | null;
   /** Set if a coordinator that is offline may know the transaction, and may still commit it. */
   readonly isUnknown?: true;

@@ -1,7 +1,8 @@
 /**
- * Defines admin operations. Each is declared once, with its name, input, output, required rights, and a function that
- * reads from the cluster or plans a change. An operation uses only the Kafka protocol, so it works with any Kafka
- * cluster. The REST API, the command line and the dashboard share these declarations.
+ * Defines admin operations. Each is declared once, with its name, input, output, required permissions, and a function
+ * that reads from the cluster or plans a change. The REST API, the command line and the dashboard share these
+ * declarations. Operations use the Kafka protocol, so most work with any Kafka cluster; some, such as those on mirrors,
+ * need Sluice's own requests.
  *
  * An operation enforces no permissions. Its Kafka client has the identity of its user, so the brokers do that.
  */
@@ -71,8 +72,8 @@ export interface Declaration<Fields extends Shape, Output> {
    */
   hasStarted?(output: NoInfer<Output>): boolean;
   /**
-   * Whether the operation changes users, quotas or broker configs. Such a change can grant or revoke access to the
-   * cluster.
+   * Whether the operation changes users, quotas, broker configs or mirror settings. Such a change can grant or revoke
+   * access, so it is refused over HTTP if all Kafka listeners require authentication but the HTTP port does not.
    */
   readonly changesAccess?: boolean;
   /** Whether this input asks for the output of a preview, without a change. */
@@ -133,7 +134,7 @@ export function operation<Fields extends Shape, Output = void>(
 ): Operation<Fields, Output> {
   return {
     ...definition,
-    run: (cluster, given) => definition.run(cluster, completed(definition, given)),
+    run: (cluster, given) => definition.run(cluster, withDefaults(definition, given)),
   };
 }
 
@@ -149,7 +150,7 @@ export function changeOperation<Fields extends Shape, Output = void, More = unkn
   },
 ): ChangeOperation<Fields, Output, Plan<Output> & { readonly facts: More }> {
   const plan = async (cluster: Cluster, given: GivenInput<Fields>) =>
-    await definition.plan(cluster, completed(definition, given)) as Plan<Output> & { facts: More };
+    await definition.plan(cluster, withDefaults(definition, given)) as Plan<Output> & { facts: More };
 
   return {
     ...definition,
@@ -160,7 +161,7 @@ export function changeOperation<Fields extends Shape, Output = void, More = unkn
       if (ifPlan !== undefined && ifPlan !== idOf(planned)) {
         throw new StalePlan(await previewOf(cluster, planned));
       }
-      const isPreview = definition.isDryRun?.(completed(definition, given)) ?? false;
+      const isPreview = definition.isDryRun?.(withDefaults(definition, given)) ?? false;
       const results = await carryOut(cluster, planned, { isPreview });
       const made = results.filter(({ outcome }) => outcome === "done" || outcome === "unknown");
       if (made.length > 0 && !isPreview) onChange?.(made.map(shownResult));
@@ -182,7 +183,7 @@ export async function previewOf(cluster: Cluster | null, plan: Plan<unknown>): P
 }
 
 /** Adds the defaults of missing fields to an input. */
-function completed<Fields extends Shape>(
+function withDefaults<Fields extends Shape>(
   { input: fields }: { readonly input: Fields },
   given: GivenInput<Fields>,
 ): ShapeOf<Fields> {

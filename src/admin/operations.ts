@@ -1,4 +1,7 @@
-/** The list of all admin operations, collected from the exports of the modules below. */
+/**
+ * The list of admin operations for the REST API and `sluice/client`: every export of the modules below that has `input`
+ * and `run`. The operations on records and schemas are not among them.
+ */
 
 import * as acls from "./access/acls.ts";
 import * as connections from "./access/connections.ts";

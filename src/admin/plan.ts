@@ -1,6 +1,7 @@
 /**
- * Plans: the one way in which a cluster is changed. An operation makes a plan, and running the operation carries out
- * that plan. Previews and the log of changes show the same value.
+ * Plans, through which admin operations change a cluster. An operation builds a list of steps, and `carryOut` runs or
+ * previews them in order. A failure skips the later steps, except as `isIndependent` and `undoes` say; nothing is
+ * rolled back. A plan's id lets a caller run exactly the plan that it has previewed.
  */
 
 import { pbkdf2Sync } from "node:crypto";
@@ -38,15 +39,15 @@ export interface Step {
   /** What a preview cannot find out about this step. */
   readonly caveat?: string | undefined;
   /**
-   * All that the step writes or depends on although its changes do not show it, such as a password or the id of a topic.
-   * It goes only into the id of the plan.
+   * All that the step writes or depends on although its changes do not show it, such as a password or the id of a
+   * topic. It goes only into the id of the plan.
    */
   readonly idInput?: unknown;
-  /** The changes as the plan of `pinnedInput` has them, if they differ in a warning. They go into the id. */
+  /** Replaces `changes` in the plan's id, to leave out details and warnings that vary between preview and run. */
   readonly pinnedChanges?: readonly Change[];
   /** Whether the plan continues when one of these changes is refused. */
   readonly isIndependent?: boolean;
-  /** Whether `check` is asked before the first step, so that a refusal leaves no item changed in part. */
+  /** Whether `check` runs before the plan's first step. If it refuses a change, no step runs. */
   readonly isCheckedFirst?: boolean;
   /** An earlier step with a temporary change. If that may have been made, this step runs even after a failure. */
   readonly undoes?: Step;
@@ -157,8 +158,9 @@ export function idOf(plan: Plan<unknown>): string {
 }
 
 /**
- * Makes the changes of a plan, or with `isPreview` only asks whether they would be accepted. Returns a result for each
- * change; a failed request does not throw. `cluster` is null for a plan that sends no request to a broker.
+ * Makes the changes of a plan, or with `isPreview` only checks them; a step without `check` then counts as accepted.
+ * Returns a result for each change. A failed request throws only if its step has no changes, or if a check fails with
+ * an error other than a refusal. `cluster` is null for a plan that sends no request to a broker.
  */
 export async function carryOut(
   cluster: Cluster | null,

@@ -42,7 +42,7 @@ function timeOf(text: string): Time | null {
   return timestampMs === null ? null : { at: "time", timestampMs };
 }
 
-/** The time that a number is as a date, such as 20260131; null if it is no date from 2008 on. */
+/** Parses a date such as 20260131 to Unix milliseconds; null unless it is a date from 2008 to 2286. */
 export function compactDate(text: string): number | null {
   const ms = parseMoment(text.replace(/^(\d{4})(\d\d)(\d\d)$/, "$1-$2-$3"));
   return /^\d{8}$/.test(text) && ms !== null && ms >= FIRST_MS && ms < LAST_MS ? ms : null;

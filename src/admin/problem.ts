@@ -133,8 +133,8 @@ export function statusOfCode(code: number): ProblemStatus {
 }
 
 /**
- * Converts any error to a problem. An unexpected error is a bug in Sluice: it gets status 500, and its details go to
- * the log.
+ * Converts any error to a problem. An unexpected error is a bug in Sluice: it gets status 500 and a generic message, so
+ * the caller must log its details.
  */
 export function problemOf(error: unknown): Problem {
   const problem = plainProblemOf(error);

@@ -1,4 +1,7 @@
-/** The operations on the stream programs that are deployed to a Sluice cluster. */
+/**
+ * The operations on the stream applications ("programs") that are deployed to a Sluice cluster. A change only writes
+ * records to the programs topic; the brokers read that topic, and start or stop the application.
+ */
 
 import type { Cluster } from "../client/cluster.ts";
 import { fetchOnce } from "../client/consumer/fetch_once.ts";
@@ -63,9 +66,8 @@ const programState = struct({
 });
 
 /**
- * Combines a program's states on the live brokers (`alive`) into one state:
- * - "failing" if the program fails on any broker,
- * - otherwise "running" if at least one broker runs the program.
+ * Combines an application's states on the live brokers (`alive`) into one. The first that applies is used: "paused",
+ * "failing" if it fails on any broker, "running" if any broker runs it, and "starting".
  */
 export function stateOfProgram(program: Program, alive: ReadonlySet<number>): Infer<typeof programState> {
   const brokers = [...program.instances].filter(([id]) => alive.has(id)).sort(([a], [b]) => a - b)
@@ -82,10 +84,7 @@ export function stateOfProgram(program: Program, alive: ReadonlySet<number>): In
   };
 }
 
-/**
- * Returns the deployed programs. Returns null if the cluster runs no programs, or if the client may not see the
- * programs topic.
- */
+/** Returns the deployed applications; null if the programs topic does not exist, or the client may not describe it. */
 async function deployed(cluster: Cluster): Promise<Program[] | null> {
   await cluster.refresh([PROGRAMS_TOPIC]);
   return cluster.known(PROGRAMS_TOPIC) === undefined ? null : (await new ProgramsReader(cluster).read()).all;

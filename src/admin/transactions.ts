@@ -66,7 +66,10 @@ async function offlineReasons(cluster: Cluster): Promise<string[]> {
   return (await offlineCoordinators(cluster, TRANSACTIONS_TOPIC)).map(({ reason }) => reason);
 }
 
-/** Finds the hanging transactions, and names the partitions that could not be searched. */
+/**
+ * Finds the hanging transactions, and names the partitions that could not be searched. Throws if it finds some while a
+ * transaction coordinator is offline.
+ */
 async function hangingNow(cluster: Cluster) {
   const unread = new Map<number, string[]>();
   const beforeMs = cluster.options.clock.wallMs() - HANGING_AFTER_MS;

@@ -1,12 +1,14 @@
 /**
- * Plans which replicas to move. The goal is either to give every broker its fair share of replicas, or to empty one
- * broker.
+ * Plans replica reassignments, for admin operations and the controller: to balance replicas, bytes, traffic and
+ * preferred leaders, to empty one broker, or to raise the replication factor. It only computes; callers start the
+ * reassignments.
  *
- * The plan is deterministic and does not depend on the order of the input lists. Each move takes one replica from a
- * fuller broker to an emptier broker, so that few replicas move. For example, a new broker that joins n brokers
- * receives 1/(n+1) of the replicas, and no replicas move between the old brokers.
+ * The plan is deterministic and does not depend on the order of the input lists. Replica counts are balanced by moves
+ * from a fuller broker to an emptier one, so that few replicas move. For example, a new broker that joins n balanced
+ * brokers receives 1/(n+1) of the replicas.
  *
- * A plan never worsens a partition's spread over racks and hosts, and never changes the partition's number of replicas.
+ * A plan worsens a partition's spread over racks only to empty a broker. Racks take precedence over hosts. Only
+ * `planGrowth` changes the number of replicas.
  */
 
 import { finish } from "../core/work/steps.ts";
@@ -20,7 +22,7 @@ export interface BalanceBroker {
   readonly rack: string | null;
   /** The machine that the broker runs on. The plan assumes that all brokers on one machine fail together. */
   readonly host: string;
-  /** A broker that is down keeps its replicas and gets no new ones: it may come back. */
+  /** A broker that is down gets no new replicas. It keeps its own, as it may come back, unless its weight is 0. */
   readonly isAlive: boolean;
   /** The broker's share of replicas relative to other brokers; 1 by default. 0 moves all replicas away. */
   readonly weight?: number;
@@ -35,15 +37,9 @@ export interface BalancePartition {
    * plan treats that broker as permanently gone and replaces the replica.
    */
   readonly replicas: readonly number[];
-  /**
-   * The size of one replica, if known. If sizes are given, the plan ensures that no broker stores far more than its
-   * fair share.
-   */
+  /** The size of one replica, if known. The plan then tries to keep each broker near its fair share of bytes. */
   readonly sizeBytes?: number;
-  /**
-   * The traffic of the partition's leader, if known. If traffic is given, the plan ensures that no broker serves far
-   * more than its fair share.
-   */
+  /** The traffic of the partition's leader, if known. The plan then tries to keep each broker near its fair share. */
   readonly bytesPerSecond?: number;
   /** The partition counts towards the load, but does not move. */
   readonly isFixed?: boolean;

@@ -54,7 +54,7 @@ export class BalanceState {
   readonly #planned = new Map<number, PlannedBroker>();
   readonly #racks = new Domains();
   readonly #hosts = new Domains();
-  readonly #isOnePlace: boolean;
+  readonly #hasOneFailureDomain: boolean;
 
   constructor({ brokers, partitions }: BalanceInput) {
     for (const broker of brokers) {
@@ -71,10 +71,10 @@ export class BalanceState {
       .map((source) => ({ source, replicas: [...source.replicas] }))
       .sort(byName);
     const ids = this.receivers.map(({ id }) => id);
-    this.#isOnePlace = this.#racks.count(ids) <= 1 && this.#hosts.count(ids) <= 1;
+    this.#hasOneFailureDomain = this.#racks.count(ids) <= 1 && this.#hosts.count(ids) <= 1;
     for (const partition of shuffled(this.partitions)) {
       for (const id of partition.replicas) this.#count(partition, id, 1);
-      this.#lead(partition.replicas[0], 1);
+      this.#countLeader(partition.replicas[0], 1);
     }
   }
 
@@ -108,15 +108,15 @@ export class BalanceState {
     this.#count(partition, from, -1);
     this.#count(partition, to, 1);
     if (at !== 0) return;
-    this.#lead(from, -1);
-    this.#lead(to, 1);
+    this.#countLeader(from, -1);
+    this.#countLeader(to, 1);
   }
 
   /** Makes another replica the preferred leader. */
   lead({ replicas }: PlannedPartition, id: number): void {
     const at = replicas.indexOf(id);
-    this.#lead(replicas[0], -1);
-    this.#lead(id, 1);
+    this.#countLeader(replicas[0], -1);
+    this.#countLeader(id, 1);
     [replicas[0], replicas[at]] = [id, replicas[0]!];
   }
 
@@ -184,7 +184,7 @@ export class BalanceState {
    * rack and one host.
    */
   isSpread({ replicas }: PlannedPartition): boolean {
-    if (this.#isOnePlace) return true;
+    if (this.#hasOneFailureDomain) return true;
     return this.#racks.count(replicas) === replicas.length && this.#hosts.count(replicas) === replicas.length;
   }
 
@@ -200,7 +200,7 @@ export class BalanceState {
     else broker.partitions.delete(partition);
   }
 
-  #lead(id: number | undefined, by: number): void {
+  #countLeader(id: number | undefined, by: number): void {
     const broker = this.#planned.get(id ?? -1);
     if (broker !== undefined) broker.leaders += by;
   }

@@ -32,7 +32,7 @@ interface Weighed {
 }
 
 /** Whether two brokers may swap these partitions. */
-type MayTrade = (given: PlannedPartition, taken: PlannedPartition, from: number, to: number) => boolean;
+type MaySwap = (given: PlannedPartition, taken: PlannedPartition, from: number, to: number) => boolean;
 
 const sizeOf: Measure = ({ source }) => source.sizeBytes ?? 0;
 /**
@@ -42,33 +42,41 @@ const sizeOf: Measure = ({ source }) => source.sizeBytes ?? 0;
 const shareOfTraffic: Measure = ({ source, replicas }) => (source.bytesPerSecond ?? 0) / replicas.length;
 const trafficOf: Measure = ({ source }) => source.bytesPerSecond ?? 0;
 
-/** Swaps replicas until no broker stores or serves far more than its share; false when nothing had to change. */
+/**
+ * Swaps replicas in `state` to relieve brokers that store or serve far more than their share. Returns whether it
+ * swapped any; a broker stays overloaded if no swap helps.
+ */
 export function evenVolume(state: BalanceState): boolean {
   if (!hasLoads(state)) return false;
-  const mayTrade: MayTrade = (given, taken, from, to) =>
+  const maySwap: MaySwap = (given, taken, from, to) =>
     isAsSpread(state, given, from, to) && isAsSpread(state, taken, to, from);
   const held = () => new Map(state.receivers.map(({ id, partitions }) => [id, [...partitions]]));
   const swap = (given: PlannedPartition, taken: PlannedPartition, from: number, to: number) => {
     state.move(given, { from, to });
     state.move(taken, { from: to, to: from });
   };
-  const isStored = new Loads(state, { measure: sizeOf, held, mayTrade, swap }).even();
+  const hasSwappedForSize = new Loads(state, { measure: sizeOf, held, maySwap, swap }).even();
   // A swap that balances traffic must not overload a broker's storage, because a full disk is worse than a busy broker.
-  const hasRoom = storageCheck(state);
-  const keepsStorage: MayTrade = (given, taken, from, to) =>
-    hasRoom(to, sizeOf(given) - sizeOf(taken)) && hasRoom(from, sizeOf(taken) - sizeOf(given)) &&
-    mayTrade(given, taken, from, to);
-  const isMoved = new Loads(state, { measure: shareOfTraffic, held, mayTrade: keepsStorage, swap }).even();
-  return isStored || isMoved;
+  const hasSpace = storageCheck(state);
+  const keepsStorage: MaySwap = (given, taken, from, to) =>
+    hasSpace(to, sizeOf(given) - sizeOf(taken)) && hasSpace(from, sizeOf(taken) - sizeOf(given)) &&
+    maySwap(given, taken, from, to);
+  const hasSwappedForTraffic = new Loads(state, {
+    measure: shareOfTraffic,
+    held,
+    maySwap: keepsStorage,
+    swap,
+  }).even();
+  return hasSwappedForSize || hasSwappedForTraffic;
 }
 
-/** Swaps leaders until no broker serves far more traffic than its share; false when nothing had to change. */
+/** Swaps preferred leaders to relieve brokers that serve far more than their share. Returns whether it swapped any. */
 export function evenTraffic(state: BalanceState): boolean {
   if (!hasLoads(state)) return false;
   return new Loads(state, {
     measure: trafficOf,
     held: () => Map.groupBy(state.partitions, ({ replicas }) => replicas[0] ?? -1),
-    mayTrade: (given, taken, from, to) =>
+    maySwap: (given, taken, from, to) =>
       given.source.isFixed !== true && taken.source.isFixed !== true &&
       given.replicas.includes(to) && taken.replicas.includes(from),
     swap: (given, taken, from, to) => {
@@ -109,7 +117,7 @@ interface LoadRules {
   readonly measure: Measure;
   /** Returns, for each broker id, the partitions that currently contribute to that broker's load. */
   readonly held: () => ReadonlyMap<number, readonly PlannedPartition[]>;
-  readonly mayTrade: MayTrade;
+  readonly maySwap: MaySwap;
   readonly swap: (given: PlannedPartition, taken: PlannedPartition, from: number, to: number) => void;
 }
 
@@ -135,7 +143,7 @@ class Loads {
         partition,
         amount: rules.measure(partition),
       }));
-      return loaded({ id, weight, weighed, load: 0 }, weighed);
+      return setPartitions({ id, weight, weighed, load: 0 }, weighed);
     });
     const total = sum(this.#brokers.map(({ load, weight }) => load * weight));
     this.#share = total / sum(this.#brokers.map(({ weight }) => weight));
@@ -155,13 +163,13 @@ class Loads {
       for (let at = brokers.length - 1; at >= 0; at--) {
         const to = brokers[at]!;
         if (from.load - to.load < this.#share * MIN_GAIN) break;
-        if (this.#trade(from, to)) return true;
+        if (this.#trySwap(from, to)) return true;
       }
     }
     return false;
   }
 
-  #trade(from: LoadedBroker, to: LoadedBroker): boolean {
+  #trySwap(from: LoadedBroker, to: LoadedBroker): boolean {
     /** The amount of load that must move to make the two brokers equal. */
     const ideal = (from.load - to.load) / (1 / from.weight + 1 / to.weight);
     let best: { readonly given: Weighed; readonly taken: Weighed } | null = null;
@@ -175,7 +183,7 @@ class Loads {
         const by = given.amount - taken.amount;
         const after = Math.max(from.load - by / from.weight, to.load + by / to.weight);
         if (by <= 0 || after >= most) continue;
-        if (!this.#rules.mayTrade(given.partition, taken.partition, from.id, to.id)) continue;
+        if (!this.#rules.maySwap(given.partition, taken.partition, from.id, to.id)) continue;
         best = { given, taken };
         most = after;
       }
@@ -183,14 +191,14 @@ class Loads {
     if (best === null) return false;
     const { given, taken } = best;
     this.#rules.swap(given.partition, taken.partition, from.id, to.id);
-    loaded(from, [...from.weighed.filter((one) => one !== given), taken]);
-    loaded(to, [...to.weighed.filter((one) => one !== taken), given]);
+    setPartitions(from, [...from.weighed.filter((one) => one !== given), taken]);
+    setPartitions(to, [...to.weighed.filter((one) => one !== taken), given]);
     return true;
   }
 }
 
 /** Sets the partitions of `broker`, sorted by descending load, and recomputes its load. */
-function loaded(broker: LoadedBroker, weighed: Weighed[]): LoadedBroker {
+function setPartitions(broker: LoadedBroker, weighed: Weighed[]): LoadedBroker {
   broker.weighed = weighed.sort((a, b) => b.amount - a.amount || byName(a.partition, b.partition));
   broker.load = sum(weighed.map(({ amount }) => amount)) / broker.weight;
   return broker;

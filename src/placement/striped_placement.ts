@@ -1,7 +1,7 @@
 /**
- * Places the replicas of new partitions round-robin over the racks, and round-robin over the brokers within each rack.
- * This spreads load and failure domains evenly. Two replicas share a machine only if there are not enough machines. The
- * rules are those of Kafka's striped placement. The caller supplies the randomness.
+ * Places the replicas of new partitions for the controller: round-robin over the racks, and over the brokers within
+ * each rack, like Kafka's striped placement. It also avoids two replicas on one machine, but using every rack and
+ * preferring unfenced brokers come first. Existing load is not considered. The caller supplies the randomness.
  */
 
 import type { NodeId } from "../core/ids.ts";
@@ -71,11 +71,11 @@ function* placeAll(
   const racks = [...Map.groupBy(brokers, ({ rack }) => rack).values()]
     .map((members): Rack => ({ unfenced: idsOf(members, false), fenced: idsOf(members, true) }));
   const machines = new Map(brokers.map(({ id, machine }) => [id, machine]));
-  const leaders = idsOf(brokers, false).length;
+  const unfencedCount = idsOf(brokers, false).length;
   for (let placed = 0; placed < want.count; placed++) {
-    const turn = placed % leaders;
-    // Shuffles the brokers again whenever each of them has been given one partition to lead. Otherwise the same sets of
-    // brokers would always hold replicas together.
+    const turn = placed % unfencedCount;
+    // Shuffles again after as many partitions as there are unfenced brokers. Otherwise the same sets of brokers would
+    // always hold replicas together.
     if (turn === 0) {
       shuffle(racks, random);
       for (const { unfenced, fenced } of racks) for (const ids of [unfenced, fenced]) shuffle(ids, random);

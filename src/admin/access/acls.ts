@@ -88,6 +88,7 @@ export const aclRule = named(
 );
 export type AclRule = Infer<typeof aclRule>;
 
+/** Converts a stored ACL to the command-line syntax. */
 export function ruleOf(acl: Acl): AclRule {
   return {
     user: withoutType(acl.principal),
@@ -109,16 +110,18 @@ const PER_REQUEST = 5_000;
 /** Describes the creation or deletion of an ACL. `user` is the user who makes the change. */
 export function aclChange(action: "create" | "delete", acl: Acl, user: string | undefined): Change {
   const { user: name, permission, operation, resource, host } = ruleOf(acl);
-  const takesRights = (permission === "deny") === (action === "create");
-  const isOwn = [WILDCARD, user].some((one) => one !== undefined && acl.principal === withType(one));
+  const revokesAccess = (permission === "deny") === (action === "create");
+  const appliesToCaller = [WILDCARD, user].some((one) =>
+    one !== undefined && acl.principal === withType(one)
+  );
   const unmatchable = action === "create" ? whyUnmatchable(acl) : null;
   return {
     action,
     kind: "acl",
     name,
     details: [`${permission} ${operation} on ${resource}${host === WILDCARD ? "" : ` from ${host}`}`],
-    ...takesRights && { risk: "access" },
-    ...takesRights && isOwn && (user !== undefined || action === "create") &&
+    ...revokesAccess && { risk: "access" },
+    ...revokesAccess && appliesToCaller && (user !== undefined || action === "create") &&
       { warning: "you may lose this permission" },
     ...permission === "deny" && action === "delete" &&
       { warning: "without this deny, the user may get access" },
@@ -132,8 +135,9 @@ export function aclChange(action: "create" | "delete", acl: Acl, user: string | 
 }
 
 /**
- * The steps that create or delete exactly these ACLs. A step sends many of them in one request, because once a resource
- * has its first ACL, users whose ACLs are still missing may lose access.
+ * The steps that create or delete exactly these ACLs. `changeOf` decides which of the two, and must return the same
+ * action for all. A step sends many ACLs in one request, because once a resource has its first ACL, users whose ACLs
+ * are still missing may lose access.
  */
 export function aclSteps(
   cluster: Cluster,

@@ -1,6 +1,8 @@
 /**
- * Finds out whether the user has the permissions for a plan. Most requests have no dry run, so the brokers are asked for
- * the user's rights instead. A missing one does not fail a preview, because users who may only read make previews too.
+ * Adds a caveat to each change of a preview that a real run may still refuse: the user lacks a permission, the brokers
+ * do not report it, or the step has a caveat of its own. Most requests have no dry run, so the user's authorized
+ * operations (KIP-430) are queried instead. A missing permission does not fail a preview, because read-only users make
+ * previews too.
  */
 
 import { type Allows, clusterRights, groupRights, topicRights } from "../../client/admin/access/rights.ts";
@@ -43,15 +45,16 @@ function needText([{ resourceType, operation }, name]: Need): string {
   return `${nameOf(AclOperation, operation)} on ${name === undefined ? "the cluster" : `${type} "${name}"`}`;
 }
 
+/** Returns a test of whether the user has one of `needs`. The test returns null if that is unknown. */
 async function rightsFor(cluster: Cluster, needs: readonly Need[]): Promise<(need: Need) => boolean | null> {
   if (needs.length === 0) return () => null;
   const namesOf = (type: number) =>
     new Set(needs.flatMap(([{ resourceType }, name]) => resourceType === type ? name! : []));
-  const onCluster = await unlessUntold(clusterRights(cluster));
+  const onCluster = await nullIfUnavailable(clusterRights(cluster));
   const onTopics = await topicRights(cluster, [...namesOf(ResourceType.TOPIC)]);
   const onGroups = new Map<string, Allows | null>();
   for (const group of namesOf(ResourceType.GROUP)) {
-    onGroups.set(group, await unlessUntold(groupRights(cluster, group)));
+    onGroups.set(group, await nullIfUnavailable(groupRights(cluster, group)));
   }
   return ([{ resourceType, operation }, name = ""]) => {
     if (resourceType === ResourceType.CLUSTER) return onCluster?.(operation) ?? null;
@@ -64,7 +67,7 @@ async function rightsFor(cluster: Cluster, needs: readonly Need[]): Promise<(nee
   };
 }
 
-function unlessUntold(rights: Promise<Allows>): Promise<Allows | null> {
+function nullIfUnavailable(rights: Promise<Allows>): Promise<Allows | null> {
   return rights.catch((error) => {
     if (error instanceof BrokerError || error instanceof NotServedError) return null;
     throw error;

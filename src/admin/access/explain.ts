@@ -100,7 +100,7 @@ function* decisionSteps(
 
 /**
  * Maps each client host to the ACL that allows or denies `operation` from that host. The key `*` holds the default for
- * all hosts. Another host appears in the map only if the deciding ACL names that host.
+ * all hosts. Another host appears only if the deciding ACL names that host, or a CIDR range that contains it.
  */
 function decisionsByHost(acls: readonly IndexedAcl[], operation: number): Map<string, Acl> {
   const general = decidingAcl(acls.filter(({ host }) => host === WILDCARD), operation);

@@ -7,7 +7,10 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { ResourceType } from "../../security/acl/names.ts";
 import { ANY_ACL } from "./acls.ts";
 
-/** Whether brokers may leave groups out of their lists for this client. */
+/**
+ * Whether brokers may leave groups out of their lists for this client. DescribeAcls serves only as a probe: the result
+ * is false if it succeeds, is unsupported, or the cluster has no authorizer, and true for any other broker error.
+ */
 export async function mayMissGroups(cluster: Cluster): Promise<boolean> {
   try {
     await listAcls(cluster, { ...ANY_ACL, resourceType: ResourceType.GROUP });

@@ -9,7 +9,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { AclOperation, PatternType, ResourceType } from "../../security/acl/names.ts";
 import { ANY_ACL } from "./acls.ts";
 
-/** A name that stands for the topics that no ACL names. After a prefix, it stands for the topics with that prefix. */
+/** A made-up topic name, to probe access to topics that no ACL names. Appended to a prefix, it probes that prefix. */
 const ANY_TOPIC = "-.any";
 
 /**
@@ -17,7 +17,7 @@ const ANY_TOPIC = "-.any";
  * pattern of the ACLs, because only they know the user's principal, its address and the super users.
  */
 export async function mayMissTopics(cluster: Cluster): Promise<boolean> {
-  // Most restricted users fail this test, which spares them the others, and the brokers' logs the denials.
+  // This probe detects most restricted users. Stopping here saves requests, and denials in the brokers' logs.
   if (await hidesAny(cluster, [ANY_TOPIC, "_schemas"])) return true;
   try {
     const acls = await listAcls(cluster, { ...ANY_ACL, resourceType: ResourceType.TOPIC });

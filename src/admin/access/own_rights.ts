@@ -1,4 +1,7 @@
-/** Asks a cluster what the user of a Kafka client may do (KIP-430). */
+/**
+ * Queries the authorized operations (KIP-430) of a Kafka client's own user. The HTTP server for a remote cluster uses
+ * them to authorize schema registry requests.
+ */
 
 import type { Cluster } from "../../client/cluster.ts";
 import { AclOperation, nameOf, ResourceType } from "../../security/acl/names.ts";
@@ -6,13 +9,16 @@ import { OperationError } from "../errors.ts";
 import type { Right } from "../../security/acl/rights.ts";
 import { clusterRights, topicRights } from "../../client/admin/access/rights.ts";
 
-/** Returns the permissions that the brokers give this client on the cluster and on `topics`. */
+/**
+ * Returns the permissions that the brokers give this client on the cluster and on `topics`. `has` tests a permission,
+ * and is false for any other topic. `demand` throws if `has` is false.
+ */
 export async function ownRights(cluster: Cluster, topics: readonly string[]) {
   const [onCluster, onTopics] = await Promise.all([clusterRights(cluster), topicRights(cluster, topics)]);
   const has = ({ resourceType, operation }: Right, name = "") => {
     if (resourceType === ResourceType.CLUSTER) return onCluster(operation) === true;
     const onTopic = onTopics.get(name);
-    // Where the brokers do not say, the right to change ACLs stands in, because it can grant any other right.
+    // If the brokers do not report it, ALTER on the cluster decides, because it allows granting any permission.
     return onTopic !== undefined && (onTopic(operation) ?? onCluster(AclOperation.ALTER) === true);
   };
   return {

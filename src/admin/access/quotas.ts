@@ -38,7 +38,7 @@ export function requiredParts(input: ShapeOf<typeof entity>): client.QuotaPart[]
 }
 
 /** Reads the spellings of Kafka's tools and of ACLs: `<default>` is the default, and `User:bob` is the user bob. */
-function meantEntity<Entity extends ShapeOf<typeof entity>>(given: Entity): Entity {
+function normalizedEntity<Entity extends ShapeOf<typeof entity>>(given: Entity): Entity {
   const meant = (["user", "clientId", "ip"] as const).flatMap((part) => {
     const name = given[part];
     if (name === undefined) return [];
@@ -47,23 +47,26 @@ function meantEntity<Entity extends ShapeOf<typeof entity>>(given: Entity): Enti
   return { ...given, ...Object.fromEntries(meant) };
 }
 
-const isMisspelled = (given: ShapeOf<typeof entity>) => entityText(meantEntity(given)) !== entityText(given);
+const hasOtherSpelling = (given: ShapeOf<typeof entity>) =>
+  entityText(normalizedEntity(given)) !== entityText(given);
 
-/** The entity that an input means. A quota that is stored under the literal name stays reachable by that name. */
+/** Normalizes `<default>` and `User:bob` in an entity, unless a quota is stored under that literal name. */
 export async function resolvedEntity<Entity extends ShapeOf<typeof entity>>(
   cluster: Cluster,
   given: Entity,
 ): Promise<Entity> {
-  return isMisspelled(given) && await limitsOf(cluster, given) === undefined ? meantEntity(given) : given;
+  return hasOtherSpelling(given) && await limitsOf(cluster, given) === undefined
+    ? normalizedEntity(given)
+    : given;
 }
 
 /** The warning about a quota that is stored under a literal name that no client has; undefined for any other. */
 export function misspellingOf(stored: ShapeOf<typeof entity>): string | undefined {
-  if (!isMisspelled(stored)) return undefined;
+  if (!hasOtherSpelling(stored)) return undefined;
   return `the quota of ${
     entityText(stored)
   } matches only a client with exactly that name; remove it, and set one for ${
-    entityText(meantEntity(stored))
+    entityText(normalizedEntity(stored))
   }`;
 }
 

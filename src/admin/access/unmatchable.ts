@@ -1,10 +1,10 @@
-/** Finds ACLs that brokers accept although no request can ever match them. */
+/** Detects ACLs that brokers accept but that are almost certainly mistakes, so that a plan can warn of them. */
 
 import type { Acl } from "../../security/acl/acl.ts";
 import { AclOperation, nameOf, PatternType, ResourceType, WILDCARD } from "../../security/acl/names.ts";
 import { operationsOf } from "../../security/acl/rights.ts";
 
-/** Returns why an ACL can never match; null if it can. */
+/** Returns why an ACL cannot match as its author intended; null if no reason is known. */
 export function whyUnmatchable(
   { principal, operation, resourceType, resourceName, patternType }: Acl,
 ): string | null {

@@ -63,6 +63,6 @@ export async function userDeletionSteps(
     pinnedChanges: [change],
     ...pauses === null && { caveat: "not checked: whether this user has deployed applications" },
   });
-  // A user who deletes itself can do nothing afterwards.
+  // Users who delete themselves lose access at once, so their applications are paused first.
   return name === userOf(cluster) ? [...pauses ?? [], deletion] : [deletion, ...pauses ?? []];
 }

@@ -1,4 +1,4 @@
-/** The operations on users who log in with a password (SCRAM). */
+/** The operations on users who authenticate with a password (SCRAM). */
 
 import * as client from "../../client/admin/access/users.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -55,7 +55,10 @@ export async function expectUser(
   }
 }
 
-/** The step that sets a user's password for every mechanism. `details` are those of a user who exists. */
+/**
+ * The step that sets a user's password for every SCRAM mechanism. Without `details`, the plan shows it as the creation
+ * of a user; with them, as a change of an existing user.
+ */
 export function passwordStep(
   cluster: Cluster,
   { user, password, iterations }: ShapeOf<typeof credentials>,

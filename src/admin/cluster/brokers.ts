@@ -1,4 +1,6 @@
-/** Finds the brokers that an input names. */
+/**
+ * Helpers for admin operations: validate broker ids, and find running brokers, stopped ones and offline coordinators.
+ */
 
 import { describeCluster } from "../../client/admin/cluster.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -44,8 +46,9 @@ export function leftOutText(id: number): string {
 }
 
 /**
- * Finds the partitions of a coordinators' topic that have no leader, by the brokers that they wait for. No broker lists
- * the groups or transactions of such a partition. Finds none if the user may not describe the topic.
+ * Returns one entry for each broker that a leaderless partition of a coordinator topic, such as `__consumer_offsets`,
+ * waits for. No broker lists the groups or transactions of such a partition. Returns none if the user may not describe
+ * the topic.
  */
 export async function offlineCoordinators(cluster: Cluster, topic: string) {
   await cluster.refresh([topic]);

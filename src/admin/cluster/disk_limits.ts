@@ -1,4 +1,8 @@
-/** Reads what a plan needs to know of the brokers that limit topics to a share of a disk. */
+/**
+ * Predicts whether a reassignment, a leader election or a move between disks deletes records. Sluice brokers can limit
+ * retention to a percentage of the disk, so a partition may keep less on its destination. Plans show the results as
+ * warnings.
+ */
 
 import { describeLogDirs, type LogDirDescription } from "../../client/admin/cluster.ts";
 import { brokerConfigValue, topicConfigsOn } from "../../client/admin/configs.ts";
@@ -19,7 +23,7 @@ import { isConnectionError } from "../../client/errors.ts";
 /** A partition that a broker gets or begins to lead, or with `directory` one that it moves to another disk. */
 export interface Arrival extends TopicPartition {
   readonly brokerId: number;
-  /** The broker whose replica tells the size. */
+  /** The broker from whose replica the partition's size is read. */
   readonly sourceId: number;
   readonly directory?: string;
 }
@@ -27,11 +31,14 @@ export interface Arrival extends TopicPartition {
 export interface DiskLosses {
   /** A sentence for each arrival that deletes records. */
   readonly losses: ReadonlyMap<Arrival, string>;
-  /** The brokers that did not tell their limits or sizes. */
+  /** The brokers that did not report their limits or sizes. An id may repeat. */
   readonly unchecked: readonly number[];
 }
 
-/** Checks the arrivals in their order, so that each counts the earlier ones. */
+/**
+ * Checks the arrivals in their order, so that each counts the earlier ones. Destinations that are down or have no such
+ * limit are skipped, and do not appear in `unchecked`.
+ */
 export async function diskLosses(cluster: Cluster, arrivals: readonly Arrival[]): Promise<DiskLosses> {
   const losses = new Map<Arrival, string>();
   const unchecked: number[] = [];

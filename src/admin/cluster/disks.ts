@@ -117,7 +117,7 @@ async function diskMoveSteps(
     directories.flatMap(({ path, replicas }) => replicas.map((one) => `${keyOf(one)} ${path}`)),
   );
   const copied = moves.filter((one) => !placed.has(`${keyOf(one)} ${one.directory}`));
-  const unfit = await movesWithoutRoom(cluster, copied, directories);
+  const unfit = await movesWithoutSpace(cluster, copied, directories);
   const arrivals = copied.filter((one) => !unfit.has(one)).map((one) => ({ ...one, sourceId: one.brokerId }));
   const { losses, unchecked } = await diskLosses(cluster, directories.length > 0 ? arrivals : []);
   const warnings = new Map([...losses].map(([one, warning]) => [keyOf(one), warning]));
@@ -130,7 +130,11 @@ async function diskMoveSteps(
   }));
   const fitting = moves.filter((one) => !unfit.has(one));
   const errorsOf = (outcomes: readonly Outcome[]) =>
-    errorsByName(moves.map(keyOf), [...outcomes.map(explained), ...unfit.values()], (name) => `move ${name}`);
+    errorsByName(
+      moves.map(keyOf),
+      [...outcomes.map(normalizedOutcome), ...unfit.values()],
+      (name) => `move ${name}`,
+    );
   const run = async () => errorsOf(await moveToDirectories(cluster, fitting));
   const isKnown = (path: string) => directories.length === 0 || directories.some((one) => one.path === path);
   const check = () =>
@@ -149,7 +153,7 @@ async function diskMoveSteps(
 }
 
 /** Refuses each move of one broker that does not fit on its disk, beside the reserve and the moves before it. */
-async function movesWithoutRoom(
+async function movesWithoutSpace(
   cluster: Cluster,
   moves: readonly DirectoryMove[],
   directories: readonly client.LogDirDescription[],
@@ -162,14 +166,14 @@ async function movesWithoutRoom(
     const some = moves.filter((one) => one.directory === path && sizes.has(keyOf(one)));
     if (some.length === 0 || usableBytes < 0) continue;
     const reserved = Number(await brokerConfigValue(cluster, brokerId, "log.reserved.disk.bytes") ?? 0);
-    let roomBytes = Math.max(0, Math.floor(usableBytes - reserveOf(reserved, totalBytes)));
+    let freeBytes = Math.max(0, Math.floor(usableBytes - reserveOf(reserved, totalBytes)));
     const copied = sizesOf(futures);
     for (const one of some) {
       const bytes = sizes.get(keyOf(one))! - (copied.get(keyOf(one)) ?? 0);
-      if (bytes <= roomBytes) roomBytes -= bytes;
+      if (bytes <= freeBytes) freeBytes -= bytes;
       else {
         const errorMessage = `it needs ${humanBytes(bytes)}, and ${path} has free space for ${
-          humanBytes(roomBytes)
+          humanBytes(freeBytes)
         }`;
         refused.set(one, { name: keyOf(one), errorCode: ErrorCode.KAFKA_STORAGE_ERROR, errorMessage });
       }
@@ -178,7 +182,11 @@ async function movesWithoutRoom(
   return refused;
 }
 
-function explained(outcome: Outcome): Outcome {
+/**
+ * Adds advice to LOG_DIR_NOT_FOUND. REPLICA_NOT_AVAILABLE counts as success, because the broker remembers the directory
+ * for when it gets the replica.
+ */
+function normalizedOutcome(outcome: Outcome): Outcome {
   if (outcome.errorCode === ErrorCode.REPLICA_NOT_AVAILABLE) return { ...outcome, errorCode: ErrorCode.NONE };
   if (outcome.errorCode !== ErrorCode.LOG_DIR_NOT_FOUND) return outcome;
   return {

@@ -1,4 +1,8 @@
-/** The operations that move all replicas off a broker, and that allow replicas on it again. */
+/**
+ * The operations that move all replicas off a broker, and that allow replicas on it again. A drain cordons the broker
+ * and starts the reassignments, but does not wait for them. `cancelDrain` only uncordons it: running reassignments
+ * continue.
+ */
 
 import { balanceFacts } from "../../client/admin/moves/balance_input.ts";
 import { cordonBroker } from "../../client/admin/brokers.ts";

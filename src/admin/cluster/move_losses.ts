@@ -1,4 +1,7 @@
-/** Finds the moves that delete records, because a topic has other defaults or less disk space on its new brokers. */
+/**
+ * Finds the reassignments and preferred leader elections that delete records, because the new broker has other
+ * retention defaults or less disk space for the topic. Plans show the results as warnings; nothing is refused.
+ */
 
 import { type ConfigEntry, ResourceType } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -57,7 +60,10 @@ function valuesOf(entries: readonly ConfigEntry[]): string {
   return entries.map(({ name, value }) => `${name}=${value}`).join();
 }
 
-/** Returns a function that reads, once, the configs that decide what a broker keeps of a topic, or by default. */
+/**
+ * Returns a caching reader of the retention and cleanup configs on a broker: those of `topic`, or without it the
+ * broker's defaults. The reader returns null if the broker is down or refuses.
+ */
 function limitReader(cluster: Cluster) {
   const read = new Map<string, ConfigEntry[] | null>();
   return async (brokerId: number, topic?: string) => {

@@ -1,4 +1,8 @@
-/** The steps that move partitions between brokers, which all operations that move replicas share. */
+/**
+ * Shared by all operations that reassign partitions: the plan steps that set a throttle and start or cancel
+ * reassignments ("moves"), and the check of finished ones. The steps neither wait for a reassignment nor remove its
+ * throttle.
+ */
 
 import type { Outcome } from "../../client/admin/call.ts";
 import { describeLogDirs } from "../../client/admin/cluster.ts";
@@ -87,11 +91,14 @@ export function mustMoveOnce(moves: readonly TopicPartition[]): void {
 /** A partition that is moving, with its new brokers if they are known. */
 export type AwaitedMove = TopicPartition & { readonly to?: WantedMove["to"] };
 
-/** How long a broker's metadata may lag behind the controller's end of a move, and how often it is read. */
+/** How long a broker's metadata may lag after a reassignment has finished, and how often it is polled. */
 const METADATA_LAG_MS = 5_000;
 const METADATA_POLL_MS = 100;
 
-/** Describes each of these ended moves whose partition is not on the new brokers. */
+/**
+ * Call after the reassignments have ended. Returns a message for each partition that does not have its target replicas,
+ * after polling the metadata for up to `METADATA_LAG_MS`. Moves without `to` are ignored.
+ */
 export async function failedMoves(cluster: Cluster, moves: readonly AwaitedMove[]): Promise<string[]> {
   const { clock, timers, requestTimeoutMs } = cluster.options;
   const deadlineMs = clock.monotonicMs() + Math.min(METADATA_LAG_MS, requestTimeoutMs);
@@ -168,7 +175,7 @@ export function moveWarnings(steps: readonly Step[]): { readonly warnings?: stri
   );
 }
 
-/** The step that sets a throttle. `send` makes one request for each broker and topic, except those `down`. */
+/** The step that sets a throttle by calling `send`. `down` lists the stopped brokers, only for a warning. */
 export function throttleStep(
   name: string,
   bytesPerSecond: number,

@@ -1,4 +1,4 @@
-/** The operations that move named partitions, and that follow and cancel running moves. */
+/** The operations that start explicit partition reassignments, list the running ones, and cancel them. */
 
 import { describeCluster, describeLogDirs, replicasByBroker } from "../../client/admin/cluster.ts";
 import * as client from "../../client/admin/moves/reassignments.ts";
@@ -31,7 +31,7 @@ export const reassignPartitions = changeOperation({
   },
   output: struct({ moves: list(plannedMove), warnings }),
   async plan(cluster, { partitions: named, throttle }) {
-    // The same move twice is no contradiction.
+    // Remove duplicate reassignments.
     const partitions = [...new Map(named.map((one) => [`${keyOf(one)} ${one.replicas}`, one])).values()];
     mustMoveOnce(partitions);
     await listTopics(cluster, [...new Set(partitions.map(({ topic }) => topic))]);

@@ -1,4 +1,8 @@
-/** The operations that balance a cluster: preview the moves, and start them. */
+/**
+ * The operations that rebalance partitions. `assignmentPlan` previews the reassignments. `rebalance` starts them, or an
+ * explicit list instead, and does not wait for them. It reports a refused reassignment in its output, but throws if all
+ * are refused.
+ */
 
 import {
   moveOf,

@@ -1,4 +1,7 @@
-/** The operations that remove a node from the cluster, and that admit it again. */
+/**
+ * The operations that decommission a node, and that readmit it. Callers repeat `removeNode`: while the node has
+ * replicas, a run only cordons it and starts reassignments. The last run removes it from the voters and unregisters it.
+ */
 
 import * as client from "../../client/admin/brokers.ts";
 import { describeCluster } from "../../client/admin/cluster.ts";

@@ -21,8 +21,8 @@ import { changeOperation, operation } from "../operation.ts";
 import { planOf, step } from "../plan.ts";
 import { integer, list, optional, string, struct, withDefault } from "../schema.ts";
 
-/** Latencies, queue times, errors and rebalances, by the names that Java's clients and librdkafka share. */
-const USUAL_METRICS = [
+/** The metric prefixes of a subscription that names none, for the Java client and librdkafka. */
+const DEFAULT_METRICS = [
   ...["request.latency", "node.request.latency", "record.queue.time", "record.error", "record.retry"].map((
     one,
   ) => `producer.${one}`),
@@ -104,7 +104,7 @@ export const subscribeToClients = changeOperation({
   async plan(cluster, { name, metrics = [], match = [], intervalMs }) {
     for (const prefix of metrics) checkPrefixes(prefix);
     for (const entry of match) await checkMatch(entry);
-    const prefixes = metrics.length === 0 ? USUAL_METRICS : metrics.flatMap((text) => parseList(text));
+    const prefixes = metrics.length === 0 ? DEFAULT_METRICS : metrics.flatMap((text) => parseList(text));
     const configs = [
       { name: "metrics", value: prefixes.map(fullMetricName).join(",") },
       { name: "match", value: match.length === 0 ? null : match.join(",") },

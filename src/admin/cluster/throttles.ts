@@ -1,4 +1,8 @@
-/** Ends the throttle of moves, and restores the throttle settings that an operator had before. */
+/**
+ * Removes the throttle after reassignments or moves between disks, and restores the operator's earlier settings. A
+ * command calls `throttleEnding` before it starts the moves, to record those settings. Afterwards it passes the result
+ * through `splitRemoval` to the operation `removeThrottles`.
+ */
 
 import { describeLogDirs } from "../../client/admin/cluster.ts";
 import { alterConfigs } from "../../client/admin/configs.ts";
@@ -59,14 +63,14 @@ export const removeThrottles = changeOperation({
     const ids = brokers ??
       [...running, ...await otherBrokers(cluster, running)].filter((id) => !spared.includes(id));
     const configs = brokers ? diskThrottleConfigs(ids) : throttleConfigs(ids, names);
-    const endings: Ending[] = [];
+    const removals: OwnerRemoval[] = [];
     for (const same of Map.groupBy(configs, ownerOf).values()) {
-      endings.push(await endingOf(cluster, same, earlier));
+      removals.push(await planOwnerRemoval(cluster, same, earlier));
     }
     return {
-      steps: endings.flatMap(({ steps }) => steps),
-      output: () => warningsOf(endings.map(({ warning }) => warning)),
-      facts: endings.flatMap(({ now }) => now),
+      steps: removals.flatMap(({ steps }) => steps),
+      output: () => warningsOf(removals.map(({ warning }) => warning)),
+      facts: removals.flatMap(({ now }) => now),
     };
   },
 });
@@ -78,11 +82,11 @@ export function settingText({ kind, owner, name, value }: ThrottleSetting): stri
   return `${name}=${value} on ${kind} ${owner}`;
 }
 
-interface Ending {
+interface OwnerRemoval {
   readonly steps: readonly Step[];
   /** The settings that the steps replace, as far as they are known. */
   readonly now: readonly ThrottleSetting[];
-  /** Says that the throttle stays. */
+  /** Set if the throttle cannot be removed, because its broker is down. */
   readonly warning?: string;
 }
 
@@ -90,11 +94,11 @@ interface Ending {
  * Plans the end of the throttle of one broker or topic. A config that seems to have its value already is sent too,
  * because a broker may not have heard of the last change yet.
  */
-async function endingOf(
+async function planOwnerRemoval(
   cluster: Cluster,
   same: readonly ThrottleConfig[],
   earlier: readonly ThrottleSetting[],
-): Promise<Ending> {
+): Promise<OwnerRemoval> {
   const first = same[0]!;
   const name = ownerOf(first);
   const isOfBroker = first.kind === "broker";
@@ -167,7 +171,8 @@ export interface ThrottleEnding {
 
 /**
  * Reads the throttles before moves begin: those of the partitions of `topics`, or those between the disks of `brokers`.
- * Settings that belong to a running move are not an operator's own, so they are removed and not restored.
+ * Settings that belong to a running move are not an operator's own, so they are removed and not restored. Changes
+ * nothing. `isThrottled` says whether the new moves will set a throttle of their own.
  */
 export async function throttleEnding(
   cluster: Cluster,
@@ -197,7 +202,7 @@ export async function throttleEnding(
     );
     return { input: scope, warnings };
   } catch (error) {
-    // Moves need neither the right to read configs nor a response from every broker.
+    // Reassignments must work without the permission to read configs, and while a broker is unreachable.
     if (!isThrottled) return { input: null, warnings: [`any existing throttle stays; ${messageOf(error)}`] };
     return {
       input: scope,

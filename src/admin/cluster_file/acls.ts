@@ -1,4 +1,7 @@
-/** The section `acls` of a cluster file: a list of rules with the fields of the operation `addAcls`. */
+/**
+ * The section `acls` of a cluster file: a list of rules with the fields of the operation `addAcls`. Applying it creates
+ * the missing ACLs. Other ACLs are deleted only with `--prune`, and only within `--scope`.
+ */
 
 import * as client from "../../client/admin/access/acls.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -54,9 +57,9 @@ function readRule(rule: Field): Acl[] {
 const allAcls = (cluster: Cluster) => client.listAcls(cluster, ANY_ACL);
 
 /**
- * The names that must all be in a scope for an ACL to be in it: those of its resources, because a team decides who may
- * use its topics. A prefix also covers longer names, for which the one with a star stands. ACLs on the cluster or on all
- * topics belong to no scope.
+ * Returns the names that must all match `--scope` for an ACL to be in scope. The resource decides, not the principal,
+ * because a team controls who may use its topics. A prefix also covers longer names, so `PREFIX*` must match too. Null,
+ * for an ACL on the cluster or on `*`, is outside every scope.
  */
 function scopedNames({ resourceType, resourceName, patternType }: Acl): (string | null)[] {
   if (resourceType === ResourceType.CLUSTER || resourceName === WILDCARD) return [null];

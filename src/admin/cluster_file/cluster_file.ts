@@ -1,9 +1,10 @@
 /**
- * Reads, applies and exports cluster files. A cluster file describes the wanted state of a cluster in YAML. It is
- * applied in three phases:
- * 1. The file is read and validated.
- * 2. The file is compared with the cluster, and the brokers validate each planned change.
- * 3. The changes are made.
+ * Reads, plans and exports cluster files, for `sluice apply` and for a broker that is started with one. A cluster file
+ * describes the wanted state of a cluster in YAML. It is applied in three phases:
+ * 1. `readClusterFile` validates the file, and returns a planner.
+ * 2. The planner compares the file with the cluster, and returns steps. Brokers validate the changes that have a dry
+ *    run.
+ * 3. The caller runs the steps. Sections that the file omits are left alone, even with `--prune`.
  */
 
 import { dirname, resolve } from "node:path";

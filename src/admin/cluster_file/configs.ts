@@ -39,7 +39,10 @@ export async function ownConfigs(cluster: Cluster, resource: ConfigResource): Pr
   return (await describeConfigs(cluster, resource)).filter((one) => one.source === source);
 }
 
-/** Formats configs for an export: numbers and booleans have no quotes, and a variable replaces each secret. */
+/**
+ * Formats configs for an export: integers and booleans have no quotes, and a variable replaces each secret. Replication
+ * throttles are left out.
+ */
 export function exportedConfigs(entries: readonly ConfigEntry[], variables: Variables): Map<string, unknown> {
   const valueOf = ({ name, value, isSensitive }: ConfigEntry) => {
     if (isSensitive || value === null) return variables.for(name);
@@ -111,7 +114,7 @@ export class WantedConfigs {
     });
   }
 
-  /** Tells the user if `--prune` leaves a value for all brokers that differs from the one they would have without it. */
+  /** Warns if `--prune` leaves a cluster-wide `min.insync.replicas` that differs from the brokers' static value. */
   async noteUnpruned(options: PlanOptions): Promise<void> {
     if (!isPruned(options, null) || this.#values.has(ALWAYS_SET)) return;
     const { cluster, note } = options;
@@ -157,8 +160,8 @@ export interface ConfigsStep extends Step {
 }
 
 /**
- * Plans the step that gives a resource the wanted configs. The brokers validate the changes first. With a scope, other
- * configs are reset only on the resources in it.
+ * Plans the step that gives a resource the wanted configs; no step if nothing differs. The brokers validate the changes
+ * first. Configs that the file omits are reset only with `--prune`, and only if the resource is within `--scope`.
  */
 export async function planConfigs(
   wanted: WantedConfigs,

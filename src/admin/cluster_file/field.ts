@@ -24,7 +24,7 @@ interface Source {
   readonly aliases: ReadonlyMap<Alias, Node | undefined>;
   /** Converts offsets to line numbers. Null if the content was given as an object instead of text. */
   readonly lines: LineCounter | null;
-  /** Counts the merged maps, because lists of merges can double them at each level. */
+  /** Counts the merged maps against `MAX_MERGED`, because nested merge keys can multiply them exponentially. */
   readonly merged: { count: number };
 }
 
@@ -35,8 +35,8 @@ const MAX_MERGED = 200_000;
 const REFUSALS = ["BrokerError", "OperationError", "RegistryError", "CommandError"];
 
 /**
- * A value in a cluster file, with its location. Errors about a wrong type never quote the value, because it may be a
- * password.
+ * A value in a cluster file, with its location. Errors about the YAML structure never quote the value, because it may
+ * be a password. Errors from a schema in `read` do quote it.
  */
 export class Field {
   readonly #source: Source;

@@ -1,4 +1,7 @@
-/** The section `groups` of a cluster file: the configs of groups, such as the retries of a share group. */
+/**
+ * The section `groups` of a cluster file: the configs of groups, such as the retries of a share group. It never creates
+ * or deletes a group. With `--prune`, configs that the file omits are reset, also on groups that it does not list.
+ */
 
 import { groupsWithConfigs, ResourceType } from "../../client/admin/configs.ts";
 import { groupTable } from "../../config/table.ts";

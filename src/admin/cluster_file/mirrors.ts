@@ -1,4 +1,7 @@
-/** The section `mirrors` of a cluster file: the fields of the operation `createMirror`, by mirror name. */
+/**
+ * The section `mirrors` of a cluster file: the fields of the operation `createMirror`, by mirror name. With `--prune`,
+ * mirrors that the file omits are deleted, which makes their topics writable. An export leaves out promoted mirrors.
+ */
 
 import { parseRate } from "../../config/units.ts";
 import { isSameList } from "../../core/collections/lists.ts";

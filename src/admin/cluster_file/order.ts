@@ -1,6 +1,7 @@
 /**
- * Orders the config changes of a cluster file so that the states between them keep the records that the file keeps.
- * A topic inherits the defaults of the brokers, and the two cannot be changed in one request.
+ * Orders the config changes of a cluster file so that no intermediate state deletes records that the final state keeps.
+ * Topics inherit the broker defaults, and the two cannot be changed atomically. For example, a lower `log.retention.ms`
+ * must wait until the topics have their own `retention.ms`.
  */
 
 import { ResourceType } from "../../client/admin/configs.ts";
@@ -19,8 +20,8 @@ export function defaultsStep(steps: readonly Step[]): ConfigsStep | undefined {
 }
 
 /**
- * Moves the defaults that delete records behind the configs of topics, which may override them. The other defaults stay
- * in front, because a topic may return to them.
+ * Moves the broker defaults that delete records after the topic configs, which may override them. The other defaults
+ * stay first, because a topic config may be reset to them. Steps are split where necessary.
  */
 export async function inSafeOrder(steps: readonly Step[], options: PlanOptions): Promise<Step[]> {
   const defaults = defaultsStep(steps);

@@ -1,4 +1,8 @@
-/** The section `quotas` of a cluster file: a list with the fields of the operation `setQuota`. */
+/**
+ * The section `quotas` of a cluster file: a list with the fields of the operation `setQuota`. Limits that the file
+ * omits are removed only with `--prune`. `--scope` is matched against the user, or else the client id; default and IP
+ * quotas are outside every scope.
+ */
 
 import { compareTexts } from "../../core/collections/lists.ts";
 import { limitProblem } from "../../security/quota/entities.ts";

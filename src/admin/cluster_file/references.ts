@@ -12,7 +12,7 @@ import type { Field } from "./field.ts";
 export const LATEST = -1;
 
 export interface WantedReference extends SchemaReference {
-  /** Counts from 1. */
+  /** The position in the subject's list in the file, from 1. If set, `version` is ignored. */
   readonly entry: number | undefined;
 }
 
@@ -27,7 +27,10 @@ export function readReference(field: Field): WantedReference {
   };
 }
 
-/** The references of a version as an export has them. `subjects` has all exported versions, in order. */
+/**
+ * Formats the references of a version for an export. A reference uses `entry` if its target may get another version
+ * number in a new registry. `subjects` has all exported versions, in order.
+ */
 export function exportedReferences(
   { subject: own, references }: StoredSchema,
   subjects: ReadonlyMap<string, readonly StoredSchema[]>,

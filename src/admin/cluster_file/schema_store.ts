@@ -24,7 +24,7 @@ export interface SchemaStore {
   versions(): Promise<readonly StoredSchema[]>;
   /** Returns the subject's own settings, or null if it has none. */
   config(subject: string | null): Promise<RegistryConfig | null>;
-  /** Lists who has settings; null if the registry cannot. */
+  /** Lists the subjects and contexts that have their own config or mode; null if the registry cannot. */
   settingOwners(): Promise<SettingOwners | null>;
   /** Returns the mode that applies to a subject, such as READONLY; null if it is unknown. */
   mode(subject: string): Promise<string | null>;
@@ -103,7 +103,7 @@ export function trialRegistry(
   };
   const find = (version: NewVersion) =>
     lookUp({ ...plainSchema(version), references: version.references }, known, "without").catch((error) => {
-      // An invalid schema is no version. Registering it reports the reason.
+      // The schema is not registered, or is invalid. In the latter case, registering it reports the reason.
       if (error instanceof RegistryError) return undefined;
       throw error;
     });

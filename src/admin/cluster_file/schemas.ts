@@ -220,6 +220,7 @@ class SchemaPlan {
 
   /**
    * Registers the versions of a subject in order. If a version references other schemas, those are registered first.
+   * With `upTo`, stops as soon as the target of that reference exists.
    */
   async register(subject: string, upTo?: WantedReference): Promise<void> {
     const { state, store } = this.#trial;
@@ -311,7 +312,10 @@ class SchemaPlan {
     for (const subject of subjects) await remove(subject);
   }
 
-  /** The copy has no modes, because a read-only subject that already matches the file is no error. */
+  /**
+   * Records a step for the real registry. Throws if the subject is an alias, or its mode forbids the change. Modes are
+   * checked here and not in the copy, because a read-only subject that already matches the file is no error.
+   */
   async #add(
     { subject, ...change }: Omit<Change, "kind" | "name"> & { readonly subject: string | null },
     run: (store: SchemaStore) => Promise<unknown>,

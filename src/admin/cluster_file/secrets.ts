@@ -22,7 +22,7 @@ export function fileText(field: Field, sources: Sources): string {
   }
 }
 
-/** The placeholders of shells and template engines, but `${NAME}` alone, which is refused. */
+/** Matches placeholders of shells and template engines, which cause a warning. A whole `${NAME}` is an error. */
 const LIKE_VARIABLE = /^(\$(env:)?[a-z_]\w*|\$\(.+\)|%\w+%|\{\{.+\}\}|env:\w+)$|\$\{.+\}|\$[a-z]+_\w+/i;
 
 export class Secret {

@@ -1,6 +1,7 @@
 /**
  * The interface that each section of a cluster file, such as `topics`, implements. A section can be parsed, compared
- * with the cluster, and exported.
+ * with the cluster, and exported. This file also has the helpers that sections share, for `--prune`, `--scope` and
+ * concurrent requests.
  */
 
 import type { ConfigChange } from "../../client/admin/configs.ts";
@@ -13,7 +14,7 @@ import { type Step } from "../plan.ts";
 /** The cluster that a file is applied to, or exported from. */
 export interface Target {
   readonly cluster: Cluster;
-  /** Opens the cluster's schema registry. Called only if there are schemas. */
+  /** Opens the cluster's schema registry. Called only to plan or export the section `schemas`. */
   schemas(): Promise<SchemaStore>;
   /** Shows a message to the user, for example that an item was skipped in the comparison or the export. */
   note(text: string): void;
@@ -23,7 +24,7 @@ export interface Target {
 export interface Extra {
   readonly kind: "topic" | "config" | "subject" | "quota" | "acl" | "user" | "mirror";
   readonly name: string;
-  /** Whether it is a right to a resource to which the file gives this user other rights, and so was probably revoked. */
+  /** For an ACL: the file gives this user other permissions on the same resource, so it was probably revoked. */
   readonly isRevoked?: boolean;
 }
 
@@ -32,13 +33,13 @@ export interface PlanOptions extends Target {
   readonly prune: boolean;
   /** Whether `prune` may delete the resource with this name. Null means all, also those without a name. */
   readonly scope: ((name: string) => boolean) | null;
-  /** Whether to allow changes that destroy the cluster's own state. */
+  /** Whether to allow changes that destroy data in internal topics, such as `__consumer_offsets`. */
   readonly force: boolean;
   /** Whether to overwrite stored secrets that cannot be compared with those in the file. */
   readonly resetSecrets: boolean;
   /** The changes of the defaults of all brokers that the sections before have planned. */
   readonly defaults?: readonly ConfigChange[];
-  /** Without `prune`, is told of each thing that only `prune` would remove. */
+  /** Called without `prune`, for each item that exists in the cluster but not in the file. */
   beyond?(extra: Extra): void;
   /** Checks whether `password` is the current password of an existing user. Returns null if that cannot be checked. */
   hasPassword(user: string, password: string, mechanism: string): Promise<boolean | null>;
@@ -87,7 +88,10 @@ export function warnOutsideScope(
 /** The maximum number of requests in flight. */
 const AT_ONCE = 100;
 
-/** Calls `request` for each item, with limited concurrency, and returns the results in the order of the items. */
+/**
+ * Calls `request` for each item, in concurrent batches, and returns the results in the order of the items. Throws the
+ * first error when its batch has settled.
+ */
 export async function forEach<T, R>(items: Iterable<T>, request: (item: T) => Promise<R>): Promise<R[]> {
   const all = [...items];
   const results: R[] = [];

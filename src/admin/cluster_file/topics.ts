@@ -1,4 +1,8 @@
-/** The section `topics` of a cluster file. */
+/**
+ * The section `topics` of a cluster file. Applying it creates topics, changes their configs and adds partitions. It
+ * cannot remove partitions or change the replication factor. With `--prune`, it deletes the topics that the file omits,
+ * except internal topics, those that begin with `__`, and those of stream applications and mirrors.
+ */
 
 import { ResourceType } from "../../client/admin/configs.ts";
 import { replicationFactors } from "../../client/admin/moves/reassignments.ts";

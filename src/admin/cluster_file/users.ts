@@ -1,4 +1,7 @@
-/** The section `users` of a cluster file: users who log in with a password (SCRAM). */
+/**
+ * The section `users` of a cluster file: users who authenticate with a password (SCRAM). With `--prune`, users that the
+ * file omits are deleted; planning fails if one of them is the current user or a known super user.
+ */
 
 import { listUsers, type UserSummary } from "../../client/admin/access/users.ts";
 import { describeConfigs, ResourceType } from "../../client/admin/configs.ts";
@@ -54,7 +57,10 @@ const NOT_COMPARED =
   "existing passwords are not changed, because only a listener with SCRAM can compare them; " +
   'run "sluice apply --reset-secrets" to overwrite them';
 
-/** Whether a user's stored passwords differ from the file. Each mechanism has a password of its own. */
+/**
+ * Whether to set an existing user's password again: it differs for some mechanism, a mechanism is missing, or their
+ * iterations differ. A password that cannot be compared is set only with `resetSecrets`.
+ */
 async function needsPassword(password: Secret, now: UserSummary, options: PlanOptions): Promise<boolean> {
   if (password.value === null) return password.overwrites(options);
   const isMixed = now.mechanisms.some(({ iterations }) => iterations !== iterationsOf(now));

@@ -1,4 +1,8 @@
-/** Finds where brokers have other values than the one broker that has described a topic, or all brokers. */
+/**
+ * Warns when a described config is not the same on every broker. DescribeConfigs for a topic or for the cluster-wide
+ * defaults is answered by one broker, but others may have a per-broker or static value. Other resources are not
+ * checked.
+ */
 
 import {
   type ConfigEntry,
@@ -12,7 +16,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { otherBrokers } from "../cluster/brokers.ts";
 import { warningsOf } from "../fields.ts";
 
-interface View {
+interface BrokerConfigs {
   readonly id: number;
   /** Null if the broker is down or refuses. */
   readonly entries: readonly ConfigEntry[] | null;
@@ -38,7 +42,7 @@ export async function withDifferences(
   };
 }
 
-async function viewsOf(cluster: Cluster, resource: ConfigResource): Promise<View[]> {
+async function viewsOf(cluster: Cluster, resource: ConfigResource): Promise<BrokerConfigs[]> {
   const isTopic = resource.type === ResourceType.TOPIC;
   if (!isTopic && !(resource.type === ResourceType.BROKER && resource.name === "")) return [];
   await cluster.refresh(isTopic ? [resource.name] : []);
@@ -65,7 +69,11 @@ async function viewsOf(cluster: Cluster, resource: ConfigResource): Promise<View
   );
 }
 
-function differenceOf(shown: ConfigEntry, views: readonly View[]): { readonly warning: string } | null {
+/** Returns a warning only if a per-broker or static value explains the difference. Secrets are not compared. */
+function differenceOf(
+  shown: ConfigEntry,
+  views: readonly BrokerConfigs[],
+): { readonly warning: string } | null {
   const found = views.flatMap(({ id, entries }) =>
     entries?.filter(({ name }) => name === shown.name).map((one) => ({ ...one, id })) ?? []
   );

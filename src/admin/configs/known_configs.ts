@@ -1,4 +1,7 @@
-/** Reads the configs that are in effect on a resource. Brokers may have values of their own, so each may see others. */
+/**
+ * Reads the configs that are in effect on a resource, so that a plan can show old values and predict data loss. Brokers
+ * may have their own defaults, so the effective value can differ from broker to broker.
+ */
 
 import {
   type ConfigChange,
@@ -13,13 +16,16 @@ import { otherBrokers } from "../cluster/brokers.ts";
 import { decidesLoss } from "../../config/changes/losses.ts";
 
 export interface KnownConfigs {
-  /** The configs that the resource shows; null if it shows none. */
+  /** The DescribeConfigs result for the resource; null if the broker refused the request. */
   readonly now: readonly ConfigEntry[] | null;
-  /** The configs in effect, once for each broker whose answer matters, and at least once. Empty if it tells none. */
+  /**
+   * One list of effective configs for each of `askedIds`, empty if that broker did not return them. If no broker had to
+   * be queried, the only list is that of `now`.
+   */
   readonly effective: readonly (readonly ConfigEntry[])[];
   /** The brokers that were asked, in the order of `effective`. */
   readonly askedIds: readonly number[];
-  /** The brokers whose answer matters, but that are down. */
+  /** The brokers that would have been queried, but are down. */
   readonly downIds: readonly number[];
 }
 
@@ -45,7 +51,7 @@ export async function knownConfigs(
   };
 }
 
-/** The configs in effect on one broker: those of a topic, or else its own. Empty if it tells none. */
+/** The configs in effect on one broker: those of a topic, or else its own. Empty if they cannot be read. */
 export async function configsOn(
   cluster: Cluster,
   resource: ConfigResource,

@@ -16,7 +16,7 @@ import { force } from "../topics/own_state.ts";
  * Throws if the resource is a broker that is not in the cluster's metadata. A request about a broker's configs must go
  * to that broker.
  */
-async function findBroker(cluster: Cluster, { type, name }: ConfigResource): Promise<void> {
+async function mustBeRunning(cluster: Cluster, { type, name }: ConfigResource): Promise<void> {
   if (type !== ResourceType.BROKER || name === "") return;
   await cluster.refresh([]);
   if (!cluster.brokers.has(Number(name))) {
@@ -53,7 +53,7 @@ function configOperations<Fields extends Shape>(kind: {
       output: struct({ configs: list(configEntry), warnings }),
       run: async (cluster, input) => {
         const resource = resourceOf(input);
-        await findBroker(cluster, resource);
+        await mustBeRunning(cluster, resource);
         return await withDifferences(cluster, resource, await describeConfigs(cluster, resource, input));
       },
     }),
@@ -67,7 +67,7 @@ function configOperations<Fields extends Shape>(kind: {
       input: { ...fields, configs: configChanges, force },
       async plan(cluster, input) {
         const resource = resourceOf(input);
-        await findBroker(cluster, resource);
+        await mustBeRunning(cluster, resource);
         const configs = changesOf(input.configs);
         return planOf(await configStep(cluster, { resource, configs }, input));
       },

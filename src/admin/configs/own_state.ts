@@ -11,7 +11,8 @@ const SIZE_LIMIT = /\.(bytes|percent)$/;
 
 /**
  * Checks a config change for one broker or for all brokers. Throws if an internal topic inherits the change and would
- * lose records, unless `force` is set. Returns a warning for each affected topic if the change is allowed.
+ * lose records, unless `force` is set or only a size limit causes the loss. Otherwise returns a warning for each
+ * affected topic. Replicas on stopped brokers are not checked.
  */
 export async function guardInheritors(
   cluster: Cluster,
@@ -19,7 +20,7 @@ export async function guardInheritors(
   options: { readonly force?: boolean },
 ): Promise<string[]> {
   const changes = inheritedEdit(edit).changes.filter(({ name }) => !delaysCompaction(name));
-  const certain = changes.filter(({ name }) => !SIZE_LIMIT.test(name));
+  const withoutSizeLimits = changes.filter(({ name }) => !SIZE_LIMIT.test(name));
   const warnings = new Set<string>();
   await cluster.refresh(OWN_STATE_TOPICS);
   for (const name of OWN_STATE_TOPICS) {
@@ -27,7 +28,7 @@ export async function guardInheritors(
       if (!cluster.brokers.has(id) || (resource.name !== "" && resource.name !== String(id))) continue;
       const now = await configsOn(cluster, { type: ResourceType.TOPIC, name }, id);
       if (now.length === 0 || lossesOf({ ...edit, changes }, now).length === 0) continue;
-      if (lossesOf({ ...edit, changes: certain }, now).length > 0) {
+      if (lossesOf({ ...edit, changes: withoutSizeLimits }, now).length > 0) {
         guardOwnState("change a default that deletes records of", name, options);
       }
       warnings.add(`this also applies to the internal topic "${name}", which inherits it`);

@@ -10,13 +10,16 @@ import { configsOn, type KnownConfigs } from "./known_configs.ts";
 const PLAUSIBLE_MS = 86_400_000;
 
 interface RetentionEffects {
-  /** Whether the retention time is plausible, and no record of the topic is older. */
+  /**
+   * Whether the plan may omit its warning: the new retention time is at least a day, and the new limits delete no
+   * existing record. Always false for broker defaults.
+   */
   readonly isHarmless: boolean;
-  /** The warning about groups that lose unread records. */
+  /** The warning about groups that lose unread records; null if none is known. */
   readonly overtaken: string | null;
 }
 
-/** `edit` is one of a topic, of a broker or of all brokers, and is known to delete something. */
+/** Called while a config change of a topic, a broker or all brokers is planned, if `edit` can delete records. */
 export async function retentionEffects(
   cluster: Cluster,
   { resource, edit, known }: {

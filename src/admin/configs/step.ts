@@ -1,4 +1,7 @@
-/** Plans a change of the configs of a topic, a group, one broker or all brokers. */
+/**
+ * Plans a change of the configs of a topic, a group, one broker or all brokers. The step shows old and new values
+ * without secrets, and warns of data loss, per-broker overrides and changes that have no effect.
+ */
 
 import {
   alterConfigs,
@@ -56,19 +59,19 @@ export function ownSource({ type, name }: ConfigResource): ConfigEntry["source"]
 }
 
 interface StepOptions {
-  /** Whether the change may destroy the cluster's own state. */
+  /** Whether the change may delete records of internal topics, such as `__consumer_offsets`. */
   readonly force?: boolean;
   /** Whether the plan shows an old value only if it is set on the resource itself. */
   readonly hidesInherited?: boolean;
   /** Whether the caller itself names the brokers whose own values hide those of all brokers. */
   readonly namesOverrides?: boolean;
-  /** The verb of a refusal. */
+  /** The words after "cannot" in an error message. */
   readonly action?: string;
   /** The changes of the defaults of all brokers that the same plan makes. */
   readonly defaults?: readonly ConfigChange[] | undefined;
 }
 
-/** Plans the step that changes some configs of a resource. Throws if it would destroy the cluster's own state. */
+/** Plans the step that changes configs. Without `force`, throws if it would delete records of an internal topic. */
 export async function configStep(
   cluster: Cluster,
   { resource, configs }: { readonly resource: ConfigResource; readonly configs: readonly WantedConfig[] },
@@ -80,8 +83,8 @@ export async function configStep(
   const known = await knownConfigs(cluster, resource, sent);
   // A topic that the broker does not know has no old records.
   const isNew = known.now === null && topic?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-  const futile = sent.map((config) => whyFutile(config, { ...known, resource }));
-  const acting = sent.filter((_, index) => futile[index] === null);
+  const ineffectiveReasons = sent.map((config) => whyIneffective(config, { ...known, resource }));
+  const acting = sent.filter((_, index) => ineffectiveReasons[index] === null);
   const edit = { source, defaults: asSent(brokerTable, options.defaults ?? []) };
   const lossesBy = (changes: readonly ConfigChange[]) =>
     isNew ? [] : [...new Set(known.effective.flatMap((entries) => lossesOf({ ...edit, changes }, entries)))];
@@ -89,23 +92,23 @@ export async function configStep(
   if (source === "topic" && lossesBy(acting.filter(({ name }) => !delaysCompaction(name))).length > 0) {
     guardOwnState("delete records of", resource.name, options);
   }
-  const ofOwnState = resource.type === ResourceType.BROKER && losses.length > 0
+  const internalTopicWarnings = resource.type === ResourceType.BROKER && losses.length > 0
     ? await guardInheritors(cluster, { resource, edit: { ...edit, changes: acting } }, options)
-    : [inheritanceWarning(resource.name, givenUp(acting, known))];
+    : [inheritanceWarning(resource.name, resetRetentionConfigs(acting, known))];
   const stranded = source === "group"
-    ? await strandedLetters(cluster, resource.name, { ...known, acting })
+    ? await deadLetterTopicWarnings(cluster, resource.name, { ...known, acting })
     : [];
   const effects = losses.length === 0 ? null : await retentionEffects(
     cluster,
     { resource, edit: { ...edit, changes: acting }, known },
   );
-  // These losses keep their mark, but a warning would only repeat what the user has written.
+  // These changes still have `risk: "data"`, but a warning would only repeat what the user has written.
   const isSpelledOut = ({ name, value }: ConfigChange) =>
     name === "remote.storage.enable"
       ? acting.some((one) => one.name === "remote.log.delete.on.disable" && one.value === "true")
       : name === "retention.ms" && value !== null && effects?.isHarmless;
   const unexpected = lossesBy(acting.filter((one) => !isSpelledOut(one)));
-  // A warning and not a caveat, because a run must show it too.
+  // This is a warning, because a caveat would appear only in a preview.
   const unchecked = known.downIds.length > 0 && lossesOf({ ...edit, changes: acting }, []).length > 0
     ? `not checked: whether this deletes data on broker ${
       known.downIds.join(", ")
@@ -119,9 +122,9 @@ export async function configStep(
     ...unexpected,
     effects?.overtaken ?? null,
     unchecked,
-    ...ofOwnState,
+    ...internalTopicWarnings,
     ...overrides,
-    ...futile,
+    ...ineffectiveReasons,
   ]
     .filter((text) => text !== null);
   const change: Change = {
@@ -160,7 +163,7 @@ function unseenOverrides({ downIds }: KnownConfigs): string | null {
 }
 
 /** The configs of a topic that decide which records it keeps, and that it will inherit after these changes. */
-function givenUp(changes: readonly ConfigChange[], { now }: KnownConfigs): string[] {
+function resetRetentionConfigs(changes: readonly ConfigChange[], { now }: KnownConfigs): string[] {
   return changes.filter(({ name, value }) =>
     value === null && decidesLoss(name) && !delaysCompaction(name) &&
     now?.some((one) => one.name === name && one.source === "topic")
@@ -168,7 +171,7 @@ function givenUp(changes: readonly ConfigChange[], { now }: KnownConfigs): strin
 }
 
 /** Warns of a change of a group's dead-letter topic, because lists and redrives read only the present one. */
-async function strandedLetters(
+async function deadLetterTopicWarnings(
   cluster: Cluster,
   group: string,
   { now, acting }: KnownConfigs & { readonly acting: readonly ConfigChange[] },
@@ -197,7 +200,7 @@ function asSent<T extends ConfigChange>(table: Table, configs: readonly T[]): T[
 }
 
 /** Says why a change that the brokers accept has no effect; null if it may have one. */
-function whyFutile(
+function whyIneffective(
   { name, value }: ConfigChange,
   { resource, now, effective }: KnownConfigs & {
     readonly resource: ConfigResource;

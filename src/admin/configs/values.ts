@@ -29,8 +29,8 @@ export function isSameValue(table: Table, name: string, texts: readonly [string,
   const [a, b] = texts.map((text) => sentValue(table, name, text)) as [string, string];
   if (a === b || definitionIn(table, baseName(name)) !== undefined) return a === b;
   // The type is unknown, but brokers return numbers, booleans and lists in their own spelling.
-  const isFraction = (text: string) => /^-?\d{1,15}(\.\d*)?(e-?\d+)?$/i.test(text);
+  const isNumber = (text: string) => /^-?\d{1,15}(\.\d*)?(e-?\d+)?$/i.test(text);
   const spelled = (text: string) =>
     text.replace(/^(true|false)$/i, (word) => word.toLowerCase()).replace(/ *, */g, ",");
-  return isFraction(a) && isFraction(b) ? Number(a) === Number(b) : spelled(a) === spelled(b);
+  return isNumber(a) && isNumber(b) ? Number(a) === Number(b) : spelled(a) === spelled(b);
 }

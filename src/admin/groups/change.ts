@@ -1,4 +1,7 @@
-/** The operations that reset and delete consumer groups. */
+/**
+ * The operations that reset the offsets of a consumer or share group, delete a group, and delete its offsets of one
+ * topic. `commitSteps` also serves the import and cloning of offsets.
+ */
 
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError, mustSucceed } from "../../client/errors.ts";
@@ -152,7 +155,9 @@ export const resetGroup = changeOperation({
   },
 });
 
-/** The most offsets that a reset looks through. Each partition costs a fetch, and a longer gap has records. */
+/**
+ * The longest forward reset that is searched for records, which costs fetches. A longer one is assumed to skip some.
+ */
 const MAX_GAP = 100;
 
 /** Whether a move forward passes only markers and aborted records, as it does for a group that has read everything. */
@@ -197,7 +202,7 @@ export function commitSteps(
     readonly type: string | undefined;
     readonly offsets: readonly OffsetToCommit[];
     readonly committed: readonly CommittedOffset[];
-    /** The offsets that the partitions have, by `keyOf`. A group can neither skip nor repeat others. */
+    /** The offset range of each partition, by `keyOf`. Offsets outside it do not count as skipped or read again. */
     readonly ranges?: ReadonlyMap<string, { readonly startOffset: number; readonly endOffset: number }>;
     readonly warningOf?: (offset: OffsetToCommit) => string | undefined;
     readonly maxMetadataLength?: number | undefined;
@@ -209,7 +214,7 @@ export function commitSteps(
   const changes = offsets.map((one): Change => {
     const { offset: before, lag = 0 } = now.get(keyOf(one)) ?? {};
     const { startOffset = 0, endOffset = Infinity } = ranges?.get(keyOf(one)) ?? {};
-    // A lag that is shorter than the rest of the log shows that some jobs there are finished.
+    // In a share group, a lag below the rest of the log means that some later records are already acknowledged.
     const forgets = type === SHARE_PROTOCOL && before !== undefined && one.offset < endOffset &&
       Number(before) + lag < endOffset;
     const { size } = new Set(byPartition.get(keyOf(one))!.map(({ offset }) => offset));

@@ -169,7 +169,7 @@ export const listGroupLags = operation({
     const onUnreachable = (broker: number, error: unknown) =>
       unreachable.push({ broker, reason: messageOf(error) });
     const listed = (await groupsOf(cluster, { states, onUnreachable })).slice(0, limit);
-    // An assigned partition has a lag also without a commit, so the members are always needed.
+    // An assigned partition has a lag even without a commit, so groups with members are always described.
     const described = await describeGroups(
       cluster,
       listed.filter(({ state }) => members || state !== "Empty"),

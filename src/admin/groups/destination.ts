@@ -1,4 +1,7 @@
-/** The topic that dead letters go back to, and what it is known to refuse. */
+/**
+ * The original topic to which a redrive resends dead-letter records. Predicts from its metadata and configs whether it
+ * would reject a record, and chooses a compression with which the record fits. Sends no records itself.
+ */
 
 import { describeConfigs, ResourceType } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -13,9 +16,9 @@ import { partitionsOf } from "../topics/partitions.ts";
 
 export type Compression = "none" | "gzip" | "zstd";
 
-/** More than a batch's header takes. */
-const BATCH_BYTES = 200;
-/** The size from which a record is doubtful, even if the topic's limit is unknown. */
+/** An upper bound for the overhead of a record batch. */
+const BATCH_OVERHEAD_BYTES = 200;
+/** A larger record may exceed a limit that is unknown here, so `isDoubtful` is true for it. */
 const LARGE_BYTES = 16_384;
 
 export class Destination {
@@ -78,8 +81,8 @@ export class Destination {
   }
 
   /**
-   * A job may fit into its topic only with compression, or only without, because random bytes grow by it. It may also
-   * fit only with zstd, which finds repetitions that are far apart.
+   * Chooses no compression if the record fits without, then gzip if that fits, and otherwise zstd, which finds
+   * repetitions that are far apart. Chooses gzip if the topic's limit is unknown.
    */
   compressionOf(record: ProducerRecord): Compression {
     if (this.#limit.bytes === Infinity) return "gzip";
@@ -87,14 +90,16 @@ export class Destination {
     return batchBytes(record, "gzip") <= this.#limit.bytes ? "gzip" : "zstd";
   }
 
-  /** Whether the topic may refuse a record for a reason that only its broker knows. */
+  /**
+   * Whether the topic may refuse a record for a reason that only its broker knows. A redrive sends such a record alone.
+   */
   isDoubtful(record: ProducerRecord): boolean {
-    return recordBytes(record) + BATCH_BYTES > Math.min(LARGE_BYTES, this.#limit.bytes) ||
+    return recordBytes(record) + BATCH_OVERHEAD_BYTES > Math.min(LARGE_BYTES, this.#limit.bytes) ||
       ["key", "value"].some((part) => this.#configs.get(`confluent.${part}.schema.validation`) === "true");
   }
 
   #fitsUncompressed(record: ProducerRecord): boolean {
-    return recordBytes(record) + BATCH_BYTES <= this.#limit.bytes ||
+    return recordBytes(record) + BATCH_OVERHEAD_BYTES <= this.#limit.bytes ||
       batchBytes(record, "none") <= this.#limit.bytes;
   }
 }

@@ -1,4 +1,7 @@
-/** The operations on single jobs of a share group: list them, cancel one, or run it now. */
+/**
+ * The operations on single jobs of a share group: list them, cancel one, or run it now. A job is a record with its
+ * delivery state in the group. Only Sluice brokers support these requests.
+ */
 
 import { askAboutJobs } from "../../client/admin/jobs.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -61,7 +64,7 @@ interface Wanted {
   readonly group: string;
   readonly states: readonly Job["state"][];
   readonly limit: number;
-  /** Collects what the list lacks. */
+  /** Receives the reasons why the list is incomplete. */
   readonly warnings: string[];
 }
 
@@ -92,7 +95,7 @@ export const listJobs = operation({
   }),
   waitsFor: "coordinator",
   async run(cluster, { group, state, limit }) {
-    const places = await placesOf(cluster, group);
+    const places = await groupPartitions(cluster, group);
     const warnings = await unseenPartitions(cluster, places);
     if (places.length > 0 && await mayMissTopics(cluster)) {
       warnings.push(
@@ -138,7 +141,7 @@ function jobChange<const Name extends string>(
     async plan(cluster, { group, topic, partition, offset }) {
       const where = { topic, partition };
       const name = nameOf({ ...where, offset });
-      const isRead = (await placesOf(cluster, group)).some((one) => keyOf(one) === keyOf(where));
+      const isRead = (await groupPartitions(cluster, group)).some((one) => keyOf(one) === keyOf(where));
       const ask = (action: string) =>
         askAboutJobs(cluster, where, { groupId: group, action, offset, states: [] });
       const found = isRead ? (await ask("list")).jobs.find((one) => one.offset === offset) : undefined;
@@ -176,7 +179,7 @@ function jobChange<const Name extends string>(
 }
 
 /** The partitions that a share group has begun to read. */
-async function placesOf(cluster: Cluster, group: string): Promise<TopicPartition[]> {
+async function groupPartitions(cluster: Cluster, group: string): Promise<TopicPartition[]> {
   const admin = new GroupAdmin(cluster, group);
   if ((await admin.describe()).protocolType !== SHARE_PROTOCOL) {
     const reason = "there is no share group with this id; its first worker creates it";
@@ -224,10 +227,10 @@ async function jobsOf(
     }
   }
   const isDelivered = ({ state }: Job) => DELIVERED_STATES.includes(state);
-  const room = limit - [...found.values()].filter(isDelivered).length;
-  const dead = wanted.states.includes("dead") ? await deadJobs(cluster, { ...wanted, limit: room }) : [];
+  const deadLimit = limit - [...found.values()].filter(isDelivered).length;
+  const dead = wanted.states.includes("dead") ? await deadJobs(cluster, { ...wanted, limit: deadLimit }) : [];
   for (const letter of dead.filter((one) => found.has(nameOf(one)))) {
-    // The letter is of an earlier run if the group's offsets were reset.
+    // The job was also listed as unfinished. It has either failed since, or runs again after an offset reset.
     const { offset } = letter;
     const question = { groupId: group, action: "list", offset, states: [], maxJobs: 1 };
     const [now] = (await askAboutJobs(cluster, letter, question)).jobs;

@@ -1,4 +1,8 @@
-/** Reads the dead letters of a share group (KIP-1191), and keeps the position up to which they were sent back. */
+/**
+ * Reads and parses the dead-letter records ("letters") of a share group (KIP-1191), for job lists and redrives. A
+ * redrive resends them to their original topics, and commits its progress in the consumer group `GROUP.redrive`. This
+ * file only reads those offsets.
+ */
 
 import { describeConfigs, ResourceType } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -28,7 +32,7 @@ export interface Letter extends TopicPartition {
   readonly copy: Content;
   /** Whether `copy` is known to be the whole record. */
   readonly isWhole: boolean;
-  /** Tells the record from others that had its offset; empty if the letter does not say. */
+  /** Distinguishes the record from others that had its offset, as in a recreated topic; empty if unknown. */
   readonly origin: string;
   /** The time at which the share group gave up on the record, in Unix milliseconds. */
   readonly timestamp: number;
@@ -38,7 +42,7 @@ export interface Letter extends TopicPartition {
   readonly at: number;
 }
 
-/** The offsets of a partition of the dead-letter topic from `begin` up to, but without, `end`. */
+/** An offset range of the dead-letter topic, from `begin` (inclusive) to `end` (exclusive). */
 export interface LetterRange extends TopicPartition {
   readonly begin: number;
   readonly end: number;
@@ -46,7 +50,7 @@ export interface LetterRange extends TopicPartition {
   readonly deleted?: number;
 }
 
-/** The consumer group that keeps the position of a share group's redrive. */
+/** The consumer group whose committed offsets record the progress of a share group's redrives. */
 export const redriveGroupOf = (group: string): string => `${group}.redrive`;
 
 /** The group's dead-letter topic; empty if it has none. */
@@ -164,7 +168,10 @@ export function contentOf({ key, value, headers }: FetchedRecord): Content {
   };
 }
 
-/** What a letter has of its record. That record may be a letter too, so only the last set of such headers is removed. */
+/**
+ * Returns the content copied from the failed record, without the dead-letter headers. That record may itself be a
+ * dead-letter record, so only the last set of such headers is removed.
+ */
 function copyIn(letter: FetchedRecord): Content {
   const { headers, ...content } = contentOf(letter);
   const first = headers.findLastIndex(({ key }) => key === DeadLetterHeader.topic);

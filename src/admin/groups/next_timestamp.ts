@@ -1,4 +1,6 @@
-/** Reads the timestamp of a group's next record, from which every view computes the lag in time. */
+/**
+ * Reads the timestamp of a group's next record. Used to show lag as a time, and to check whether a reset skips records.
+ */
 
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError, UnreachableError } from "../../client/errors.ts";
@@ -17,8 +19,9 @@ export interface NextTimestamp {
 }
 
 /**
- * Finds the first record between two offsets. Aborted records do not count: most consumers never see them, and so never
- * commit an offset behind them.
+ * Returns the timestamp of the first record from `offset` to `endOffset` (exclusive). Aborted records are skipped,
+ * because read_committed consumers never see them, and so may never commit past them. If the fetches run out before
+ * `endOffset`, the timestamp of the first aborted record is returned instead.
  */
 export async function nextTimestamp(
   cluster: Cluster,

@@ -1,4 +1,10 @@
-/** The operation that sends the dead letters of a share group (KIP-1191) back to their topics. */
+/**
+ * The operation that resends the dead-letter records ("letters") of a share group (KIP-1191) to their original topics.
+ * Planning reads them once without producing; running the plan reads them again and produces.
+ *
+ * The dead-letter topic is not changed. The progress ("position") is a committed offset of the consumer group
+ * `GROUP.redrive`. It is committed after the records are produced, so a failure may cause duplicates.
+ */
 
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError, mustSucceed } from "../../client/errors.ts";
@@ -46,8 +52,8 @@ const PRODUCER = {
   maxRequestBytes: 104_857_600,
   deliveryTimeoutMs: 30_000,
 } as const;
-/** The position lasts a century. If it expired, the next redrive would send the old letters again. */
-const POSITION_MS = 100 * 365 * 86_400_000;
+/** The committed offset is kept for a century. If it expired, the next redrive would resend old records. */
+const OFFSET_RETENTION_MS = 100 * 365 * 86_400_000;
 /** How far a producer's clock may be ahead of a broker's clock. */
 const CLOCK_SKEW_MS = 1_000;
 /** The most reasons for passing over letters that warnings name, and the most letters for each. */
@@ -108,20 +114,20 @@ export const redriveGroup = changeOperation({
       return { ...range, end: Math.min(range.end, wanted) };
     });
     const options = { group, limit, skipUnsendable };
-    const trial = new Redrive(cluster, options);
+    const simulated = new Redrive(cluster, options);
     const real = new Redrive(cluster, options);
     const steps: Step[] = [];
     let left = 0;
     for (const [index, range] of ranges.entries()) {
-      const obstacle = await trial.run(range, null).then(() => null, (error) => {
-        if (error instanceof Obstacle) return error;
+      const obstacle = await simulated.run(range, null).then(() => null, (error) => {
+        if (error instanceof CleanStopError) return error;
         throw error;
       });
-      const { next } = trial.progress;
-      const writes = [...trial.progress.topics].map((name) => [TopicRight.WRITE, name] as const);
+      const { next } = simulated.progress;
+      const writes = [...simulated.progress.topics].map((name) => [TopicRight.WRITE, name] as const);
       left += Math.max(0, all[index]!.end - next);
       // The step that reaches the limit says so, because a plan has no other place for it.
-      const isCut = obstacle === null && trial.isAtLimit &&
+      const isCut = obstacle === null && simulated.isAtLimit &&
         (next < range.end || ranges.slice(index + 1).some(({ begin, end }) => begin < end));
       const position = unsent.find(({ partition }) => partition === range.partition)?.begin ?? range.begin;
       const warning = [
@@ -129,7 +135,7 @@ export const redriveGroup = changeOperation({
         ...next < position
           ? [`the next redrive sends ${offsetsText(next, position)} again, unless it begins at ${position}`]
           : [],
-        ...doubtWarnings(trial.progress),
+        ...doubtWarnings(simulated.progress),
         ...isCut
           ? [
             `the limit of ${
@@ -140,7 +146,7 @@ export const redriveGroup = changeOperation({
       ].join("; ");
       if (next > range.begin) {
         steps.push({
-          changes: [{ ...changeSoFar(trial.progress), ...warning !== "" && { warning } }],
+          changes: [{ ...changeSoFar(simulated.progress), ...warning !== "" && { warning } }],
           run: () => send(cluster, real, { ...range, end: next }),
           needs: () => [[GroupRight.READ, redriveGroupOf(group)], ...writes],
           idInput: [group, skipUnsendable],
@@ -175,7 +181,7 @@ export const redriveGroup = changeOperation({
       // With `from`, a second try would begin there again, so only the stored position is repeatable.
       ...from === undefined && { pinnedInput: { limit, skipUnsendable, ends: pinned } },
       output() {
-        const { sent, passedOver } = dryRun ? trial : real;
+        const { sent, passedOver } = dryRun ? simulated : real;
         const texts = [...all.map(deletionWarning), ...idle, ...passedOverWarnings(passedOver)];
         return { topic, sent, gone: passedOver.length, left, ...warningsOf(texts) };
       },
@@ -205,12 +211,12 @@ function doubtWarnings({ doubts, next }: Progress): string[] {
 }
 
 /** A letter that was not sent, and that later redrives do not read again. */
-interface PassedOver {
+interface SkippedLetter {
   readonly place: string;
   readonly why: string;
 }
 
-function passedOverWarnings(letters: readonly PassedOver[]): string[] {
+function passedOverWarnings(letters: readonly SkippedLetter[]): string[] {
   const texts = Array.from(Map.groupBy(letters, ({ why }) => why), ([why, same]) => {
     const places = same.slice(0, MAX_NAMED).map(({ place }) => place).join(", ");
     return `skipped ${counted(same.length, "dead-letter record")} (${places}${
@@ -228,8 +234,8 @@ function deletionWarning({ deleted = 0, ...range }: LetterRange): string | undef
   return `retention or a trim has deleted ${offsets} of ${keyOf(range)}, which no redrive had read`;
 }
 
-/** A letter at which a redrive stops. Nothing from it on has been stored. */
-class Obstacle extends OperationError {}
+/** Stops a redrive at a known offset, from which nothing was produced. The outcome is "refused", not "unknown". */
+class CleanStopError extends OperationError {}
 
 /** How far a redrive has come in one range. */
 interface Progress {
@@ -238,8 +244,8 @@ interface Progress {
   next: number;
   sent: number;
   /** The offsets of the letters that were passed over. */
-  readonly goneAt: number[];
-  /** The letters that need a warning, each with a text that continues "a letter". */
+  readonly skippedOffsets: number[];
+  /** The letters that need a warning, each with a text that follows "N dead-letter records". */
   readonly doubts: { readonly at: number; readonly why: string }[];
   /** The topics that letters go back to. */
   readonly topics: Set<string>;
@@ -254,9 +260,9 @@ function changeOf(range: LetterRange, begin: number, end: number): Change {
   };
 }
 
-function changeSoFar({ range, next, sent, goneAt }: Progress): Change {
+function changeSoFar({ range, next, sent, skippedOffsets }: Progress): Change {
   const { details, ...change } = changeOf(range, range.begin, next);
-  const gone = goneAt.filter((at) => at < next).length;
+  const gone = skippedOffsets.filter((at) => at < next).length;
   return {
     ...change,
     details: [
@@ -282,7 +288,7 @@ async function send(cluster: Cluster, redrive: Redrive, range: LetterRange): Pro
   return [...done, {
     change: changeOf(range, next, range.end),
     error,
-    hasBegun: !(error instanceof Obstacle),
+    hasBegun: !(error instanceof CleanStopError),
   }];
 }
 
@@ -317,7 +323,7 @@ interface Original {
 }
 
 /** Consecutive letters whose records are sent together. */
-interface Parcel {
+interface SendBatch {
   readonly destination: Destination;
   /** The records, each with the offset of its letter. */
   readonly records: { readonly at: number; readonly record: ProducerRecord }[];
@@ -335,7 +341,7 @@ interface RedriveOptions {
 
 class Redrive {
   sent = 0;
-  readonly passedOver: PassedOver[] = [];
+  readonly passedOver: SkippedLetter[] = [];
   /** The progress in the range of the last run. */
   progress!: Progress;
   readonly #cluster: Cluster;
@@ -346,8 +352,8 @@ class Redrive {
    * The original records that were already handled. This set prevents resending a record twice, because a leader change
    * can create two dead letters for one record.
    *
-   * An entry holds the record's position, its origin and hashes of its content. The position alone is not unique, because
-   * a recreated topic reuses offsets.
+   * An entry holds the record's position, its origin and hashes of its content. The position alone is not unique,
+   * because a recreated topic reuses offsets.
    */
   readonly #seen = new Set<string>();
   /** Caches the most recently fetched original records, by offset. They all come from one partition. */
@@ -362,7 +368,7 @@ class Redrive {
     return this.#lettersRead >= this.#options.limit;
   }
 
-  /** Ends the run before its next parcel. */
+  /** Ends the run before its next batch. */
   stop(): void {
     this.#isStopped = true;
   }
@@ -374,7 +380,7 @@ class Redrive {
       range,
       next: range.begin,
       sent: 0,
-      goneAt: [],
+      skippedOffsets: [],
       doubts: [],
       topics: new Set<string>(),
     };
@@ -399,14 +405,14 @@ class Redrive {
     await store(
       range.begin,
       (reason, cause) =>
-        new Obstacle(kindOf(cause), `${reason}; no dead-letter record of ${keyOf(range)} was sent`),
+        new CleanStopError(kindOf(cause), `${reason}; no dead-letter record of ${keyOf(range)} was sent`),
     );
     while (progress.next < range.end && !this.isAtLimit) {
       const wanted = { group, limit: limit - this.#lettersRead };
       const { letters, next } = await readLetters(this.#cluster, { ...range, begin: progress.next }, wanted);
       this.#lettersRead += letters.length;
-      for (const parcel of await this.#parcelsOf(letters)) {
-        const failure = await this.#send(parcel, producers);
+      for (const batch of await this.#batchesOf(letters)) {
+        const failure = await this.#send(batch, producers);
         if (failure === null) continue;
         await advance(failure.at);
         throw failure.error;
@@ -417,7 +423,7 @@ class Redrive {
 
   #passOver(at: number, why: string): void {
     this.passedOver.push({ place: `${keyOf(this.progress.range)}@${at}`, why });
-    this.progress.goneAt.push(at);
+    this.progress.skippedOffsets.push(at);
   }
 
   /** Stores the position at which the next redrive begins. */
@@ -425,13 +431,13 @@ class Redrive {
     const { group } = this.#options;
     const progress = new GroupAdmin(this.#cluster, redriveGroupOf(group));
     const [result] = await progress.commit([{ topic, partition, offset }], CONSUMER_PROTOCOL, {
-      retentionMs: POSITION_MS,
+      retentionMs: OFFSET_RETENTION_MS,
     });
     mustSucceed(`cannot store the offset of the redrive in group "${redriveGroupOf(group)}"`, result!);
   }
 
-  async #parcelsOf(letters: readonly Letter[]): Promise<Parcel[]> {
-    const parcels: Parcel[] = [];
+  async #batchesOf(letters: readonly Letter[]): Promise<SendBatch[]> {
+    const batches: SendBatch[] = [];
     const destinations = new Map<string, Destination>();
     for (const letter of letters) {
       const { topic, partition, offset } = letter;
@@ -461,7 +467,7 @@ class Redrive {
       );
       // In a topic that was made again with fewer partitions, the key chooses one.
       const record = { ...content, headers, partition: hasPartition ? partition : undefined };
-      const last = parcels.at(-1);
+      const last = batches.at(-1);
       const refusal = destination.whyRefused(record);
       const isAlone = refusal !== null || destination.isDoubtful(record);
       if (refusal === null && destination.isCompacted) {
@@ -471,14 +477,14 @@ class Redrive {
       }
       const entry = { at: letter.at, record };
       if (last?.destination === destination && !last.isAlone && !isAlone) last.records.push(entry);
-      else parcels.push({ destination, records: [entry], refusal, isAlone });
+      else batches.push({ destination, records: [entry], refusal, isAlone });
     }
-    return parcels;
+    return batches;
   }
 
-  /** Sends a parcel. Returns the first letter at which the redrive must stop, with the reason. */
+  /** Sends a batch. Returns the first letter at which the redrive must stop, with the reason. */
   async #send(
-    { destination, records, refusal }: Parcel,
+    { destination, records, refusal }: SendBatch,
     producers: Producers | null,
   ): Promise<{ readonly at: number; readonly error: unknown } | null> {
     if (this.#isStopped) {
@@ -486,7 +492,7 @@ class Redrive {
       const message = `interrupted after ${
         counted(this.sent, "dead-letter record")
       }; the next redrive begins at offset ${at} of ${keyOf(this.progress.range)}`;
-      return { at, error: new Obstacle("conflict", message) };
+      return { at, error: new CleanStopError("conflict", message) };
     }
     const { topic } = destination;
     const producer = producers && producers[destination.compressionOf(records[0]!.record)];
@@ -514,7 +520,10 @@ class Redrive {
             ? `, and repeats ${counted(later, "later dead-letter record")} that this one has sent`
             : "");
         const kind = destination.partitionCount === null ? "forbidden" : kindOf(error);
-        return { at, error: later > 0 ? new OperationError(kind, message) : new Obstacle(kind, message) };
+        return {
+          at,
+          error: later > 0 ? new OperationError(kind, message) : new CleanStopError(kind, message),
+        };
       }
     }
     return null;

@@ -1,4 +1,4 @@
-/** Finds the members of a group that a quota holds back. Only Sluice's brokers tell. */
+/** Finds the members of a group that a quota throttles. Only Sluice brokers report this. */
 
 import { clusterRights } from "../../client/admin/access/rights.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -9,7 +9,8 @@ import { AclOperation } from "../../security/acl/names.ts";
 
 /**
  * Returns the members whose client id and host have a connection that fetches and was throttled lately. Producers do
- * not count, since all clients of a library share its default id. Returns none if the user may not describe the cluster.
+ * not count, since all clients of a library share its default id. Returns none if the user may not describe the
+ * cluster.
  */
 export async function throttledMembers(
   cluster: Cluster,

@@ -1,4 +1,4 @@
-/** The operations that copy the committed offsets of groups. */
+/** The operations that export and import the committed offsets of groups, and that clone a group from its offsets. */
 
 import { describeConfigs, ResourceType } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";

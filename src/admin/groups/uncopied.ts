@@ -1,4 +1,7 @@
-/** Names the parts of a group that a copy of its offsets lacks. */
+/**
+ * Builds the warnings of an offset export or a group clone about what is not copied: the delivery state of a share
+ * group's records ("jobs"), and the group's configs.
+ */
 
 import { describeConfigs, ResourceType } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -10,7 +13,9 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 
 const MAX_NAMED = 5;
 
-/** Warns of what the start offsets of a share group do not tell about its jobs. */
+/**
+ * Warns that a copy has only the start offsets: it redelivers later acknowledged records, and loses delivery counts.
+ */
 export async function uncopiedJobs(
   cluster: Cluster,
   group: string,

@@ -11,7 +11,7 @@ import type { Finding } from "./finding.ts";
 const MAX_CLOCK_DIFFERENCE_MS = 1_000;
 
 export async function brokerFindings(cluster: Cluster, { brokers }: ClusterOverview): Promise<Finding[]> {
-  const addresses = await Promise.all(brokers.map((broker) => addressOf(cluster, broker, brokers)));
+  const addresses = await Promise.all(brokers.map((broker) => checkAddress(cluster, broker, brokers)));
   const alive = brokers.filter(({ state }) => state !== "fenced");
   return [...addresses, await clocks(cluster, alive), builds(alive)];
 }
@@ -29,7 +29,7 @@ function builds(brokers: readonly BrokerOverview[]): Finding {
  * Checks that a broker responds at its advertised address. A wrong advertised address is the most common problem with
  * containers and forwarded ports.
  */
-async function addressOf(
+async function checkAddress(
   cluster: Cluster,
   { id, host, port, state }: BrokerOverview,
   brokers: readonly BrokerOverview[],

@@ -18,7 +18,7 @@ import { messageOf } from "../../core/errors.ts";
 import { offsetsText } from "../change.ts";
 
 /** A disk is reported as a problem when less than this fraction of it is free. */
-const FREE_SHARE = 0.1;
+const MIN_FREE_FRACTION = 0.1;
 /**
  * How long a voter may go without fetching from the quorum leader before it is reported, in milliseconds. A healthy
  * voter fetches at least twice a second.
@@ -179,7 +179,7 @@ function unopenedLogs(dirs: readonly LogDirDescription[]): Finding[] {
   ).slice(0, MAX_NAMED_PARTITIONS);
 }
 
-/** These are only notes, because nobody knows whether there were later records. */
+/** Reports leaders restored from an older backup. These are only notes, because no record is known to be lost. */
 function restoredLeaders(dirs: readonly LogDirDescription[]): Finding[] {
   return dirs.flatMap(({ replicas }) => replicas).flatMap((
     { topic, partition, brokerId, storage },
@@ -224,7 +224,7 @@ function stateOfDisk(
     return { status: "note", detail: `the broker does not report the disk usage of ${path}` };
   }
   const detail = `${humanBytes(usableBytes)} of ${humanBytes(totalBytes)} are free at ${path}`;
-  if (usableBytes < totalBytes * FREE_SHARE) return { status: "wrong", detail };
+  if (usableBytes < totalBytes * MIN_FREE_FRACTION) return { status: "wrong", detail };
   if (isSaturated !== true) return { status: "ok", detail };
   return { status: "note", detail: `${detail}; the disk is saturated, so producers wait for it` };
 }

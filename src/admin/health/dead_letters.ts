@@ -1,4 +1,7 @@
-/** Checks that share groups can write to their dead-letter topics. */
+/**
+ * The check of `sluice doctor` that share groups can write to their dead-letter topics. It reads configs and job
+ * states, and produces nothing. A healthy group gets no finding.
+ */
 
 import { describeConfigs, groupsWithConfigs, ResourceType } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -43,7 +46,10 @@ export async function deadLetterFindings(cluster: Cluster): Promise<Finding[]> {
   return findings;
 }
 
-/** Describes the jobs whose letters the topic does not take; null if there are none. */
+/**
+ * Reports jobs that are `failed` (waiting for their dead-letter record to be written) in two lists `WRITE_MS` apart;
+ * null if there are none.
+ */
 async function refusedLetters(cluster: Cluster, group: string, topic: string): Promise<string | null> {
   const before = await failedJobs(cluster, group);
   if (before.length === 0) return null;

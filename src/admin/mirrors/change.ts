@@ -1,4 +1,7 @@
-/** The operations that create, change, pause and resume a mirror. */
+/**
+ * The operations that create, change, pause and resume a mirror. A mirror copies topics of another cluster into this
+ * one, with the same offsets.
+ */
 
 import type { Cluster } from "../../client/cluster.ts";
 import { absolutePosition, type Position } from "../../client/consumer/positions.ts";
@@ -29,7 +32,7 @@ const source = parsed((text) => parseAddresses(text).map(formatAddress).join(), 
   examples: ["kafka.example.com:9092"],
 });
 
-/** A regular expression such as `orders.*` would be a valid pattern too, but its other operators are refused. */
+/** A glob, not a regular expression: `*` matches any text, and the dot in `orders.*` is a literal dot. */
 export const topicPattern = string({
   minLength: 1,
   maxLength: 249,
@@ -60,6 +63,7 @@ const settings = {
 
 type Settings = ShapeOf<typeof settings> & { readonly source?: string | undefined };
 
+/** In the request, null and -1 stand for a setting that was not given. */
 function requestOf({ source, clientConfigs = {}, topics, groups, rate }: Settings) {
   return {
     source: source ?? null,
@@ -86,6 +90,7 @@ function stepOf(cluster: Cluster, change: Change, request: MirrorChange): Step {
   return { ...step(change, () => sendChange(cluster, request), check), idInput: request.clientConfigs };
 }
 
+/** Returns the time from which a mirror copies, in Unix milliseconds; -1 for the start of the log. */
 function timeOf(from: Position, nowMs: number): number {
   const start = absolutePosition(from, nowMs);
   if (start.at === "start") return -1;

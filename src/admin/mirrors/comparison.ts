@@ -27,7 +27,7 @@ export interface Comparison {
 }
 
 /** Walks through a log, by batches where that is enough and otherwise by records. */
-class LogWalk {
+class LogCursor {
   /** The current batch; undefined at the end. */
   batch: BatchView | undefined;
   /** The current record; null while the batch is not decompressed. */
@@ -45,7 +45,7 @@ class LogWalk {
     this.#work = work;
   }
 
-  /** The offset of the current record, or of the next one at the earliest. */
+  /** The offset of the current record, or a lower bound while the batch is not decompressed. Infinity at the end. */
   get offset(): number {
     return this.record?.offset ?? (this.batch?.isMessage ? this.#from : this.batch?.baseOffset) ?? Infinity;
   }
@@ -70,8 +70,10 @@ class LogWalk {
 }
 
 /**
- * Compares the offsets that both logs cover. Batches with equal checksums are not decompressed. In a compacted topic,
- * one side may lack a record if it is a tombstone, or if a later record has the same key.
+ * Compares the offsets that both logs cover, up to the first difference. Batches with equal offsets and checksums are
+ * not decompressed, unless a key is unmatched. In a compacted topic, one side may lack a record that is a tombstone,
+ * has no key, or is followed by a record with the same key. The search for that record may continue beyond the common
+ * range.
  */
 export function* compareLogs(
   logs: { readonly source: ComparedLog; readonly mirror: ComparedLog },
@@ -79,12 +81,12 @@ export function* compareLogs(
 ): Steps<Comparison> {
   const from = Math.max(logs.source.startOffset, logs.mirror.startOffset);
   const to = Math.min(logs.source.endOffset, logs.mirror.endOffset);
-  const source = new LogWalk(logs.source, from, work);
-  const mirror = new LogWalk(logs.mirror, from, work);
+  const source = new LogCursor(logs.source, from, work);
+  const mirror = new LogCursor(logs.mirror, from, work);
   /** By key hash: the offset of a record that one side lacks, until a later record replaces it. */
-  const unmatched = new Map<number, { readonly offset: number; readonly side: LogWalk }>();
+  const unmatched = new Map<number, { readonly offset: number; readonly side: LogCursor }>();
   let records = 0;
-  const onlyIn = ({ side, offset }: { side: LogWalk; offset: number }) => (
+  const onlyIn = ({ side, offset }: { side: LogCursor; offset: number }) => (
     {
       records,
       difference: `only the ${side === source ? "source" : "mirror"} has the record at offset ${offset}`,
@@ -128,7 +130,7 @@ export function* compareLogs(
   return first === undefined ? { records, difference: null } : onlyIn(first);
 }
 
-function areAtEqualBatches(one: LogWalk, other: LogWalk): boolean {
+function areAtEqualBatches(one: LogCursor, other: LogCursor): boolean {
   return one.record === null && other.record === null && one.offset === other.offset &&
     one.batch!.crc === other.batch!.crc;
 }

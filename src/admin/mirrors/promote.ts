@@ -1,4 +1,7 @@
-/** The operations that end a mirror. */
+/**
+ * The operations that end the mirroring of another cluster's topics. `promoteMirror` makes the local topics writable.
+ * `deleteMirror` forces a promotion, and then deletes the mirror's definition.
+ */
 
 import { counted, firstOf } from "../../core/text/amounts.ts";
 import type { MirrorDescription } from "../../protocol/own/mirrors.ts";

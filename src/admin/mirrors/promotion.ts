@@ -60,6 +60,7 @@ export class Promotion {
     };
   }
 
+  /** With `force`, replaces step 1 with one short attempt to synchronize. Possible losses go into `warnings`. */
   async run(): Promise<void> {
     const { force, topics: chosen } = this.#options;
     const name = this.#name;
@@ -82,7 +83,7 @@ export class Promotion {
     await this.#untilAll(({ state }) => state === "sealed");
     await sendChange(this.#cluster, { name, action: "promote", topics });
     this.promoted = topics;
-    // A leader stops reporting a partition when it accepts records for it.
+    // Waits until no partition is reported: a leader stops reporting a partition once it is writable.
     await this.#untilAll(() => false);
   }
 

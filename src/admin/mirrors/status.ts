@@ -68,7 +68,7 @@ const mirrorStatus = named(
 
 export type MirrorStatus = Infer<typeof mirrorStatus>;
 
-const known = (value: number) => value < 0 ? null : value;
+const nullIfNegative = (value: number) => value < 0 ? null : value;
 
 function lagOf(partitions: readonly PartitionProgress[]) {
   const lags = partitions.map(({ lag }) => lag);
@@ -135,8 +135,8 @@ function statusOf(mirror: MirrorDescription): MirrorStatus {
         ...lagOf(partitions),
         partitions: partitions.map((one) => ({
           partition: one.partition,
-          endOffset: known(one.endOffset),
-          sourceEndOffset: known(one.sourceEndOffset),
+          endOffset: nullIfNegative(one.endOffset),
+          sourceEndOffset: nullIfNegative(one.sourceEndOffset),
           ...lagOf([one]),
           problem: one.problem,
           missed: one.missed.map(({ from, to }) => ({ firstOffset: from, lastOffset: to - 1 })),

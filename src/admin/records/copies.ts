@@ -1,6 +1,7 @@
 /**
- * Compares a key or value that was read and is sent again with its original, before its JSON is encoded. The copy keeps
- * the Protobuf message type and the digits of the original, and gets a warning for everything that it cannot keep.
+ * Compares an exported key or value that is produced again (a "copy") with its original bytes, before its JSON is
+ * encoded with a schema. If it is unchanged, the caller can store those bytes. An edited one keeps the original's
+ * Protobuf message type and the digits that a JSON tool has rounded away, and gets a warning for what it cannot keep.
  */
 
 import { decodeUtf8 } from "../../core/bytes/utf8.ts";
@@ -41,7 +42,7 @@ export interface Comparison extends Unwritten {
 
 type Compared = ImportedRecord & Comparison & { json: string; writer: Writer };
 
-/** Returns each copy with the JSON and the writer to encode it with. */
+/** Returns each copy with the JSON and the writer to encode it with. `party` names the caller to the schema sandbox. */
 export async function compareCopies<Part extends ImportedRecord>(
   parts: readonly Part[],
   party: string,
@@ -67,7 +68,7 @@ export async function compareCopies<Part extends ImportedRecord>(
     const kept = keptNumber(copy.isUnchanged ? stored : copy.json, sent);
     if (kept !== null) copy.warnings.push(`${kept}; to change it, send the JSON without the original bytes`);
   });
-  await keepMessages(all, new Set(decoded), party);
+  await keepMessageTypes(all, new Set(decoded), party);
   const changed = decoded.filter(({ isUnchanged }) => !isUnchanged);
   await eachOriginal(changed, { kind: "editLoss" }, party, ({ warnings }, { problem }) => {
     if (problem === null) return;
@@ -80,7 +81,7 @@ export async function compareCopies<Part extends ImportedRecord>(
 }
 
 /** Gives each Protobuf copy whose writer names no message type that of its original. */
-async function keepMessages(all: readonly Compared[], decoded: ReadonlySet<Compared>, party: string) {
+async function keepMessageTypes(all: readonly Compared[], decoded: ReadonlySet<Compared>, party: string) {
   const copies = all.filter(({ writer, original }) => original && writer.schema.source.type === "PROTOBUF");
   const names = new Map<Compared, string>();
   const named = copies.filter((one) => decoded.has(one) && one.original!.schema!.source.type === "PROTOBUF");

@@ -7,7 +7,7 @@ const DEFAULT_RETENTION_MS = 604_800_000;
 
 export interface Expiry {
   isExpired(timestamp: Long | undefined, nowMs: number): boolean;
-  /** The limit, as it continues "older than". It has no value, because a sender may have no right to read it. */
+  /** The words after "older than" in a warning. They omit the value, which the sender may not be authorized to read. */
   readonly limit: string;
 }
 

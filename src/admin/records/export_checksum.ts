@@ -1,7 +1,7 @@
 /**
- * The fields `keyChecksum` and `valueChecksum`. An export has them where it shows the same data in two forms, so that an
- * import knows which form was edited. The format is `BYTES` or `BYTES-JSON`: the CRC-32C of the stored bytes and of the
- * decoded JSON, in hexadecimal.
+ * The fields `keyChecksum` and `valueChecksum`. An export has them where it shows the same data in two forms, so that
+ * an import knows which form was edited. The format is `BYTES` or `BYTES-JSON`: the CRC-32C of the stored bytes and of
+ * the decoded JSON, in hexadecimal.
  */
 
 import { decodeUtf8, encodeUtf8 } from "../../core/bytes/utf8.ts";

@@ -1,6 +1,8 @@
 /**
- * Reads one field of a JSON object straight from its bytes, because parsing takes most of the time of a filter. It checks
- * the syntax of the whole text, and gives up wherever its result could differ from that of a parser.
+ * Reads one field of a JSON object straight from its bytes, because parsing takes most of the time of a filter. It
+ * checks the syntax of the whole text, and gives up wherever its result could differ from that of a parser. It also
+ * gives up on string escapes, exponents, most whitespace, and a field that is an object or array. The caller then
+ * parses the text.
  */
 
 import { decodeUtf8, encodeUtf8 } from "../../core/bytes/utf8.ts";
@@ -8,7 +10,7 @@ import { decodeUtf8, encodeUtf8 } from "../../core/bytes/utf8.ts";
 /** The result for a text that must be parsed. */
 export const NEEDS_PARSING = Symbol("needs parsing");
 
-/** Stands for the end position of a value that the scanner cannot handle. */
+/** Returned in place of an end position for a value that the scanner cannot handle. */
 const FAILED = -1;
 const MAX_DEPTH = 32;
 /** JavaScript represents a number of this length without rounding. */

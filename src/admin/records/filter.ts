@@ -154,7 +154,10 @@ class Compiler {
     this.#elementCost = ELEMENT_COST * filterLength;
   }
 
-  /** Compiles a node whose truth is tested. There, `Date.parse` asks whether a text is a time. */
+  /**
+   * Compiles a node that is used as a boolean. A `Date.parse` in that position tests whether a text is a time, so its
+   * failure does not make the filter's result unknown.
+   */
   condition(node: Node): Evaluate {
     this.#conditions.add(node);
     return this.compile(node);

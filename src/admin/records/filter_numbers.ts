@@ -1,4 +1,7 @@
-/** The numbers of a filter. They compare and calculate as in JavaScript, but long ones keep their digits. */
+/**
+ * Comparison and arithmetic for record filters. They work as in JavaScript, except that "long" numbers, which a double
+ * would round, keep their digits. These include decimals as well as 64-bit integers.
+ */
 
 import { plainNumber, WrittenNumber } from "../../core/text/exact_json.ts";
 import { Decimal, fitsNumber, isDecimal } from "../../schemas/decimal.ts";

@@ -28,7 +28,7 @@ const MAX_SCANS = 2;
 const MAX_SCANNED_BYTES = 1_024;
 /** The cost of trying to read a text as a time. */
 const TIME_COST = 100;
-/** Only a number with 16 digits may change when JavaScript parses it. */
+/** Only a number with at least 16 digits may be rounded when JavaScript parses it. */
 const LONG_NUMBER = /\d[\d.]{15}/;
 const LONG_NUMBERS = /\d[\d.]{15,}(?:[eE][+-]?\d+)?/g;
 
@@ -39,13 +39,14 @@ export class Scope {
   /** The current array element of each enclosing `some` or `every` call, outermost first. */
   readonly elements: unknown[] = [];
   /**
-   * Whether the filter has read a key or value that could not be decoded, and whether it has asked for a field of it.
+   * How the filter has used a key or value that its schema could not decode: not at all, as raw text ("read"), or by
+   * accessing a field of it.
    */
   undecoded: "unused" | "read" | "field" = "unused";
-  /** Whether a time was expected and the text is none, at a place where the filter does not test for that. */
+  /** Whether a text could not be parsed as a time where one was expected. A non-match then counts as unknown. */
   hasUnreadTime = false;
-  /** The stored texts that stand in for such keys and values. */
-  #standIns: string[] | null = null;
+  /** The raw texts of the key and the value, if they could not be decoded. */
+  #undecodedTexts: string[] | null = null;
   /** Whether the filter has used something that may have lost digits. It must then run again with `isExact`. */
   needsExact = false;
   readonly #isExact: boolean;
@@ -56,7 +57,10 @@ export class Scope {
   #cost = 0;
   #scans = 0;
 
-  /** The exact parser takes several times as long, and most filters read none of a record's long numbers. */
+  /**
+   * `isExact` selects the JSON parser that keeps all digits. It is several times slower, so a filter first runs without
+   * it, and runs again only if `needsExact` is set.
+   */
   constructor(record: ReadableRecord, partition: number, isExact: boolean) {
     this.#isExact = isExact;
     this.record = record;
@@ -104,7 +108,7 @@ export class Scope {
 
   /** Returns a field of a value, and notes if the value only stands in for one that could not be decoded. */
   fieldOf(owner: unknown, name: unknown): unknown {
-    if (this.#standIns?.includes(owner as string) && name !== "length") this.undecoded = "field";
+    if (this.#undecodedTexts?.includes(owner as string) && name !== "length") this.undecoded = "field";
     const field = fieldOf(owner, name);
     if (this.#rounded !== null) {
       this.needsExact ||= Array.isArray(field) ||
@@ -144,7 +148,7 @@ export class Scope {
     if (bytes === null) return null;
     const text = this.#decode(decoded?.json ?? bytes);
     if (decoded?.json === null) {
-      (this.#standIns ??= []).push(text);
+      (this.#undecodedTexts ??= []).push(text);
       if (this.undecoded === "unused") this.undecoded = "read";
       return text;
     }

@@ -1,4 +1,7 @@
-/** The field `keyHash` of an exported record, which states that its key has selected its partition. */
+/**
+ * Computes the field `keyHash` of an exported record. It is not a hash value: it names the partitioner that maps the
+ * key to the record's partition, so that an import can partition the record by key again.
+ */
 
 import type { Cluster } from "../../client/cluster.ts";
 import { partitioningOf } from "../../client/key_placement.ts";
@@ -34,7 +37,10 @@ export async function keyHasherOf(cluster: Cluster, topic: string, client = clus
   };
 }
 
-/** Like {@link keyHasherOf}, for a consumer: its connections are busy with fetches, and it outlasts outages. */
+/**
+ * Like {@link keyHasherOf}, for a consumer. Uses separate connections, because the consumer's are busy with fetches,
+ * and retries during an outage while `isWanted` returns true.
+ */
 export function consumerKeyHasherOf(
   cluster: Cluster,
   topic: string,

@@ -1,6 +1,7 @@
 /**
- * Reads a record in JSON, for `sluice produce`, `sluice stream test` and REST alike. A JSON string is stored as its
- * UTF-8 bytes, and any other JSON value as its JSON text. Binary data has a separate field in base64.
+ * The input schema of a record in JSON, for `sluice produce`, `sluice stream test` and REST alike. It only validates
+ * the fields; input/draft.ts converts them to bytes. A JSON string stands for its UTF-8 bytes, null for no data, and
+ * any other JSON value for its JSON text. Binary data has a separate field in base64.
  */
 
 import { isFields, membersOf, plainNumber } from "../../core/text/exact_json.ts";

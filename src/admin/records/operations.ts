@@ -1,6 +1,6 @@
 /**
- * The operations on records: search and export, read, and send. Records are a stream and have no plan, so each
- * operation also takes the caller's end of that stream: a reader, or a producer.
+ * Declares the REST operations that search, read and produce records. Unlike admin operations, they have no plan or
+ * preview, and each has its own signature: the HTTP handlers supply the callbacks or the producer.
  */
 
 import { TopicRight } from "../../security/acl/rights.ts";
@@ -42,7 +42,7 @@ export const consumePartition = recordOperation({
   open: (...given: ConstructorParameters<typeof PartitionRead>) => new PartitionRead(...given),
 });
 
-/** Sending again is this operation too: a copy carries the bytes and the partition of its original. */
+/** Also resends records that were read, which carry the bytes and the partition of their originals. */
 export const produceRecords = recordOperation({
   name: "produce",
   route: "POST /topics/{topic}/produce",

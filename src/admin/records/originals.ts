@@ -24,7 +24,7 @@ export type InputRecord = ProducerRecord & {
   readonly keyHash?: KeyHash | undefined;
   /** Further partitions in which a tombstone is stored, because they have its key. */
   readonly alsoIn?: readonly number[];
-  /** Whether a newer copy with this key precedes the record in its request. */
+  /** Whether a newer record with this key precedes it in its request. It is then sent first, for compaction. */
   readonly isSuperseded?: boolean;
   /** How the stored record may differ from what its sender expects. */
   readonly warnings?: readonly string[] | undefined;

@@ -59,8 +59,8 @@ export class PartitionRead {
   /** Reads the records that already exist. `onFetched` gets the bytes so far, and may throw to end the read. */
   async takeUpTo(cluster: Cluster, endOffset: number, onFetched: (bytes: number) => void): Promise<void> {
     for (let bytes = 0; this.nextOffset < endOffset && bytes < MAX_READ_BYTES && !this.#options.isFull();) {
-      // Yields to the event loop before each fetch. A fetch from this node's own broker needs no network I/O, so without
-      // this yield the request would block other work until it ends.
+      // Yields to the event loop before each fetch. A fetch from this node's own broker needs no network I/O, so
+      // without this yield the request would block other work until it ends.
       await cluster.options.timers.yield();
       const { sizeBytes, isEmpty } = await this.#fetch(cluster, 0);
       if (isEmpty) break;

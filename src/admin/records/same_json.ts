@@ -1,4 +1,7 @@
-/** Tells whether the JSON of a record that was read and is sent again has been edited. */
+/**
+ * Detects whether the JSON of an exported record was edited before it is produced again. JSON tools reorder fields and
+ * round numbers to doubles. Neither counts as an edit, and rounded numbers get their stored digits back.
+ */
 
 import { decodeUtf8 } from "../../core/bytes/utf8.ts";
 import {
@@ -15,8 +18,8 @@ import { printTree } from "../../schemas/json/text.ts";
 import { InvalidValue } from "../schema.ts";
 
 /**
- * Returns the stored text that came with a parsed key or value, if `value` still means the same. Otherwise returns
- * `value`, which was then edited, with the digits of the numbers that were not.
+ * Returns `text`, the stored JSON text, if the parsed `value` is still equivalent to it. Otherwise returns `value`,
+ * with its rounded numbers restored by {@link unrounded}.
  */
 export function unlessEdited<Value>(text: unknown, value: Value): Value | string {
   if (typeof text !== "string" || value === undefined || value instanceof Uint8Array) return value;
@@ -112,7 +115,7 @@ export const normalizedJson = (json: string) => printTree(JSON.parse(json), true
 export function isSameJson(original: string, sent: string): boolean {
   if (original === sent) return true;
   if (normalizedJson(original) !== normalizedJson(sent)) return false;
-  // Such libraries drop repeated names, so a text that has one is as its author wrote it.
+  // Such libraries drop duplicate names. A text that still has some was not rewritten, and is compared exactly.
   const given = printExact(parseGiven(sent));
   if (given.length > printExact(parseDigits(sent)).length) return given === printExact(parseGiven(original));
   const before = numbersIn(original);

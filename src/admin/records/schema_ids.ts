@@ -1,7 +1,7 @@
 /**
- * Checks the schema ids of copied records. A copy keeps the id of its original, and in another cluster that id may name
- * another schema. An export does not have the schema, but it has the JSON that the schema gave. So the copy is read as a
- * consumer of its new topic would read it, and compared with that JSON.
+ * Checks the schema ids of imported records. Their bytes keep the id of the original, which may name another schema in
+ * this cluster. An export lacks the schema, but has the decoded JSON. So the bytes are decoded as a consumer of the
+ * target topic would decode them, and compared with that JSON. A difference can also mean that the JSON was edited.
  */
 
 import type { FetchedRecord } from "../../client/consumer/fetched.ts";

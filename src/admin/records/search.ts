@@ -91,7 +91,7 @@ export async function searchRanges(
 /** A callback that receives a record. It returns true to receive further records. */
 type Visit = (record: ReadableRecord, source: FetchedWithStates) => boolean;
 
-const isOpen = ({ next, end }: ScanRange) => next < end;
+const hasUnread = ({ next, end }: ScanRange) => next < end;
 
 /** One step of a search. */
 export class SearchStep {
@@ -121,21 +121,21 @@ export class SearchStep {
    */
   async run(ranges: readonly ScanRange[]): Promise<ScanRange[]> {
     const { topic, order, limit, filter: { exactKey } } = this.#options;
-    const queue = ranges.filter(isOpen);
+    const queue = ranges.filter(hasUnread);
     // If the filter requires one key, starts with the partition that Kafka's default partitioner selects for that key.
     // The other partitions are still searched, because producers may use another partitioner.
-    const home = exactKey === null
+    const keyPartition = exactKey === null
       ? -1
       : partitionOfKey(encodeUtf8(exactKey), (await this.#cluster.topic(topic)).partitions.length);
-    queue.sort((a, b) => Number(b.partition === home) - Number(a.partition === home));
+    queue.sort((a, b) => Number(b.partition === keyPartition) - Number(a.partition === keyPartition));
     const share = Math.ceil(limit / Math.max(1, queue.length));
     this.#window = Math.min(share, 64);
     while (queue.length > 0 && !this.#isOver) {
       const range = queue.shift()!;
-      const staysFirst = order === "partition" || range.partition === home;
+      const staysFirst = order === "partition" || range.partition === keyPartition;
       const wanted = Math.min(staysFirst ? limit : share, limit - this.#matches);
       await (order === "newest" ? this.#readBackward(range, wanted) : this.#readForward(range, wanted));
-      if (isOpen(range)) queue[staysFirst ? "unshift" : "push"](range);
+      if (hasUnread(range)) queue[staysFirst ? "unshift" : "push"](range);
       await this.#cluster.options.timers.yield();
     }
     return queue;
@@ -176,7 +176,8 @@ export class SearchStep {
       readonly ordinal: number;
       readonly state: TransactionState | undefined;
     }[] = [];
-    let [count, hasMore] = [0, false];
+    let count = 0;
+    let hasMore = false;
     const unreadable: UnreadableRecords[] = [];
     const visit: Visit = (record, source) => {
       count++;
@@ -192,12 +193,13 @@ export class SearchStep {
       if (last.length > wanted) hasMore = last.shift() !== undefined;
       return true;
     };
-    while (isOpen(window)) {
+    while (hasUnread(window)) {
       if (this.#bytes - bytesBefore > MAX_STEP_BYTES / 4 && end - start > 1) {
         // The offset range holds too many bytes, so the read starts again with a smaller range. The bytes of the
         // abandoned attempt are not counted. Otherwise they could use up this search step's byte limit before it makes
         // any progress.
-        [this.#window, this.#bytes] = [Math.ceil((end - start) / 16), bytesBefore];
+        this.#window = Math.ceil((end - start) / 16);
+        this.#bytes = bytesBefore;
         return await this.#readBackward(range, wanted);
       }
       if (!await this.#readOnce(window, visit)) return;
@@ -208,7 +210,8 @@ export class SearchStep {
       const { record, ordinal, state } = last.pop()!;
       this.#matches++;
       onMatch(record, partition, state);
-      [range.end, unread] = [record.offset, ordinal - 1];
+      range.end = record.offset;
+      unread = ordinal - 1;
     }
     const isWhole = !hasMore && last.length === 0;
     if (isWhole) range.end = start;
@@ -224,8 +227,8 @@ export class SearchStep {
   }
 
   /**
-   * Fetches once, and moves `range.next` past the records that `visit` accepts. Returns false if the broker sent
-   * nothing.
+   * Fetches once, and moves `range.next` past the records that `visit` accepts, or past offsets that no longer exist.
+   * Returns false if the broker sent nothing for an existing offset, even after one retry.
    */
   async #readOnce(range: ScanRange, visit: Visit): Promise<boolean> {
     const { topic, isolation, forEach } = this.#options;

@@ -79,8 +79,10 @@ export async function searchTopic(
     const places = ranges.map(({ partition }) => ({ topic, partition }));
     await refuseMistakenTime(cluster, places, { at: "time", timestampMs: until }, isolation);
   }
-  const mark = markOf(await (continuation === undefined ? cluster.topic(topic) : freshTopic(cluster, topic)));
-  if ((MARK.exec(continuation ?? "")?.[0] ?? mark) !== mark) {
+  const topicSuffix = topicSuffixOf(
+    await (continuation === undefined ? cluster.topic(topic) : freshTopic(cluster, topic)),
+  );
+  if ((TOPIC_SUFFIX.exec(continuation ?? "")?.[0] ?? topicSuffix) !== topicSuffix) {
     throw new Problem(
       400,
       `the continuation token is for another topic, or "${topic}" was deleted and created again; start a new search`,
@@ -100,10 +102,13 @@ export async function searchTopic(
   });
   const left = await step.run(ranges);
   return {
-    ...{ scanned: step.scanned, total, remaining: offsetsIn(left), isDone: left.length === 0 },
+    scanned: step.scanned,
+    total,
+    remaining: offsetsIn(left),
+    isDone: left.length === 0,
     ...step.unreadable && { unreadable: step.unreadable },
     ...step.hasMissed && { hasMissed: true },
-    ...left.length > 0 && { continuation: continuationOf(left) + mark },
+    ...left.length > 0 && { continuation: continuationOf(left) + topicSuffix },
   };
 }
 
@@ -111,10 +116,10 @@ const offsetsIn = (ranges: readonly ScanRange[]) =>
   sum(ranges.map(({ next, end }) => Math.max(0, end - next)));
 
 /** The end of a continuation token, which identifies its topic. The tokens of earlier releases lack it. */
-const MARK = /\.[\da-f]{12}$/;
+const TOPIC_SUFFIX = /\.[\da-f]{12}$/;
 
 /** Uses the name too, because old Kafka brokers have no topic ids. */
-function markOf({ name, topicId }: TopicMetadata): string {
+function topicSuffixOf({ name, topicId }: TopicMetadata): string {
   return `.${createHash("sha256").update(`${name} ${topicId}`).digest("hex").slice(0, 12)}`;
 }
 
@@ -125,7 +130,7 @@ export function continuationOf(ranges: readonly ScanRange[]): string {
 
 /** Parses a token made by {@link continuationOf}. Throws a {@link Problem} for invalid text. */
 export function rangesOf(text: string): ScanRange[] {
-  return text.replace(MARK, "").split(",").map((part) => {
+  return text.replace(TOPIC_SUFFIX, "").split(",").map((part) => {
     const match = /^(\d{1,9})-(\d{1,15})-(\d{1,15})$/.exec(part);
     if (match === null) {
       throw new Problem(

@@ -1,4 +1,7 @@
-/** Stores records for a caller, and says for each whether it is done, refused or unknown. */
+/**
+ * Produces the records of a REST request, with or without a transaction. Each record's outcome is "done", "refused"
+ * (certainly not stored) or "unknown" (possibly stored).
+ */
 
 import type { Cluster } from "../../client/cluster.ts";
 import type { ProducerOptions, RecordResult } from "../../client/producer/options.ts";
@@ -82,7 +85,10 @@ function sendAll(producer: Pick<Producer, "send">, records: readonly Addressed[]
   return Promise.all(records.map((one, index) => early[index] ?? send(producer, one)));
 }
 
-/** The result is that of the record's own partition, unless another one fails. */
+/**
+ * Sends a record to its partition, and a tombstone also to those in `alsoIn`. Returns the first failure, or else the
+ * result of the record's own partition.
+ */
 function send(producer: Pick<Producer, "send">, { topic, record }: Addressed): Promise<SendResult> {
   const own = sendOnce(producer, { topic, record });
   if (record.alsoIn === undefined) return own;

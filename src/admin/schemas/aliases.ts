@@ -11,7 +11,7 @@ export interface Resolved {
   /** Its canonical name. */
   readonly subject: string;
   readonly isAlias: boolean;
-  /** What the user must be told, with `subject` as its topic. */
+  /** Set for an alias, or if the check failed. It is shown next to `subject`, to which its "it" refers. */
   readonly warning?: string;
 }
 

@@ -52,8 +52,8 @@ function named({ subject, warning }: Target): Pick<Change, "name" | "warning"> {
 type Target = { readonly subject: string | null; readonly warning?: string };
 
 /**
- * Finds whose setting applies to a name. A removal takes the setting of an alias itself if it has one, because nothing
- * else could remove that.
+ * Returns the subject whose config or mode is to be changed: for an alias, the subject behind it. A removal instead
+ * targets the alias itself if that has the setting, because there is no other way to remove it.
  */
 async function settingTarget(
   registry: RegistryApi,
@@ -207,10 +207,10 @@ export async function planDeletion(
     });
   });
   if (!permanent) return planOf(soft);
-  const forGood = () => registry.ask("DELETE", `${path}?permanent=true`);
+  const deletePermanently = () => registry.ask("DELETE", `${path}?permanent=true`);
   return planOf(
     ...live.length > 0 ? [soft] : [],
-    deletion(stored, "permanent", forGood),
+    deletion(stored, "permanent", deletePermanently),
   );
 }
 

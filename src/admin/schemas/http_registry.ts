@@ -10,9 +10,9 @@ import type { Platform } from "../../platform/platform.ts";
 import type { ClientConfig } from "../../config/client_config.ts";
 import type { RegistryApi } from "./registry_api.ts";
 
-const ANSWER_MS = 30_000;
+const RESPONSE_TIMEOUT_MS = 30_000;
 /** The maximum response size. One response may contain all schemas of a registry. */
-const MAX_ANSWER_BYTES = 256 * 1024 * 1024;
+const MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
 const JSON_TYPE = "application/vnd.schemaregistry.v1+json";
 
 /** Creates the errors that the client throws. */
@@ -31,7 +31,7 @@ export interface RegistryAccess {
   /** The registry's base URL, without a trailing slash. */
   readonly url: string;
   readonly login: Login | null;
-  /** Returns the login for a registry that has asked for one. `challenge` is its WWW-Authenticate header. */
+  /** Supplies credentials after a 401, if `login` is null. Called at most once, with the WWW-Authenticate header. */
   loginOnRequest?(challenge: string): Promise<Login>;
   readonly credentials: HttpCredentials | null;
   /** The user's `--timeout`. It can only lengthen the wait for a response, since its default is for connecting. */
@@ -83,12 +83,12 @@ export class HttpRegistry implements RegistryApi {
     const { http, timers } = this.#platform;
     if (http === undefined) throw this.#errors.unusable("HTTP is not supported on this platform");
     const abort = new AbortController();
-    const waitMs = Math.max(ANSWER_MS, this.#access.timeoutMs ?? 0);
+    const waitMs = Math.max(RESPONSE_TIMEOUT_MS, this.#access.timeoutMs ?? 0);
     const timer = timers.after(waitMs, () => abort.abort(new Error(`no response within ${waitMs} ms`)));
     try {
       const request = new Request(url, { ...init, signal: abort.signal, redirect: "error" });
       const response = await http.fetch(request, credentials);
-      const body = await bodyOf(response, MAX_ANSWER_BYTES);
+      const body = await bodyOf(response, MAX_RESPONSE_BYTES);
       return {
         status: response.status,
         challenge: response.headers.get("www-authenticate") ?? "",

@@ -1,4 +1,8 @@
-/** Plans the import of the lines of `sluice schema export`. After an interrupted import, the plan has only the rest. */
+/**
+ * Plans the import of exported schemas with their ids and version numbers, for `sluice schema import` and for mirrors.
+ * Each changed subject is put into IMPORT mode, and gets its mode back even after a failure. After an interrupted
+ * import, the plan has only the rest.
+ */
 
 import { messageOf } from "../../core/errors.ts";
 import { printExact } from "../../core/text/exact_json.ts";
@@ -32,8 +36,9 @@ import {
 const PLACEHOLDER = "sluice-import-placeholder";
 
 /**
- * Plans an import. Its independent steps need more permissions than those on the imported subjects, and the import is
- * useful without them. The output is the new global compatibility level, if the import has set one.
+ * Plans an import. Setting the global level and reserving ids need more permissions than those on the imported
+ * subjects, so the import continues if they are refused. The global level is set only in an empty registry. The output
+ * is that level if the import has set it, and otherwise null.
  */
 export async function planImport(
   registry: RegistryApi,
@@ -73,7 +78,8 @@ export async function planImport(
     const known = existing.find(({ subject }) => contextOf(subject) === context);
     reservations.push(...await reservationSteps(registry, inContext, known));
   }
-  const [opening, closing]: [Step[], Step[]] = [[], []];
+  const opening: Step[] = [];
+  const closing: Step[] = [];
   const changed = [...missing, ...deleted].map(({ subject }) => subject);
   for (const subject of new Set(changed)) {
     const target = await resolveSubject(registry, subject);
@@ -130,7 +136,9 @@ async function modeSteps(
   return [open, { ...close, undoes: open }];
 }
 
-/** Registers `entries`. A step warns if the registry or an earlier entry has its id, or an earlier entry its version. */
+/**
+ * Registers `entries`. A step warns if the registry or an earlier entry has its id, or an earlier entry its version.
+ */
 function versionSteps(
   registry: RegistryApi,
   entries: readonly ExportedSchema[],
@@ -146,7 +154,7 @@ function versionSteps(
     const [owner = entry, replaced = entry] = [owners.get(idOf(entry)), earlier.get(`${version} ${subject}`)];
     owners.set(idOf(entry), owner);
     earlier.set(`${version} ${subject}`, entry);
-    const hasReferences = (entry.references ?? []).every((to) =>
+    const areReferencesRegistered = (entry.references ?? []).every((to) =>
       stored.has(`${to.version} ${subjectSeenFrom(contextOf(subject), to.subject)}`)
     );
     const note = contentOf(owner) !== contentOf(entry)
@@ -156,16 +164,16 @@ function versionSteps(
           risk: "data" as const,
           warning: `the input has version ${version} twice; id ${id} replaces id ${replaced.id}`,
         };
-    return versionStep(registry, entry, { ...note, hasReferences });
+    return versionStep(registry, entry, { ...note, areReferencesRegistered });
   });
 }
 
 function versionStep(
   registry: RegistryApi,
   entry: ExportedSchema,
-  { hasReferences, ...note }: Pick<Change, "risk" | "warning"> & {
+  { areReferencesRegistered, ...note }: Pick<Change, "risk" | "warning"> & {
     /** Whether the registry already has all schemas that this one refers to. */
-    readonly hasReferences: boolean;
+    readonly areReferencesRegistered: boolean;
   },
 ): Step {
   const { subject, deleted: _deleted, config: _config, defaultLevel: _level, maxId: _maxId, ...schema } =
@@ -178,7 +186,7 @@ function versionStep(
     ...note,
   };
   const register = () => registry.ask("POST", versionsPath(subject), schema);
-  if (!hasReferences) {
+  if (!areReferencesRegistered) {
     const caveat =
       `not checked: whether version ${entry.version} of subject "${subject}" is valid, because the schemas that it refers to are not imported yet`;
     return { ...step(change, register), caveat };

@@ -186,7 +186,7 @@ export async function growStep(
   cluster: Cluster,
   { topic, count, ...options }: { readonly topic: string; readonly count: number; readonly force?: boolean },
 ): Promise<Step> {
-  // The cluster finds the state of a group or a transaction by the hash of its name.
+  // Groups and transactions are mapped to partitions of internal topics by hash, so more partitions would lose them.
   guardOwnState("add partitions to", topic, options);
   await cluster.refresh([topic]);
   const now = cluster.known(topic)?.partitions.length;

@@ -1,4 +1,7 @@
-/** The operations that delete topics or records, and that give up damaged records. */
+/**
+ * The operations that delete topics, delete the records before an offset (trim), and accept the loss of corrupt
+ * records.
+ */
 
 import { describeLogDirs, type LogDirDescription } from "../../client/admin/cluster.ts";
 import { topicConfigValue } from "../../client/admin/configs.ts";
@@ -33,7 +36,10 @@ import { partitionsOf } from "./partitions.ts";
 import { listPrograms } from "./readers.ts";
 import { leftOutText } from "../cluster/brokers.ts";
 
-/** `uses` are further details of each change. */
+/**
+ * Plans the deletion of topics; without `force`, throws for an internal topic. `uses` names readers and writers, which
+ * the plan shows but which do not prevent the deletion.
+ */
 export async function planDeletion(
   cluster: Cluster,
   names: readonly string[],
@@ -221,7 +227,7 @@ export const trimTopic = changeOperation({
 });
 
 /** Names the brokers that have a replica of a damaged partition and did not respond. */
-async function copiesAtRisk(
+async function downReplicaWarnings(
   cluster: Cluster,
   damaged: readonly TopicPartition[],
   dirs: readonly LogDirDescription[],
@@ -274,7 +280,7 @@ export const acceptLoss = changeOperation({
     });
     return {
       steps,
-      facts: [...silent.map(leftOutText), ...await copiesAtRisk(cluster, replicas, dirs)],
+      facts: [...silent.map(leftOutText), ...await downReplicaWarnings(cluster, replicas, dirs)],
       output: (results) => ranges.flatMap((all, index) => results[index]!.error ? [] : all),
     };
   },

@@ -46,7 +46,7 @@ const topicSummary = named(
   }),
 );
 
-/** Asks for the right first, because a broker logs each denial. */
+/** Reads the retention configs of topics. Checks the permission first, because a broker logs each denial. */
 async function retentionsOf(cluster: Cluster, topics: readonly string[]) {
   const asked = [...await topicsAllowing(cluster, topics, AclOperation.DESCRIBE_CONFIGS)];
   const [policies, times, sizes] = await Promise.all(

@@ -1,4 +1,7 @@
-/** Guards the topics in which a cluster keeps its own state. */
+/**
+ * Guards the internal topics that hold a cluster's own state against admin operations that would destroy it. This is a
+ * safety check in the tools, not authorization by the brokers.
+ */
 
 import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from "../../core/topic_names.ts";
 import { PROGRAMS_TOPIC } from "../../protocol/records/stream_programs.ts";
@@ -39,14 +42,14 @@ export function expiryWarning(topic: string, configs: ReadonlyMap<string, string
   return `it is internal, and will hold ${CONTENTS.get(topic)}, which its retention may delete`;
 }
 
-/** The warning for a topic that gives up these configs of its own, which decide the records that it keeps. */
+/** The warning for an internal topic whose retention or cleanup configs `names` are reset; null for other topics. */
 export function inheritanceWarning(topic: string, names: readonly string[]): string | null {
   if (!holdsOwnState(topic) || names.length === 0) return null;
   return `it is internal, and holds ${CONTENTS.get(topic)}; ` +
     `without its own ${names.join(" and ")}, a change of the brokers' defaults may delete them`;
 }
 
-/** Throws if `topic` holds the cluster's own state. `action` is what would destroy it, such as "delete". */
+/** Throws if `topic` holds the cluster's own state, unless `force` is set. `action` is a verb such as "delete". */
 export function guardOwnState(action: string, topic: string, options: { readonly force?: boolean }): void {
   if (options.force || !holdsOwnState(topic)) return;
   throw new OperationError(

@@ -1,4 +1,7 @@
-/** Finds the groups and stream programs that a change of a topic harms, so that its plan can name them. */
+/**
+ * Finds the groups and stream applications ("programs") that are harmed when a topic is deleted, gets more partitions
+ * or a lower retention, so that the plan can warn of them. Best effort: those that cannot be read are left out.
+ */
 
 import { describeLogDirs } from "../../client/admin/cluster.ts";
 import { listTopics } from "../../client/admin/topics.ts";
@@ -21,8 +24,11 @@ function named(kind: string, names: readonly string[]): string {
   return `${kind}${names.length > 1 ? "s" : ""} ${firstOf(names.map((name) => `"${name}"`), MAX_NAMED)}`;
 }
 
-/** A user may change a topic without the right to see its readers, and while some of their brokers are down. */
-function unseen(error: unknown): never[] {
+/**
+ * Turns a broker or connection error into an empty result. A user may change a topic without the permission to see its
+ * readers, and while some brokers are down.
+ */
+function emptyIfUnavailable(error: unknown): never[] {
   if (error instanceof BrokerError || error instanceof UnreachableError || isConnectionError(error)) {
     return [];
   }
@@ -30,7 +36,7 @@ function unseen(error: unknown): never[] {
 }
 
 /** The part of a program's entry that names the topics whose partitions matter. Older releases wrote only `sources`. */
-interface Recorded {
+interface ApplicationEntry {
   readonly joined?: readonly string[];
   /** Empty until the program has run. */
   readonly ids?: Readonly<Record<string, string>>;
@@ -40,10 +46,10 @@ interface Recorded {
   }[];
 }
 
-async function keepsStateBy(cluster: Cluster, program: string, topic: string): Promise<boolean> {
+async function hasStatePartitionedBy(cluster: Cluster, program: string, topic: string): Promise<boolean> {
   const text = (await readEntries(cluster, program)).get(APPLICATION_ENTRY);
   try {
-    const { stores, joined = [], ids } = JSON.parse(text ?? "") as Recorded;
+    const { stores, joined = [], ids } = JSON.parse(text ?? "") as ApplicationEntry;
     if (ids !== undefined && Object.keys(ids).length === 0) return false;
     return joined.includes(topic) ||
       stores.some(({ placements, sources = [] }) =>
@@ -57,16 +63,20 @@ async function keepsStateBy(cluster: Cluster, program: string, topic: string): P
 
 /** The stream programs that have topics of their own. */
 export async function listPrograms(cluster: Cluster): Promise<string[]> {
-  return programsAmong((await listTopics(cluster).catch(unseen)).map(({ name }) => name));
+  return programsAmong((await listTopics(cluster).catch(emptyIfUnavailable)).map(({ name }) => name));
 }
 
-/** Warns of the stream programs whose state is divided like a topic that gets more partitions; null if there is none. */
+/**
+ * Warns of the stream programs whose state is divided like a topic that gets more partitions; null if there is none.
+ */
 export async function endedPrograms(cluster: Cluster, topic: string): Promise<string | null> {
   const programs = await listPrograms(cluster);
   const owner = programOf(topic, programs);
   const found = await Promise.all(
     programs.map((id) =>
-      id === owner ? [id] : keepsStateBy(cluster, id, topic).then((keeps) => keeps ? [id] : [], unseen)
+      id === owner
+        ? [id]
+        : hasStatePartitionedBy(cluster, id, topic).then((keeps) => keeps ? [id] : [], emptyIfUnavailable)
     ),
   );
   const ended = found.flat().sort();
@@ -81,12 +91,12 @@ export async function endedPrograms(cluster: Cluster, topic: string): Promise<st
  * program is known by its transactional ids, which are the name of its group and a UUID.
  */
 export async function usesOf(cluster: Cluster): Promise<(topic: string) => Promise<string[]>> {
-  const groups = await listGroups(cluster, { onUnreachable: () => {} }).catch(unseen);
+  const groups = await listGroups(cluster, { onUnreachable: () => {} }).catch(emptyIfUnavailable);
   const active = await describeGroups(cluster, groups.filter(({ state }) => state !== "Empty"))
-    .then((described) => [...described.values()], unseen);
+    .then((described) => [...described.values()], emptyIfUnavailable);
   const ids = new Set(groups.map(({ groupId }) => groupId));
   const programs = new Map<string, string>();
-  for (const { transactionalId, producerId } of await listTransactions(cluster).catch(unseen)) {
+  for (const { transactionalId, producerId } of await listTransactions(cluster).catch(emptyIfUnavailable)) {
     const id = /^(.+)-[\w-]{22}$/.exec(transactionalId)?.[1];
     if (id !== undefined && ids.has(id)) programs.set(String(producerId), id);
   }
@@ -95,7 +105,7 @@ export async function usesOf(cluster: Cluster): Promise<(topic: string) => Promi
   return async (topic) => {
     const producers = programs.size === 0
       ? []
-      : await listProducers.run(cluster, { topic }).then((one) => one.producers, unseen);
+      : await listProducers.run(cluster, { topic }).then((one) => one.producers, emptyIfUnavailable);
     const readers = active.filter(({ members }) => members.some(({ assigned }) => assigned?.has(topic)));
     return [
       ...phrase(
@@ -108,7 +118,7 @@ export async function usesOf(cluster: Cluster): Promise<(topic: string) => Promi
   };
 }
 
-/** The first offset that stays, for each partition that loses records. It is null where the brokers do not tell. */
+/** The first retained offset of each partition that loses records, by `keyOf`; null if its offsets are unknown. */
 export type KeptOffsets = ReadonlyMap<string, number | null>;
 
 /** Finds which records of a topic are beyond `limits` now. The caller has fetched the topic's metadata. */
@@ -121,10 +131,14 @@ export async function keptOffsets(
   const since = Math.max(0, cluster.options.clock.wallMs() - ms);
   const [starts, youngest, ends] = await Promise.all(
     [EARLIEST, ms === Infinity ? EARLIEST : since, LATEST].map((timestamp) =>
-      reachableOffsets(cluster, places, timestamp).catch((error) => new Map<string, number>(unseen(error)))
+      reachableOffsets(cluster, places, timestamp).catch((error) =>
+        new Map<string, number>(emptyIfUnavailable(error))
+      )
     ),
   );
-  const directories = bytes === Infinity ? [] : await describeLogDirs(cluster, places).catch(unseen);
+  const directories = bytes === Infinity
+    ? []
+    : await describeLogDirs(cluster, places).catch(emptyIfUnavailable);
   const replicas = Map.groupBy(directories.flatMap((one) => one.replicas), keyOf);
   const kept = new Map<string, number | null>();
   for (const key of places.map(keyOf)) {
@@ -169,6 +183,6 @@ export async function overtakenGroups(
     );
     return [...new Set(overtaken.flat().map(({ groupId }) => groupId))].sort();
   };
-  const groups = await find().catch(unseen);
+  const groups = await find().catch(emptyIfUnavailable);
   return groups.length === 0 ? null : `${named("group", groups)} would lose unread records`;
 }

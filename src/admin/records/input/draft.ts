@@ -1,6 +1,9 @@
 /**
  * The first step from a JSON record to bytes, for commands and REST: decides which fields hold the key and the value.
  * Those that need a schema are left to `encodeDrafts`.
+ *
+ * An exported record can show the same data in several forms: as stored bytes (`value`, `valueBase64`), and as the JSON
+ * that its schema decoded (`decodedValue`). The user may have edited one of them.
  */
 
 import { isFields, printExact } from "../../../core/text/exact_json.ts";
@@ -100,6 +103,7 @@ function headersOf({ headers }: NewRecord, checking: Checking): Headers {
   }) ?? NO_HEADERS;
 }
 
+/** Returns a key or value as its final bytes, as null, or as a `JsonPart` that still needs a schema. */
 function partOf(given: NewRecord, part: RecordPart, drafting: Drafting): Draft[RecordPart] {
   const { reading, headers, isExported, onWarning } = drafting;
   const forms = formsOf(given, part);
@@ -135,7 +139,10 @@ function partOf(given: NewRecord, part: RecordPart, drafting: Drafting): Draft[R
   return new JsonPart(printExact(value), { schema, otherwise: jsonIn(value) });
 }
 
-/** Stored bytes can be JSON themselves if a header names their schema, or if they were decoded as a string. */
+/**
+ * Guesses, for an export without a checksum, whether the user has overwritten `value` with JSON. The stored bytes can
+ * be JSON themselves if a header names their schema, or if they were decoded as a string.
+ */
 function looksReplaced({ part, value, base64, decoded }: Forms, { headers, isExported }: Drafting): boolean {
   if (!isExported || decoded === undefined || value === null) return false;
   return base64 !== undefined || !(hasSchemaHeader(headers, part) || typeof decoded === "string");
@@ -169,7 +176,9 @@ function decodedWithSchema(forms: Forms, schema: SchemaChoice | "caller", drafti
   return new JsonPart(json, { schema, original, checksum, fallback: original && bytesOf(forms) });
 }
 
-/** Only the bytes can name the schema for an edit. */
+/**
+ * Handles decoded JSON for which no schema was chosen. An edit can use only the schema that the stored record names.
+ */
 function decodedWithoutSchema(forms: Forms, { reading, headers, onWarning }: Drafting): Draft[RecordPart] {
   const { part, decoded, checksum } = forms;
   const bytes = bytesOf(forms, onWarning);

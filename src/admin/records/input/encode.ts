@@ -1,4 +1,8 @@
-/** The second step from a JSON record to bytes, for commands and REST: encodes keys and values with their schemas. */
+/**
+ * The second step from a JSON record to bytes, for commands and REST: encodes keys and values with their schemas. Its
+ * input are the drafts of `draftOf`. An exported key or value whose JSON was not edited keeps its original bytes,
+ * unless another schema is chosen.
+ */
 
 import { parseGiven, printExact } from "../../../core/text/exact_json.ts";
 import type { SandboxedSchema } from "../../../registry/sandbox/sandboxed_schema.ts";
@@ -169,7 +173,7 @@ class PartEncoder {
     return jobs;
   }
 
-  /** Returns the jobs that have failed and have another text to try. */
+  /** Encodes the jobs, and stores the results. Returns the failed jobs that have an alternative JSON text to try. */
   async #encode(jobs: readonly Job[]): Promise<Job[]> {
     const party = `writing ${this.#encoding.topic}`;
     const compared = await compareCopies(jobs, party);

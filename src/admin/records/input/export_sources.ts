@@ -1,6 +1,9 @@
 /**
- * Supplies the field `keyHash` for exports that lack it: those of earlier releases, kcat and rpk. The source topic decides
- * if it is in this cluster, and otherwise the whole file. Records of any other input keep their partitions.
+ * Infers the field `keyHash` for exports that lack it: those of earlier releases, kcat and rpk. The field names the
+ * partitioner that mapped a record's key to its partition, and lets an import partition the record by key again.
+ *
+ * The partitioner is that of the source topic if this cluster has the original record. Otherwise it is inferred by
+ * scanning the input, if that is a file. A record that gets no `keyHash` keeps its partition.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -20,7 +23,10 @@ const lacksKeyHash = ({ key, origin, keyHash }: InputRecord) =>
 interface Source {
   /** Null if the partitioner is unknown. */
   readonly keyHashOf: KeyHasher | null;
-  /** Whether the first record that the partitioner does not explain has its original key, and the topics have one size. */
+  /**
+   * Whether source and target have the same partition count, and the first record that gets no `keyHash` still has its
+   * original key. Keeping partitions then needs no warning. Undefined until such a record is seen.
+   */
   isExactCopy?: boolean;
 }
 
@@ -45,6 +51,7 @@ export class ExportSources {
     return source.isExactCopy === undefined && this.withKeyHash(record) === record;
   }
 
+  /** Finds and caches the partitioner of the record's source topic, for `withKeyHash` and `isExactCopy`. */
   async lookUp(record: InputRecord): Promise<void> {
     const cluster = this.#cluster;
     const { topic } = record.origin!;

@@ -1,7 +1,10 @@
 /**
- * A JSON record may show a key, a value or a header's value in several forms. One rule covers them all: the data is in
- * the first of `decodedValue`, `valueBase64` and `value` that the record has, and the other forms are read-only. The exception is
- * a decoded export whose `value` was set to JSON, which then counts as the decoded form.
+ * Resolves the forms in which a JSON record shows a key, a value or a header value, and detects conflicting edits.
+ *
+ * The data is in the first of `decodedValue` (decoded with a schema), `valueBase64` and `value` that the record has,
+ * and the other forms are read-only. The exception is a decoded export whose `value` was set to JSON, which then counts
+ * as the decoded form. `valueText` is the exact stored text of a parsed `value`, and `valueChecksum` shows which form
+ * was edited.
  */
 
 import { fromBase64 } from "../../../core/bytes/base64.ts";
@@ -96,7 +99,7 @@ function editedForm(forms: Forms, isReplaced: boolean): string | null {
   return base64 === undefined ? part : `${part}Base64`;
 }
 
-/** Without a schema, an export has a JSON value as a string. */
+/** Returns `value` if it is a string that begins like a JSON object or array; otherwise null. It is not parsed. */
 export function jsonIn(value: unknown): string | null {
   return typeof value === "string" && /^\s*[[{]/.test(value) && value.isWellFormed() ? value : null;
 }
@@ -157,7 +160,7 @@ export function bytesOf(
   return encodeUtf8(wellFormed(printed, onWarning));
 }
 
-/** JSON escapes can express an unpaired surrogate, but UTF-8 cannot. */
+/** Replaces unpaired surrogates, with a warning. JSON escapes can express them, but UTF-8 cannot. */
 export function wellFormed(text: string, onWarning: OnWarning | undefined): string {
   if (text.isWellFormed()) return text;
   onWarning?.("an unpaired surrogate was stored as U+FFFD, because UTF-8 cannot encode it");

@@ -1,4 +1,7 @@
-/** Decides whether to warn of records that kept a partition which their keys do not select. It moves no record. */
+/**
+ * Builds the warning of `sluice produce` and REST about keyed records that were kept in the partition that their input
+ * names, although their key hashes to another one. It only counts; `Target` chooses the partitions.
+ */
 
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../client/partitioner.ts";
 import type { InputRecord } from "../originals.ts";
@@ -20,7 +23,7 @@ export class KeptPartitions {
     this.#sources = sources;
   }
 
-  /** Counts a record, before and after it was placed. */
+  /** Counts a record. `placed` is `given` after `Target.placed`, and has no partition if it is partitioned by key. */
   add(given: InputRecord, placed: InputRecord): void {
     if (!given.key?.length || given.partition === undefined) return;
     this.#hasKeyHashes ||= given.keyHash !== undefined;

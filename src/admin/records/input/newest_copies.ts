@@ -1,6 +1,7 @@
 /**
- * Keeps the newest value of each key last in a compacted topic. The source of a copy has a key in several partitions if
- * it has grown, or had several kinds of clients. The copy joins these, but its input has them in any order.
+ * Detects records that would overwrite a newer value when an export is imported into a compacted topic. The source
+ * topic can have one key in several partitions, if partitions were added or its producers used different partitioners.
+ * The import merges these into one partition, but the export is not ordered across partitions.
  */
 
 import type { InputRecord } from "../originals.ts";
@@ -16,8 +17,9 @@ export class NewestCopies {
   #bytes = 0;
 
   /**
-   * Whether a newer record with this key, from another source partition, came earlier in the input. The caller must then
-   * drop this record, or send it before that one. Otherwise remembers this record, so call it in the order of the input.
+   * Whether a newer record with this key, from another source partition, came earlier in the input. The caller must
+   * then drop this record, or send it before that one. Otherwise remembers this record, so call it in the order of the
+   * input.
    */
   isSuperseded({ key, origin }: InputRecord, targetPartition: number): boolean {
     const { topic = "", partition, timestamp } = origin ?? {};

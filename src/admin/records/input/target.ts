@@ -1,4 +1,8 @@
-/** Chooses the partition of each record, for `sluice produce` and REST. No record affects the choice for another. */
+/**
+ * Chooses the partition of each record, for `sluice produce` and REST, from the target topic's config and a sample of
+ * its records. No input record affects the choice for another. The sample also yields warnings about keys in compacted
+ * topics, and about plain JSON among values with a schema.
+ */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import type { FetchedRecord } from "../../../client/consumer/fetched.ts";
@@ -128,7 +132,7 @@ export class Target {
     return keys.length > 0 && keys.every(({ key }) => key[0] === 0);
   }
 
-  /** The topic's partitioner, or else the record's, or else Java's. */
+  /** The record's partitioner (by default Java's), unless only others fit the topic; then the first of those. */
   partitionerOf({ keyHash }: Pick<InputRecord, "keyHash">): PartitionerName {
     const { hashes } = this.#partitioning;
     const own = keyHash?.name ?? "java";
@@ -136,8 +140,13 @@ export class Target {
   }
 
   /**
-   * Returns the record for the producer: with a partition, or without one if its key selects it. Unless the writer
-   * `mayRead` the topic, no warning depends on whether the topic has the key.
+   * Returns the record for the producer: with a partition, or without one if the producer is to choose. A keyed record
+   * keeps the partition that it names, unless
+   * - `chosen` names a partitioner,
+   * - that partition does not exist, or
+   * - `keyHash` shows that the key selected it in the source topic, and `chosen` is not "keep".
+   *
+   * If the user may not read the topic (`mayRead`), no warning reveals whether the topic has the key.
    */
   placed<T extends InputRecord>(record: T, chosen: PartitionerChoice | undefined, mayRead = true): T {
     const { key, partition, keyHash } = record;
@@ -152,7 +161,10 @@ export class Target {
     return this.#keyPartitions.size > 0 ? this.#inCompacted(byKey, hash, mayRead) : byKey;
   }
 
-  /** A record replaces or deletes its key only in the partitions that it reaches. */
+  /**
+   * Compaction works per partition. So a tombstone also goes to the other partitions in which its key was sampled
+   * (`alsoIn`), while a value only gets a warning.
+   */
   #inCompacted<T extends InputRecord>(record: T, hash: PartitionerName, mayRead: boolean): T {
     const own = this.partitionOf(record);
     const known = this.#keyPartitions.get(latin1Of(record.key!));
