@@ -1,6 +1,10 @@
 /**
  * A client's view of a cluster. It holds one connection to each broker that the client uses, and the metadata of the
- * client's topics. The metadata is refreshed when a broker's response shows that it is out of date.
+ * client's topics. There is no periodic refresh: callers use `refresh` or `forget` when a response shows that the
+ * metadata is out of date.
+ *
+ * `send` makes one attempt at one broker. `sendToAny` and `sendToController` resend a request to other brokers after a
+ * connection error, even a request that is not idempotent. None of them checks error codes.
  */
 
 import { messageOf } from "../core/errors.ts";
@@ -45,8 +49,8 @@ export interface ClusterOptions extends Pick<ClientConnectionOptions, "verify"> 
   /** Any brokers of the cluster. The first broker that responds lists the others. */
   readonly bootstrap: readonly Address[];
   /**
-   * Broker addresses that were cached from an earlier connection to this cluster. They are tried when no other broker
-   * responds.
+   * Broker addresses that were cached from an earlier connection to this cluster. They are tried when no bootstrap
+   * broker responds, and only until this client has received metadata.
    */
   readonly met?: MetBrokers | null;
   /** The preferred broker for requests that any broker can handle. It is used only while the metadata lists it. */
@@ -116,12 +120,16 @@ export class Cluster {
   readonly #topics: RecentMap<string, TopicMetadata>;
   clusterId: string | null = null;
   controllerId = -1;
-  /** Counts the requests that may have been carried out although no response said so, and that may be sent again. */
+  /**
+   * Counts the requests that may have been carried out although no response said so, and that may be sent again. Admin
+   * plans compare the counter before and after a step, because a retry may be rejected after the first attempt has
+   * succeeded.
+   */
   lostResponses = 0;
   /** Selects the broker that is tried first. Incrementing this counter moves on to the next broker. */
-  #turn = 0;
+  #rotation = 0;
   #closed = false;
-  #second: Cluster | null = null;
+  #slowRequestClient: Cluster | null = null;
   #clockSkewMs = 0;
 
   constructor(options: ClusterOptions) {
@@ -131,7 +139,7 @@ export class Cluster {
       addresses: () => this.#candidates(),
       onMetadata: (response) => {
         const isOwn = this.clusterId === null || response.clusterId === this.clusterId;
-        if (isOwn) this.#take(response);
+        if (isOwn) this.#applyMetadata(response);
         return isOwn;
       },
     });
@@ -152,7 +160,7 @@ export class Cluster {
    */
   get forSlowRequests(): Cluster {
     if (this.#closed) return this;
-    return this.#second ??= new Cluster({
+    return this.#slowRequestClient ??= new Cluster({
       ...this.options,
       bootstrap: [...this.options.bootstrap, ...this.#brokers.values()],
     });
@@ -182,23 +190,27 @@ export class Cluster {
       topics: topics === null ? null : topics.map((name) => ({ name })),
       allowAutoTopicCreation: options.allowAutoCreate ?? false,
     });
-    this.#take(response);
+    this.#applyMetadata(response);
     // The broker has read its clock between these two times. Only the difference beyond them is certain.
     const { clockMs } = response;
     if (clockMs > 0) this.#clockSkewMs = clockMs - Math.min(Math.max(clockMs, askedMs), clock.wallMs());
     return response;
   }
 
-  /** The time by the brokers' clocks, as of the last metadata. Kafka does not tell it, and this clock is then used. */
+  /**
+   * The current Unix time in milliseconds, corrected by the brokers' clock skew as of the last {@link refresh}. Apache
+   * Kafka does not report its time, so the local time is then returned.
+   */
   brokerWallMs(): number {
     return this.options.clock.wallMs() + this.#clockSkewMs;
   }
 
   /**
-   * Returns a topic and its partitions. Waits for a topic that is still being created. The wait for partition leaders
-   * is short, so the result may include partitions without a leader.
+   * Returns a topic and its partitions, from the cache if possible. Waits for a topic that is still being created. The
+   * wait for partition leaders is short, so the result may include partitions without a leader.
    *
-   * Throws {@link BrokerError} if the topic is not available within `timeoutMs`.
+   * Throws {@link BrokerError} if the topic is not available within `timeoutMs`. Without `allowAutoCreate`, a missing
+   * topic throws at once.
    */
   async topic(
     name: string,
@@ -214,8 +226,8 @@ export class Cluster {
       const isReady = found?.partitions.every((one) => one.leaderId >= 0);
       if (found !== undefined && (isReady || !retries.isWithin(LEADERS_WAIT_MS))) return found;
       const code = response.topics[0]?.errorCode || ErrorCode.LEADER_NOT_AVAILABLE;
-      const mayCome = options.allowAutoCreate === true && retries.isWithin(CREATION_WAIT_MS);
-      const missing = code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && !mayCome;
+      const mayBeCreated = options.allowAutoCreate === true && retries.isWithin(CREATION_WAIT_MS);
+      const missing = code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && !mayBeCreated;
       const refusal = new BrokerError(`topic "${name}"`, code, missing ? "there is no such topic" : null);
       if (missing || !refusal.retriable || !await retries.next()) throw refusal;
     }
@@ -230,7 +242,7 @@ export class Cluster {
   forgetAll(): void {
     this.#topics.clear();
     this.controllerId = -1;
-    this.#second?.forgetAll();
+    this.#slowRequestClient?.forgetAll();
   }
 
   /**
@@ -240,7 +252,7 @@ export class Cluster {
    * would then keep returning stale metadata.
    */
   askAnother(): void {
-    this.#turn++;
+    this.#rotation++;
   }
 
   /** Sends a request to a broker by id. Rejects with `NetworkError` when it cannot be reached. */
@@ -276,7 +288,10 @@ export class Cluster {
     return this.#sendToFirst(() => this.#candidates(), api, request);
   }
 
-  /** Sends a request to the controller. If the controller is unknown, sends it to any broker, which forwards it. */
+  /**
+   * Sends a request to the controller, or to `nearestBrokerId` if that option is set. If that node is unknown or
+   * unreachable, any other broker gets the request and forwards it.
+   */
   sendToController<A extends Api>(
     api: A,
     request: Encodable<A["request"]>,
@@ -309,7 +324,7 @@ export class Cluster {
       const ask = (connection: ClientConnection) => connection.send(api, request);
       const response = await this.#askInTurn(candidates(), ask, { isLookup: LOOKUPS.has(api), onFailure });
       if (response !== null) return response;
-      if (this.clusterId === null && await this.#recall()) continue;
+      if (this.clusterId === null && await this.#tryCachedBrokers()) continue;
       if (this.#closed || isFinal === true || !await retries.next()) throw new UnreachableError(reason);
     }
   }
@@ -342,7 +357,7 @@ export class Cluster {
    * Tries to reach the cluster through the cached broker addresses in the option `met`. Returns false if there are
    * none, or if none of them works.
    */
-  async #recall(): Promise<boolean> {
+  async #tryCachedBrokers(): Promise<boolean> {
     const { met, timers, logger } = this.options;
     if (!met) return false;
     const ask = async (address: Address) => {
@@ -357,7 +372,7 @@ export class Cluster {
         reason: messageOf(error),
       });
     const first = await firstOpen(met.brokers, ask, { timers, onFailure });
-    if (first !== null) this.#take(first.opened);
+    if (first !== null) this.#applyMetadata(first.opened);
     return first !== null;
   }
 
@@ -365,7 +380,7 @@ export class Cluster {
     this.#closed = true;
     this.#connections.closeAll();
     this.connectionOptions.watch.close();
-    this.#second?.close();
+    this.#slowRequestClient?.close();
   }
 
   /**
@@ -374,7 +389,7 @@ export class Cluster {
    */
   #candidates(): Address[] {
     const brokers = [...this.#brokers.values()];
-    const asked = brokers.splice(0, this.#turn % Math.max(1, brokers.length));
+    const asked = brokers.splice(0, this.#rotation % Math.max(1, brokers.length));
     const seen = new Set<string>();
     const nearest = this.#brokers.get(this.options.nearestBrokerId ?? -1) ?? [];
     return [nearest, brokers, asked, this.options.bootstrap].flat().filter((address) => {
@@ -388,7 +403,7 @@ export class Cluster {
     return this.#connections.to(address, addressKey(address));
   }
 
-  #take(response: MetadataResponse): void {
+  #applyMetadata(response: MetadataResponse): void {
     this.clusterId = response.clusterId ?? null;
     this.controllerId = response.controllerId ?? -1;
     this.#brokers.clear();

@@ -64,7 +64,10 @@ export function isRetriable(error: unknown): boolean {
   return error instanceof UnreachableError || (error instanceof BrokerError && error.retriable);
 }
 
-/** Whether a client that runs for long should retry. A broker's unknown error often passes too, for example a full disk. */
+/**
+ * Whether a client that runs for long should retry. A broker's unknown error is often temporary too, for example a full
+ * disk.
+ */
 export function mayPass(error: unknown): boolean {
   return isRetriable(error) ||
     (error instanceof BrokerError && error.code === ErrorCode.UNKNOWN_SERVER_ERROR);

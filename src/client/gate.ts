@@ -1,4 +1,8 @@
-/** A notification between asynchronous tasks: callers of `wait` are suspended until another task calls `open`. */
+/**
+ * A notification between asynchronous tasks: callers of `wait` are suspended until another task calls `open`.
+ *
+ * The gate has no open state: an `open` without waiters is not remembered.
+ */
 
 export class Gate {
   #waiting: (() => void)[] = [];

@@ -1,4 +1,9 @@
-/** Finds the partitioner that a topic uses. Commands, REST and stream applications all use {@link partitioningOf}. */
+/**
+ * Finds the partitioner that a topic uses. Commands, REST and stream applications all use {@link partitioningOf}.
+ *
+ * A topic may state its partitioner in a config. Otherwise the partitioner is inferred, by comparing the partitions of
+ * sampled keys with the hashes of the Java client, librdkafka and sarama.
+ */
 
 import { DecodeError } from "../core/errors.ts";
 import { latin1Of } from "../core/text/text_file.ts";
@@ -56,7 +61,7 @@ export interface Partitioning {
   readonly hashes: readonly PartitionerName[];
   /** Whether the topic config states `hashes`. */
   readonly isConfigured: boolean;
-  /** Whether `hashes` is configured, or fits too many keys for a coincidence. */
+  /** Whether `hashes` is configured, or the sample has enough distinct keys to rule out a coincidence. */
   readonly isConclusive: boolean;
   /** Set if the client sees no configured partitioner, and may not read the keys. */
   readonly isHidden?: true;
@@ -121,7 +126,10 @@ export function sharedHashes(topics: readonly Partitioning[]): PartitionerName[]
   return PARTITIONER_NAMES.filter((name) => topics.every(({ hashes }) => hashes.includes(name)));
 }
 
-/** The one way in which keys are placed. A hash that explains them does not count if many are in other partitions too. */
+/**
+ * Returns the preferred matching partitioner. Returns "other" if none matches, or if over 10% of the sampled keys occur
+ * in several partitions.
+ */
 export function placementOf({ keys, hashes }: Partitioning): KeyPlacement {
   const copies = groupedByKey(keys);
   const together = copies.filter((all) => all.every(({ partition }) => partition === all[0]!.partition));
@@ -163,7 +171,8 @@ async function samplePartitions(
   const filled = places.filter((place) => starts.get(keyOf(place))! < ends.get(keyOf(place))!);
   return await Promise.all(
     filled.slice(0, MAX_PARTITIONS).map(async (place) => {
-      const [rows, tombstones]: [PlacedKey[], PlacedKey[]] = [[], []];
+      const rows: PlacedKey[] = [];
+      const tombstones: PlacedKey[] = [];
       const end = ends.get(keyOf(place))!;
       const offset = Math.max(starts.get(keyOf(place))!, part === "oldest" ? 0 : end - MAX_RECORDS);
       try {

@@ -1,4 +1,9 @@
-/** Sends requests to the leaders of partitions, and repeats them when the leaders have changed. */
+/**
+ * Sends requests to the leaders of partitions, and repeats them when the leaders have changed.
+ *
+ * Only partitions without a result are retried. A "place" is a topic partition, with any data that the request needs.
+ * The file also has helpers that group partitions for a request and find them in a response.
+ */
 
 import { addTo, compareTexts } from "../core/collections/lists.ts";
 import { messageOf } from "../core/errors.ts";
@@ -43,7 +48,7 @@ export const LONG_WAIT_MS = 1_500;
 /**
  * Sends a request to the leaders of the partitions in `places`, and returns the results in the same order. Throws
  * `BrokerError` for a permanent error, or for errors that last until the timeout. Throws `UnreachableError` if a leader
- * does not respond before the timeout.
+ * is still unreachable after `connectTimeoutMs`, or after the timeout if that is shorter.
  */
 export async function askLeaders<Place extends TopicPartition, Result>(
   cluster: Cluster,
@@ -54,7 +59,7 @@ export async function askLeaders<Place extends TopicPartition, Result>(
   const timeoutMs = call.timeoutMs ?? requestTimeoutMs;
   const retries = new Retries(cluster.options, { timeoutMs, maxBackoffMs: MAX_BACKOFF_MS });
   const results = new Map<Place, Result>();
-  let isTold = false;
+  let hasReportedWait = false;
   while (true) {
     const open = places.filter((place) => !results.has(place));
     const problem = await askOnce(cluster, open, call, results);
@@ -64,8 +69,8 @@ export async function askLeaders<Place extends TopicPartition, Result>(
     const ownLimitMs = isOutage ? connectTimeoutMs : hasNoLeader ? leaderWait?.timeoutMs : undefined;
     const limitMs = Math.min(ownLimitMs ?? timeoutMs, timeoutMs);
     const isOver = !await retries.next(limitMs);
-    if (!isOver && !isOutage && !isTold && !retries.isWithin(LONG_WAIT_MS)) {
-      isTold = true;
+    if (!isOver && !isOutage && !hasReportedWait && !retries.isWithin(LONG_WAIT_MS)) {
+      hasReportedWait = true;
       leaderWait?.onLong(problem, limitMs);
     }
     cluster.askAnother();

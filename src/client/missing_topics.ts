@@ -15,7 +15,7 @@ export class MissingTopics {
 
   /**
    * Updates how many times in a row each topic was reported as unknown. Returns the topics that have reached
-   * `MISSING_LIMIT`, and so count as deleted.
+   * `MISSING_LIMIT`, and so count as deleted. Their counts then restart at 0.
    */
   update({ topics }: MetadataResponse): string[] {
     const deleted: string[] = [];

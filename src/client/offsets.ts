@@ -67,9 +67,9 @@ export function offsetCall(
 }
 
 /**
- * Looks up an offset in each partition, and returns the offsets by {@link keyOf}. Partitions whose leader does not
- * respond are omitted, because a partial result from a broken cluster is still useful. The topics' metadata must
- * already be cached.
+ * Looks up an offset in each partition, and returns the offsets by {@link keyOf}. Retries for `connectTimeoutMs`.
+ * Partitions that have no leader, no response or any error code are omitted, because a partial result from a broken
+ * cluster is still useful. The topics' metadata must already be cached.
  */
 export async function reachableOffsets(
   cluster: Cluster,

@@ -8,20 +8,21 @@ import type { ClusterOptions } from "./cluster.ts";
 import { BrokerError, isConnectionError, isRetriable } from "./errors.ts";
 import { EVERY_MINUTE, SILENT_MS } from "./warnings.ts";
 
-interface Patience {
+interface RetryPolicy {
   /** The step, for the warning: "start a worker". */
   readonly what: string;
   readonly timeoutMs: number;
+  /** Checked before and after each back-off. If it returns false, the last error is thrown. */
   isWanted(): boolean;
-  /** Chooses the errors to retry, instead of those of brokers. */
+  /** Whether an error is temporary and should be retried. Default: {@link isOutage}. */
   mayPass?(error: unknown): boolean;
 }
 
-/** Returns the result of `step`. Throws its error if that will not pass by itself, or has lasted too long. */
+/** Retries `step` until it succeeds. Throws its error if the error is permanent, or after `timeoutMs`. */
 export async function outlast<T>(
   platform: Pick<ClusterOptions, "clock" | "timers" | "random" | "logger">,
   step: () => Promise<T>,
-  { what, timeoutMs, isWanted, mayPass = isOutage }: Patience,
+  { what, timeoutMs, isWanted, mayPass = isOutage }: RetryPolicy,
 ): Promise<T> {
   const retries = new Retries(platform, { timeoutMs, backoffMs: 100 });
   const warnings = new WarningLimiter(platform, EVERY_MINUTE);
@@ -37,12 +38,17 @@ export async function outlast<T>(
   }
 }
 
-/** For a cluster that has replaced another one, in which the application's topics are still to be created. */
+/**
+ * Like {@link isOutage}, but also true for a missing topic. Used after a new cluster has replaced the former one,
+ * because the application's topics may not exist there yet.
+ */
 export function isOutageOrMissingTopic(error: unknown): boolean {
   return isRetriable(error) || isConnectionError(error);
 }
 
-/** Kafka calls a missing topic retriable, but nobody may ever create it. */
+/**
+ * Whether an error is retriable or a connection error. A missing topic is excluded, because it may never be created.
+ */
 export function isOutage(error: unknown): boolean {
   if (error instanceof BrokerError && error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return false;
   return isOutageOrMissingTopic(error);

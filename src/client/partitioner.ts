@@ -1,6 +1,7 @@
 /**
- * Chooses the partition of a record. A key always maps to the same partition as in Kafka's Java client. Records without
- * a key go to one partition for about one batch, and then to another (KIP-480, KIP-794).
+ * Chooses the partition of a record. By default, a key maps to the same partition as in the Java client; the hashes of
+ * librdkafka and sarama are alternatives. Records without a key go to one random partition for about one batch
+ * (KIP-480, KIP-794).
  */
 
 import type { Random } from "../platform/platform.ts";
@@ -46,7 +47,7 @@ export class StickyPartitioner {
   #partition = -1;
   #bytesLeft = 0;
 
-  /** The partitioner switches to another partition after every `stickyBytes` bytes of records. */
+  /** The partitioner picks a random partition, possibly the same one, after every `stickyBytes` bytes of records. */
   constructor(random: Random, stickyBytes: number) {
     this.#random = random;
     this.#stickyBytes = stickyBytes;
@@ -67,12 +68,14 @@ export class StickyPartitioner {
     return this.#partition;
   }
 
-  /** Lets `add` put up to `maxBytes` of records into the current partition, if there is one. It returns their size. */
+  /**
+   * Lets `add` put up to `maxBytes` of records into the current partition, if there is one. `add` returns their size.
+   */
   fill(add: (partition: number, maxBytes: number) => number): void {
     if (this.#bytesLeft > 0) this.#bytesLeft -= add(this.#partition, this.#bytesLeft);
   }
 
-  /** Chooses another partition for the next record, because the topic's partitions have changed. */
+  /** Makes the next record pick a partition again. Called after each metadata update. */
   moveOn(): void {
     this.#bytesLeft = 0;
   }

@@ -1,4 +1,6 @@
-/** The compacted topic in which a stream application keeps texts about itself, each under a name. */
+/**
+ * Reads and writes the metadata of a stream application: named text entries in a compacted topic with one partition.
+ */
 
 import type { Cluster } from "./cluster.ts";
 import { TopicFollower } from "./consumer/topic_follower.ts";

@@ -1,10 +1,13 @@
-/** `sluice/stream` as the package has it. */
+/** The package's entry point `sluice/stream`. It re-exports the stream library, and overrides `testStream`. */
 
 import { emitRuntimeWarning } from "../platform/adapters/process/runtime_warning.ts";
 import { startTest, type TestOptions } from "../stream/test_stream.ts";
 
 export * from "../stream/index.ts";
 
-/** Prints the warning of `read`, because a test may expect the `warnings` of its program to be empty. */
+/**
+ * Like the library's `testStream`, but a warning from the test's `read` method becomes a runtime warning. It stays out
+ * of the test's `warnings`, which a test may expect to be empty.
+ */
 export const testStream = (declare: () => unknown, options: TestOptions = {}) =>
   startTest(declare, options, emitRuntimeWarning);

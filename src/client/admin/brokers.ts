@@ -1,4 +1,6 @@
-/** Cordons brokers, and removes brokers from a cluster. */
+/**
+ * Admin requests about single nodes: cordon a broker, verify its id, remove a node from the cluster, and readmit it.
+ */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { describeConfigs as describeConfigsApi } from "../../protocol/messages/32_describe_configs.ts";

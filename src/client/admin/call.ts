@@ -27,7 +27,7 @@ function hasMoved(answer: unknown): boolean {
 
 /**
  * Sends a request to the controller, and retries while brokers respond that another node is the controller. Throws
- * `UnreachableError` when no broker responds.
+ * `UnreachableError` when no broker responds. After the request timeout, returns the last response with its error code.
  */
 export async function callController<A extends Api>(
   cluster: Cluster,
@@ -39,7 +39,7 @@ export async function callController<A extends Api>(
   while (true) {
     const response = await cluster.sendToController(api, request);
     if (!hasMoved(response) || !await retries.next()) return response;
-    // The old controller may have committed the change before it resigned.
+    // The old controller may have committed the change before it resigned, so the outcome is unknown.
     cluster.lostResponses++;
     await cluster.refresh([]);
   }

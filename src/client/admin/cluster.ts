@@ -1,4 +1,4 @@
-/** The brokers of a cluster and their disks. */
+/** Admin queries about the brokers: their addresses, log directories, replica sizes, clock skew and versions. */
 
 import { messageOf } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -79,7 +79,7 @@ export interface RemoteStorageState {
   readonly failure: string | null;
 }
 
-/** Details of a replica's log on disk: segments, offsets, compaction and damage. */
+/** Details of a replica's log on disk: segments, offsets, compaction and corruption. */
 export interface ReplicaStorage {
   readonly segments: number;
   readonly startOffset: number;
@@ -119,7 +119,7 @@ export interface LogDirDescription {
   readonly isSaturated?: true;
   /** Whether the directory is cordoned, so that it gets no new replicas (KIP-1066). */
   readonly isCordoned: boolean;
-  /** The folders with logs that no partition uses. Set only if the option `strays` was given. */
+  /** The directories with logs that no partition uses. Set only if the option `strays` was given. */
   readonly strays?: readonly string[];
   /** Present if logs cannot be opened, and the option `storage` was given for all partitions. */
   readonly unopened?: readonly (TopicPartition & { readonly reason: string })[];

@@ -1,4 +1,4 @@
-/** Reads and changes the configs of topics and brokers. */
+/** Reads and changes the configs of topics, brokers, broker loggers, groups and client metrics. */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { describeConfigs as describeConfigsApi } from "../../protocol/messages/32_describe_configs.ts";
@@ -111,7 +111,10 @@ export async function groupsWithConfigs(cluster: Cluster): Promise<string[] | nu
   return response.configResources.map(({ resourceName }) => resourceName).sort();
 }
 
-/** Returns the value of one config for each of `topics`. Topics that do not exist are omitted. */
+/**
+ * Returns the value of one config for each of `topics`. A topic is omitted, without an error, if it does not exist, has
+ * no value, or the user may not read its configs.
+ */
 export async function topicConfigValues(
   cluster: Cluster,
   topics: readonly string[],
@@ -162,7 +165,10 @@ export async function topicConfigValue(
   return (await topicConfigValues(cluster, [topic], config)).get(topic);
 }
 
-/** Reads the value of one config from the broker itself; null if it has no value there. */
+/**
+ * Reads the value of one config from the broker itself; null if it has no value there, or the broker rejects the
+ * request.
+ */
 export async function brokerConfigValue(
   cluster: Cluster,
   brokerId: number,

@@ -1,4 +1,7 @@
-/** Asks the leader of a partition about the unfinished records of a share group. Only Sluice brokers know the request. */
+/**
+ * Lists, cancels or expedites jobs, which are the unfinished records of a share group. The ShareJobs request goes to
+ * the partition leader, and only Sluice brokers support it.
+ */
 
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { shareJobs } from "../../protocol/own/share_jobs.ts";
@@ -8,7 +11,7 @@ import { BrokerError, mustSucceed } from "../errors.ts";
 import { keyOf } from "../group/topic_partitions.ts";
 import { askLeaders, type TopicPartition } from "../leaders.ts";
 
-type Question = Omit<Encodable<typeof shareJobs.request>, "topicId" | "partition">;
+type JobsRequest = Omit<Encodable<typeof shareJobs.request>, "topicId" | "partition">;
 
 const VERBS: Readonly<Record<string, string>> = {
   list: "list the jobs",
@@ -20,7 +23,7 @@ const VERBS: Readonly<Record<string, string>> = {
 export async function askAboutJobs(
   cluster: Cluster,
   place: TopicPartition,
-  question: Question,
+  question: JobsRequest,
 ): Promise<Decoded<typeof shareJobs.response>> {
   const action = VERBS[question.action]!;
   const failure = `cannot ${action} of ${keyOf(place)}`;

@@ -7,7 +7,10 @@ import type { Outcome } from "./call.ts";
 import type { LogDirDescription, ReplicaSize } from "./cluster.ts";
 import { outcomesOfReplicas } from "./moves/disk_moves.ts";
 
-/** Returns the replicas that have lost records. `dirs` must come from `describeLogDirs` with the option `storage`. */
+/**
+ * Returns the replicas that lack records, whether or not a repair is still possible. `dirs` must come from
+ * `describeLogDirs` with the option `storage`.
+ */
 export function damagedReplicas(dirs: readonly LogDirDescription[]): ReplicaSize[] {
   return dirs.flatMap(({ replicas }) => replicas).filter(({ storage }) => (storage?.damage.length ?? 0) > 0);
 }

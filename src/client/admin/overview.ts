@@ -75,7 +75,10 @@ export interface ClusterOverview {
   readonly reassignments: readonly ReassignmentProgress[] | null;
 }
 
-/** Collects the state of the whole cluster. If the cluster is broken and cannot provide a value, that value is null. */
+/**
+ * Collects the state of the whole cluster. Values that an unreachable broker or controller would provide are null.
+ * Throws if no broker responds, or if the user may not describe the cluster.
+ */
 export async function describeOverview(cluster: Cluster): Promise<ClusterOverview> {
   const { timers } = cluster.options;
   const topics = await listTopics(cluster);

@@ -162,10 +162,13 @@ function nameOfOpen(
   return [topic, partition, producerId, producerEpoch, startOffset].join(" ");
 }
 
-/** Is told of a partition that has no leader, or whose leader refuses to describe it. */
+/** Called for each partition that is skipped, because it has no leader or its leader returns an error. */
 type OnUnread = (place: TopicPartition, errorCode: number) => void;
 
-/** Requests the open transactions of the given partitions from their leaders. */
+/**
+ * Requests the open transactions of the given partitions from their leaders. Despite its type, the result includes
+ * healthy transactions.
+ */
 export async function openIn(
   cluster: Cluster,
   places: readonly (TopicPartition & { readonly leaderId: number })[],

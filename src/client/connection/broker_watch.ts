@@ -10,12 +10,12 @@ import { metadata, type MetadataResponse } from "../../protocol/messages/03_meta
 import type { ClientConnectionOptions } from "./connection.ts";
 import type { Connections } from "./connections.ts";
 
-/** How long a connection waits before the first question, and between the later ones. */
+/** How long a connection waits before the first fencing check, and between the later checks. */
 const LATE_MS = 3_000;
 const REPEAT_MS = 1_000;
 
 interface WatchParts {
-  /** Used for nothing else, so that a question neither waits behind a slow request nor times out with it. */
+  /** Used for nothing else, so that a check neither waits behind a slow request nor times out with it. */
   readonly connections: Connections;
   /** The addresses that may be asked. */
   addresses(): readonly Address[];
@@ -38,14 +38,17 @@ export class BrokerWatch {
     this.#ids.set(addressKey(broker), broker.nodeId);
   }
 
-  /** Asks one other broker, a different one each time. Resolves with the error for a fenced broker, or with null. */
+  /**
+   * Checks whether the broker at `address` is fenced, with a Metadata request to another broker (round-robin). Resolves
+   * with an error if it is fenced. Resolves with null if it is not, or if that is unknown.
+   */
   async check(address: Address): Promise<NetworkError | null> {
     const { connections, addresses, onMetadata } = this.#parts;
     const id = this.#ids.get(addressKey(address));
     const others = addresses().filter((one) => addressKey(one) !== addressKey(address));
     if (id === undefined || others.length === 0 || this.#isClosed) return null;
     const other = others[this.#turn++ % others.length]!;
-    // A failed question changes nothing: the late request has its own timeout, and reports its own error.
+    // A failed check changes nothing: the late request has its own timeout, and reports its own error.
     const response = await connections.to(other, addressKey(other))
       .then((connection) => connection.send(metadata, { topics: [], allowAutoTopicCreation: false }))
       .catch(() => null);
@@ -65,7 +68,10 @@ export function addressKey({ host, port }: Address): string {
   return `${host}:${port}`;
 }
 
-/** Calls `onTimeout` after `timeoutMs`, which may be infinite. Until then, calls `onLate` whenever a question is due. */
+/**
+ * Calls `onTimeout` after `timeoutMs`, which may be infinite. Until then, calls `onLate` whenever a fencing check is
+ * due.
+ */
 export function watchWait(
   timers: Timers,
   timeoutMs: number,

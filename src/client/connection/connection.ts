@@ -1,6 +1,10 @@
 /**
  * One connection to a broker or controller. Requests are pipelined, and responses arrive in request order. Each API
  * uses the highest version that both sides support (ApiVersions, KIP-511).
+ *
+ * Clients and nodes both use this class. It also handles SASL authentication and re-authentication, and the responses
+ * that a Sluice broker pushes without a request. It never reconnects after a failure, and retries no request of its
+ * caller.
  */
 
 import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
@@ -22,7 +26,7 @@ import { impersonate } from "../../protocol/own/impersonate.ts";
 import { type BrokerWatch, unlessFenced, watchWait } from "./broker_watch.ts";
 import { readFrames } from "./frame_reader.ts";
 import { ResponseBuffer } from "./response_buffer.ts";
-import { choosesAnother, logIn } from "./log_in.ts";
+import { logIn, trySwitchMechanism } from "./log_in.ts";
 
 /** The options of a connection. */
 export interface ClientConnectionOptions {
@@ -126,15 +130,17 @@ export class ClientConnection {
   #pending: Pending[] = [];
   #writes: Promise<void> = Promise.resolve();
   #correlationId = 0;
-  #isOpen = false;
+  /** Whether {@link open} has succeeded. It stays true after the connection is closed. */
+  #wasEstablished = false;
   /** When the last request has left, on the monotonic clock. */
   #usedMs = Infinity;
   #listener: Listener | null = null;
-  #closed: unknown;
+  /** Why the connection was closed; undefined until then. */
+  #closeReason: unknown;
   /**
    * The error for new requests after the connection has been retired. Earlier requests still wait for their responses.
    */
-  #retired: unknown;
+  #retireReason: unknown;
   /** The number of requests without a response. */
   #waiting = 0;
   #unwritten = 0;
@@ -153,7 +159,11 @@ export class ClientConnection {
     this.#options = options;
   }
 
-  /** Connects and agrees on versions. Rejects with `NetworkError` when the address does not answer. */
+  /**
+   * Connects, negotiates versions, and then authenticates, impersonates and verifies as the options require. If the
+   * SASL mechanism is rejected, it may connect again with another one. Rejects with `NetworkError` when the address
+   * does not answer.
+   */
   static async open(address: Address, options: ClientConnectionOptions): Promise<ClientConnection> {
     // Applies the connect timeout to the first response, too. The operating system accepts connections even for a
     // frozen process, so only a response proves that the peer is running.
@@ -174,18 +184,18 @@ export class ClientConnection {
     } catch (error) {
       connection.close();
       const { login } = options;
-      if (login && await choosesAnother(login, error, address)) {
+      if (login && await trySwitchMechanism(login, error, address)) {
         return await ClientConnection.open(address, options);
       }
       throw error;
     }
-    connection.#isOpen = true;
+    connection.#wasEstablished = true;
     connection.#usedMs = options.clock?.monotonicMs() ?? Infinity;
     return connection;
   }
 
   get closed(): boolean {
-    return this.#closed !== undefined;
+    return this.#closeReason !== undefined;
   }
 
   /** What a new request would wait for in memory: a re-authentication, or earlier writes. Null if it leaves at once. */
@@ -260,12 +270,12 @@ export class ClientConnection {
       },
       onClosed,
     };
-    if (this.closed) onClosed(this.#closed);
+    if (this.closed) onClosed(this.#closeReason);
   }
 
   /** Accepts no new requests, and closes when all pending ones are answered or have timed out. */
   retire(reason: unknown): void {
-    this.#retired ??= reason;
+    this.#retireReason ??= reason;
     if (this.#waiting === 0) this.close(reason);
   }
 
@@ -273,14 +283,14 @@ export class ClientConnection {
   close(failure?: unknown): void {
     if (this.closed) return;
     const reason = failure ?? new NetworkError("closed", "the connection was closed");
-    this.#closed = reason;
+    this.#closeReason = reason;
     this.#renewal?.cancel();
     this.#stream.close();
     const waiting = this.#pending;
     this.#pending = [];
     for (const one of waiting) one.reject(reason);
     this.#listener?.onClosed(reason);
-    if (failure !== undefined && this.#isOpen) this.#options.onLost?.(this.address, failure);
+    if (failure !== undefined && this.#wasEstablished) this.#options.onLost?.(this.address, failure);
   }
 
   /**
@@ -348,8 +358,8 @@ export class ClientConnection {
     request: Encodable<A["request"]>,
     options: SendOptions,
   ): Promise<Decoded<A["response"]>> {
-    if (this.closed) throw this.#closed;
-    if (this.#retired !== undefined) throw this.#retired;
+    if (this.closed) throw this.#closeReason;
+    if (this.#retireReason !== undefined) throw this.#retireReason;
     const correlationId = this.#correlationId = (this.#correlationId + 1) & 0x7fffffff;
     const frame = this.#encode(api, version, request, {
       correlationId,
@@ -383,7 +393,7 @@ export class ClientConnection {
     } finally {
       timer.cancel();
       this.#waiting--;
-      if (this.#retired !== undefined && this.#waiting === 0) this.close(this.#retired);
+      if (this.#retireReason !== undefined && this.#waiting === 0) this.close(this.#retireReason);
     }
   }
 
@@ -402,7 +412,10 @@ export class ClientConnection {
     return { cancel: () => timer.cancel() };
   }
 
-  /** Only the oldest request asks. A fenced broker that responds meanwhile, as one that stops does, keeps its connection. */
+  /**
+   * Closes the connection if the cluster has fenced its broker. Only the oldest pending request triggers the check. If
+   * the broker responds to that request meanwhile, as in a controlled shutdown, the connection stays open.
+   */
   async #onLate(pending: Pending, watch: BrokerWatch): Promise<void> {
     if (this.#pending[0] !== pending) return;
     const error = await watch.check(this.address);

@@ -1,4 +1,7 @@
-/** Splits the stream of a connection into response frames. Each byte is copied at most once, into the buffer of its frame. */
+/**
+ * Splits the stream of a connection into response frames. Each byte is copied at most once, into the buffer of its
+ * frame, unless the frame exceeds 4 MiB and its buffer must grow.
+ */
 
 import { DecodeError } from "../../core/errors.ts";
 import { type Connection, NetworkError } from "../../platform/network/network.ts";

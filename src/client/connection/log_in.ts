@@ -29,17 +29,17 @@ export async function logIn(login: ClientLogin, send: SendFirst, server?: Addres
     throw new MechanismError({ mechanism, offered: mechanisms }, { errorCode, errorMessage });
   }
   if (errorCode !== ErrorCode.NONE) throw new BrokerError(ACTION, errorCode, reasonOf(errorCode));
-  let said: Uint8Array | null = null;
+  let serverToken: Uint8Array | null = null;
   let sessionMs = 0;
   for (;;) {
-    const token = await attempt(() => exchange.step(said));
+    const token = await attempt(() => exchange.step(serverToken));
     if (token === null) return sessionMs;
     const answer = await send(saslAuthenticate, { authBytes: token });
     if (answer.errorCode === ErrorCode.SASL_AUTHENTICATION_FAILED) {
       throw new MechanismError({ mechanism, offered: mechanisms, isOffered: true }, answer);
     }
     mustSucceed(ACTION, answer);
-    said = answer.authBytes;
+    serverToken = answer.authBytes;
     sessionMs = answer.sessionLifetimeMs;
   }
 }
@@ -63,7 +63,7 @@ class MechanismError extends BrokerError {
  * If `error` says that the server has refused the SASL mechanism or its credentials, lets `login` choose another
  * mechanism. Returns true if it has. Throws {@link BrokerError} if `login` refuses the offered mechanisms.
  */
-export async function choosesAnother(
+export async function trySwitchMechanism(
   login: ClientLogin,
   error: unknown,
   address: Address,

@@ -1,4 +1,9 @@
-/** The results that a fetcher holds for its caller. Partitions take turns, so that a backlog in one starves no other. */
+/**
+ * The results that a fetcher holds for its caller. Partitions take turns, so that a backlog in one starves no other.
+ *
+ * Each partition's results are stored in its `Reading`. A result is either records or an offset reset. This class keeps
+ * the round-robin order and counts bytes; the fetcher enforces the size limit.
+ */
 
 import { FetchedRecords } from "./fetched.ts";
 import type { Reading, Reset } from "./reading.ts";
@@ -15,8 +20,9 @@ export class FetchBuffer {
   }
 
   /**
-   * Records join those that wait before them, up to `resultMaxBytes`. A caller that pays for each result, such as with a
-   * transaction, would otherwise get one small response at a time, and never catch up.
+   * Adds a result. Records are merged into the partition's last buffered result, up to `resultMaxBytes`. A caller that
+   * pays for each result, such as with a transaction, would otherwise get one small response at a time, and never catch
+   * up.
    */
   add(reading: Reading, result: FetchedRecords | Reset): void {
     const last = reading.results.last();
@@ -46,7 +52,10 @@ export class FetchBuffer {
     return null;
   }
 
-  /** Returns no results of a partition until {@link resume}, and frees its memory for the other partitions. */
+  /**
+   * Returns no results of a partition until {@link resume}, and discards its records back to the last reset. The fetch
+   * offset is rewound, so they are fetched again.
+   */
   pause(reading: Reading): void {
     this.sizeBytes -= reading.rewind();
     this.#turns.delete(reading);

@@ -1,4 +1,9 @@
-/** The records of one partition in a Fetch response, or in several that follow each other. */
+/**
+ * The records of one partition in a Fetch response, or in several that follow each other.
+ *
+ * Checksums are verified at construction, and records are decoded during iteration. Iteration skips control batches,
+ * records below `fromOffset`, and the aborted transactions that the options name.
+ */
 
 import { BatchCursor, BatchView, verifyBatch } from "../../records/batch.ts";
 import { readControlKey } from "../../records/control_record.ts";
@@ -60,7 +65,7 @@ export class FetchedRecords implements TopicPartition {
   #committed: ReadonlySet<BatchView> | undefined;
   #sizeBytes: number;
 
-  /** Throws {@link DecodeError} when a batch is damaged. */
+  /** Throws {@link DecodeError} when a batch is corrupt. */
   constructor({ topic, partition }: TopicPartition, options: FetchedOptions) {
     this.topic = topic;
     this.partition = partition;

@@ -2,6 +2,9 @@
  * Reads a set of partitions from all their leaders at once. It keeps one long poll at each broker, and puts the results
  * into a bounded buffer. Each partition has its own retries, so trouble in one holds up no other. The fetcher knows
  * nothing about groups: its caller adds and removes partitions.
+ *
+ * A `Reading` is the state of one partition. `ReadTroubles` decides which errors are fatal, and throws them. A fatal
+ * error stops all partitions; `poll` throws it once the buffered records have been returned.
  */
 
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
@@ -36,11 +39,13 @@ export class Fetcher {
   readonly #readings = new Map<string, Reading>();
   readonly #paused = new Set<string>();
   /** The brokers with a running fetch loop. */
-  readonly #asking = new Set<number>();
+  readonly #fetchingBrokers = new Set<number>();
   readonly #buffer: FetchBuffer;
   readonly #troubles: ReadTroubles;
-  readonly #news = new Gate();
-  readonly #room = new Gate();
+  /** Wakes a caller that waits in {@link next}. */
+  readonly #resultSignal = new Gate();
+  /** Wakes the fetch loops that wait for buffer space or for the end of a back-off. */
+  readonly #fetchSignal = new Gate();
   #failure: Error | null = null;
   #closed = false;
   #lookingUp = false;
@@ -85,7 +90,7 @@ export class Fetcher {
     reading.follow(this.#cluster.known(reading.topic));
     this.#forget(reading);
     this.#readings.set(keyOf(reading), reading);
-    this.#ask(reading);
+    this.#ensureFetching(reading);
   }
 
   /** Stops reading a partition, and drops its fetched records. */
@@ -111,8 +116,8 @@ export class Fetcher {
     const reading = this.#readings.get(keyOf(place));
     if (!this.#paused.delete(keyOf(place)) || reading === undefined) return;
     this.#buffer.resume(reading);
-    this.#ask(reading);
-    this.#tell();
+    this.#ensureFetching(reading);
+    this.#notifyCaller();
   }
 
   /** Takes back the records from `offset` on, which the caller has just got. Other partitions have their turn first. */
@@ -125,7 +130,7 @@ export class Fetcher {
 
   /**
    * Returns the next records of any partition, or null if none have arrived. Throws when reading cannot continue:
-   * `BrokerError`, `UnreachableError`, or `DecodeError` for damaged batches.
+   * `BrokerError`, `UnreachableError`, or `DecodeError` for corrupt batches.
    */
   poll(): FetchedRecords | null {
     if (this.#closed) return null;
@@ -134,7 +139,7 @@ export class Fetcher {
       if (result instanceof FetchedRecords) {
         // A caller that still has records sends few fetches, so the failures of one broker are no outage.
         this.#troubles.onResponse();
-        this.#room.open();
+        this.#fetchSignal.open();
         return result;
       }
       reading.takenTopicId = result.topicId;
@@ -149,15 +154,15 @@ export class Fetcher {
     while (true) {
       const records = this.poll();
       if (records !== null || this.#closed) return records;
-      await this.#news.wait();
+      await this.#resultSignal.wait();
     }
   }
 
   close(): void {
     this.#closed = true;
     for (const reading of this.#readings.values()) reading.results.clear();
-    this.#tell();
-    this.#room.open();
+    this.#notifyCaller();
+    this.#fetchSignal.open();
   }
 
   get #ended(): boolean {
@@ -172,30 +177,30 @@ export class Fetcher {
     return this.#cluster.options.clock.monotonicMs();
   }
 
-  #tell(): void {
-    this.#news.open();
+  #notifyCaller(): void {
+    this.#resultSignal.open();
     this.#options.onNews?.();
   }
 
   #fail(error: unknown): void {
     this.#failure ??= asError(error);
-    this.#tell();
-    this.#room.open();
+    this.#notifyCaller();
+    this.#fetchSignal.open();
   }
 
   /** Makes sure that the leader of a partition is looked up, or has a fetch loop. */
-  #ask({ leaderId, isStale }: Reading): void {
+  #ensureFetching({ leaderId, isStale }: Reading): void {
     if (this.#ended) return;
-    this.#room.open();
+    this.#fetchSignal.open();
     if (isStale && !this.#lookingUp) this.#lookUpLeaders().catch((error) => this.#fail(error));
-    if (leaderId >= 0 && !this.#asking.has(leaderId)) {
-      this.#askBroker(leaderId).catch((error) => this.#fail(error));
+    if (leaderId >= 0 && !this.#fetchingBrokers.has(leaderId)) {
+      this.#runFetchLoop(leaderId).catch((error) => this.#fail(error));
     }
   }
 
   /** Fetches from one broker in a loop, as long as that broker leads any partition that is read. */
-  async #askBroker(brokerId: number): Promise<void> {
-    this.#asking.add(brokerId);
+  async #runFetchLoop(brokerId: number): Promise<void> {
+    this.#fetchingBrokers.add(brokerId);
     try {
       // Lets the caller add its other partitions, which would otherwise wait for the end of the first long poll.
       await Promise.resolve();
@@ -207,7 +212,7 @@ export class Fetcher {
         await this.#askOnce(brokerId, led);
       }
     } finally {
-      this.#asking.delete(brokerId);
+      this.#fetchingBrokers.delete(brokerId);
     }
   }
 
@@ -219,19 +224,26 @@ export class Fetcher {
   /** Sends the next request for the partitions of one leader, or waits until one of them may be due. */
   async #askOnce(brokerId: number, led: readonly Reading[]): Promise<void> {
     const nowMs = this.#nowMs();
-    const rested = led.filter(({ retries }) => retries.notBeforeMs <= nowMs);
-    const position = rested.find(({ wanted }) => wanted !== null)?.wanted;
-    if (position) return await this.#locate(brokerId, rested.filter(({ wanted }) => wanted === position));
-    const due = rested.filter((one) => this.#hasRoom(one, nowMs));
-    const full = due.length === rested.length ? [] : rested.filter((one) => !this.#hasRoom(one, nowMs));
+    const pastBackoff = led.filter(({ retries }) => retries.notBeforeMs <= nowMs);
+    const position = pastBackoff.find(({ wanted }) => wanted !== null)?.wanted;
+    if (position) {
+      return await this.#locate(
+        brokerId,
+        pastBackoff.filter(({ wanted }) => wanted === position),
+      );
+    }
+    const due = pastBackoff.filter((one) => this.#hasRoom(one, nowMs));
+    const full = due.length === pastBackoff.length
+      ? []
+      : pastBackoff.filter((one) => !this.#hasRoom(one, nowMs));
     // A long poll would delay the full partitions, which may have room again at any moment.
     if (due.length > 0) await this.#fetch(brokerId, due, full.length > 0 ? 0 : this.#options.maxWaitMs);
     if (due.length > 0 && (full.length === 0 || full.some((one) => this.#hasRoom(one, nowMs)))) return;
     if (this.#ended) return;
     const backoffsMs = led.map(({ retries }) => retries.notBeforeMs - nowMs).filter((ms) => ms > 0);
     const pauseMs = backoffsMs.reduce((least, ms) => Math.min(least, ms), STARVED_MS / 2);
-    const timer = this.#cluster.options.timers.after(pauseMs, () => this.#room.open());
-    await this.#room.wait();
+    const timer = this.#cluster.options.timers.after(pauseMs, () => this.#fetchSignal.open());
+    await this.#fetchSignal.wait();
     timer.cancel();
   }
 
@@ -250,7 +262,7 @@ export class Fetcher {
   ): Promise<R | null> {
     const { timers } = this.#cluster.options;
     const timer = timers.after(this.#options.maxWaitMs + SILENT_MS, () => {
-      for (const reading of readings.filter((one) => !this.#ended && this.#isRead(one))) {
+      for (const reading of readings.filter((one) => !this.#ended && this.#isCurrent(one))) {
         this.#troubles.warn(reading, `${keyOf(reading)}: broker ${brokerId} has not responded`);
       }
     });
@@ -264,14 +276,14 @@ export class Fetcher {
       this.#troubles.onNoResponse(error, readings);
       const lost = [...this.#readings.values()].filter(({ leaderId }) => leaderId === brokerId);
       for (const reading of lost) reading.loseLeader();
-      for (const reading of lost) this.#ask(reading);
+      for (const reading of lost) this.#ensureFetching(reading);
       return null;
     } finally {
       timer.cancel();
     }
   }
 
-  #isRead(reading: Reading): boolean {
+  #isCurrent(reading: Reading): boolean {
     return this.#readings.get(keyOf(reading)) === reading;
   }
 
@@ -286,7 +298,7 @@ export class Fetcher {
     );
     answers?.forEach((answer, index) => {
       const reading = readings[index]!;
-      if (!this.#isRead(reading) || reading.wanted !== position || !this.#isWanted(reading)) return;
+      if (!this.#isCurrent(reading) || reading.wanted !== position || !this.#isWanted(reading)) return;
       if (answer?.errorCode !== ErrorCode.NONE) return this.#onRefusal(reading, answer?.errorCode);
       reading.wanted = null;
       this.#continueAt(reading, answer.result);
@@ -319,17 +331,17 @@ export class Fetcher {
       if (throttleTimeMs > 0) reading.retries.notBeforeMs = this.#nowMs() + throttleTimeMs;
       const isAsAsked = reading.offset === offsets[index] && reading.wanted === null &&
         reading.leaderId === brokerId;
-      if (!isAsAsked || !this.#isRead(reading) || !this.#isWanted(reading)) return;
+      if (!isAsAsked || !this.#isCurrent(reading) || !this.#isWanted(reading)) return;
       const answer = answerFor(reading, response);
       const errorCode = response.errorCode || answer?.errorCode;
-      if (errorCode === ErrorCode.NONE) this.#take(reading, answer!);
+      if (errorCode === ErrorCode.NONE) this.#onPartitionData(reading, answer!);
       else if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.#onOutOfRange(reading);
       // A throttled response has no partitions.
       else if (errorCode !== undefined || throttleTimeMs <= 0) this.#onRefusal(reading, errorCode);
     });
   }
 
-  #take(reading: Reading, answer: PartitionAnswer): void {
+  #onPartitionData(reading: Reading, answer: PartitionAnswer): void {
     reading.onSuccess();
     const { epoch, endOffset } = answer.divergingEpoch ?? { epoch: -1, endOffset: -1 };
     // The new leader lacks some records of the former leader. Reading continues at the offset where the two logs
@@ -355,7 +367,7 @@ export class Fetcher {
     this.#readings.delete(keyOf(reading));
     this.#readings.set(keyOf(reading), reading);
     this.#buffer.add(reading, records);
-    this.#tell();
+    this.#notifyCaller();
   }
 
   #onOutOfRange(reading: Reading): void {
@@ -368,7 +380,7 @@ export class Fetcher {
   #onRefusal(reading: Reading, errorCode: number = ErrorCode.UNKNOWN_SERVER_ERROR): void {
     this.#troubles.onRefusal(reading, errorCode, this.#readings.values());
     reading.loseLeader();
-    this.#ask(reading);
+    this.#ensureFetching(reading);
   }
 
   /** Moves a partition's offset to `to`. A jump is reported after the records that were already fetched. */
@@ -381,7 +393,7 @@ export class Fetcher {
       return this.#options.onLocated?.(reading, to);
     }
     this.#buffer.add(reading, { from, to, topicId: reading.topicId });
-    this.#tell();
+    this.#notifyCaller();
   }
 
   /** Looks up the leaders of the stale partitions, until every partition has a leader. */
@@ -415,10 +427,10 @@ export class Fetcher {
   }
 
   #follow(reading: Reading): void {
-    if (!this.#isRead(reading)) return;
+    if (!this.#isCurrent(reading)) return;
     const topic = this.#cluster.known(reading.topic);
     reading.follow(topic);
-    if (reading.leaderId >= 0) return this.#ask(reading);
+    if (reading.leaderId >= 0) return this.#ensureFetching(reading);
     // Although the partition has no leader, a broker has responded, so the cluster is reachable.
     this.#troubles.onResponse();
     const why = topic?.partitions[reading.partition] === undefined ? "is not available" : "has no leader";

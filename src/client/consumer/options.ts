@@ -26,8 +26,8 @@ export interface FetcherOptions {
    */
   readonly mayVanish?: (topic: string) => boolean;
   /**
-   * Called when an offset was out of range, and reading continues at `to` instead. The call comes after all earlier
-   * records have been returned.
+   * Called when reading jumps to `to`, because the offset was out of range, the leader's log has diverged, or the topic
+   * was created again. The call comes after all earlier records have been returned.
    */
   readonly onReset?: (place: TopicPartition, from: number, to: number) => void;
   /** Called when the position at which a partition was added has been turned into an offset. */

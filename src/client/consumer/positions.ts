@@ -61,7 +61,11 @@ export async function startingPoints(
     : points;
 }
 
-/** Asks one leader, once, for the offset of a position in each of its partitions. Each has its own error code. */
+/**
+ * Asks one leader, once, for the offset of a position in each of its partitions. Each has its own error code. The
+ * positions "offset", "tail" and "ago" instead use {@link startingPoints}, which ignores `brokerId`, retries and
+ * throws.
+ */
 export async function askPosition(
   cluster: Cluster,
   brokerId: number,

@@ -1,4 +1,7 @@
-/** Decides whether a fetcher outlasts an error, and warns of trouble that lasts. Its methods throw what ends reading. */
+/**
+ * The error policy of a fetcher, which reports each response and failure here. If a method returns, the fetcher
+ * retries. If it throws, the fetcher stops reading all partitions. Failures that persist cause rate-limited warnings.
+ */
 
 import { messageOf } from "../../core/errors.ts";
 import { WarningLimiter } from "../../core/warning_limiter.ts";
@@ -40,7 +43,10 @@ export class ReadTroubles {
     throw error instanceof UnreachableError ? error : new UnreachableError(messageOf(error));
   }
 
-  /** A leader returned an error for one partition. An odd error ends reading only if it lasts, in `all` partitions. */
+  /**
+   * A leader returned an error for one partition. A topic authorization error throws at once, unless `mayVanish` allows
+   * it. Otherwise this throws only if `all` partitions have had non-retriable errors for `outageTimeoutMs`.
+   */
   onRefusal(reading: Reading, errorCode: number, all: Iterable<Reading>): void {
     const refusal = new BrokerError(`cannot fetch ${keyOf(reading)}`, errorCode);
     if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) this.#onGone(reading.topic, refusal);

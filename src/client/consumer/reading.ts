@@ -74,7 +74,7 @@ export class Reading implements FetchPlace {
     this.lastFetchedEpoch = this.fetchedEpoch;
   }
 
-  /** Backs off, and looks the leader up before the next attempt. */
+  /** Starts a back-off, and marks the leader as unknown, so that the fetcher looks it up. */
   loseLeader(): void {
     this.retries.postpone();
     this.leaderId = -1;
@@ -86,7 +86,10 @@ export class Reading implements FetchPlace {
     this.failingSinceMs = this.refusedSinceMs = null;
   }
 
-  /** Drops the newest fetched records, so that they are fetched again. Returns their size in bytes. */
+  /**
+   * Drops the buffered records back to the last {@link Reset}, and moves `offset` back, so that they are fetched again.
+   * Returns their size in bytes. Used when the partition is paused.
+   */
   rewind(): number {
     const before = this.bufferedBytes;
     for (let last = this.results.last(); last instanceof FetchedRecords; last = this.results.last()) {

@@ -1,4 +1,8 @@
-/** Keeps an in-memory state up to date from a topic with one partition, such as `_schemas`. */
+/**
+ * Keeps an in-memory state up to date from a topic with one partition, such as `_schemas`.
+ *
+ * Nothing runs in the background: the owner calls `read` whenever it needs the current state.
+ */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";
@@ -35,7 +39,7 @@ export class TopicFollower {
 
   /**
    * Applies all new committed records. If there are none, waits up to `maxWaitMs` for the first one. Throws the same
-   * errors as `fetchOnce`. If the topic does not exist, the state is emptied.
+   * errors as `fetchOnce`. If the topic does not exist, the state is emptied before the error is thrown.
    */
   async read(cluster: Cluster, maxWaitMs = 0): Promise<void> {
     try {

@@ -1,4 +1,9 @@
-/** Reads without a group: all partitions of some topics, and chosen partitions of others. */
+/**
+ * Reads without a group: all partitions of some topics, and chosen partitions of others.
+ *
+ * It backs `client.consume` without a group, and commits no offsets. New partitions are noticed only when the caller
+ * calls `subscribe` again. The change is applied, and the listener is called, inside `next`.
+ */
 
 import { addTo } from "../../core/collections/lists.ts";
 import type { Cluster } from "../cluster.ts";

@@ -40,15 +40,18 @@ function isUnreleased(error: unknown): boolean {
 export class ConsumerMembership implements GroupMembership {
   readonly isCooperative = true;
   readonly memberId: string;
+  /** The member epoch; -1 while the member is not in the group. */
   generationId = NO_GENERATION;
+  /** How many times the member was removed from the group. A change invalidates the requests in flight. */
   losses = 0;
+  /** Why `GroupConsumer` must call {@link join}, which also delivers a changed assignment; otherwise null. */
   rejoinReason: string | null = "first join";
   failure: Error | null = null;
   readonly #parts: MembershipParts;
   readonly #topics: () => readonly string[];
   readonly #heartbeats: Repeater;
   readonly #pauses: HeartbeatPauses;
-  readonly #news = new Gate();
+  readonly #heartbeatSignal = new Gate();
   /**
    * The assignment in three stages:
    * - `#target`: last received from the coordinator
@@ -58,8 +61,8 @@ export class ConsumerMembership implements GroupMembership {
   #target = NOTHING;
   #given = NOTHING;
   #reconciled = NOTHING;
-  /** The error of the last heartbeat if it got no response; otherwise null. */
-  #outage: unknown = null;
+  /** The temporary error of the last heartbeat; null if it had none. */
+  #heartbeatError: unknown = null;
   /**
    * True while heartbeats are paused. They pause when the member loses its partitions, because the consumer may still
    * be reading them. {@link join} resumes the heartbeats.
@@ -74,7 +77,7 @@ export class ConsumerMembership implements GroupMembership {
     this.#topics = topics;
     this.#pauses = new HeartbeatPauses(parts.cluster.options);
     this.memberId = uuidFromRandom((length) => random.bytes(length));
-    this.#heartbeats = new Repeater(timers, () => this.#beat().finally(() => this.#news.open()));
+    this.#heartbeats = new Repeater(timers, () => this.#beat().finally(() => this.#heartbeatSignal.open()));
   }
 
   /**
@@ -93,10 +96,12 @@ export class ConsumerMembership implements GroupMembership {
       if (this.#hasLeft) throw new NetworkError("closed", `join group "${groupId}": the member is leaving`);
       if (this.#isPaused) void this.#heartbeats.run();
       this.#isPaused = false;
-      await this.#news.wait();
+      await this.#heartbeatSignal.wait();
       if (this.failure !== null) throw this.failure;
-      const patienceMs = isUnreleased(this.#outage) ? UNRELEASED_WAIT_MS : requestTimeoutMs;
-      if (this.#outage !== null && clock.monotonicMs() - startMs > patienceMs) throw this.#outage;
+      const patienceMs = isUnreleased(this.#heartbeatError) ? UNRELEASED_WAIT_MS : requestTimeoutMs;
+      if (this.#heartbeatError !== null && clock.monotonicMs() - startMs > patienceMs) {
+        throw this.#heartbeatError;
+      }
     }
     this.rejoinReason = null;
     this.#given = this.#target;
@@ -121,7 +126,7 @@ export class ConsumerMembership implements GroupMembership {
 
   stopJoining(): void {
     this.#hasLeft = true;
-    this.#news.open();
+    this.#heartbeatSignal.open();
   }
 
   async leave(): Promise<void> {
@@ -157,7 +162,7 @@ export class ConsumerMembership implements GroupMembership {
     if (this.#isPaused) return null;
     try {
       const { errorCode, errorMessage, memberEpoch, assignment, heartbeatIntervalMs } = await this.#send();
-      this.#outage = null;
+      this.#heartbeatError = null;
       this.onErrorCode(errorCode);
       if (losses !== this.losses) return null;
       if (errorCode !== ErrorCode.NONE) {
@@ -169,7 +174,7 @@ export class ConsumerMembership implements GroupMembership {
     } catch (error) {
       if (this.#hasLeft) return null;
       if (mayPass(error) || isUnreleased(error)) {
-        return this.#pauses.afterFailure(this.#outage = error);
+        return this.#pauses.afterFailure(this.#heartbeatError = error);
       }
       this.failure = asError(error);
       onAttention();

@@ -27,16 +27,13 @@ export type Channel = "membership" | "offsets";
 /** The options of a request to the coordinator. */
 export interface AskOptions<R> {
   readonly channel?: Channel;
-  /**
-   * Extracts the coordinator's error code from a response, or NONE. By default, the first error in the response is
-   * used.
-   */
+  /** Extracts the coordinator's error code from a response, or NONE. By default, {@link errorIn} is used. */
   readonly errorOf?: (response: R) => number;
   /** Additional error codes that count as temporary, so that the request is retried. */
   readonly passing?: ReadonlySet<number>;
   /** The timeout of one request, in milliseconds. Default: the cluster's request timeout. */
   readonly requestTimeoutMs?: number;
-  /** How long to keep retrying, in milliseconds. Defaults to the timeout of one request. */
+  /** How long to keep retrying, in milliseconds. 0 means one attempt. Default: the cluster's request timeout. */
   readonly timeoutMs?: number;
   /** An upper limit for the API version. By default, the highest version that both sides support is used. */
   readonly version?: number;
@@ -97,9 +94,9 @@ export class CoordinatorClient {
   }
 
   /**
-   * Sends a request to the coordinator, and retries while the coordinator is moving or loading. Throws
-   * {@link UnreachableError} if no response comes in time. Throws {@link BrokerError} if the coordinator cannot be
-   * found for another reason.
+   * Sends a request to the coordinator, and retries while the coordinator is moving or loading. Throws {@link
+   * UnreachableError} if no response comes in time. Throws {@link BrokerError} if the coordinator cannot be found, or
+   * if a retried error code lasts until the timeout. A response with any other error code is returned.
    */
   async ask<A extends Api>(
     api: A,

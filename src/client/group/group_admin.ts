@@ -1,4 +1,7 @@
-/** Lists, describes and deletes groups, and sets their positions. KIP-88, KIP-222, KIP-229, KIP-518, KIP-848, KIP-932. */
+/**
+ * Lists, describes and deletes groups, and reads, sets and deletes their offsets. KIP-88, KIP-222, KIP-229, KIP-518,
+ * KIP-848, KIP-932.
+ */
 
 import { DecodeError } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -78,7 +81,7 @@ export interface GroupDescription {
   readonly protocol: string;
   readonly coordinator: number;
   readonly members: readonly GroupMember[];
-  /** The topology of a stream program; null for other groups. */
+  /** The topology of a stream application; null for other groups. */
   readonly topology: string | null;
   /** Only in a streams group: all partitions that it must read. */
   readonly inputs?: TopicPartitions;
@@ -221,7 +224,10 @@ export class GroupAdmin {
     return commitOffsets(this.#coordinator, nobody, offsets, options);
   }
 
-  /** Deletes the offsets of partitions that no member reads (KIP-496). A share group loses those of whole topics. */
+  /**
+   * Deletes committed offsets, unless the group is subscribed to their topic (KIP-496). A share group loses those of
+   * whole topics.
+   */
   async deleteOffsets(places: readonly TopicPartition[], protocolType: string): Promise<CommitResult[]> {
     const groupId = this.#groupId;
     const topics = requestTopics(places, ({ partition }) => ({ partitionIndex: partition }));

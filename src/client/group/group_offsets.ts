@@ -128,11 +128,11 @@ export async function commitOffsets(
  * Fetches a group's committed offsets for the partitions in `places`, or for all partitions if `places` is null.
  * Partitions without a committed offset are omitted.
  *
- * If an open transaction has committed offsets for the group, the call waits until it ends (KIP-447). A consumer must
- * wait for that before it resumes reading. `requireStable: false` disables the wait.
+ * If an open transaction has committed offsets for the group, the call waits up to `timeoutMs` until it ends (KIP-447).
+ * A consumer must wait for that before it resumes reading. `requireStable: false` disables the wait.
  *
- * Throws {@link BrokerError} if the coordinator rejects the request. Also throws the errors of
- * {@link CoordinatorClient.ask}.
+ * Throws {@link BrokerError} if the coordinator rejects the request. Also throws the errors of {@link
+ * CoordinatorClient.ask}.
  */
 export async function fetchOffsets(
   cluster: Cluster,
@@ -155,7 +155,10 @@ export async function fetchOffsets(
   }
 }
 
-/** Like {@link fetchOffsets}, but each partition has its own error code, and -1 for no offset. */
+/**
+ * Like {@link fetchOffsets}, but each partition has its own error code, and -1 for no offset. It does not wait for open
+ * transactions.
+ */
 export async function fetchOffsetsOnce(
   coordinator: CoordinatorClient,
   groupId: string,

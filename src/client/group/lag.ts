@@ -36,7 +36,7 @@ export interface PartitionLag extends TopicPartition {
 }
 
 /** A partition of a group, before its end is known. `lag` is set if the coordinator has counted it. */
-type Position = Omit<PartitionLag, "endOffset">;
+type GroupPartition = Omit<PartitionLag, "endOffset">;
 
 /** The lag of every partition that has a committed offset or is assigned to a member, sorted. */
 export async function lagOf(
@@ -62,7 +62,7 @@ export async function lagsOf(
   groups: readonly GroupListing[],
   described: ReadonlyMap<string, GroupDescription>,
 ): Promise<(PartitionLag[] | null)[]> {
-  const positions = new Map<string, Position[]>();
+  const positions = new Map<string, GroupPartition[]>();
   await Promise.all(
     [...Map.groupBy(groups, ({ coordinator }) => coordinator)].map(async ([broker, listed]) => {
       const found = await fetchOffsetsOfGroups(cluster, broker, listed.map(({ groupId }) => groupId)).catch(
@@ -89,9 +89,12 @@ export async function lagsOf(
   );
 }
 
-function positionsOf(committed: readonly CommittedOffset[], group: GroupDescription | undefined): Position[] {
+function positionsOf(
+  committed: readonly CommittedOffset[],
+  group: GroupDescription | undefined,
+): GroupPartition[] {
   const isShared = group?.protocolType === SHARE_PROTOCOL;
-  const positions = new Map<string, Position>();
+  const positions = new Map<string, GroupPartition>();
   for (
     const { memberId, assigned } of [{ memberId: null, assigned: group?.inputs }, ...group?.members ?? []]
   ) {
@@ -109,7 +112,7 @@ function positionsOf(committed: readonly CommittedOffset[], group: GroupDescript
   return [...positions.values()].sort(comparePlaces);
 }
 
-function withLag(position: Position, bounds: Bounds | undefined): PartitionLag {
+function withLag(position: GroupPartition, bounds: Bounds | undefined): PartitionLag {
   const { topic, partition, committedOffset, metadata, memberId } = position;
   const offset = committedOffset === null ? null : Number(committedOffset);
   const lag = position.lag ?? (bounds === undefined ? null : lagAt(offset, bounds.start, bounds.end));

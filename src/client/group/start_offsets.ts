@@ -18,10 +18,10 @@ export const SHARE_PROTOCOL = "share";
 const GONE: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID]);
 
 /**
- * Fetches a share group's start offsets and lags. Omits partitions from which no member has fetched yet.
+ * Fetches a share group's start offsets and lags. Omits partitions without a start offset.
  *
- * If `places` is given, fetches only those partitions, and throws if any of them has an error. Otherwise it throws if a
- * start offset cannot be told, and omits a lag that cannot.
+ * If `places` is given, fetches only those partitions, and throws if any of them has an error. Otherwise a partition's
+ * error is ignored if the partition was deleted, or if its start offset is known. An unknown lag is omitted.
  */
 export async function fetchStartOffsets(
   coordinator: CoordinatorClient,

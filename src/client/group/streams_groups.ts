@@ -23,10 +23,10 @@ export interface InternalTopics {
   readonly changelogs: readonly string[];
 }
 
-interface Work {
+interface StreamsAssignment {
   /** The tasks of each member and the partitions that its active tasks read, in the order of the members. */
   readonly members: readonly { readonly tasks: MemberTasks; readonly assigned: TopicPartitions }[];
-  /** All partitions that the topology reads, also those without a member. Empty while the group is. */
+  /** All partitions that the topology reads, also those without a member. Empty if the group has no members. */
   readonly inputs: TopicPartitions;
   readonly internalTopics?: InternalTopics;
   readonly problems: readonly string[];
@@ -35,7 +35,7 @@ interface Work {
 export async function workOf(
   cluster: Cluster,
   { topology, members, problems }: DescribedStreamsGroup,
-): Promise<Work> {
+): Promise<StreamsAssignment> {
   const inputs = new Map(
     topology?.subtopologies?.map((one) => [
       one.subtopologyId,

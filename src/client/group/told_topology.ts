@@ -1,8 +1,8 @@
 /**
- * Reads the topology of a stream program from the assignments of its consumer group.
+ * Reads the topology of a stream application from the assignments of its consumer group.
  *
  * The group leader writes the topology into the user data of one member's assignment. Any client can read that data by
- * describing the group. Groups that are not stream programs use the user data for other purposes.
+ * describing the group. Groups that are not stream applications use the user data for other purposes.
  */
 
 import { decodeUtf8 } from "../../core/bytes/bytes.ts";

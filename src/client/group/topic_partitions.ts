@@ -1,4 +1,4 @@
-/** Sets of partitions as maps from topic to indexes, with their intersection and difference. */
+/** Helpers for sets of partitions, which are maps from topic to indexes, and for the key `topic-partition`. */
 
 import type { TopicPartition } from "../leaders.ts";
 import type { TopicPartitions } from "./consumer_protocol.ts";

@@ -1,6 +1,7 @@
 /**
- * A producer's batch of records for one partition. The batch exists from the time its first record is added until the
- * broker responds.
+ * A producer's batch of records for one partition. The batch exists from the time its first record is added until it is
+ * stored or has failed permanently. It is open while it accepts records, and is sealed (encoded and compressed) before
+ * it is sent.
  */
 
 import type { Long } from "../../core/bytes/long.ts";
@@ -30,7 +31,7 @@ export interface Sequence {
   readonly base: number;
 }
 
-/** The caller's interest in a record. */
+/** The callback of one record, and the data needed to cancel the record or move it to another batch. */
 export interface Ticket {
   readonly callback: RecordCallback;
   readonly withdrawal: Withdrawal | undefined;

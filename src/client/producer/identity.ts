@@ -43,7 +43,10 @@ export class IdentitySource {
     this.#isWanted = true;
   }
 
-  /** Sends one InitProducerId request to any broker, without retries. Returns the failure, or null on success. */
+  /**
+   * Sends one InitProducerId request to any broker. Only connection errors are retried. Returns the failure, or null on
+   * success.
+   */
   async ask(transactionTimeoutMs: number): Promise<IdentityFailure | null> {
     try {
       const request = { transactionalId: null, transactionTimeoutMs };

@@ -8,7 +8,7 @@ import type { Transaction } from "../transactions/transaction.ts";
 import type { SendBuffer } from "./send_buffer.ts";
 import type { Withdrawal } from "./withdrawal.ts";
 
-/** The options of a producer. Names and defaults follow Kafka's Java client. */
+/** The options of a producer. Most names and defaults follow Kafka's Java client. */
 export interface ProducerOptions {
   /**
    * How many replicas must have a record before it is acknowledged. -1 means all in-sync replicas, 1 means the leader,
@@ -45,7 +45,7 @@ export interface ProducerOptions {
   readonly partitioner?:
     | ((record: ProducerRecord, topic: string, count: number) => number | null)
     | undefined;
-  /** The maximum size of one record. A request with several batches stays below this, and below 1 MiB. */
+  /** The maximum size of one record. A request with several batches stays below this size, and below 1 MiB. */
   readonly maxRequestBytes: number;
   /** How long the broker may wait for its replicas, in milliseconds. */
   readonly requestTimeoutMs: number;
@@ -99,13 +99,13 @@ export interface ProducerRecord {
 export interface RecordResult {
   readonly partition: number;
   /**
-   * The record's offset, or -1 if it is unknown. The offset is unknown with acks=0, and if an earlier attempt had
-   * already stored the record.
+   * The record's offset, or -1 if it is unknown. The offset is unknown with acks=0, and if the broker recognized a
+   * duplicate but no longer knew its offset.
    */
   readonly offset: number;
   /** The timestamp that the broker assigned, in Unix milliseconds; -1 if the record keeps the producer's timestamp. */
   readonly logAppendTimeMs: number;
-  /** Why the record was not stored, or null. */
+  /** Why the record has failed, or null. */
   readonly error: Error | null;
   /** Set with an error if an earlier attempt may have stored the record. */
   readonly mayBeStored?: true;
@@ -121,6 +121,6 @@ export interface DeliveryReport {
   readonly count: number;
   /** The offset of the first record; -1 when unknown. */
   readonly baseOffset: number;
-  /** Why the batch was not stored, or null. */
+  /** Why the batch has failed, or null. After a timeout or a lost response, it may still have been stored. */
   readonly error: Error | null;
 }

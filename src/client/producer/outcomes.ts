@@ -1,4 +1,12 @@
-/** Decides what becomes of a batch after an attempt: it is stored, retried, split, or has failed. */
+/**
+ * Decides what becomes of a batch after an attempt: it is stored, retried, split, or has failed.
+ *
+ * The producer's `Sender` calls this class, and enforces the delivery timeout; there is no limit on attempts here. The
+ * flags that prevent duplicates:
+ * - `batch.isDone`: the result was already reported, for example after a timeout in flight.
+ * - `batch.mayBeStored`: an attempt may have been appended without a confirmation.
+ * - `queue.isUnresolved`: the broker may have sequence numbers that the producer has abandoned.
+ */
 
 import { retryWaitMs } from "../../platform/time/backoff.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -73,8 +81,8 @@ export class Outcomes {
   }
 
   /**
-   * Fails a batch that no broker has refused for good: the first waiting one, or one in flight. The latter stays in
-   * flight until its response, because later batches must not overtake it.
+   * Fails a batch on the client's initiative, as at the delivery timeout. A waiting batch must be the first in its
+   * queue. A batch in flight stays in flight until its response, because later batches must not overtake it.
    */
   giveUp(queue: PartitionQueue, batch: ProducerBatch, error: Error): void {
     if (queue.waiting.first() === batch) queue.waiting.takeFirst();

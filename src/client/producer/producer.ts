@@ -1,7 +1,10 @@
 /**
  * Sends records to topics, like the producer of Kafka's Java client. By default, records are stored in order and
  * without duplicates. The producer collects records in a batch for each partition, and its memory use is bounded. Every
- * record gets a result.
+ * accepted record gets a result, unless `abort` is called.
+ *
+ * This class partitions, batches and accounts for records. `Sender` sends and retries the batches. A "ticket" holds the
+ * callback of one record, and a "withdrawal" cancels records that were not sent yet.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -37,8 +40,8 @@ export class Producer {
   readonly #topics = new Map<string, TopicWriter>();
   readonly #opening = new Map<string, Promise<void>>();
   readonly #spareBuilders: BatchBuilder[] = [];
-  readonly #waitingForRoom: (() => void)[] = [];
-  readonly #waitingForAll: (() => void)[] = [];
+  readonly #bufferWaiters: (() => void)[] = [];
+  readonly #flushWaiters: (() => void)[] = [];
   #bufferedBytes = 0;
   #pendingBatches = 0;
   #nextOrder = 0;
@@ -53,7 +56,7 @@ export class Producer {
     this.#sender = new Sender(cluster, this.#options, {
       seal: (batch) => this.#seal(batch),
       onSplit: (batch, halves) => {
-        this.#count(sum(halves.map((half) => half.sizeBytes)) - batch.sizeBytes);
+        this.#addBufferedBytes(sum(halves.map((half) => half.sizeBytes)) - batch.sizeBytes);
         this.#pendingBatches += halves.length - 1;
       },
       onDone: (batch, error, answer) => this.#onDone(batch, error, answer),
@@ -113,7 +116,7 @@ export class Producer {
       const before = batch.sizeBytes;
       const maxBytes = Math.min(stickyBytes, batchBytes - before, maxRequestBytes);
       const bytes = batch.appendValues(values, this.#cluster.options.clock.wallMs(), maxBytes);
-      this.#count(batch.sizeBytes - before);
+      this.#addBufferedBytes(batch.sizeBytes - before);
       return bytes;
     });
   }
@@ -130,7 +133,7 @@ export class Producer {
       if (this.#topics.get(topic)?.exists !== true) await this.open(topic);
       else {
         await new Promise<void>((resolve) => {
-          this.#waitingForRoom.push(resolve);
+          this.#bufferWaiters.push(resolve);
           this.#hurry();
         });
       }
@@ -165,7 +168,7 @@ export class Producer {
   /** Resolves when every accepted record is stored or has failed. */
   async flush(): Promise<void> {
     if (this.#pendingBatches === 0) return;
-    const done = new Promise<void>((resolve) => this.#waitingForAll.push(resolve));
+    const done = new Promise<void>((resolve) => this.#flushWaiters.push(resolve));
     this.#hurry();
     await done;
   }
@@ -177,7 +180,10 @@ export class Producer {
     this.#sender.close();
   }
 
-  /** Stops the producer at once. Records that are not acknowledged yet may or may not be stored. */
+  /**
+   * Stops the producer at once. Records that are not acknowledged yet may or may not be stored. Batches that are still
+   * queued get no result, so a pending {@link flush} then never resolves.
+   */
   abort(): void {
     this.#closed = true;
     this.#sender.close();
@@ -198,7 +204,10 @@ export class Producer {
     await opening;
   }
 
-  /** Like {@link isReadyFor}, but first opens a new topic if its metadata is cached. No record may be waiting for it. */
+  /**
+   * Like {@link isReadyFor}, but first opens a new topic if its metadata is cached. No record may be waiting for it. A
+   * waiting record would be overtaken.
+   */
   openCached(name: string): boolean {
     if (this.isReadyFor(name)) return true;
     const metadata = this.#cluster.known(name);
@@ -287,7 +296,7 @@ export class Producer {
     const batch = fits ? open : this.#newBatch(queue, record.sinceMs);
     const before = batch.sizeBytes;
     batch.append(record, record.timestamp ?? this.#cluster.options.clock.wallMs(), ticket);
-    this.#count(batch.sizeBytes - before);
+    this.#addBufferedBytes(batch.sizeBytes - before);
     if (ticket?.withdrawal !== undefined) this.#watchWithdrawal(ticket.withdrawal, { queue, batch });
     return fits ? null : queue;
   }
@@ -324,7 +333,7 @@ export class Producer {
     });
   }
 
-  #count(bytes: number): void {
+  #addBufferedBytes(bytes: number): void {
     this.#bufferedBytes += bytes;
     const { buffer } = this.#options;
     if (buffer !== undefined) buffer.usedBytes += bytes;
@@ -339,7 +348,7 @@ export class Producer {
       { topic, partition, createdMs, createdOrder: this.#nextOrder++ },
       builder,
     );
-    this.#count(batch.sizeBytes);
+    this.#addBufferedBytes(batch.sizeBytes);
     this.#pendingBatches++;
     queue.waiting.pushLast(batch);
     return batch;
@@ -352,14 +361,14 @@ export class Producer {
       this.#spareBuilders.push(builder);
     }
     const dropped = batch.withdrawn > 0 ? batch.dropWithdrawn(this.#options.compression) : [];
-    this.#count(batch.sizeBytes - before);
+    this.#addBufferedBytes(batch.sizeBytes - before);
     for (const ticket of dropped) this.#refuse(batch, ticket.withdrawal!.reason!, ticket);
   }
 
   #release(batch: ProducerBatch): void {
     assert(!batch.isDone, "a batch has one result");
     batch.isDone = true;
-    this.#count(-batch.sizeBytes);
+    this.#addBufferedBytes(-batch.sizeBytes);
     this.#pendingBatches--;
   }
 
@@ -380,10 +389,10 @@ export class Producer {
 
   #wakeWaiting(): void {
     if (this.#bufferedBytes < this.#options.bufferBytes) {
-      for (const resolve of this.#waitingForRoom.splice(0)) resolve();
+      for (const resolve of this.#bufferWaiters.splice(0)) resolve();
     }
-    if (this.#pendingBatches === 0) { for (const resolve of this.#waitingForAll.splice(0)) resolve(); }
-    this.#sender.hurry = this.#waitingForAll.length > 0 || this.#waitingForRoom.length > 0;
+    if (this.#pendingBatches === 0) { for (const resolve of this.#flushWaiters.splice(0)) resolve(); }
+    this.#sender.hurry = this.#flushWaiters.length > 0 || this.#bufferWaiters.length > 0;
   }
 }
 

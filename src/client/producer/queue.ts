@@ -1,6 +1,9 @@
 /**
  * The queue of one partition's batches. It holds the waiting batches in order, and the batches in flight. It decides
  * when the next batch may be sent without breaking the order, and assigns sequence numbers (KIP-98, KIP-360).
+ *
+ * Each partition has its own copy of the producer id and epoch. To restart its sequence numbers, the queue increments
+ * that epoch locally, without a request.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -200,7 +203,10 @@ export class PartitionQueue {
     this.#mustRestart = this.#options.idempotent;
   }
 
-  /** Numbers the waiting batches anew, with the producer's next id. A new cluster has none of their earlier attempts. */
+  /**
+   * Clears the producer id and all sequence numbers, after the cluster was replaced. A new cluster has none of their
+   * earlier attempts.
+   */
   forgetIdentity(): void {
     this.#identity = null;
     this.#restart();

@@ -20,7 +20,7 @@ export const staleLeaderCodes: ReadonlySet<number> = new Set([
 
 /**
  * If the oldest pending batch of a partition gets one of these errors, the producer restarts the partition's sequence
- * numbers (KIP-360).
+ * numbers (KIP-360). The batch fails instead in a transaction, or if a restart could store it twice.
  */
 export const lostSequenceCodes: ReadonlySet<number> = new Set([
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
@@ -34,7 +34,7 @@ export const wrongRecordCodes: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_TIMESTAMP,
 ]);
 
-/** Retriable errors that prove that this attempt stored nothing. A leader may return the others after its append. */
+/** Errors that prove that this attempt stored nothing. A leader may return the others after its append. */
 export const notStoredCodes: ReadonlySet<number> = new Set([
   ...unknownTopicCodes,
   ...lostSequenceCodes,

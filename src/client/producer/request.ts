@@ -81,7 +81,10 @@ export interface BatchAnswer {
 
 const NO_RECORD_ERRORS: ReadonlyMap<number, string | null> = new Map();
 
-/** The result that is assumed for a batch sent with acks=0, which gets no response. */
+/**
+ * The result that is assumed for a batch sent with acks=0, which gets no response. It is also the placeholder that
+ * accompanies the error of a batch that has failed in the client.
+ */
 export const unanswered: BatchAnswer = {
   errorCode: ErrorCode.NONE,
   errorMessage: null,

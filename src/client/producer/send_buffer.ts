@@ -1,4 +1,8 @@
-/** A limit for the memory of unacknowledged records, for callers that cannot be made to wait. */
+/**
+ * A limit for the memory of unacknowledged records, for callers that cannot be made to wait.
+ *
+ * The class holds no records. Its users check `refusal`, and update `usedBytes` themselves.
+ */
 
 /** Partitions with a backlog may fill only this share, so that they leave room for the others. */
 const BACKLOG_SHARE = 7 / 8;
@@ -16,7 +20,10 @@ export class SendBuffer {
     this.#limitBytes = limitBytes;
   }
 
-  /** Returns the error for `bytes` that do not fit, or null. `hasBacklog` tells whether they would wait behind others. */
+  /**
+   * Returns the error for `bytes` that do not fit, or null. `hasBacklog` tells whether their partition or topic already
+   * has a long queue.
+   */
   refusal(bytes: number, hasBacklog: boolean): BufferFullError | null {
     if (this.usedBytes + bytes <= this.#limitBytes * (hasBacklog ? BACKLOG_SHARE : 1)) return null;
     return new BufferFullError(

@@ -1,6 +1,9 @@
 /**
  * Sends the batches of a producer. It finds the leaders, limits the requests in flight to each leader, and watches the
  * time limits. {@link Outcomes} decides what becomes of a batch after its response.
+ *
+ * `pump` drives all of it, and runs again after each response, lookup and timer. Before it sends, it obtains a producer
+ * id and adds new partitions to the transaction, where needed.
  */
 
 import { addTo } from "../../core/collections/lists.ts";
@@ -33,7 +36,7 @@ export interface SenderEvents extends BatchEvents {
   onMetadata(): void;
   /** Whether the brokers may create a topic that is missing. */
   mayCreate(topic: string): boolean;
-  /** A topic was deleted or may not be used, and its waiting records have failed. */
+  /** A topic was deleted or may not be used, and its waiting records are about to fail. */
   onTopicGone(topic: string): void;
 }
 
@@ -58,8 +61,8 @@ export class Sender {
   readonly #lookup: LeaderLookup;
   readonly #warnings: WarningLimiter;
   #askingIdentity = false;
-  #isEntering = false;
-  #pumpIsComing = false;
+  #isAddingPartitions = false;
+  #isPumpScheduled = false;
   #timer: Timer | null = null;
   #timerMs = Infinity;
   #closed = false;
@@ -107,10 +110,10 @@ export class Sender {
    */
   pumpNextTurn(queue: PartitionQueue): void {
     this.#active.add(queue);
-    if (this.#pumpIsComing) return;
-    this.#pumpIsComing = true;
+    if (this.#isPumpScheduled) return;
+    this.#isPumpScheduled = true;
     void this.#cluster.options.timers.yield().then(() => {
-      this.#pumpIsComing = false;
+      this.#isPumpScheduled = false;
       this.pump();
     });
   }
@@ -133,12 +136,12 @@ export class Sender {
   pump(): void {
     if (this.#closed) return;
     const failure = this.#options.transaction?.failure ?? null;
-    if (failure !== null) this.#onNoIdentity({ reason: failure, isFinal: true });
+    if (failure !== null) this.#onCannotSend({ reason: failure, isFinal: true });
     const nowMs = this.#nowMs();
     const ready = new Map<number, PartitionQueue[]>();
     let wakeMs = Infinity;
     for (const queue of this.#active) {
-      wakeMs = Math.min(wakeMs, this.#watch(queue, nowMs));
+      wakeMs = Math.min(wakeMs, this.#enforceDeadlines(queue, nowMs));
       const dueMs = queue.dueMs(nowMs, this.hurry);
       if (dueMs > nowMs) {
         wakeMs = Math.min(wakeMs, dueMs);
@@ -151,17 +154,17 @@ export class Sender {
     }
     if (this.#lookup.isDue(nowMs)) void this.#lookup.refresh().then(() => this.pump());
     if (ready.size > 0 && this.#identity.isMissing) void this.#askIdentity();
-    else if (this.#mustEnter(ready)) void this.#enter(ready);
+    else if (this.#mustAddPartitions(ready)) void this.#addPartitionsToTransaction(ready);
     else {
       for (const [leaderId, queues] of ready) {
-        wakeMs = Math.min(wakeMs, this.#feed(leaderId, queues, nowMs));
+        wakeMs = Math.min(wakeMs, this.#sendToBroker(leaderId, queues, nowMs));
       }
     }
     this.#arm(wakeMs);
   }
 
   /** Fails the batches that are too old, and warns of a queue that makes no progress. Returns when to look again. */
-  #watch(queue: PartitionQueue, nowMs: number): number {
+  #enforceDeadlines(queue: PartitionQueue, nowMs: number): number {
     const { deliveryTimeoutMs, lingerMs } = this.#options;
     let oldest = queue.oldest;
     for (; oldest !== undefined && oldest.createdMs + deliveryTimeoutMs <= nowMs; oldest = queue.oldest) {
@@ -191,22 +194,22 @@ export class Sender {
   }
 
   /** Whether partitions must first be added to the transaction. */
-  #mustEnter(ready: ReadonlyMap<number, readonly PartitionQueue[]>): boolean {
+  #mustAddPartitions(ready: ReadonlyMap<number, readonly PartitionQueue[]>): boolean {
     const { transaction } = this.#options;
     return transaction !== undefined && [...ready.values()].flat().some((queue) => !transaction.has(queue));
   }
 
-  async #enter(ready: ReadonlyMap<number, readonly PartitionQueue[]>): Promise<void> {
-    if (this.#isEntering) return;
-    this.#isEntering = true;
+  async #addPartitionsToTransaction(ready: ReadonlyMap<number, readonly PartitionQueue[]>): Promise<void> {
+    if (this.#isAddingPartitions) return;
+    this.#isAddingPartitions = true;
     const { transaction } = this.#options;
     await transaction?.enter([...ready.values()].flat().filter((queue) => !transaction.has(queue)));
-    this.#isEntering = false;
+    this.#isAddingPartitions = false;
     this.pump();
   }
 
   /** Sends requests to one broker, up to its in-flight limit. Returns the time at which to continue. */
-  #feed(leaderId: number, queues: readonly PartitionQueue[], nowMs: number): number {
+  #sendToBroker(leaderId: number, queues: readonly PartitionQueue[], nowMs: number): number {
     let link = this.#links.get(leaderId);
     if (link === undefined) {
       this.#links.set(leaderId, link = new LeaderLink(this.#cluster, leaderId, this.#options.retryBackoffMs));
@@ -297,14 +300,17 @@ export class Sender {
     const failure = await this.#identity.ask(this.#options.requestTimeoutMs);
     if (failure === null) this.#identityRetries.reset();
     else {
-      this.#onNoIdentity(failure);
+      this.#onCannotSend(failure);
       if (!failure.isFinal) await this.#identityRetries.next();
     }
     this.#askingIdentity = false;
     this.pump();
   }
 
-  #onNoIdentity({ reason, isFinal }: IdentityFailure): void {
+  /**
+   * Records why nothing can be sent: no producer id, or a failed transaction. A final error fails all waiting batches.
+   */
+  #onCannotSend({ reason, isFinal }: IdentityFailure): void {
     for (const queue of [...this.#active]) {
       const head = queue.waiting.first();
       if (head !== undefined) head.lastError = reason;

@@ -44,7 +44,10 @@ export class TopicWriter {
     for (const queue of this.queues) queue.useTopicId(topicId);
   }
 
-  /** Chooses the partition of a record that is `bytes` long. Throws if the caller's partitioner does. */
+  /**
+   * Chooses the partition of a record that is `bytes` long. Throws if the caller's partitioner throws or returns an
+   * invalid partition. A partition that the record names is returned unchecked.
+   */
   partitionOf(record: ProducerRecord, bytes: number): number {
     const count = this.partitionCount;
     if (record.partition !== undefined) return record.partition;

@@ -1,4 +1,7 @@
-/** Lets a caller take back records that have not left the producer yet. */
+/**
+ * A cancellation token for the records of one `send` call. The producer listens to it, and drops the records that it
+ * has not sent yet.
+ */
 
 export class Withdrawal {
   #reason: Error | null = null;
@@ -16,6 +19,7 @@ export class Withdrawal {
     for (const listener of this.#listeners.splice(0)) listener();
   }
 
+  /** A listener that is added after {@link withdraw} is never called; check {@link reason} first. */
   onWithdrawn(listener: () => void): void {
     this.#listeners.push(listener);
   }

@@ -1,6 +1,10 @@
 /**
  * Tells the listeners of acknowledgements whether the broker has stored them. A Sluice broker responds to a fetch with
  * new records before it has stored the acknowledgements of that fetch, and confirms them in a later response.
+ *
+ * Each share session has one instance. It tracks only acknowledgements with an `onResult` listener. A response's
+ * `storedEpoch` confirms a partition's acknowledgements up to the request with that session epoch. The result false
+ * means unconfirmed: the broker may still have stored the acknowledgement.
  */
 
 import { addTo } from "../../core/collections/lists.ts";
@@ -8,7 +12,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { type Acknowledgement, keyOfPlace } from "./deliveries.ts";
 
 /** How long a confirmation may wait for the worker's next request, before it gets a request of its own. */
-const PATIENCE_MS = 1_000;
+const MAX_CONFIRMATION_WAIT_MS = 1_000;
 
 /** The topics of a ShareFetch or ShareAcknowledge response. */
 type Responses = readonly {
@@ -59,7 +63,7 @@ export class Confirmations {
     if (this.#waiting.size === 0) return Infinity;
     let sinceMs = Infinity;
     for (const [oldest] of this.#waiting.values()) sinceMs = Math.min(sinceMs, oldest!.sinceMs);
-    return sinceMs + PATIENCE_MS;
+    return sinceMs + MAX_CONFIRMATION_WAIT_MS;
   }
 
   /** Takes the results of a response. The refused ones of `sent` are left to the caller, who may send them again. */

@@ -10,6 +10,7 @@ import type { TopicPartition } from "../leaders.ts";
  */
 const ACKNOWLEDGE_TYPES = { gap: 0, accept: 1, release: 2, unused: 2, reject: 3, renew: 4 } as const;
 
+/** A topic partition in a share session. */
 export interface SharePlace extends TopicPartition {
   readonly topicId: string;
   /** Its {@link keyOfPlace}. */
@@ -68,7 +69,8 @@ export function acquiredIn(
   place: SharePlace,
   answer: { readonly records: Uint8Array | null; readonly acquiredRecords: readonly AcquiredRange[] },
 ): { readonly deliveries: Delivery[]; readonly gaps: Acknowledgement[] } {
-  const [deliveries, gaps]: [Delivery[], Acknowledgement[]] = [[], []];
+  const deliveries: Delivery[] = [];
+  const gaps: Acknowledgement[] = [];
   const ranges = answer.acquiredRecords.toSorted((a, b) => a.firstOffset - b.firstOffset);
   if (ranges.length === 0) return { deliveries, gaps };
   const { topic, topicId, partition } = place;

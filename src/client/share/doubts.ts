@@ -1,14 +1,17 @@
 /**
  * The partitions whose locks a worker may have lost, because their leader has changed or a request has failed. Sluice
  * hands locks to the next leader, so the jobs go on until a leader has confirmed or refused them.
+ *
+ * A "doubt" is the state of one such partition in a share session (KIP-932): its retry time, and the acknowledgements
+ * that are held back. This class only stores that state; `ShareSession` sends the requests.
  */
 
 import type { Clock } from "../../platform/platform.ts";
 import { reportResult } from "./confirmations.ts";
 import type { Acknowledgement, SharePlace } from "./deliveries.ts";
 
-/** How long a worker looks for the leader that has its locks, and how long it then waits for that one. */
-const PATIENCE_MS = 5_000;
+/** How long a partition may stay in doubt in one session. The time restarts in the session with a new leader. */
+const DOUBT_TIMEOUT_MS = 5_000;
 const RETRY_MS = 100;
 
 export interface Doubt {
@@ -16,9 +19,12 @@ export interface Doubt {
   readonly sinceMs: number;
   /** When to ask the broker again, on the monotonic clock; Infinity while it is being asked. */
   retryMs: number;
-  /** They were sent, and may have taken effect. So they travel alone: their refusal would take others with it. */
+  /**
+   * Acknowledgements that were sent and may have taken effect. They are resent in a separate request, because their
+   * rejection would fail the partition's other acknowledgements too.
+   */
   unconfirmed: Acknowledgement[];
-  /** They have not been sent. */
+  /** Acknowledgements that are held back until the leader has confirmed the locks. */
   unsent: Acknowledgement[];
 }
 
@@ -56,14 +62,16 @@ export class Doubts {
   }
 
   isHopeless({ sinceMs }: Doubt): boolean {
-    return this.#clock.monotonicMs() - sinceMs > PATIENCE_MS;
+    return this.#clock.monotonicMs() - sinceMs > DOUBT_TIMEOUT_MS;
   }
 
   end({ key }: SharePlace): void {
     this.#byPlace.delete(key);
   }
 
-  /** Ends a doubt whose acknowledgements will not be sent. Returns whether it had any. */
+  /**
+   * Ends a doubt whose acknowledgements will not be sent. Their listeners get false. Returns whether there were any.
+   */
   giveUp(place: SharePlace): boolean {
     const { unconfirmed = [], unsent = [] } = this.of(place) ?? {};
     this.end(place);
@@ -71,7 +79,7 @@ export class Doubts {
     return unconfirmed.length + unsent.length > 0;
   }
 
-  /** Takes the acknowledgements of partitions in doubt out of `settled`. */
+  /** Moves the acknowledgements of partitions in doubt from the send queue `settled` to their `unsent` lists. */
   holdBack(settled: Acknowledgement[]): void {
     if (this.size === 0) return;
     for (const one of settled.splice(0)) (this.of(one.place)?.unsent ?? settled).push(one);

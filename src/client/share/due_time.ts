@@ -1,4 +1,9 @@
-/** Gives records a due time: the time from which the workers of a share group may receive them. */
+/**
+ * Gives records a due time: the time from which the workers of a share group may receive them.
+ *
+ * The sender only adds a header; the broker enforces the delay. This file also warns of delays that exceed the topic's
+ * retention.
+ */
 
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
@@ -11,12 +16,12 @@ import type { ProducerRecord } from "../producer/options.ts";
 /** A topic's retention is read again after this time, and a warning about it is then repeated. */
 const RETENTION_AGE_MS = 60_000;
 
-/** A broker that does not respond holds up a stored record for no longer than this. */
+/** A broker that does not respond delays the retention check for no longer than this. */
 const RETENTION_WAIT_MS = 2_000;
 
 export class Delays {
   readonly #cluster: Cluster;
-  /** By topic: for how long it keeps records, and when that was read. The time is Infinity after a warning. */
+  /** By topic: its retention (`ms`), and when that was read. After a warning, `ms` is Infinity to suppress repeats. */
   readonly #retentions = new Map<string, { readonly readMs: number; ms: Promise<number> }>();
 
   constructor(cluster: Cluster) {

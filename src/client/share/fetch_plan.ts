@@ -2,8 +2,13 @@
  * Plans the fetches of a share group worker. The worker has a fixed number of job slots, and each fetched record needs
  * one slot. The free slots are divided among the fetches to the brokers.
  *
- * A fetch may wait long for records only if the worker is idle. The reason is that a waiting fetch keeps its slots
- * reserved, and delays acknowledgements on the same connection.
+ * A fetch does not wait for records while another session has a backlog, and waits less while its own session has
+ * running jobs. The reason is that a waiting fetch keeps its slots reserved, and delays acknowledgements on the same
+ * connection.
+ *
+ * There is one session per topic and broker. Its `rank` is the topic's priority, with 0 first. It is "dry" if its last
+ * fetch returned no records or failed; otherwise it has a backlog. A "probe" is a fetch of a dry session while another
+ * session has a backlog. An "idle" session has no request in flight.
  */
 
 import type { FetchLimits, ShareSession } from "./session.ts";
@@ -49,7 +54,7 @@ function mostUrgent<S extends Planned>(due: S[], all: readonly Planned[]): S[] {
 
 /**
  * Returns the time at which a share session may fetch again, on the monotonic clock. `all` lists the worker's share
- * sessions that have partitions.
+ * sessions that have partitions. Returns Infinity while a topic of higher priority has a backlog.
  */
 export function fetchDueMs(session: Planned, all: readonly Planned[]): number {
   const backlog = backlogRank(all);

@@ -1,6 +1,9 @@
 /**
  * Configures the share group of a queue before its worker joins. A config for which the group has a value of its own
  * stays as it is, unless the worker was given that value as an option.
+ *
+ * Every group gets `share.auto.offset.reset=earliest` and delayed delivery. Only a new group also gets a retry
+ * back-off, read_committed and a dead-letter topic, which is created here. "Letters" are dead-letter records.
  */
 
 import { DeadLetterConfig } from "../../core/dead_letters.ts";
@@ -80,7 +83,10 @@ export class GroupSettings {
     return this.#configs.get(name)?.isOwn ?? false;
   }
 
-  /** Sets the configs, as far as the brokers and the user's permissions allow. Warns of what will be dropped. */
+  /**
+   * Sets the configs. If permissions or broker support are missing for a default, logs a warning with the consequences.
+   * Throws if an explicit retry option cannot be applied.
+   */
   async prepare(): Promise<void> {
     let obstacle: string | null;
     try {

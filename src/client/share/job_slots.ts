@@ -1,7 +1,8 @@
 /**
- * Runs a worker's jobs, at most `parallel` at once, within its rate, and none beside itself. A record that cannot start
- * goes back to its broker unused, so that another worker can take it. If the broker would count that as a delivery, the
- * record waits here.
+ * Runs a worker's jobs, at most `parallel` at once, and within its rate limit. A job is the handler call for one record
+ * of a share group. If a record is delivered again while its job runs, the new delivery waits for that job to end. A
+ * record that cannot start goes back to its broker unused, so that another worker can take it. If the broker would
+ * count that as a delivery, as Kafka does, the record waits here.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -16,7 +17,7 @@ import { type Rate, RateLimit } from "./rate_limit.ts";
 /** The result of a job that could not begin, because something that all jobs need is down or busy. */
 export interface Deferral {
   readonly type: "defer";
-  /** How long the worker starts no job; a growing back-off by default. */
+  /** The minimum time for which the worker starts no job. A growing back-off applies in any case. */
   readonly pauseMs?: number | undefined;
 }
 
@@ -39,6 +40,7 @@ interface Slot {
 /** The longest pause before jitter, unless a deferral asks for a longer one. */
 export const MAX_PAUSE_MS = 5_000;
 const PAUSES = { backoffMs: 100, maxBackoffMs: MAX_PAUSE_MS };
+/** How long a repeatedly deferred record stays unavailable after the worker's pause has ended. */
 const TURN_MS = 1_000;
 
 export class JobSlots {
@@ -71,18 +73,18 @@ export class JobSlots {
 
   /** When more records may start without the end of a job, on the monotonic clock; Infinity for never. */
   get wakeMs(): number {
-    const isLimited = this.#rateRoom < this.#options.parallel - this.#runningCount;
+    const isLimited = this.#startsAllowedByRate < this.#options.parallel - this.#runningCount;
     return Math.min(this.#deferredUntilMs, isLimited ? this.#limit!.nextMs : Infinity);
   }
 
   /** How many more records could start now. */
   get free(): number {
-    return this.isPaused || this.#deferredUntilMs < Infinity ? 0 : this.#room - this.#waiting.size;
+    return this.isPaused || this.#deferredUntilMs < Infinity ? 0 : this.#startsAllowed - this.#waiting.size;
   }
 
-  /** Whether the worker starts no job because the program wants it so. */
+  /** Whether the application has paused the worker, or the rate limit is used up. */
   get isResting(): boolean {
-    return this.isPaused || this.#rateRoom === 0;
+    return this.isPaused || this.#startsAllowedByRate === 0;
   }
 
   get #deferredUntilMs(): number {
@@ -90,12 +92,12 @@ export class JobSlots {
     return notBeforeMs > 0 && notBeforeMs > this.#platform.clock.monotonicMs() ? notBeforeMs : Infinity;
   }
 
-  get #rateRoom(): number {
+  get #startsAllowedByRate(): number {
     return this.#limit?.room(this.#platform.clock.monotonicMs()) ?? Infinity;
   }
 
-  get #room(): number {
-    return Math.min(this.#options.parallel - this.#runningCount, this.#rateRoom);
+  get #startsAllowed(): number {
+    return Math.min(this.#options.parallel - this.#runningCount, this.#startsAllowedByRate);
   }
 
   /** Takes an acquired record. Call {@link start} afterwards. */
@@ -103,12 +105,12 @@ export class JobSlots {
     this.#waiting.pushLast(lock);
   }
 
-  /** From now on, no record waits for the end of a pause. */
+  /** From now on, records that a pause, a deferral or the rate limit blocks are released. Other jobs still start. */
   stop(): void {
     this.#isStopping = true;
   }
 
-  /** Starts the waiting jobs that can start, and gives back the others. */
+  /** Starts the waiting jobs that can start, and releases or keeps the others as the file header describes. */
   start(): void {
     const isDeferred = this.#waiting.size > 0 && this.#deferredUntilMs < Infinity;
     for (let left = this.#waiting.size; left > 0; left--) {
@@ -120,7 +122,7 @@ export class JobSlots {
           old?.lose("the broker has delivered the record again");
         }
         earlier.next = lock;
-      } else if (!isDeferred && !this.isPaused && this.#room > 0) this.#run(lock);
+      } else if (!isDeferred && !this.isPaused && this.#startsAllowed > 0) this.#run(lock);
       else if (lock.locks.takesBackUnused || (this.#isStopping && (isDeferred || this.isResting))) {
         lock.settle({ type: "unused" });
       } else this.#waiting.pushLast(lock);

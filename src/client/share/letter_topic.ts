@@ -1,4 +1,7 @@
-/** Creates the dead-letter topic of a group that a worker begins, and checks that of any other. */
+/**
+ * Names, creates and checks the dead-letter topic of a share group, when a worker starts. The topic is created only for
+ * a new group. A "letter" is a dead-letter record; the brokers write those.
+ */
 
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { DeadLetterConfig, deadLetterTopicProblem } from "../../core/dead_letters.ts";
@@ -18,7 +21,8 @@ const HEADER_BYTES = 16_384;
 
 /** Returns `dlq.GROUP`. If the group's id is no valid topic name, a hash keeps the name apart from similar ones. */
 export async function letterTopicName(cluster: Cluster, groupId: string): Promise<string> {
-  // A user who may not read the brokers' configs gets no prefix. If the default is wrong, the broker's log says so.
+  // A user who may not read the brokers' configs gets the default prefix. If the default is wrong, the broker's log
+  // says so.
   const prefix = await anyBrokerConfigValue(cluster, DeadLetterConfig.prefix);
   const name = groupId.replaceAll(/[^\w.-]/g, "-").slice(0, MAX_GROUP_LENGTH);
   const hash = name === groupId ? "" : `-${(murmur2(encodeUtf8(groupId)) >>> 0).toString(16)}`;
@@ -40,8 +44,9 @@ export async function letterTopicProblem(cluster: Cluster, name: string): Promis
 }
 
 /**
- * Makes sure that topic `name` takes the dead letters of the jobs in `topic`, and keeps them for good. Throws
- * `BrokerError` if it cannot.
+ * Creates the dead-letter topic `name` for the jobs in `topic`, with unlimited retention. It gets fewer replicas than
+ * `topic` if the cluster rejects that many. An existing topic is not changed, and only has to accept dead-letter
+ * records. Throws `BrokerError` on failure.
  */
 export async function ensureLetterTopic(cluster: Cluster, name: string, topic: string): Promise<void> {
   const action = `cannot create topic "${name}"`;
@@ -59,7 +64,7 @@ export async function ensureLetterTopic(cluster: Cluster, name: string, topic: s
   // The letters are as safe as the jobs. A broker that is down gets its replica when it returns.
   const { factors } = await replicationFactors(cluster, [await cluster.topic(topic)]);
   const replicationFactor = factors.get(topic)!.at(-1)!;
-  // A user who may not read the jobs' configs gets a majority.
+  // A user who may not read the jobs' configs gets half of the replicas, rounded up.
   const minInSync = await topicConfigValue(cluster, topic, "min.insync.replicas") ??
     String(Math.ceil(replicationFactor / 2));
   const configs = Object.entries({

@@ -1,4 +1,10 @@
-/** The locks that a worker holds at one broker. A job hears at once when its lock is lost. */
+/**
+ * The client's view of the acquisition locks in one share session (KIP-932), and the acknowledgements that wait to be
+ * sent. When a lock is lost, its job's abort signal fires.
+ *
+ * There are no timers or requests here. `ShareSession` renews the locks. Expiry is detected when a lock is checked, or
+ * when the worker calls `expire`.
+ */
 
 import type { ClusterOptions } from "../cluster.ts";
 import { keyOf } from "../group/topic_partitions.ts";
@@ -21,7 +27,10 @@ export class Lock {
   readonly place: SharePlace;
   readonly delivery: Delivery;
   expiresMs = 0;
-  /** The time at which the lock must be renewed; Infinity after a renewal has failed. */
+  /**
+   * The time at which the lock must be renewed; Infinity after a renewal has failed, or until a leader confirms the
+   * lock.
+   */
   renewalMs = 0;
   /** Changes when the lock goes to a new leader. */
   locks: Locks;
@@ -42,12 +51,15 @@ export class Lock {
     return (this.#controller ??= new AbortController()).signal;
   }
 
-  /** Notices an expiry even if no timer could run meanwhile. */
+  /** Whether the lock is still held. If it has expired, this call drops all expired locks and aborts their jobs. */
   isHeld(): boolean {
     return this.locks.holds(this);
   }
 
-  /** Queues the outcome of the record for the next request. */
+  /**
+   * Queues the outcome of the record for the next request. If the lock is lost, the outcome is dropped and `onResult`
+   * gets false.
+   */
   settle(outcome: Outcome): void {
     const { place, delivery: { offset }, locks, onResult } = this;
     // The broker would reject the acknowledgement of a lost lock, and with it all others for the partition.
@@ -64,6 +76,7 @@ export class Lock {
     });
   }
 
+  /** Aborts the job's signal, but keeps the lock. */
   abort(reason: Error): void {
     (this.#controller ??= new AbortController()).abort(reason);
   }

@@ -29,7 +29,10 @@ export class Queue {
     this.settings = new GroupSettings(cluster, this.#coordinator, options);
   }
 
-  /** Configures the group, and makes it start with the existing records unless it has chosen otherwise. */
+  /**
+   * Configures the group, and makes it start with the existing records unless it has its own `share.auto.offset.reset`.
+   * Warns of compacted topics and of a single replica.
+   */
   async prepare(): Promise<void> {
     await this.settings.prepare();
     await this.#checkTopics();

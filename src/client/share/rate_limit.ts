@@ -1,4 +1,8 @@
-/** Limits how many jobs start in any period of a given length. */
+/**
+ * Limits how many jobs start in any period of a given length.
+ *
+ * It is a sliding window for one worker. It blocks nothing: the caller checks `room`, and reports each start.
+ */
 
 import { Deque } from "../../core/collections/deque.ts";
 
@@ -7,7 +11,7 @@ export interface Rate {
   readonly perMs: number;
 }
 
-/** The limit remembers the time of each start in its period. */
+/** The maximum of `Rate.jobs`. It bounds memory, because the time of each start in the period is stored. */
 export const MAX_RATE_JOBS = 1_000_000;
 
 export class RateLimit {
@@ -25,7 +29,7 @@ export class RateLimit {
     return this.#rate.jobs - this.#endsMs.size;
   }
 
-  /** When {@link room} grows next; Infinity if it is whole. */
+  /** When {@link room} grows next; Infinity if no start is counted. */
   get nextMs(): number {
     return this.#endsMs.first() ?? Infinity;
   }

@@ -1,7 +1,13 @@
 /**
  * The share session of one member at one broker (KIP-932). It acquires records, renews their locks and acknowledges
  * them. It sends one request at a time. It has its own connection, because the broker releases the records when the
- * connection closes. After a change of leader, its locks go on in the session with the new one (doubts.ts).
+ * connection closes. The worker calls `exchange` whenever something is due; the session has no timers.
+ *
+ * With Kafka, a leader change or a failed request loses the locks. Sluice hands locks to the next leader, so the
+ * partition is then "in doubt" (doubts.ts): its jobs keep running, and its acknowledgements are held back until a
+ * leader confirms the locks. If none does in time, the locks are lost and their jobs are aborted.
+ *
+ * A "place" is a topic partition, and `locks.settled` is the queue of unsent acknowledgements.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -52,7 +58,7 @@ const LEAST_VERSION = 2;
 const RECORD_LIMIT_MODE = 1;
 const MAX_BYTES = 16_777_216;
 const CLOSE_TIMEOUT_MS = 2_000;
-/** A broker that restarts causes fewer failures, because its partitions get other leaders. */
+/** A warning is logged at this many consecutive failures. An ordinary broker restart causes fewer. */
 const SILENT_FAILURES = 10;
 const SESSION_ENDED = "the session with its broker ended";
 const NEW_LEADER = "the partition's leader changed";
@@ -62,10 +68,10 @@ const WHY_DROPPED: ReadonlyMap<number, string> = new Map([
   [ErrorCode.FENCED_LEADER_EPOCH, NEW_LEADER],
   [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, NEW_LEADER],
   [ErrorCode.UNKNOWN_TOPIC_ID, NEW_LEADER],
-  // A lock expires here before it does there. So the broker has begun anew, as in a new leader epoch.
+  // Locks expire in the client first. So the broker must have reset its state, as in a new leader epoch.
   [ErrorCode.INVALID_RECORD_STATE, "the broker no longer knows it"],
 ]);
-/** Only the message tells this refusal from that of an unknown lock. Kafka's is the same. */
+/** Matches the error for disabled renewals, in Sluice and Kafka. Its code is the same as for an unknown lock. */
 const NO_RENEWALS = /not enabled/;
 
 type FetchedPartition = Decoded<typeof shareFetch.response>["responses"][number]["partitions"][number];
@@ -73,7 +79,7 @@ type FetchedPartition = Decoded<typeof shareFetch.response>["responses"][number]
 export class ShareSession {
   /** The partitions to fetch from, by {@link keyOfPlace}. */
   wanted: ReadonlyMap<string, SharePlace> = new Map();
-  /** Whether the last fetch returned no records. */
+  /** Whether the last fetch returned no records, or the session was reset. */
   isDry = false;
   /**
    * `fetchedMs` is the time at which the last fetch ended. `acquiredMs` is the last time at which a fetch returned
@@ -97,7 +103,7 @@ export class ShareSession {
   /** Whether the broker hands locks to the next leader. Sluice does, and Kafka does not. */
   #handsLocksOver = false;
   /** The partitions that the broker currently has in this share session. */
-  #named: ReadonlyMap<string, SharePlace> = new Map();
+  #sessionPartitions: ReadonlyMap<string, SharePlace> = new Map();
   #connection: ClientConnection | null = null;
   #epoch = OPEN_EPOCH;
   /** The requests that have failed since the last successful fetch. */
@@ -135,7 +141,7 @@ export class ShareSession {
     return this.#confirmations.dueMs;
   }
 
-  /** The partitions whose locks may be with another broker. None while a request may still tell. */
+  /** The partitions whose locks may be with another broker. Empty while a request is in flight. */
   get placesInDoubt(): SharePlace[] {
     return this.locks.isAsking && this.#connection !== null ? [] : this.#doubts.all.map(({ place }) => place);
   }
@@ -152,13 +158,13 @@ export class ShareSession {
       lock.renewalMs = Infinity;
       heir.locks.adopt(lock);
     }
-    // The first response of the heir's broker tells.
+    // Assumes that the new leader supports lock handover, until its first fetch response shows whether it does.
     heir.#handsLocksOver ||= heir.#epoch === OPEN_EPOCH || heir.fetchedMs === -Infinity;
   }
 
   /**
-   * Sends the renewals and acknowledgements that are due. If `limits` is not null, then also acquires records.
-   * Temporary errors are logged. Throws `BrokerError` for a permanent error.
+   * Sends the renewals and acknowledgements that are due. If `limits` is not null, then also acquires records. If a
+   * request fails temporarily, resets the session and returns no records. Throws `BrokerError` for a permanent error.
    */
   async exchange(limits: FetchLimits | null): Promise<Lock[]> {
     const { locks, locks: { settled } } = this;
@@ -215,7 +221,7 @@ export class ShareSession {
     { maxRecords, maxWaitMs }: FetchLimits,
     sent: readonly Acknowledgement[],
   ): Promise<Lock[]> {
-    const before = this.#named;
+    const before = this.#sessionPartitions;
     const wanted = this.wanted;
     const onlyIn = (one: typeof wanted, other: typeof wanted) =>
       one === other ? [] : [...one].filter(([key]) => !other.has(key)).map(([, place]) => place);
@@ -245,7 +251,7 @@ export class ShareSession {
         })),
     }, { timeoutMs: maxWaitMs + this.#cluster.options.requestTimeoutMs });
     mustSucceed(`cannot fetch for share group "${this.#options.groupId}"`, response);
-    this.#named = wanted;
+    this.#sessionPartitions = wanted;
     this.#failures = 0;
     this.fetchedMs = this.#nowMs();
     this.locks.takesBackUnused = response.knowsSluiceWorkers;
@@ -279,7 +285,10 @@ export class ShareSession {
     return acquired;
   }
 
-  /** Reports the troubles of one partition of a fetch. Returns false after an error that will pass. */
+  /**
+   * Handles the errors of one partition in a fetch response. Returns true if the fetch had none. Throws for a permanent
+   * error, but only if the partition is assigned to this member.
+   */
   #checkFetched(place: SharePlace, answer: FetchedPartition): boolean {
     const { errorCode, errorMessage, deletedRecords } = answer;
     this.#checkAcknowledged(place, answer.acknowledgeErrorCode, answer.acknowledgeErrorMessage);
@@ -293,21 +302,21 @@ export class ShareSession {
     if (errorCode === ErrorCode.NONE) return true;
     const refusal = new BrokerError(`cannot fetch ${keyOf(place)}`, errorCode, errorMessage);
     if (!refusal.retriable && this.#options.isAssigned(place)) throw refusal;
-    this.#checkLocks(place, errorCode);
+    this.#onLockError(place, errorCode);
     return false;
   }
 
   /** Acts on an error that may mean that the broker lacks the locks of a partition. */
-  #checkLocks(place: SharePlace, errorCode: number): void {
+  #onLockError(place: SharePlace, errorCode: number): void {
     const why = WHY_DROPPED.get(errorCode);
     if (this.#handsLocksOver && errorInfo(errorCode).retriable) {
-      this.#doubt(place, why ?? "the broker refused to renew it");
+      this.#markInDoubt(place, why ?? "the broker refused to renew it");
       this.#options.onStale();
     } else if (why !== undefined) this.#lose(place, why);
   }
 
   /** Puts the locks of a partition in doubt, or gives them up if they have been so for too long. */
-  #doubt(place: SharePlace, why: string): void {
+  #markInDoubt(place: SharePlace, why: string): void {
     const doubt = this.#doubts.raise(place);
     const locks = this.locks.of(place);
     for (const lock of locks) lock.renewalMs = Infinity;
@@ -378,7 +387,7 @@ export class ShareSession {
         if (!retriable || !this.#handsLocksOver) {
           this.#cluster.options.logger.warn("failed to renew the locks on records", { reason });
         }
-        if (!NO_RENEWALS.test(reason)) this.#checkLocks(place, errorCode);
+        if (!NO_RENEWALS.test(reason)) this.#onLockError(place, errorCode);
       }
     }
     for (const lock of held) {
@@ -407,7 +416,7 @@ export class ShareSession {
       partitions.flatMap((answer) => {
         // The response may also confirm the acknowledgements of the last fetch.
         const key = keyOfPlace(topicId, answer.partitionIndex);
-        const place = places.get(key) ?? this.#named.get(key);
+        const place = places.get(key) ?? this.#sessionPartitions.get(key);
         return place === undefined ? [] : [{ ...answer, place }];
       })
     );
@@ -431,7 +440,7 @@ export class ShareSession {
     }
     for (const one of again) this.#doubts.raise(place).unconfirmed.push(one);
     // The broker may have taken repeated acknowledgements before. The renewal that follows tells about the locks.
-    if (retriable || this.#doubts.of(place) === undefined) this.#checkLocks(place, errorCode);
+    if (retriable || this.#doubts.of(place) === undefined) this.#onLockError(place, errorCode);
   }
 
   #warnOfAcknowledgements(reason: string): void {
@@ -466,13 +475,13 @@ export class ShareSession {
     this.#connection?.close();
     this.#connection = null;
     this.#epoch = OPEN_EPOCH;
-    this.#named = new Map();
+    this.#sessionPartitions = new Map();
     this.#confirmations.endAll(false);
     if (this.#handsLocksOver) {
       for (const one of this.#sent) this.#doubts.raise(one.place).unconfirmed.push(one);
       const all = [...this.locks.all, ...this.locks.settled, ...this.#doubts.all];
       for (const place of new Map(all.map(({ place }) => [place.key, place])).values()) {
-        this.#doubt(place, SESSION_ENDED);
+        this.#markInDoubt(place, SESSION_ENDED);
       }
     } else {
       this.locks.lose(this.locks.all, SESSION_ENDED);

@@ -1,8 +1,10 @@
 /**
  * One topic of a worker: its membership in the share group, and a share session with each leader of its partitions.
  *
- * It fetches from every partition of the topic, whichever the group has assigned to it. The protocol allows that, and no
- * job then waits for a busy worker while another one is idle.
+ * It fetches from every partition of the topic, whichever the group has assigned to it. The protocol allows that, and
+ * no job then waits for a busy worker while another one is idle.
+ *
+ * The feed looks up leaders and distributes partitions and locks among the sessions. `ShareWorker` starts the fetches.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -52,8 +54,8 @@ export class TopicFeed {
   #memberEpoch = -1;
   #partitionCount = 0;
   #topicId: string | null = null;
-  #isEarlyTold = false;
-  #isInvalidDueTold = false;
+  #hasWarnedOfEarlyDelivery = false;
+  #hasWarnedOfInvalidDueTime = false;
 
   constructor(cluster: Cluster, options: FeedOptions) {
     const { topic, groupId } = options;
@@ -78,7 +80,7 @@ export class TopicFeed {
     });
   }
 
-  /** Whether the group has accepted the worker. */
+  /** Whether the group has ever assigned a partition to the worker. Nothing is fetched before that. */
   get isAssigned(): boolean {
     return this.#assigned !== null;
   }
@@ -94,28 +96,34 @@ export class TopicFeed {
     await this.#membership.leave();
   }
 
-  /** Warns of a job that runs before its due time, or whose due time is invalid. */
+  /**
+   * Warns of a job that runs before its due time, or whose due time is invalid. Each warning is logged once, and the
+   * job still runs.
+   */
   checkDueTime({ headers, partition, offset }: Delivery): void {
     const due = headers.findLast(({ key }) => key === DELIVER_AT_HEADER)?.value ?? null;
     if (due === null) return;
-    if (dueTimeOf(due) < 0 && !this.#isInvalidDueTold) {
-      this.#isInvalidDueTold = true;
+    if (dueTimeOf(due) < 0 && !this.#hasWarnedOfInvalidDueTime) {
+      this.#hasWarnedOfInvalidDueTime = true;
       const text = JSON.stringify(new TextDecoder().decode(due.subarray(0, MAX_SHOWN_BYTES)));
       this.#cluster.options.logger.warn("jobs with an invalid due time run at once", {
         reason: `the job at offset ${offset} of partition ${partition} has ${DELIVER_AT_HEADER}=${text}; ` +
           "expected milliseconds since 1970 as text, of up to 15 digits",
       });
     }
-    if (this.#isEarlyTold || this.queue.settings.valueOf(DELAYED_DELIVERY) === "true") return;
+    if (this.#hasWarnedOfEarlyDelivery || this.queue.settings.valueOf(DELAYED_DELIVERY) === "true") return;
     if (dueTimeOf(due) <= this.#cluster.brokerWallMs() + CLOCK_SKEW_MS) return;
-    this.#isEarlyTold = true;
+    this.#hasWarnedOfEarlyDelivery = true;
     this.#cluster.options.logger.warn("delayed records were delivered before their due time", {
       reason: `delayed delivery requires ${DELAYED_DELIVERY}=true on group "${this.groupId}"; Apache Kafka ` +
         "does not support this config",
     });
   }
 
-  /** Gives the locks that are in doubt to the sessions with their partitions' new leaders. */
+  /**
+   * Gives the unconfirmed locks, after a failed request or a leader change, to the sessions with their partitions' new
+   * leaders.
+   */
   #moveLocks(): void {
     const sessions = [...this.#sessions.values()];
     for (const session of sessions) {

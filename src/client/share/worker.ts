@@ -3,6 +3,10 @@
  *
  * It acquires only as many records as it can handle in parallel, and renews their locks while the handlers run. It
  * follows leader changes, and waits for brokers that are down.
+ *
+ * `sluice work` and `client.work` use it. A job is the handler call for one record. `JobSlots` runs the jobs. Each
+ * topic has a `TopicFeed` with a group membership and one share session per leader. `#pump` schedules the sessions'
+ * requests.
  */
 
 import { DeadLetterConfig } from "../../core/dead_letters.ts";
@@ -63,11 +67,14 @@ const WAITING_TOLD_AFTER_MS = 3_000;
 const OUTAGE_TIMEOUT_MS = 60_000;
 /** When a fetch is overdue by this much, other brokers may fill its slots. */
 const OVERDUE_MS = 1_000;
-/** How long a worker that starts keeps to its order of topics, although a group has not accepted it yet. */
-const JOIN_PATIENCE_MS = 10_000;
+/**
+ * How long a worker with several topics delays its first fetch until all of them are assigned, to respect their
+ * priority.
+ */
+const JOIN_WAIT_MS = 10_000;
 
 /** A request in flight. */
-interface Busy {
+interface InFlightRequest {
   /** The job slots that are reserved for its response. */
   readonly slots: number;
   readonly untilMs: number;
@@ -80,7 +87,7 @@ export class ShareWorker {
   readonly #feeds = new Map<string, TopicFeed>();
   readonly #emptyChecks: Repeater;
   readonly #sessions: ShareSession[] = [];
-  readonly #busy = new Map<ShareSession, Busy>();
+  readonly #busy = new Map<ShareSession, InFlightRequest>();
   readonly #slots: JobSlots;
   readonly #alarm: Alarm;
   readonly #drained = Promise.withResolvers<void>();
@@ -89,7 +96,7 @@ export class ShareWorker {
   #failure: Error | null = null;
   #outageSinceMs: number | null = null;
   #mayAcquire: boolean;
-  #joinedByMs = 0;
+  #joinDeadlineMs = 0;
   /** The time of the last sign of progress, and the number of jobs that had ended by then. */
   #progressMs: number;
   #ended = 0;
@@ -120,7 +127,7 @@ export class ShareWorker {
     return this.#slots.isIdle;
   }
 
-  /** For how long no job has ended, and no broker has said that none is ready. A pause or the rate is no stall. */
+  /** The time since a job last ended or a fetch came back empty. It is 0 while the worker is paused or rate-limited. */
   get stalledMs(): number {
     const nowMs = this.#nowMs();
     this.#noteProgress(nowMs);
@@ -133,7 +140,8 @@ export class ShareWorker {
    * Rejects with:
    * - the handler's error, if the handler fails
    * - `BrokerError`, for an error that is not retriable
-   * - `UnreachableError`, if no broker responds at the start
+   * - `UnreachableError`, if no broker responds at the start (unless `waitsAtStart` is set), or during a long outage
+   *   with `stopsWhenEmpty`
    */
   async run(): Promise<void> {
     void this.#start(isOutage);
@@ -154,7 +162,7 @@ export class ShareWorker {
 
   /**
    * Stops acquiring records. Records from a fetch in flight are still handled, because releasing them would use up a
-   * delivery attempt.
+   * delivery attempt on Kafka.
    */
   stop(): void {
     this.#isStopping = true;
@@ -224,7 +232,7 @@ export class ShareWorker {
     }
     if (!isWanted()) return;
     for (const feed of this.#feeds.values()) feed.join();
-    if (this.#feeds.size > 1) this.#joinedByMs = this.#nowMs() + JOIN_PATIENCE_MS;
+    if (this.#feeds.size > 1) this.#joinDeadlineMs = this.#nowMs() + JOIN_WAIT_MS;
     void this.#options.ready?.then(() => {
       this.#mayAcquire = true;
       if (!this.#isStopping) this.#pumpSoon();
@@ -274,7 +282,8 @@ export class ShareWorker {
     const nowMs = this.#nowMs();
     this.#noteProgress(nowMs);
     this.#slots.start();
-    const isJoining = nowMs < this.#joinedByMs && [...this.#feeds.values()].some((one) => !one.isAssigned);
+    const isJoining = nowMs < this.#joinDeadlineMs &&
+      [...this.#feeds.values()].some((one) => !one.isAssigned);
     const mayFetch = this.#mayAcquire && !this.#isStopping && !isJoining;
     const idle: ShareSession[] = [];
     const answering: ShareSession[] = [];
@@ -290,20 +299,22 @@ export class ShareWorker {
     const plan = planFetches(idle, { all: answering, freeSlots, nowMs });
     const wakeAt = (ms: number) => ms > nowMs && this.#alarm.set(ms);
     wakeAt(this.#slots.wakeMs);
-    if (isJoining) wakeAt(this.#joinedByMs);
+    if (isJoining) wakeAt(this.#joinDeadlineMs);
     for (const session of this.#sessions) {
       const { renewalMs, expiresMs } = session.locks.next;
-      const careMs = Math.min(renewalMs, session.reclaimMs, session.confirmMs);
+      const maintenanceMs = Math.min(renewalMs, session.reclaimMs, session.confirmMs);
       const limits = plan.get(session) ?? null;
       if (expiresMs <= nowMs) {
         session.locks.expire();
         this.#pumpSoon();
       }
-      if (!this.#busy.has(session) && (limits !== null || session.hasAcknowledgements || careMs <= nowMs)) {
+      if (
+        !this.#busy.has(session) && (limits !== null || session.hasAcknowledgements || maintenanceMs <= nowMs)
+      ) {
         void this.#exchange(session, limits);
       }
       wakeAt(expiresMs);
-      wakeAt(careMs);
+      wakeAt(maintenanceMs);
       const busy = this.#busy.get(session);
       if (busy === undefined) wakeAt(idle.includes(session) ? fetchDueMs(session, answering) : Infinity);
       else wakeAt(busy.untilMs);

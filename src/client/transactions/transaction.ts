@@ -1,6 +1,7 @@
 /**
  * Runs the transactions of one producer, one after another (KIP-98). The same object is reused for each transaction,
- * until another producer takes over the transactional id.
+ * until one fails: `failure` is never cleared, so the caller then needs a new object from `begin`. This class sends no
+ * records.
  *
  * - In transaction protocol 1, the client asks the coordinator to add each partition before the first write to it.
  * - In protocol 2 (KIP-890), the brokers add the partitions. Each transaction also has its own producer epoch, so a
@@ -151,7 +152,10 @@ export class Transaction {
     mustSucceed(`cannot add offsets of group "${groupId}" to transaction "${this.id}"`, answer);
   }
 
-  /** Commits the transaction. Throws {@link BrokerError} when that fails or the result is unknown. */
+  /**
+   * Commits the transaction; the caller must flush its records first. Throws {@link failure} if it is set, and
+   * `BrokerError` if the coordinator returns an error. After `UnreachableError`, the outcome is unknown.
+   */
   async commit(): Promise<void> {
     if (this.failure !== null) throw this.failure;
     await this.#end(true);

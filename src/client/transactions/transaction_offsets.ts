@@ -77,10 +77,7 @@ export async function commitInTransaction(
   );
 }
 
-/**
- * Returns the first partition with a permanent error, or else the first with a retriable error; undefined if all
- * succeeded.
- */
+/** Returns the first partition with an error, preferring any error to an unknown topic; undefined if all succeeded. */
 function refusalIn(response: Decoded<typeof txnOffsetCommit.response>, offsets: readonly OffsetToCommit[]) {
   const refused = resultsIn(response, offsets).filter(({ errorCode }) => errorCode !== ErrorCode.NONE);
   return refused.find(({ errorCode }) => !MISSING_TOPIC_ERRORS.has(errorCode)) ?? refused[0];

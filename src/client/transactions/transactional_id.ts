@@ -1,4 +1,8 @@
-/** Initializes a transactional id at its coordinator (KIP-98), with a timeout that the coordinator allows. */
+/**
+ * Initializes a transactional id at its coordinator (KIP-98), with a timeout that the coordinator allows.
+ *
+ * It also has the retry wrapper for all transaction requests, and reads the cluster's transaction settings.
+ */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { initProducerId } from "../../protocol/messages/22_init_producer_id.ts";
@@ -83,6 +87,7 @@ export function askForTransaction<A extends Api>(
     ...options,
     errorOf: (response) => {
       const errorCode = errorOf(response);
+      // `ask` retries COORDINATOR_LOAD_IN_PROGRESS. The response itself keeps its error code.
       return errorCode === ErrorCode.CONCURRENT_TRANSACTIONS
         ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
         : errorCode;

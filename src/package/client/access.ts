@@ -1,5 +1,8 @@
 /**
  * Converts the options of `connect` to Kafka client configs, and sets up TLS and login with the same code as the CLI.
+ *
+ * It also validates the options, and creates the logger that delivers the client's warnings. It opens no broker
+ * connection.
  */
 
 import type { ConnectOptions } from "./index.d.cts";
@@ -142,7 +145,10 @@ async function tokenLogin(sasl: TokenOptions, platform: Platform, timeoutMs: num
   return bearerLogin(retrieve, platform, new Map(Object.entries(sasl.extensions ?? {})));
 }
 
-/** The client starts no helper process, because a bundled program has no `sluice` command beside it. */
+/**
+ * Builds the context that the CLI code expects. The client starts no helper process, because a bundled program has no
+ * `sluice` command beside it.
+ */
 export async function commandContext(): Promise<CliContext> {
   const { startHelper: _, ...platform } = await currentPlatform();
   return { platform, process: await currentProcess(), command: "connect" };

@@ -37,7 +37,7 @@ export function orAborted<T>(signal: Signal | undefined, run: () => Promise<T>):
 }
 
 /** How an error is known to programs. */
-interface Kind {
+interface ErrorKind {
   readonly code: string;
   readonly errorCode: number;
   readonly retriable: boolean;
@@ -45,9 +45,9 @@ interface Kind {
 
 /** No broker returns these errors, so they have no number of Kafka's. */
 const errorCode = ErrorCode.UNKNOWN_SERVER_ERROR;
-const BUFFER_FULL: Kind = { code: "BUFFER_FULL", errorCode, retriable: true };
-const REGISTRY_UNAVAILABLE: Kind = { code: "REGISTRY_UNAVAILABLE", errorCode, retriable: true };
-const REGISTRY_ERROR: Kind = { code: "REGISTRY_ERROR", errorCode, retriable: false };
+const BUFFER_FULL: ErrorKind = { code: "BUFFER_FULL", errorCode, retriable: true };
+const REGISTRY_UNAVAILABLE: ErrorKind = { code: "REGISTRY_UNAVAILABLE", errorCode, retriable: true };
+const REGISTRY_ERROR: ErrorKind = { code: "REGISTRY_ERROR", errorCode, retriable: false };
 
 /** The key or value of a record does not have its format. */
 export class UnreadableError extends BrokerError {
@@ -69,13 +69,13 @@ export class UnreadableError extends BrokerError {
   }
 }
 
-class KafkaError extends Error implements Kind {
+class KafkaError extends Error implements ErrorKind {
   override readonly name = "KafkaError";
   readonly code: string;
   readonly errorCode: number;
   readonly retriable: boolean;
 
-  constructor({ code, errorCode, retriable }: Kind, cause: unknown) {
+  constructor({ code, errorCode, retriable }: ErrorKind, cause: unknown) {
     super(messageOf(cause), { cause });
     this.code = code;
     this.errorCode = errorCode;
@@ -91,7 +91,10 @@ export function planFactsOf(error: unknown): object {
   );
 }
 
-/** Returns a client error in its public form. Other errors, such as the program's own, stay as they are. */
+/**
+ * Converts a `UsageError` to a `TypeError`, and broker, network, buffer and registry errors to a `KafkaError`. Other
+ * errors, such as the application's own, are returned unchanged.
+ */
 export function publicErrorOf(error: unknown): unknown {
   if (error instanceof UsageError) return new TypeError(error.message);
   const kind = kindOf(error);
@@ -121,7 +124,7 @@ export function partlySent(cause: Error, sent: readonly (Sent | null)[]): Error 
   return Object.assign(error, { sent });
 }
 
-function kindOf(error: unknown): Kind | null {
+function kindOf(error: unknown): ErrorKind | null {
   if (error instanceof BufferFullError) return BUFFER_FULL;
   if (error instanceof TaskError) {
     return error instanceof RegistryOutage ? REGISTRY_UNAVAILABLE : REGISTRY_ERROR;
@@ -130,12 +133,12 @@ function kindOf(error: unknown): Kind | null {
   return errorCode === null ? null : kindOfCode(errorCode);
 }
 
-function kindOfCode(errorCode: number): Kind {
+function kindOfCode(errorCode: number): ErrorKind {
   const { name: code, retriable } = errorInfo(errorCode);
   // The client has a new producer id for the next transaction by the time that it throws these.
-  const isMended = errorCode === ErrorCode.INVALID_PRODUCER_ID_MAPPING ||
+  const isRecovered = errorCode === ErrorCode.INVALID_PRODUCER_ID_MAPPING ||
     errorCode === ErrorCode.TRANSACTION_ABORTABLE || errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID;
-  return { code, errorCode, retriable: retriable || isMended };
+  return { code, errorCode, retriable: retriable || isRecovered };
 }
 
 function codeOf(error: unknown): number | null {

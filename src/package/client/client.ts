@@ -1,4 +1,9 @@
-/** The client of `sluice/client`. Its public API is declared and documented in index.d.cts. */
+/**
+ * The client of `sluice/client`. Its public API is declared and documented in index.d.cts.
+ *
+ * `connect` wires up one shared producer, the transactions and the admin API. Each consumer and worker opens its own
+ * connections. If the cluster id changes, the client drops its cached state and continues with the new cluster.
+ */
 
 import type { Client, ConnectOptions } from "./index.d.cts";
 import { Cluster, type ClusterOptions } from "../../client/cluster.ts";
@@ -117,6 +122,7 @@ function clientOf(
   let closing: Promise<void> | null = null;
   let isClosed = false;
 
+  // Runs a call with public errors. By default, the call is rejected as soon as the client begins to close.
   const now = <T>(run: () => T, isRefused = closing !== null): T =>
     publicly(() => {
       if (isRefused) throw new UsageError("the client is closed");

@@ -40,7 +40,10 @@ export class ClusterIdentity {
     };
   }
 
-  /** Returns the options for connections that reach only the present cluster. */
+  /**
+   * Returns the options for connections that reach only the present cluster. After a replacement, new connections with
+   * these options fail.
+   */
   pinned(): ClusterOptions {
     const replacements = this.#replacements;
     const verify = async (connection: ClientConnection) => {

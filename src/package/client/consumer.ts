@@ -1,6 +1,11 @@
 /**
  * Implements `client.consume`: an async iterator over records or batches. It reads as a group member, or from all or
  * chosen partitions if there is no group.
+ *
+ * Reading starts with the iteration, and the consumer closes when the loop ends. A record counts as processed when the
+ * loop asks for the next one, or when the application commits without explicit offsets. A "run" is the fetched records
+ * of one partition that the loop is working through. The cluster is "replaced" when its id changes; the consumer then
+ * reports its partitions as lost and starts again.
  */
 
 import type {
@@ -64,7 +69,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
   #turnEndMs = 0;
   #hasLoop = false;
   /** Whether the program is working on a record or a batch, and the span of that work. */
-  #isInBody = false;
+  #isProcessing = false;
   #span: Processing | undefined;
   /** When the loop has last moved on, and when a leader has last responded, on the monotonic clock. */
   #stepMs = 0;
@@ -116,14 +121,17 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     }
   }
 
-  /** For how long the loop has been with one record, or has heard of no leader. Nothing to read is no stall. */
+  /**
+   * For `client.health`: the time spent on the current record, or else the time without progress or a leader's
+   * response. A consumer that has not started, or has only paused partitions, reports 0 between records.
+   */
   stall() {
     const nowMs = this.#cluster.options.clock.monotonicMs();
     const reader = this.#reader;
     const hasJoined = reader instanceof GroupConsumer ? reader.generationId >= 0 : reader !== null;
     const isResting = !this.#hasLoop ||
       (hasJoined && this.#isAllPaused);
-    const sinceMs = this.#isInBody
+    const sinceMs = this.#isProcessing
       ? this.#stepMs
       : isResting
       ? nowMs
@@ -147,7 +155,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     this.#stepMs = clock.monotonicMs();
     // An abort signal closes the consumer at once. But if the application is processing a record, the consumer closes
     // only after that record, so that the last commit includes the record.
-    const stopListening = onAbort(signal, () => void (this.#isInBody || this.close()));
+    const stopListening = onAbort(signal, () => void (this.#isProcessing || this.close()));
     try {
       await this.#unlessReplaced(this.#open(isOutage));
       for (let run = await this.#nextRun(); run !== null; run = await this.#nextRun()) {
@@ -159,10 +167,10 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
             else if (run.isOver) break;
             else item = take(run);
           } catch (error) {
-            await this.#getPast(error, run);
+            await this.#recoverFromReadError(error, run);
           }
           if (item !== undefined) {
-            this.#isInBody = true;
+            this.#isProcessing = true;
             this.#span = tracing?.process("records" in item ? item.records : item, group);
             yield item;
             this.#endBody();
@@ -188,13 +196,13 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
   }
 
   #endBody(): void {
-    this.#isInBody = false;
+    this.#isProcessing = false;
     this.#span?.end();
     this.#span = undefined;
   }
 
   /** Waits for a registry that is down, or does with an unreadable record what the program has chosen. */
-  async #getPast(error: unknown, run: RecordRun<V, K>): Promise<void> {
+  async #recoverFromReadError(error: unknown, run: RecordRun<V, K>): Promise<void> {
     const { onUnreadable = "throw" } = this.#options;
     if (this.#isReplaced) return;
     if (error instanceof RegistryOutage) return void await this.#unlessReplaced(this.#awaitRegistry(run));
@@ -202,14 +210,16 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     if (onUnreadable === "skip") {
       this.#cluster.options.logger.warn("skipped a record that cannot be read", { reason: error.message });
     } else {
-      this.#isInBody = true;
+      this.#isProcessing = true;
       await onUnreadable(publicErrorOf(error) as UnreadableRecordError);
-      this.#isInBody = false;
+      this.#isProcessing = false;
     }
     run.skip(error);
   }
 
-  /** Any other failure stays with the run, which throws it next. */
+  /**
+   * Retries loading a schema while the registry is down. Any other failure is kept in the run, which throws it later.
+   */
   #awaitRegistry(run: RecordRun<V, K>): Promise<void> {
     const mayPass = (error: unknown) => error instanceof RegistryOutage;
     const load = async () => {
@@ -221,10 +231,10 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
         if (mayPass(error)) throw error;
       }
     };
-    return outlast(this.#cluster.options, load, { ...this.#patience("load a schema"), mayPass });
+    return outlast(this.#cluster.options, load, { ...this.#retryPolicy("load a schema"), mayPass });
   }
 
-  #patience(what: string) {
+  #retryPolicy(what: string) {
     return {
       what,
       timeoutMs: outageTimeoutMsOf(this.#options),
@@ -259,7 +269,9 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
   async commit(offsets?: readonly PartitionOffset[]): Promise<void> {
     // The records of a former cluster are gone, so nothing is left to commit.
     if (this.#isReplaced) return;
-    const committed = publicly(() => this.#member("commit", offsets).commit(offsets?.map(offsetToCommit)));
+    const committed = publicly(() =>
+      this.#prepareCommit("commit", offsets).commit(offsets?.map(offsetToCommit))
+    );
     await this.#unlessReplaced(committed).catch(throwPublic);
   }
 
@@ -267,7 +279,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
   async progress(offsets?: readonly PartitionOffset[]): Promise<ReturnType<GroupConsumer["progress"]>> {
     if (this.#isReplaced) throw replacedError("cannot commit offsets");
     if (this.#options.autoCommit === false) {
-      const member = this.#member("commitOffsets", offsets);
+      const member = this.#prepareCommit("commitOffsets", offsets);
       const seeks = offsets === undefined ? member.awaitSeeks() : null;
       if (seeks !== null) await seeks;
       return member.progress(offsets?.map(offsetToCommit));
@@ -387,7 +399,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     const onResponse = () => this.#responseMs = platform.clock.monotonicMs();
     const parts = { subscription: this.#subscription, listener, onResponse };
     const prepare = () => prepareReader(this.#cluster, this.#options, parts);
-    const create = await outlast(platform, prepare, { ...this.#patience("start a consumer"), mayPass });
+    const create = await outlast(platform, prepare, { ...this.#retryPolicy("start a consumer"), mayPass });
     if (this.#closing !== null || this.#isReplaced) return;
     const reader = this.#reader = create();
     this.#subscription.follow((topics) => reader.subscribe(topics));
@@ -404,11 +416,11 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
       this.#parts.events.emit({ type: "partitions.assigned", group, partitions: flatten(partitions) });
     }
     if (onAssigned !== undefined && partitions.size > 0) {
-      await this.#tell(() => onAssigned(flatten(partitions)));
+      await this.#runCallback(() => onAssigned(flatten(partitions)));
     }
   }
 
-  /** Tells the program that `partitions` go, or all that are left. */
+  /** Reports revoked or lost partitions to the application; null means all assigned partitions. */
   async #onRevoked(partitions: TopicPartitions | null, lost: boolean): Promise<void> {
     const places = partitions === null ? [...this.#assigned.values()] : flatten(partitions);
     const forget = () => places.forEach((place) => this.#assigned.delete(keyOf(place)));
@@ -419,11 +431,11 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     }
     if (lost) forget();
     if (onRevoked === undefined || places.length === 0) return forget();
-    await this.#tell(() => onRevoked(copies(), { lost })).finally(forget);
+    await this.#runCallback(() => onRevoked(copies(), { lost })).finally(forget);
   }
 
   /** Runs a callback of the program. Closing waits for the callback, so a `close` inside it must not wait. */
-  async #tell(callback: () => unknown): Promise<void> {
+  async #runCallback(callback: () => unknown): Promise<void> {
     const scope = new JobScope([this, this.#parts.open]);
     try {
       await scope.run(callback);
@@ -455,7 +467,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
   }
 
   /** Returns the group member for a commit of `offsets`. Without them, the current record counts as processed. */
-  #member(call: string, offsets: readonly PartitionOffset[] | undefined): GroupConsumer {
+  #prepareCommit(call: string, offsets: readonly PartitionOffset[] | undefined): GroupConsumer {
     const { group } = this.#options;
     if (group === undefined) {
       throw new UsageError(`${call}: the consumer has no group; pass the option "group" to consume()`);

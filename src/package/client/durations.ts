@@ -13,7 +13,7 @@ export function durationMsOf(duration: Duration, what: string, least = 0): numbe
   return msOf(typeof duration === "number" && duration > 0 ? Math.ceil(duration) : duration, what, least);
 }
 
-/** Like {@link durationMsOf}, for a time limit. `Infinity` is the longest limit that a timer can have. */
+/** Like {@link durationMsOf}, for a time limit. `Infinity` becomes about 23 days. Finite values are not capped. */
 export function timeoutMsOf(timeout: Duration, what: string, least = 1): number {
   return timeout === Infinity ? LONGEST_TIMEOUT_MS : durationMsOf(timeout, what, least);
 }

@@ -76,7 +76,10 @@ export function encodeRecord(record: RecordToSend, encoding: Encoding): Producer
   return encoding.traced?.(due) ?? due;
 }
 
-/** Encodes a record that was read. Each part that the program has not changed keeps its bytes. */
+/**
+ * Encodes a record that was read. Each part that the program has not changed keeps its bytes, unless `send` names a
+ * format for it. Changes are detected by decoding the original bytes again.
+ */
 function encodeReceived(record: RecordToSend, source: Source, encoding: Encoding): ProducerRecord {
   const { rawHeaders } = record as ReceivedRecord;
   const { headers, partition, timestamp, delay } = record;

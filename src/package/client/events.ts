@@ -15,7 +15,7 @@ export class Events {
     this.#onFailure = onFailure;
   }
 
-  /** Check this before you build an event on a hot path. */
+  /** Whether any listener exists. Check this before you build an event on a hot path. */
   get isHeard(): boolean {
     return this.#onEvent !== undefined || shared.hasSubscribers;
   }
@@ -26,16 +26,16 @@ export class Events {
   }
 }
 
-/** Calls a listener of the program. If it throws, or is async and rejects, the process must not end of that. */
+/** Calls a listener of the program. If it throws, or is async and rejects, the error goes to `onFailure`. */
 export function callListener<T>(
-  listener: (news: T) => unknown,
-  news: T,
-  onFailure: (news: T, error: unknown) => void,
+  listener: (payload: T) => unknown,
+  payload: T,
+  onFailure: (payload: T, error: unknown) => void,
 ): void {
   try {
-    const result = listener(news);
-    if (result !== undefined) Promise.resolve(result).catch((error) => onFailure(news, error));
+    const result = listener(payload);
+    if (result !== undefined) Promise.resolve(result).catch((error) => onFailure(payload, error));
   } catch (error) {
-    onFailure(news, error);
+    onFailure(payload, error);
   }
 }

@@ -1,4 +1,6 @@
-/** Serializes and deserializes keys, values and headers for the client. It uses the same serdes as stream programs. */
+/**
+ * Serializes and deserializes keys, values and headers for the client. It uses the same serdes as stream applications.
+ */
 
 import type { Format, Formats, ReceivedRecord, SchemaFormat } from "./index.d.cts";
 import { Cluster } from "../../client/cluster.ts";

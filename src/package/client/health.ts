@@ -1,4 +1,7 @@
-/** Implements `client.health`. */
+/**
+ * Implements `client.health` from local state, without a request. A client is unhealthy if it is closing or closed, if
+ * sends, a consumer or a worker have made no progress for `stalledAfter`, or if a consumer or worker has failed.
+ */
 
 import type { Health, HealthOptions } from "./index.d.cts";
 import { messageOf } from "../../core/errors.ts";
@@ -16,7 +19,10 @@ export interface Watched {
   stall(): Health["stalled"][number];
 }
 
-/** Adds up the time for which calls of `send` have waited since the last success. Each alone may give up sooner. */
+/**
+ * Adds up the time for which calls of `send` have waited since the last success. So an outage shows even if each call
+ * times out sooner than `stalledAfter`.
+ */
 export class SendProgress implements Watched {
   readonly #clock: Clock;
   #calls = 0;
@@ -38,7 +44,9 @@ export class SendProgress implements Watched {
     this.#sinceMs = nowMs;
   }
 
-  /** Without a call there is no stall, or a service that gets no requests while it is unhealthy would stay so. */
+  /**
+   * Reports 0 while no `send` is pending. Otherwise a service that gets no traffic while unhealthy could never recover.
+   */
   stall() {
     const forMs = this.#calls === 0 ? 0 : this.#waitedMs + this.#clock.monotonicMs() - this.#sinceMs;
     return { part: "send", topics: [], forMs } as const;

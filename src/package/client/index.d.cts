@@ -281,7 +281,7 @@ export interface Sent {
 export interface Sender {
   /**
    * Sends one record, and resolves when all in-sync replicas have it. Records are stored in the order of the calls, and
-   * retries create no duplicates.
+   * retries create no duplicates. {@link ConnectOptions.acks} can weaken these guarantees.
    *
    * The record may be one that was read, or a copy such as `{ ...record, key }`. It keeps its timestamp, and the bytes
    * of each part that is unchanged, unless a format is named for that part. Its key selects the partition anew, unless

@@ -1,4 +1,10 @@
-/** Runs the handler of `work` for one record, and turns what it does into the record's outcome. */
+/**
+ * Runs the handler of `work` for one record, and turns what it does into the record's outcome.
+ *
+ * The outcome is a share group acknowledgement (KIP-932), which the worker sends. Returning accepts the record, and
+ * throwing releases it for a retry, unless the handler has called `reject`, `retryIn` or `postpone`. A deferral means
+ * that the handler did not run: the worker backs off, and the record is tried again.
+ */
 
 import type {
   Duration,

@@ -1,4 +1,8 @@
-/** The option `timeout` of `work`. A handler cannot be stopped, so its retry must not simply start beside it. */
+/**
+ * Implements the option `timeout` of `client.work`. A handler that times out cannot be stopped, and may keep running.
+ * If this worker gets the same record again, the retry waits for that handler for up to one more timeout. Then it
+ * starts anyway, with a warning.
+ */
 
 import type { ClusterOptions } from "../../client/cluster.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
@@ -20,7 +24,10 @@ export class JobTimeouts {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** From now on, no retry waits for an earlier run, or starts beside it. */
+  /**
+   * Called when the worker closes. A retry whose earlier handler is still running is then skipped. Other jobs are not
+   * affected.
+   */
   stop(): void {
     this.#isStopped = true;
     for (const onStop of this.#onStop) onStop();

@@ -1,4 +1,8 @@
-/** Keeps a client's partition counts current, so that all clients send a key to the same partition. */
+/**
+ * Keeps a client's partition counts current, so that all clients send a key to the same partition.
+ *
+ * Each `send` calls `refresh`; there is no timer. The counts themselves are in the cluster's metadata cache.
+ */
 
 import type { Cluster } from "../../client/cluster.ts";
 import { messageOf } from "../../core/errors.ts";

@@ -1,6 +1,7 @@
 /**
- * Makes the client's values ordinary ones in Jest. A test runs in a sandbox with its own `Object`, `Date` and `Error`, and
- * the client outside of it. This file runs inside, and gives all that the client hands over the sandbox's prototypes.
+ * Makes `instanceof` and strict equality matchers work on the client's values in Jest. A test runs in a sandbox with
+ * its own `Object`, `Date` and `Error`, and the client runs outside it. index.cjs loads this file inside the sandbox.
+ * It gives the client's results, errors and callback arguments the sandbox's prototypes.
  */
 
 const PROTOTYPES = { Object, Array, Date, Map, Set, Uint8Array };
@@ -10,9 +11,11 @@ const CONSUMER = ["batches", "each", "commit", "pause", "resume", "seek", "close
 
 const tagOf = (value) => Object.prototype.toString.call(value).slice(8, -1);
 
-/** Returns the same object where it can, because a received record has hidden fields. */
+/**
+ * Converts a value of the client for the sandbox, in place where possible, because a received record has hidden fields.
+ */
 function adopt(value) {
-  if (typeof value === "function") return value instanceof Function ? value : lend(value);
+  if (typeof value === "function") return value instanceof Function ? value : wrapClientFunction(value);
   if (typeof value !== "object" || value === null || value instanceof Object) return value;
   const tag = tagOf(value);
   if (tag === "Promise") return Promise.resolve(value).then(adopt, (error) => Promise.reject(adopt(error)));
@@ -48,10 +51,10 @@ function adoptMethods(object) {
 }
 
 /** Wraps a function of the client. */
-function lend(call) {
+function wrapClientFunction(call) {
   return function (...args) {
     try {
-      return adopt(call.apply(this, args.map(borrow)));
+      return adopt(call.apply(this, args.map(wrapTestCallbacks)));
     } catch (error) {
       throw adopt(error);
     }
@@ -59,7 +62,7 @@ function lend(call) {
 }
 
 /** Wraps a callback of the test, or the callbacks among its options. */
-function borrow(value) {
+function wrapTestCallbacks(value) {
   // The client refuses a generator, and must still see that it is one.
   if (typeof value === "function") {
     return tagOf(value).includes("Generator") ? value : (...args) => value(...args.map(adopt));
@@ -69,13 +72,13 @@ function borrow(value) {
     /^on[A-Z]/.test(name) && typeof one === "function"
   );
   if (callbacks.length === 0) return value;
-  return { ...value, ...Object.fromEntries(callbacks.map(([name, one]) => [name, borrow(one)])) };
+  return { ...value, ...Object.fromEntries(callbacks.map(([name, one]) => [name, wrapTestCallbacks(one)])) };
 }
 
 /** Wraps the client's `connect`. */
 exports.inSandbox = (connect) => async (bootstrap, options) => {
-  const client = await lend(connect)(bootstrap, options);
-  // The operations are no properties of their own.
+  const client = await wrapClientFunction(connect)(bootstrap, options);
+  // `admin` is a proxy without own properties, so its operations are wrapped on access.
   return Object.assign(client, {
     admin: new Proxy(client.admin, { get: (admin, name) => adopt(admin[name]) }),
   });

@@ -1,4 +1,7 @@
-/** The records that one fetch has brought from one partition, while the program works through them. */
+/**
+ * A cursor over the fetched records of one partition, for the loop of `client.consume`. It loads schemas and decodes
+ * records on demand. The consumer maintains `processedTo`, `reportedTo` and `isInterrupted`.
+ */
 
 import type { Batch, ReceivedRecord } from "./index.d.cts";
 import type { FetchedCursor, FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
@@ -24,7 +27,10 @@ export class RecordRun<V, K> {
   /** Whether the schemas of `#next` were asked for. */
   #isChecked = false;
   #loading: Promise<void> | null = null;
-  /** The error of a record that follows a batch. It is thrown after the program has got that batch. */
+  /**
+   * The error of a schema load, or of the record that ended a batch early. {@link prepare} throws it until {@link
+   * retry} or {@link skip} is called.
+   */
   #failure: { readonly error: unknown } | null = null;
 
   constructor(fetched: FetchedRecords, serdes: Serdes) {

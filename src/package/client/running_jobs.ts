@@ -1,6 +1,9 @@
 /**
- * Detects when a job calls a `close` that waits for this job: that of its own worker or client, or that of a worker whose
- * job is closing this one's. Such a call must not wait, or it would deadlock.
+ * Detects when a job calls a `close` that waits for this job: that of its own worker or client, or that of a worker
+ * whose job is closing this one's. Such a call must not wait, or it would deadlock.
+ *
+ * A job is a worker's handler call or a consumer's rebalance callback. `AsyncLocalStorage` identifies the calling job.
+ * The file also isolates the async contexts of a worker's jobs from each other.
  */
 
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
@@ -45,7 +48,9 @@ export function isolated<A, B, R>(task: (one: A, other: B) => R): (one: A, other
   return (one, other) => present.runInAsyncScope(enter, null, one, other);
 }
 
-/** Calls `close` and waits for it, unless `owner` waits for the job that calls. */
+/**
+ * Always calls `close`. Resolves at once if closing `owner` waits for the calling job, and otherwise when `close` ends.
+ */
 export function closeOwner(owner: object, close: () => Promise<void>): Promise<void> {
   const caller = scopes.getStore();
   if (!caller || caller.waiting.length === 0) return close();
@@ -57,7 +62,10 @@ export function closeOwner(owner: object, close: () => Promise<void>): Promise<v
   return close();
 }
 
-/** The waits have no cycle, because a call that would close one does not wait. */
+/**
+ * Whether closing `owner` waits for `job`, directly or through other jobs. The recursion ends, because a wait that
+ * would form a cycle is never recorded.
+ */
 function waitsFor(owner: object, job: JobScope): boolean {
   return job.waiting.includes(owner) ||
     [...closing].some(([other, closed]) =>

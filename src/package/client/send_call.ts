@@ -1,4 +1,7 @@
-/** One call of `send`. It collects the results of its records, and takes them back when its signal is aborted. */
+/**
+ * One call of `send`. It collects the results of its records, and settles when all have one. If its signal is aborted,
+ * it rejects at once and cancels the records that were not sent yet.
+ */
 
 import type { Sent, Signal } from "./index.d.cts";
 import type { RecordCallback } from "../../client/producer/options.ts";
@@ -14,7 +17,7 @@ export class SendCall {
   readonly result: Promise<Sent[]>;
   /** Undefined if the call has no signal. */
   readonly withdrawal: Withdrawal | undefined;
-  /** Called once when the call has failed as a whole. */
+  /** Called by {@link fail}, but not for the errors of individual records. */
   onFailed: () => void = () => {};
   readonly #settle = Promise.withResolvers<Sent[]>();
   readonly #sent: (Sent | null)[];
@@ -48,7 +51,7 @@ export class SendCall {
     };
   }
 
-  /** Rejects the call. None of its records is sent for the first time after this. */
+  /** Rejects the call. If the call has a signal, the producer also drops those of its records that were never sent. */
   fail(reason: unknown): void {
     this.#release();
     this.#settle.reject(reason);

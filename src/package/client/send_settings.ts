@@ -24,7 +24,7 @@ export function sendSettingsOf(options: ConnectOptions, requestTimeoutMs: number
     // Records that are sent in the same iteration of the event loop share a batch.
     isShared: true,
     batchBytes: 32_768,
-    // Only the brokers' limit for a record shall have an effect.
+    // High enough that the topic's `max.message.bytes` is normally the effective limit.
     maxRequestBytes: 33_554_432,
     // `send` cannot make its callers wait, so records that do not fit are refused.
     bufferBytes: Infinity,

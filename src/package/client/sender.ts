@@ -54,7 +54,7 @@ export interface SenderParts {
 }
 
 /** A call that has not passed its records to the producer yet. */
-interface Waiting {
+interface WaitingCall {
   readonly call: SendCall;
   readonly serdes: Serdes;
   /** The refresh of the partition count that the call has started, if any. */
@@ -71,10 +71,10 @@ export class RecordSender {
   readonly #producer: TopicProducer;
   readonly #parts: SenderParts;
   /** By topic, the waiting calls in their order. */
-  readonly #lines = new Map<string, Set<Waiting>>();
+  readonly #waitingCalls = new Map<string, Set<WaitingCall>>();
   /** The topics that were sent records with schema ids. */
   readonly schemaTopics = new Set<string>();
-  readonly #left = new Gate();
+  readonly #callDequeued = new Gate();
   readonly #warnings: WarningLimiter;
 
   constructor(producer: TopicProducer, parts: SenderParts) {
@@ -120,12 +120,12 @@ export class RecordSender {
 
   /** Resolves when all `send` calls so far have passed their records to the producer, or have failed. */
   async settled(): Promise<void> {
-    while ([...this.#lines.values()].some((calls) => calls.size > 0)) await this.#left.wait();
+    while ([...this.#waitingCalls.values()].some((calls) => calls.size > 0)) await this.#callDequeued.wait();
   }
 
   /** Fails the calls of a topic that have not passed their records to the producer yet. */
   giveUp(topic: string, error: Error): void {
-    for (const { call } of this.#lines.get(topic) ?? []) call.fail(error);
+    for (const { call } of this.#waitingCalls.get(topic) ?? []) call.fail(error);
   }
 
   #store(given: readonly RecordToSend[], encoding: Encoding, { signal }: SendOptions): Promise<Sent[]> {
@@ -134,20 +134,21 @@ export class RecordSender {
     const encode = (all: readonly RecordToSend[]) => Array.from(all, (one) => encodeRecord(one, encoding));
     if (serdes.keySerde.beforeWriting || serdes.valueSerde.beforeWriting) this.schemaTopics.add(topic);
     const loading = schemaFor(serdes, topic);
-    // The line of the topic waits for the schema, and reports a failure.
+    // `#passInOrder` waits for the schema, and reports a failure.
     loading?.catch(() => {});
     const records = loading === null ? encode(given) : null;
     const highest = (records ?? given).reduce((most, one) => Math.max(most, one?.partition ?? 0), 0);
     const lookup = partitions.refresh(topic, highest);
     if (
-      records !== null && lookup === undefined && !this.#lines.has(topic) && this.#producer.isReadyFor(topic)
+      records !== null && lookup === undefined && !this.#waitingCalls.has(topic) &&
+      this.#producer.isReadyFor(topic)
     ) {
       const call = new SendCall(given.length, signal, buffer);
       this.#pass(topic, records, { call });
       return call.result;
     }
     const bytes = records === null ? given.length * UNENCODED_BYTES : sum(records.map(recordBytes));
-    const refusal = buffer.refusal(bytes, (this.#lines.get(topic)?.size ?? 0) >= BACKLOG_CALLS);
+    const refusal = buffer.refusal(bytes, (this.#waitingCalls.get(topic)?.size ?? 0) >= BACKLOG_CALLS);
     if (refusal !== null) throw refusal;
     const copy = snapshotOf(records ?? given);
     const call = new SendCall(given.length, signal, buffer);
@@ -156,9 +157,9 @@ export class RecordSender {
     return call.result;
   }
 
-  #enqueue(topic: string, held: Omit<Waiting, "leave" | "sinceMs">, bytes: number): void {
+  #enqueue(topic: string, held: Omit<WaitingCall, "leave" | "sinceMs">, bytes: number): void {
     const { buffer, deliveryTimeoutMs, platform: { clock, timers } } = this.#parts;
-    const calls = this.#lines.get(topic) ?? new Set();
+    const calls = this.#waitingCalls.get(topic) ?? new Set();
     const timer = timers.after(deliveryTimeoutMs, () => {
       const action = `topic "${topic}": delivery timed out after ${deliveryTimeoutMs} ms`;
       held.call.fail(
@@ -174,22 +175,22 @@ export class RecordSender {
       if (calls.delete(waiting)) buffer.usedBytes -= bytes;
       timer.cancel();
       reminder.cancel();
-      this.#left.open();
+      this.#callDequeued.open();
     };
     const waiting = { ...held, leave, sinceMs: clock.monotonicMs() };
     held.call.onFailed = leave;
     buffer.usedBytes += bytes;
     calls.add(waiting);
-    if (this.#lines.has(topic)) return;
-    this.#lines.set(topic, calls);
+    if (this.#waitingCalls.has(topic)) return;
+    this.#waitingCalls.set(topic, calls);
     void this.#passInOrder(topic, calls);
   }
 
   /** Passes the waiting calls of a topic to the producer, including those that come meanwhile. Never rejects. */
-  async #passInOrder(topic: string, calls: ReadonlySet<Waiting>): Promise<void> {
+  async #passInOrder(topic: string, calls: ReadonlySet<WaitingCall>): Promise<void> {
     for (const waiting of calls) {
       // An error also fails the calls behind that need the same lookup. Each would otherwise wait for its own attempt.
-      let isAffected = (other: Waiting) =>
+      let isAffected = (other: WaitingCall) =>
         other.serdes.keySerde === waiting.serdes.keySerde &&
         other.serdes.valueSerde === waiting.serdes.valueSerde;
       try {
@@ -206,7 +207,7 @@ export class RecordSender {
         for (const other of new Set([waiting, ...calls])) if (isAffected(other)) other.call.fail(error);
       }
     }
-    this.#lines.delete(topic);
+    this.#waitingCalls.delete(topic);
   }
 
   /** Retries while the registry is down. Resolves with false if the call has timed out or was aborted meanwhile. */
@@ -236,12 +237,12 @@ export class RecordSender {
     { call, sinceMs }: { readonly call: SendCall; readonly sinceMs?: number },
   ): void {
     const { withdrawal } = call;
-    const isPlain = withdrawal === undefined && sinceMs === undefined;
+    const needsNoExtraFields = withdrawal === undefined && sinceMs === undefined;
     this.#producer.useNewPartitions(topic);
     records.forEach((record, index) => {
       const later = this.#producer.send(
         topic,
-        isPlain ? record : { ...record, withdrawal, sinceMs },
+        needsNoExtraFields ? record : { ...record, withdrawal, sinceMs },
         call.callbackOf(index),
       );
       assert(later === undefined, "a producer with a send buffer takes or refuses a record at once");

@@ -16,7 +16,10 @@ import { checkChosen, positionOf } from "./places.ts";
 
 /** How often a consumer looks for new topics and partitions, in milliseconds. */
 export const LOOKUP_INTERVAL_MS = 10_000;
-/** A topic is dropped when this many lookups in a row have missed it. One broker may have stale metadata. */
+/**
+ * After this many consecutive lookups have missed a topic, a pattern match is dropped; a named topic stays, with a
+ * warning. One broker may have stale metadata.
+ */
 const MISSED_LOOKUPS = 2;
 
 export class Subscription {
@@ -33,7 +36,9 @@ export class Subscription {
   constructor(cluster: Cluster, given: Subscribed | readonly Subscribed[], startAt: Position) {
     const all = [given].flat();
     if (all.length === 0) throw new UsageError("consume: the list of topics is empty");
-    const [names, patterns, chosen]: [string[], RegExp[], ChosenPartition[]] = [[], [], []];
+    const names: string[] = [];
+    const patterns: RegExp[] = [];
+    const chosen: ChosenPartition[] = [];
     for (const one of all) {
       if (typeOf(one) === "RegExp") patterns.push(one as RegExp);
       else if (typeOf(one) === "Object") {
@@ -44,10 +49,12 @@ export class Subscription {
         names.push(one as string);
       }
     }
-    [this.#cluster, this.#names, this.#patterns] = [cluster, [...new Set(names)], patterns];
+    this.#cluster = cluster;
+    this.#names = [...new Set(names)];
+    this.#patterns = patterns;
     this.chosen = chosen;
     const last = new Map(chosen.map((one) => [keyOf(one), one]));
-    const twice = chosen.find((one) => last.get(keyOf(one)) !== one || this.#isWhole(one.topic));
+    const twice = chosen.find((one) => last.get(keyOf(one)) !== one || this.#readsAllPartitionsOf(one.topic));
     if (twice !== undefined) throw new UsageError(`consume: the list of topics has ${keyOf(twice)} twice`);
   }
 
@@ -69,10 +76,13 @@ export class Subscription {
 
   /** Whether the consumer reads any partition of `topic`, now or when it exists. */
   includes(topic: string): boolean {
-    return this.#named.includes(topic) || this.#isWhole(topic);
+    return this.#named.includes(topic) || this.#readsAllPartitionsOf(topic);
   }
 
-  /** Looks the topics up, and lets the brokers create missing ones. */
+  /**
+   * Looks the topics up, and lets the brokers create missing ones that are subscribed by name. Throws if a chosen
+   * partition does not exist.
+   */
   async open(): Promise<void> {
     const { logger } = this.#cluster.options;
     for (const name of this.#names) this.#misses.set(name, 0);
@@ -126,7 +136,7 @@ export class Subscription {
     return [...new Set([...this.#names, ...this.chosen.map(({ topic }) => topic)])];
   }
 
-  #isWhole(topic: string): boolean {
+  #readsAllPartitionsOf(topic: string): boolean {
     // `search` ignores the `lastIndex` of a global pattern, which `test` would move.
     return this.#names.includes(topic) || this.#patterns.some((pattern) => topic.search(pattern) >= 0);
   }
@@ -136,7 +146,11 @@ export class Subscription {
     const found = new Set(
       response.topics.filter(({ errorCode }) => errorCode === ErrorCode.NONE).flatMap((
         { name, isInternal },
-      ) => name !== null && (isInternal ? this.#names.includes(name) : this.#isWhole(name)) ? [name] : []),
+      ) =>
+        name !== null && (isInternal ? this.#names.includes(name) : this.#readsAllPartitionsOf(name))
+          ? [name]
+          : []
+      ),
     );
     for (const topic of found) this.#misses.set(topic, 0);
     for (const [topic, misses] of this.#misses) {

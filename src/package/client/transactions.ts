@@ -1,5 +1,9 @@
 /**
  * Implements `client.transaction`. There is one producer per transactional id, and each runs one transaction at a time.
+ *
+ * A transaction commits when its function returns and all its calls have succeeded, even those that were not awaited.
+ * Otherwise it is aborted, and is not retried. At the transaction timeout the client only warns; the coordinator
+ * aborts.
  */
 
 import type { CallOptions, PartitionOffset, Transaction } from "./index.d.cts";
@@ -27,7 +31,7 @@ interface TransactionsParts extends SenderParts {
   readonly producer: Omit<TransactionalProducerOptions, "transactionalId">;
 }
 
-/** After a shorter pause, no transactional id has expired. */
+/** A producer that was idle for less than this time is reused without reading the brokers' expiration time. */
 const SHORT_PAUSE_MS = 1_000;
 /** How long a transaction waits for the check of the cluster id after a lost connection. */
 const CHECK_WAIT_MS = 2_000;
@@ -128,7 +132,10 @@ export class Transactions {
     }
   }
 
-  /** A producer that has been quiet for long takes its id anew, because the coordinator may have forgotten it. */
+  /**
+   * Returns the producer of an id, and creates it on first use. After half of `transactional.id.expiration.ms` without
+   * use, the id is initialized again, because the coordinator may have expired it.
+   */
   async #producerOf(id: string): Promise<TransactionalProducer> {
     const nowMs = this.#cluster.options.clock.wallMs();
     const known = this.#producers.get(id);

@@ -1,4 +1,8 @@
-/** Implements `work`: runs a handler for the jobs of a share group. */
+/**
+ * Implements `client.work`: validates the options, and starts a `ShareWorker` with its own connections. The worker
+ * calls the handler for each record ("job") of a share group. If the cluster id changes, it continues with the new
+ * cluster.
+ */
 
 import type { Job, Worker, WorkOptions } from "./index.d.cts";
 import { Cluster } from "../../client/cluster.ts";
@@ -39,7 +43,7 @@ const WORK_OPTIONS: Readonly<Record<keyof WorkOptions, Rule>> = {
   signal: SIGNAL,
 };
 
-/** How long a worker that closes waits for its jobs in silence. */
+/** A closing worker warns after this time, and keeps waiting for its jobs. */
 const SLOW_STOP_MS = 30_000;
 
 interface WorkerParts<V, K> extends ReaderParts {

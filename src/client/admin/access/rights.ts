@@ -15,6 +15,7 @@ export type Allows = (operation: number) => boolean | null;
 /** Later versions refuse to describe a group that is missing, or is not a classic group. */
 const DESCRIBES_ANY_GROUP = 5;
 
+/** Reads an authorized-operations bit field. A negative value means that the broker did not report it. */
 const allowsOf = (operations: number): Allows => (operation) =>
   operations < 0 ? null : (operations & 1 << operation) !== 0;
 
@@ -28,6 +29,10 @@ export async function clusterRights(cluster: Cluster): Promise<Allows> {
     operation === AclOperation.DESCRIBE || operation === AclOperation.ALTER ? false : null;
 }
 
+/**
+ * Returns the permissions by topic. DESCRIBE counts as allowed unless the broker responds with an authorization error.
+ * For a missing topic, the other operations may be unknown (null).
+ */
 export async function topicRights(cluster: Cluster, topics: readonly string[]): Promise<Map<string, Allows>> {
   const response = await cluster.sendToAny(metadata, {
     topics: [...new Set(topics)].map((name) => ({ name })),

@@ -1,4 +1,7 @@
-/** Moves of partitions to other brokers (KIP-455). */
+/**
+ * Starts, cancels, validates and lists partition reassignments ("moves", KIP-455). Also computes the replication
+ * factors of topics, which a running reassignment would otherwise inflate.
+ */
 
 import { alterPartitionReassignments as alterApi } from "../../../protocol/messages/45_alter_partition_reassignments.ts";
 import { listPartitionReassignments as listApi } from "../../../protocol/messages/46_list_partition_reassignments.ts";
@@ -97,8 +100,8 @@ export async function listReassignments(cluster: Cluster): Promise<Reassignment[
 const LOOKUP_MS = 2_000;
 
 /**
- * Returns the running moves by `keyOf` if one of `partitions` may be moving. `doubt` says why they are unknown; the
- * metadata is still of use then.
+ * Returns all running reassignments by `topic-partition`. Sends no request, and returns none, if all of `partitions`
+ * are fully in sync. If the request fails or times out, `moves` is empty and `doubt` has the reason; nothing is thrown.
  */
 export async function movesAmong(
   cluster: Cluster,

@@ -1,6 +1,9 @@
 /**
  * Limits the speed of replica moves. It sets the same KIP-73 configs as kafka-reassign-partitions: a rate for each
  * broker, and a list of throttled replicas for each topic.
+ *
+ * This file sets and inspects throttles, but removes none. The rate is set on all live brokers, whether or not they
+ * take part in a reassignment.
  */
 
 import type { Cluster } from "../../cluster.ts";

@@ -36,7 +36,8 @@ export class Ownership {
   ) {
     this.members = members;
     const numbers = new Map<string, number>();
-    const [topicOf, indexOf]: [string[], number[]] = [[], []];
+    const topicOf: string[] = [];
+    const indexOf: number[] = [];
     for (const topic of topics) {
       numbers.set(topic, topicOf.length);
       for (let index = 0; index < (counts.get(topic) ?? 0); index++) {

@@ -1,6 +1,7 @@
 /**
  * The "range" assignor gives each member a range of consecutive partitions of each topic. If two topics have the same
- * number of partitions, a member gets the same partition numbers in both, as stream joins require.
+ * number of partitions and the same subscribers, a member gets the same partition numbers in both, as stream joins
+ * require.
  *
  * Racks (KIP-881) are ignored.
  */

@@ -1,6 +1,8 @@
 /**
- * Commits the processed offsets of a member: at intervals, when it loses partitions, and on request. Commits run one at
- * a time, so that the retry of an earlier one never undoes a later one.
+ * Commits the processed offsets of a member: at intervals, before it rejoins or gives up partitions, and on request.
+ * Commits run one at a time, so that the retry of an earlier one never undoes a later one.
+ *
+ * There is no timer here: `GroupConsumer` calls `runIfDue` while the application waits for records.
  */
 
 import { messageOf } from "../../../core/errors.ts";
@@ -75,7 +77,10 @@ export class Commits {
     return this.#dueMs;
   }
 
-  /** Commits all processed offsets one last time, before the member releases partitions. Never rejects. */
+  /**
+   * Commits all processed offsets one last time, before the member releases partitions. Never rejects. Does nothing if
+   * automatic commits are off.
+   */
   async commitLast(): Promise<void> {
     if (this.#parts.options.autoCommitIntervalMs === null) return;
     // If the offset of a seek is not found, the other offsets can still be committed.

@@ -1,7 +1,9 @@
 /**
  * A consumer in a group. It joins the group, reads its partitions from the committed offsets, commits the processed
- * offsets, and handles rebalances. Only heartbeats run in the background. Assignment changes and listener calls happen
- * while the caller waits in {@link GroupConsumer.next}.
+ * offsets, and handles rebalances. It supports the classic and the consumer protocol (KIP-848).
+ *
+ * Heartbeats and fetches run in the background. Joins and automatic commits start, assignments change, and the listener
+ * is called only inside `next` or `close`.
  */
 
 import { isSameList } from "../../../core/collections/lists.ts";
@@ -52,11 +54,11 @@ export class GroupConsumer implements RecordSource {
   #topics: readonly string[];
   /**
    * The member must join again when these two counters differ:
-   * - `#news` counts all calls of {@link rejoin}.
-   * - `#toldNews` is the value that `#news` had at the last JoinGroup request.
+   * - `#rejoinRequests` counts all calls of {@link rejoin}.
+   * - `#rejoinRequestsAtJoin` is the value that `#rejoinRequests` had at the last JoinGroup request.
    */
-  #news = 0;
-  #toldNews = 0;
+  #rejoinRequests = 0;
+  #rejoinRequestsAtJoin = 0;
   #owned: TopicPartitions = NO_PARTITIONS;
   /**
    * Detects that the member has lost its partitions. This field is a copy of the counter `Membership.losses`, taken
@@ -105,7 +107,8 @@ export class GroupConsumer implements RecordSource {
     this.#reader = new MemberReader({
       ...parts,
       onNews: () => this.#wake(),
-      // The next record may take too long as well, and the member would then never commit.
+      // The member has got back a partition that it lost with uncommitted progress. It commits at once, because the
+      // next record may exceed the poll timeout too.
       onRegained: () => this.#commits.hurry(),
     });
     this.#commits = new Commits({
@@ -183,9 +186,9 @@ export class GroupConsumer implements RecordSource {
     this.rejoin("the subscription changed");
   }
 
-  /** Triggers a rebalance of the group. */
+  /** Triggers a rebalance of a classic group. With the consumer protocol, it only sends the subscription again. */
   rejoin(reason: string): void {
-    this.#news++;
+    this.#rejoinRequests++;
     this.#membership.requestRejoin(reason);
   }
 
@@ -243,7 +246,7 @@ export class GroupConsumer implements RecordSource {
     return fetchOffsets(this.#cluster, this.#coordinator, this.#options.groupId, places);
   }
 
-  /** Commits the processed offsets, leaves the group and ends a waiting {@link next}. */
+  /** Commits the processed offsets if automatic commits are on, leaves the group and ends a waiting {@link next}. */
   close(): Promise<void> {
     return this.#closing ??= this.#close();
   }
@@ -332,7 +335,7 @@ export class GroupConsumer implements RecordSource {
     if (this.#joined === null && this.#joining === null && rejoinReason !== null) await this.#startJoin();
     if (this.#joining !== null && (!isCooperative || this.#owned.size === 0)) await this.#joining;
     if (this.#joinError !== null) await this.#onJoinError();
-    if (this.#joined !== null && !this.#closed) await this.#takeOver(this.#joined);
+    if (this.#joined !== null && !this.#closed) await this.#applyAssignment(this.#joined);
   }
 
   /** Prepares for joining (again), then joins. */
@@ -363,7 +366,7 @@ export class GroupConsumer implements RecordSource {
 
   #subscription(assignor: Assignor): Uint8Array {
     const { generationId, losses } = this.#membership;
-    this.#toldNews = this.#news;
+    this.#rejoinRequestsAtJoin = this.#rejoinRequests;
     return encodeSubscription({
       topics: new Set(this.#topics),
       userData: assignor.userData(generationId),
@@ -378,7 +381,7 @@ export class GroupConsumer implements RecordSource {
   async #onJoinError(): Promise<void> {
     const error = this.#joinError;
     this.#joinError = null;
-    await this.#outlast(error);
+    await this.#backOffOrThrow(error);
     this.#membership.requestRejoin("the coordinator did not respond");
   }
 
@@ -388,12 +391,12 @@ export class GroupConsumer implements RecordSource {
    * - The member has joined successfully before, or has `waitsForFirstJoin`.
    * - `outageTimeoutMs` has not passed yet.
    */
-  async #outlast(error: unknown): Promise<void> {
+  async #backOffOrThrow(error: unknown): Promise<void> {
     if (this.#closed) return;
     this.#failingSinceMs ??= this.#nowMs();
-    const isPatient = (this.#hasJoined || this.#options.waitsForFirstJoin) &&
+    const mayRetry = (this.#hasJoined || this.#options.waitsForFirstJoin) &&
       this.#nowMs() - this.#failingSinceMs < outageTimeoutOf(this.#options);
-    if (!isRetriable(error) || !isPatient) throw error;
+    if (!isRetriable(error) || !mayRetry) throw error;
     this.#joinWarnings.warn("could not join the group", { reason: messageOf(error) });
     await this.#cluster.options.timers.sleep(REJOIN_BACKOFF_MS);
   }
@@ -402,7 +405,7 @@ export class GroupConsumer implements RecordSource {
    * Applies a new generation: gives up the partitions that the member no longer owns, and starts reading the new
    * partitions.
    */
-  async #takeOver({ isLeader, assignor, losses, ...joined }: Joined): Promise<void> {
+  async #applyAssignment({ isLeader, assignor, losses, ...joined }: Joined): Promise<void> {
     this.#joined = null;
     const isFirst = !this.#hasJoined;
     this.#hasJoined = true;
@@ -433,7 +436,7 @@ export class GroupConsumer implements RecordSource {
     if (this.#closed) return;
     this.#owned = assigned;
     this.#membership.onReconciled?.();
-    if (this.#toldNews < this.#news) {
+    if (this.#rejoinRequestsAtJoin < this.#rejoinRequests) {
       this.#membership.requestRejoin("the metadata changed while the member was joining");
     }
     await this.#listener.onAssigned?.(added);
@@ -445,7 +448,7 @@ export class GroupConsumer implements RecordSource {
       try {
         return void await this.#cluster.refresh(this.#topics);
       } catch (error) {
-        await this.#outlast(error);
+        await this.#backOffOrThrow(error);
       }
     }
   }

@@ -1,6 +1,9 @@
 /**
- * Reads the partitions that a member owns. Each partition begins as soon as its own offset is known, so one without a
- * leader, or with an open transaction, holds up no other.
+ * The reading side of `GroupConsumer`: finds the start offset of each assigned partition, fetches its records, and
+ * tracks its position. It commits nothing.
+ *
+ * Each partition is fetched as soon as its own offset is known. A partition without a leader, or with a pending
+ * transactional offset commit, delays the others by at most 2 seconds, unless `requiresPositions` is set.
  */
 
 import { asError, messageOf } from "../../../core/errors.ts";
@@ -28,7 +31,7 @@ interface MemberReaderParts {
   readonly options: GroupConsumerOptions;
   /** Called when {@link MemberReader.poll} may have something to return or throw. */
   readonly onNews: () => void;
-  /** Called when a partition continues behind records that the member could not commit before it lost them. */
+  /** Called when a partition continues after records that the member could not commit before it lost them. */
   readonly onRegained: () => void;
 }
 
@@ -50,7 +53,7 @@ export class MemberReader {
   /** How far the member had got in partitions that it lost before it could commit, and the topic's id then. */
   readonly #lost = new Map<string, Progress & { readonly topicId: string }>();
   /** The partitions that the caller has moved to a position, until its offset is known. */
-  readonly #sought = new Set<Progress>();
+  readonly #pendingSeeks = new Set<Progress>();
   #given: FetchedRecords | null = null;
   #failure: Error | null = null;
   #isStopped = false;
@@ -66,7 +69,7 @@ export class MemberReader {
       onNews,
       onLocated: (place, offset) => {
         this.positions.seek(place, offset);
-        this.#sought.delete(this.positions.of(place)!);
+        this.#pendingSeeks.delete(this.positions.of(place)!);
         this.#located.open();
       },
       onReset: (place, from, to) => {
@@ -76,6 +79,9 @@ export class MemberReader {
     });
   }
 
+  /**
+   * The last result of {@link poll}; null after it is confirmed or put back, or after a seek or drop of its partition.
+   */
   get given(): FetchedRecords | null {
     return this.#given;
   }
@@ -114,7 +120,7 @@ export class MemberReader {
     this.positions.seek(place, typeof to === "number" ? to : UNKNOWN_OFFSET);
     this.#fetcher.seek(place, to);
     this.#located.open();
-    this.#sought[typeof to === "number" ? "delete" : "add"](this.positions.of(place)!);
+    this.#pendingSeeks[typeof to === "number" ? "delete" : "add"](this.positions.of(place)!);
   }
 
   /**
@@ -122,8 +128,8 @@ export class MemberReader {
    * Rejects with {@link BrokerError} after `timeoutMs`.
    */
   awaitSeeks(timeoutMs: number): Promise<void> | null {
-    if (this.#sought.size === 0) return null;
-    return this.#awaitPositions([...this.#sought], timeoutMs, () => this.#isClosed).then((late) => {
+    if (this.#pendingSeeks.size === 0) return null;
+    return this.#awaitPositions([...this.#pendingSeeks], timeoutMs, () => this.#isClosed).then((late) => {
       if (late === undefined) return;
       const action = `cannot find the offset of the seek in ${keyOf(late)}`;
       throw new BrokerError(action, ErrorCode.LEADER_NOT_AVAILABLE);
@@ -138,7 +144,9 @@ export class MemberReader {
 
   /**
    * Reads partitions from the committed offset, or from the configured start when there is none. Resolves when all
-   * positions are known, or after a short wait. `topics` is the subscription, whose metadata must be cached.
+   * positions are known, or after a short wait. With `requiresPositions`, it keeps waiting for committed offsets, and
+   * throws if a leader does not resolve a position in time. `topics` is the subscription, whose metadata must be
+   * cached.
    */
   async begin(places: readonly TopicPartition[], topics: readonly string[]): Promise<void> {
     const { cluster, options: { requiresPositions } } = this.#parts;
@@ -173,7 +181,7 @@ export class MemberReader {
       ) {
         this.#lost.set(keyOf(place), { ...progress, topicId: this.#fetcher.topicIdOf(place) });
       }
-      if (progress !== undefined) this.#sought.delete(progress);
+      if (progress !== undefined) this.#pendingSeeks.delete(progress);
       this.#forgetGiven(place);
       this.positions.stop(place);
       this.#fetcher.remove(place);
@@ -264,8 +272,8 @@ export class MemberReader {
     progress.committedTopicId = this.#fetcher.topicIdOf(progress);
     const lost = this.#lost.get(keyOf(progress));
     this.#lost.delete(keyOf(progress));
-    // Nobody has got further meanwhile, so the member continues after its own last record. Otherwise a record that
-    // takes longer than the group allows would be repeated for ever.
+    // No other member has committed since this member lost the partition, so the member continues after its own last
+    // record. Otherwise a record that takes longer than the group allows would be repeated for ever.
     if (lost?.committed === progress.committed && lost.topicId === cluster.known(topic)?.topicId) {
       this.#moveTo(progress, lost.processed, lost.leaderEpoch);
       this.#parts.onRegained();

@@ -35,7 +35,7 @@ import type { MembershipOptions } from "./options.ts";
  * The callbacks that a member needs to join its group. They return the member's subscription and, if the member is the
  * group leader, compute the assignments.
  */
-export interface MemberVoice {
+export interface JoinCallbacks {
   /** Returns the encoded subscription that the member offers for `assignor`. Called for each join attempt. */
   metadataFor(assignor: Assignor): Uint8Array;
   /** Called in the leader: assigns partitions to members. */
@@ -174,14 +174,14 @@ export class Membership {
    * Joins the group and resolves with the member's partitions in the new generation. Throws {@link BrokerError} if the
    * group rejects the member, and `UnreachableError` if the coordinator does not respond.
    */
-  async join(voice: MemberVoice): Promise<Joined> {
+  async join(callbacks: JoinCallbacks): Promise<Joined> {
     this.#stopHeartbeats();
     const retries = new Retries(this.#parts.cluster.options);
     while (!this.#left) {
       this.#isSyncing = false;
-      const response = await this.#sendJoin(voice, this.#rejoinReason);
+      const response = await this.#sendJoin(callbacks, this.#rejoinReason);
       this.#isSyncing = this.#onJoinAnswer(response);
-      const joined = this.#isSyncing ? await this.#sync(voice, response) : null;
+      const joined = this.#isSyncing ? await this.#sync(callbacks, response) : null;
       if (joined !== null) {
         this.#startHeartbeats();
         return joined;
@@ -227,7 +227,10 @@ export class Membership {
     this.#stopHeartbeats();
   }
 
-  /** Leaves the group, so that the other members need not wait for the session timeout. Never rejects. */
+  /**
+   * Leaves the group, so that the other members need not wait for the session timeout. Never rejects. A static member
+   * only stops its heartbeats.
+   */
   async leave(reason: string): Promise<void> {
     this.#left = true;
     await this.#giveUp(reason);
@@ -263,7 +266,7 @@ export class Membership {
    * The coordinator may crash during that wait, so the request is repeated after each request timeout. Repeating is
    * safe: the coordinator recognizes the member id, and responds to the latest request.
    */
-  #sendJoin(voice: MemberVoice, reason: string | null): Promise<JoinResponse> {
+  #sendJoin(callbacks: JoinCallbacks, reason: string | null): Promise<JoinResponse> {
     const { coordinator, options } = this.#parts;
     const { groupId, groupInstanceId, sessionTimeoutMs, rebalanceTimeoutMs } = options;
     return coordinator.ask(joinGroup, {
@@ -275,7 +278,7 @@ export class Membership {
       protocolType: CONSUMER_PROTOCOL,
       protocols: this.#assignors.map((assignor) => ({
         name: assignor.name,
-        metadata: voice.metadataFor(assignor),
+        metadata: callbacks.metadataFor(assignor),
       })),
       reason,
     }, { timeoutMs: rebalanceTimeoutMs });
@@ -324,7 +327,7 @@ export class Membership {
    * Resolves with the member's own assignment, or with null if the member must join again. If the member is the leader,
    * it first sends the assignments of all members.
    */
-  async #sync(voice: MemberVoice, response: JoinResponse): Promise<Joined | null> {
+  async #sync(callbacks: JoinCallbacks, response: JoinResponse): Promise<Joined | null> {
     const assignor = this.#assignors.find(({ name }) => name === response.protocolName);
     if (assignor === undefined) {
       this.#fail(
@@ -338,9 +341,9 @@ export class Membership {
     const isLeader = response.leader === response.memberId;
     const members = response.members.map(memberOf);
     const assignments = isLeader && !response.skipAssignment
-      ? await voice.assign(assignor, members)
+      ? await callbacks.assign(assignor, members)
       : new Map<string, TopicPartitions>();
-    if (response.skipAssignment) await voice.watch?.(members);
+    if (response.skipAssignment) await callbacks.watch?.(members);
     const answer = await coordinator.ask(syncGroup, {
       groupId,
       groupInstanceId,

@@ -1,4 +1,4 @@
-/** The options of a group consumer. Names and defaults follow Kafka's Java client. */
+/** The options of a group consumer. Most names and defaults follow Kafka's Java client. */
 
 import type { TopicMetadata } from "../../cluster.ts";
 import { defaultFetcherOptions, type FetcherOptions } from "../../consumer/options.ts";
@@ -75,7 +75,7 @@ export interface GroupConsumerOptions extends MembershipOptions {
    * without a leader gets its position later.
    */
   readonly requiresPositions: boolean;
-  /** Whether the first join also outlasts a coordinator that is down or loading. Otherwise only later ones do. */
+  /** Whether the first join is retried while the coordinator is down or loading. Later joins always are. */
   readonly waitsForFirstJoin?: boolean;
   /** The interval of automatic commits, in milliseconds. With null, the caller must commit. */
   readonly autoCommitIntervalMs: number | null;

@@ -1,4 +1,8 @@
-/** The position, the processed offset and the committed offset of each partition of a member. */
+/**
+ * The position, the processed offset and the committed offset of each partition of a member.
+ *
+ * This is bookkeeping only; it sends no requests.
+ */
 
 import { assert } from "../../../core/assert.ts";
 import type { FetchedRecords } from "../../consumer/fetched.ts";
@@ -72,7 +76,10 @@ export class ReadPositions {
     return this.#partitions.get(keyOf(place));
   }
 
-  /** A partition that was taken away with records that are processed but not committed; undefined if there is none. */
+  /**
+   * A partition that was taken away with records that are processed but not committed; undefined if there is none. A
+   * transaction must then not commit the processed offsets, because the next owner repeats those records.
+   */
   get abandoned(): TopicPartition | undefined {
     return [...this.#abandoned.values()].find(({ unsettled }) => unsettled !== null);
   }
@@ -93,7 +100,10 @@ export class ReadPositions {
     progress.leaderEpoch = fetched.leaderEpoch;
   }
 
-  /** Marks a partition's records below `offset` as processed. */
+  /**
+   * Marks a partition's records below `offset` as processed. Ignored for a partition that is not owned, and for an
+   * offset beyond its position.
+   */
   process(place: TopicPartition, offset: number): void {
     const progress = this.of(place);
     if (progress === undefined || offset > progress.position) return;
