@@ -1,4 +1,6 @@
-/** Asks for confirmation before a command deletes resources that the user did not list by name. */
+/**
+ * Asks for confirmation of a change that cannot be undone, such as deleting topics by pattern or promoting a mirror.
+ */
 
 import { UsageError } from "../core/errors.ts";
 import { type CliContext, say } from "./context.ts";

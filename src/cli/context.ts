@@ -1,4 +1,8 @@
-/** The environment of a command. It is injected, so that tests can run commands without starting a process. */
+/**
+ * The environment of a command, its exit codes, and the functions that print for it: `print` writes results to standard
+ * output, and `say` and its variants write messages to standard error. The environment is injected, so that tests can
+ * run commands without starting a process. It is unrelated to the saved connections of `sluice context`.
+ */
 
 import type { ChangeResult } from "../admin/change.ts";
 import { encodeUtf8 } from "../core/bytes/utf8.ts";
@@ -53,14 +57,14 @@ export function sayLine(context: CliContext, text: string): Promise<void> {
   return say(context, `${visible(text)}\n`);
 }
 
-/** Prints confirmation lines for a user at a terminal; prints nothing in a pipe. */
-export async function tell(context: CliContext, ...lines: readonly string[]): Promise<void> {
+/** Prints status lines on standard error if that is a terminal; otherwise prints nothing. */
+export async function sayOnTerminal(context: CliContext, ...lines: readonly string[]): Promise<void> {
   if (context.process.stderr.isTerminal) { for (const line of lines) await sayLine(context, line); }
 }
 
 /**
  * Prints each error on a line that begins with the command name, because users and scripts search for that name.
- * Resolves with the exit code.
+ * Resolves with `FAILED`, or with `DONE` if there are no errors. The caller decides whether to exit with that code.
  */
 export async function complain(context: CliContext, ...errors: readonly string[]): Promise<number> {
   for (const error of errors) await sayLine(context, `${context.command}: ${error}`);

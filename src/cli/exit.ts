@@ -1,4 +1,4 @@
-/** The only place that converts errors to a message for the user and an exit code for scripts. */
+/** Defines `CommandError`, and converts the error that ends a command to a message and an exit code, for main.ts. */
 
 import { DecodeError, messageOf, UsageError } from "../core/errors.ts";
 import { visible } from "../core/text/visible.ts";
@@ -57,7 +57,7 @@ function described(error: unknown, name: string): { readonly text: string; reado
   ) {
     const advice = "advice" in error && error.advice
       ? `\n${visible(String(error.advice))}`
-      : rightsHint(error);
+      : permissionsHint(error);
     return { text: line + advice, code: ExitCode.FAILED };
   }
   const stack = error instanceof Error ? error.stack ?? "" : "";
@@ -73,7 +73,7 @@ const NOT_AUTHORIZED: ReadonlySet<unknown> = new Set([
 ]);
 
 /** Returns advice on granting permissions if the error is an authorization failure; otherwise an empty string. */
-function rightsHint({ code }: Error & { readonly code?: unknown }): string {
+function permissionsHint({ code }: Error & { readonly code?: unknown }): string {
   if (!NOT_AUTHORIZED.has(code)) return "";
   return '\nAn administrator can grant permissions with "sluice acl add"; "sluice help security" has examples.';
 }

@@ -1,4 +1,8 @@
-/** Finds and runs the command of a command line, and maps errors to exit codes. */
+/**
+ * The entry point of the CLI: finds and runs the command of a command line, handles help and --version, and maps errors
+ * to exit codes. With `-o json`, it prints the results of a command's changes when the command ends, even after a
+ * failure, unless the command has printed its own JSON.
+ */
 
 import { nearest } from "../core/input/suggest.ts";
 import { UsageError } from "../core/errors.ts";
@@ -10,7 +14,7 @@ import { type Group, type Leaf, type Route, route } from "./command_tree.ts";
 import { type CliContext, ExitCode, type JsonReport, print, say } from "./context.ts";
 import { exitCodeOf } from "./exit.ts";
 
-/** Runs the command and resolves with its exit code. Never rejects. */
+/** Runs the command and resolves with its exit code. Rejects only if `loadPlatform` or the schema helper fails. */
 export async function main(process: Process, loadPlatform: () => Promise<Platform>): Promise<number> {
   if (process.args[0] === "schema-helper" && process.args.length === 3) {
     await (await import("./schema/helper.ts")).runHelper(process);
@@ -45,8 +49,8 @@ async function runLeaf(leaf: Leaf, { rest }: Route, context: CliContext): Promis
   try {
     return await command.run(options as never, { ...context, ...printing }) ?? ExitCode.DONE;
   } catch (error) {
-    // A change that fails while it is planned has changed nothing. Its error has its items, if any are known.
-    // A dry run leaves out the refused items.
+    // Commands that make changes have the option `dryRun`. If one fails during planning, it still prints a JSON list:
+    // the changes that the error carries, or none in a dry run, which never lists refused changes.
     if (
       isJson && options.dryRun !== undefined && report.plans.length === 0 && !(error instanceof UsageError)
     ) {

@@ -1,6 +1,7 @@
 /**
- * Builds a command from an operation: path fields become arguments, other input fields become flags, and the output
- * becomes a table.
+ * Builds a command from an admin operation, for catalog.ts. The fields in the operation's REST path become arguments,
+ * other input fields become flags, and the output becomes a table. An operation with `plan` changes the cluster, and
+ * also gets --dry-run.
  */
 
 import { text } from "@optique/core/message";
@@ -29,7 +30,7 @@ export function commandOf<Output, Item>(
   examples: Command["examples"],
   layout?: Layout<Output, Item>,
 ): Command {
-  // A list of objects has no flag: it is the pinned input of a plan, which only programs send.
+  // A list of objects gets no flag. Only API clients send one, to run exactly the plan that they have previewed.
   const fields: Shape = Object.fromEntries(
     Object.entries(operation.input as Shape).filter(([, { json }]) =>
       !isFields(json["items"]) || json["items"]["type"] !== "object"
@@ -57,7 +58,7 @@ export function commandOf<Output, Item>(
         else if (output !== undefined) await printOutput(result, context);
       };
       if ("plan" in operation) {
-        // An operation with a field `dryRun` has an output for it.
+        // An operation with its own `dryRun` field prints its normal output in a dry run, not the table of changes.
         const ownDryRun = "dryRun" in fields && { dryRun: input["dryRun"] === true, showsDryRun: true };
         return await runChange(operation, input, { options, context, show, ...ownDryRun });
       }

@@ -1,4 +1,7 @@
-/** Translates words that people know from Kafka's tools, kcat and rpk into the form that our commands accept. */
+/**
+ * Translates options of the Kafka tools, kcat and rpk to Sluice options. parse.ts tries this only after a command line
+ * has failed to parse. The command names of those tools are only used for "did you mean" suggestions.
+ */
 
 import { entryOf } from "../core/collections/tables.ts";
 import type { Syntax } from "./shared/parser_docs.ts";
@@ -67,7 +70,7 @@ export function splitOption(word: string): readonly [name: string, value?: strin
  */
 export function translated(words: readonly string[], syntax: Syntax): string[] | null {
   const found: string[] = [];
-  const lineForm = new Map<string, string>();
+  const consoleProperties = new Map<string, string>();
   const rest = [...words];
   // kafka-server-start takes its config file as the first argument, without an option name.
   if (syntax.arguments.length === 0 && /^(?!-).*\.properties$/.test(rest[0] ?? "")) found.push("--config");
@@ -92,12 +95,12 @@ export function translated(words: readonly string[], syntax: Syntax): string[] |
         found.push(...topics);
       } else if (name === "-X") {
         const [key = "", text = ""] = value.split(/=(.*)/s);
-        if (CONSOLE.has(key)) lineForm.set(key, text);
+        if (CONSOLE_PROPERTIES.has(key)) consoleProperties.set(key, text);
         else found.push(...property(value));
       } else found.push(name, value);
     }
   }
-  const line = [...found, ...keysInLines(lineForm), ...rest];
+  const line = [...found, ...keyOptionsOf(consoleProperties), ...rest];
   return line.length === words.length && line.every((word, at) => word === words[at]) ? null : line;
 }
 
@@ -105,9 +108,9 @@ export function translated(words: readonly string[], syntax: Syntax): string[] |
  * The properties of Kafka's console tools that control whether a line includes the key, and which separator follows the
  * key.
  */
-const CONSOLE = new Set(["parse.key", "print.key", "key.separator"]);
+const CONSOLE_PROPERTIES = new Set(["parse.key", "print.key", "key.separator"]);
 
-function keysInLines(properties: ReadonlyMap<string, string>): string[] {
+function keyOptionsOf(properties: ReadonlyMap<string, string>): string[] {
   const separator = properties.get("key.separator") ?? "\\t";
   if (properties.get("parse.key") === "true") return ["--key-separator", separator];
   if (properties.get("print.key") === "true") return ["--format", `%k${separator.replaceAll("%", "%%")}%v`];

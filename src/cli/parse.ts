@@ -14,7 +14,10 @@ export function wantsHelp(words: readonly string[]): boolean {
   return options.includes("--help") || options.includes("-h");
 }
 
-/** Parses the options of a command. Throws {@link UsageError} if they are invalid. */
+/**
+ * Parses the options of a command. If that fails, tries again with the options of other Kafka tools translated. Throws
+ * {@link UsageError} with the first attempt's error if both fail.
+ */
 export function parseOptions(command: Command, words: readonly string[]): unknown {
   const syntax = syntaxOf(command);
   const parse = (given: readonly string[]) => {
@@ -36,8 +39,9 @@ const FREE_TEXT: ReadonlySet<string> = new Set(["TEXT", "TEMPLATE"]);
 const MAY_BE_EMPTY: ReadonlySet<string> = new Set(["--client-id", "-c", "--config", "--command-config"]);
 
 /**
- * Refuses what an unset shell variable leaves of an option. Without quotes, the option would take the next one as its
- * value, such as --dry-run. With quotes its value is empty, which must not select a default in a change.
+ * Rejects an option whose value is missing, as after an unset shell variable. Without quotes, the option would take the
+ * next one as its value, such as --dry-run. With quotes, the value is empty, and could select a default; that is
+ * rejected only in commands that make changes, which are those with --dry-run. Free text is not checked.
  */
 function mustHaveValues(words: readonly string[], { options }: Syntax): void {
   for (let at = 0; at < words.length && words[at] !== "--"; at++) {

@@ -1,4 +1,8 @@
-/** Applies a cluster file, and exports one. */
+/**
+ * Runs `sluice apply` and `sluice export`. A cluster file declares topics, configs, users, ACLs, quotas and schemas in
+ * YAML. `apply` plans the difference from the cluster, and previews or makes it; only --prune asks for confirmation.
+ * `export` prints the cluster as such a file.
+ */
 
 import { exportCluster, readClusterFile, SECTION_NAMES } from "../../admin/cluster_file/cluster_file.ts";
 import type { Extra, Target } from "../../admin/cluster_file/section.ts";
@@ -83,18 +87,19 @@ export async function runApply(options: ApplyOptions, context: CliContext): Prom
       async () => planOf(...await planner(planOptions)),
       async (changes) => {
         await sayWarnings(changes, context);
-        return asks ? await pruningOf(changes, context) : null;
+        return asks ? await printRiskyChanges(changes, context) : null;
       },
       context,
     );
     for (const pattern of unmatched) {
       target.note(`warning: --scope "${pattern}" matches nothing that could be pruned`);
     }
-    // A script that applies a part of the cluster again and again hears only of the rights that it seems to revoke.
-    const told = options.plan || context.process.stdout.isTerminal
+    // `extras` exist in the cluster but not in the file. A script may apply a partial file, so without a terminal or
+    // --plan the note names only the ACLs that the file seems to revoke.
+    const reportedExtras = options.plan || context.process.stdout.isTerminal
       ? extras
       : extras.filter((one) => one.isRevoked);
-    if (told.length > 0) target.note(extrasText(told));
+    if (reportedExtras.length > 0) target.note(extrasText(reportedExtras));
     // The planner has already run the checks of the steps.
     const results = options.plan
       ? await withCaveats(
@@ -144,10 +149,10 @@ function joined(results: readonly Result[]): Result[] {
 }
 
 /**
- * Prints the deletions and updates, and returns the action to confirm. Updates need confirmation too, because resetting
- * a config may shorten the retention.
+ * Prints the deletions and updates, and returns the action to confirm, or null if there are none. Updates need
+ * confirmation too, because resetting a config may shorten the retention.
  */
-async function pruningOf(changes: readonly Change[], context: CliContext): Promise<string | null> {
+async function printRiskyChanges(changes: readonly Change[], context: CliContext): Promise<string | null> {
   const risky = changes.filter(({ action }) => action !== "create");
   for (const change of risky) await sayLine(context, changeText(change));
   const counts = [...Map.groupBy(risky, ({ action }) => action)].map(([action, same]) => {

@@ -15,11 +15,12 @@ import type { BenchOptions } from "./command.ts";
 import { Latencies } from "./latencies.ts";
 
 /** How many records are sent before yielding to the event loop. */
-const RECORDS_PER_TURN = 100;
+const RECORDS_PER_YIELD = 100;
 /** How long to wait for the consumer to receive the last records, in milliseconds. */
 const LAST_READ_MS = 5_000;
 
-interface Side {
+/** The measurements of the producer (latency until the acknowledgement) or of the consumer (end-to-end latency). */
+interface Measurements {
   readonly records: number;
   readonly seconds: number;
   readonly latencies: Latencies;
@@ -46,7 +47,7 @@ async function write(
   options: BenchOptions,
   { platform: { clock, timers } }: CliContext,
   interrupts: Interrupts,
-): Promise<Side & { readonly failure: Error | null }> {
+): Promise<Measurements & { readonly failure: Error | null }> {
   const latencies = new Latencies();
   let records = 0;
   let failure: Error | null = null;
@@ -59,7 +60,7 @@ async function write(
   for (let sent = 0; elapsedMs() < options.durationMs && !interrupts.asked && failure === null; sent++) {
     if (options.rate !== undefined) {
       const waitMs = (sent * 1000) / options.rate - elapsedMs();
-      if (waitMs > 1) await interrupts.orAsked(timers.sleep(waitMs));
+      if (waitMs > 1) await interrupts.unlessInterrupted(timers.sleep(waitMs));
     }
     const sentMs = clock.monotonicMs();
     const taken = producer.send(
@@ -74,7 +75,7 @@ async function write(
       },
     );
     if (taken !== undefined) await taken;
-    if (sent % RECORDS_PER_TURN === 0) await timers.yield();
+    if (sent % RECORDS_PER_YIELD === 0) await timers.yield();
   }
   await producer.close();
   return { records, seconds: elapsedMs() / 1000, latencies, failure };
@@ -96,7 +97,7 @@ async function startReading(
   cluster: Cluster,
   { topic, size }: BenchOptions,
   { platform: { clock, timers } }: CliContext,
-): Promise<(expected: number) => Promise<Side>> {
+): Promise<(expected: number) => Promise<Measurements>> {
   const fetcher = new Fetcher(cluster);
   const places = await chosenPartitions(cluster, [topic], []);
   for (const point of await startingPoints(cluster, places, { at: "end" })) fetcher.add(point, point.offset);
@@ -130,7 +131,7 @@ async function startReading(
 }
 
 async function report(
-  sides: { readonly written: Side; readonly read: Side },
+  sides: { readonly written: Measurements; readonly read: Measurements },
   { size }: BenchOptions,
   context: CliContext,
 ): Promise<void> {

@@ -1,4 +1,7 @@
-/** Creates certificates, and writes each to a file that is named after its node or client. */
+/**
+ * Runs `sluice certificate`: creates or reuses a CA, and writes a PEM file with the key, the certificate and the CA
+ * certificate for each node or client. An existing file of that node or client is replaced.
+ */
 
 import { UsageError } from "../../core/errors.ts";
 import { type Identity, issue, makeAuthority } from "../../security/certificates/issue.ts";
@@ -7,7 +10,7 @@ import { readTextFile } from "../shared/terminal/files.ts";
 import { shellWord } from "../shared/values/shell_word.ts";
 import type { CertificateOptions } from "./command.ts";
 
-const AUTHORITY_DAYS = 3650;
+const CA_VALIDITY_DAYS = 3650;
 
 export async function makeCertificates(options: CertificateOptions, context: CliContext): Promise<void> {
   const { nodes, clients, directory, days } = options;
@@ -26,7 +29,7 @@ export async function makeCertificates(options: CertificateOptions, context: Cli
     ...clients.map((name) => ({ commonName: nameOf(name), hosts: [] })),
   ];
   disk.makeDirectory(directory);
-  const authority = await authorityIn(directory, context);
+  const authority = await loadOrCreateCa(directory, context);
   for (const holder of holders) {
     const { key, certificate } = await issue(authority, holder, { fromMs: clock.wallMs(), days });
     const path = `${directory}/${holder.commonName}.pem`;
@@ -45,7 +48,7 @@ function nameOf(text: string): string {
   );
 }
 
-async function authorityIn(directory: string, context: CliContext): Promise<Identity> {
+async function loadOrCreateCa(directory: string, context: CliContext): Promise<Identity> {
   const { disk, clock } = context.platform;
   const certificatePath = `${directory}/ca.pem`;
   const keyPath = `${directory}/ca.key`;
@@ -58,7 +61,7 @@ async function authorityIn(directory: string, context: CliContext): Promise<Iden
         "missing",
     );
   }
-  const authority = await makeAuthority("Sluice", { fromMs: clock.wallMs(), days: AUTHORITY_DAYS });
+  const authority = await makeAuthority("Sluice", { fromMs: clock.wallMs(), days: CA_VALIDITY_DAYS });
   context.process.writeOwnFile(keyPath, authority.key);
   await disk.writeFileAtomic(certificatePath, new TextEncoder().encode(authority.certificate));
   await print(

@@ -2,7 +2,7 @@
 
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
-import { ExitCode, tell } from "../context.ts";
+import { ExitCode, sayOnTerminal } from "../context.ts";
 import { integer, message, option, optional, toggle } from "../shared/values/options.ts";
 import { moveFlags } from "../shared/moves/flags.ts";
 import { movePartitions, previewMoves } from "../shared/moves/move_partitions.ts";
@@ -29,7 +29,7 @@ export const balanceCommand = defineCommand({
     return await withCluster(options, context, async (cluster) => {
       const plan = await rebalance.plan(cluster, { maxMoves: options.maxMoves, throttle: options.throttle });
       await printMoves(plan.facts, context);
-      if (plan.facts.length === 0) await tell(context, "the cluster is balanced");
+      if (plan.facts.length === 0) await sayOnTerminal(context, "the cluster is balanced");
       else if (options.plan) await tellPlan(plan.facts, context);
       const moving = { ...options, cluster, context };
       if (!options.plan) return await movePartitions(plan, moving);

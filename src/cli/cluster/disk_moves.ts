@@ -1,4 +1,4 @@
-/** Moves replicas between the disks of a broker. Several `sluice cluster` commands use this module. */
+/** Moves replicas between the log directories of a broker, for `sluice cluster disks` and `sluice cluster reassign`. */
 
 import {
   describeLogDirs,
@@ -17,8 +17,8 @@ import { throttleEnding } from "../../admin/cluster/throttles.ts";
 import { endThrottle, laterAdvice } from "../shared/moves/throttles.ts";
 
 /**
- * Starts the moves. Waits for them to finish if a throttle is set or the user asks to wait, and then ends the
- * throttle. Resolves with the exit code.
+ * Starts the moves, or previews them in a dry run. With a throttle or --wait, waits for them, ends the throttle, and
+ * fails if a replica is in another directory than requested. Resolves with the exit code.
  */
 export async function moveReplicas(moves: readonly DirectoryMove[], moving: Moving): Promise<number> {
   const { cluster, context, throttle, wait, dryRun } = moving;
@@ -30,14 +30,14 @@ export async function moveReplicas(moves: readonly DirectoryMove[], moving: Movi
   await warn(context, ending.warnings);
   const code = await runPlan(await moveBetweenDisks.plan(cluster, { moves, throttle }), moving);
   if (dryRun || (!wait && throttle === undefined)) return code;
-  const isWanted = new Set(moves.map((one) => `${one.brokerId} ${keyOf(one)}`));
+  const wantedReplicas = new Set(moves.map((one) => `${one.brokerId} ${keyOf(one)}`));
   let directories: readonly LogDir[] = [];
   const waited = await waitForEnd({
     what: "replica",
     async look() {
       ({ directories } = await describeLogDirs.run(cluster, {}));
       const open = directories.flatMap((one) => one.futures)
-        .filter((one) => isWanted.has(`${one.brokerId} ${keyOf(one)}`));
+        .filter((one) => wantedReplicas.has(`${one.brokerId} ${keyOf(one)}`));
       // If a broker does not respond, its moves count as unfinished. The broker may be down, and will resume the moves
       // when it restarts.
       const silent = moves.filter(({ brokerId }) => !directories.some((one) => one.brokerId === brokerId));

@@ -1,8 +1,11 @@
-/** `sluice cluster drain`. */
+/**
+ * `sluice cluster drain`: cordons a broker and reassigns its replicas, in rounds until none is left. The first round
+ * runs the printed plan, and each later round plans again. The broker stays in the cluster.
+ */
 
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
-import { ExitCode, tell } from "../context.ts";
+import { ExitCode, sayOnTerminal } from "../context.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { printMoves, tellPlan } from "../shared/moves/moves.ts";
 import { drain, drainFlags } from "../shared/moves/drain.ts";
@@ -50,7 +53,7 @@ export const drainCommand = defineCommand({
           facts: [...plan.facts, ...reassignments.filter(({ removing }) => removing.includes(broker))],
         };
       }, { cluster, context });
-      if (code === ExitCode.DONE) await tell(context, `broker ${broker} has no replica left`);
+      if (code === ExitCode.DONE) await sayOnTerminal(context, `broker ${broker} has no replica left`);
       return code;
     });
   },

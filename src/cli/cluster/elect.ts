@@ -5,7 +5,7 @@ import type { TopicPartition } from "../../client/leaders.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags } from "../shared/connection/connect.ts";
-import { tell } from "../context.ts";
+import { sayOnTerminal } from "../context.ts";
 import { message, multiple, option, toggle, valueOf } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { chosenPartitions } from "../shared/values/partitions.ts";
@@ -67,7 +67,7 @@ export const electCommand = defineCommand({
       context,
       show: (leaders) =>
         leaders.length === 0 && !context.isJson
-          ? tell(context, "no partition needed a new leader")
+          ? sayOnTerminal(context, "no partition needed a new leader")
           : printResult(context, leaders, {
             TOPIC: (one) => one.topic,
             PARTITION: (one) => one.partition,

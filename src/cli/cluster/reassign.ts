@@ -1,10 +1,13 @@
-/** `sluice cluster reassign`. */
+/**
+ * `sluice cluster reassign`: previews, executes or cancels partition reassignments. --wait without partitions waits for
+ * all running reassignments. That form and --cancel then remove all replication throttles, if no reassignment is left.
+ */
 
 import { savedText } from "../../core/text/text_file.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { type ConnectionOptions, resultFlags, withCluster } from "../shared/connection/connect.ts";
-import { type CliContext, ExitCode, tell, warn } from "../context.ts";
+import { type CliContext, ExitCode, sayOnTerminal, warn } from "../context.ts";
 import { message, multiple, option, optional, string, toggle } from "../shared/values/options.ts";
 import { moveReplicas } from "./disk_moves.ts";
 import { moveFlags } from "../shared/moves/flags.ts";
@@ -16,7 +19,7 @@ import {
   replicasWanted,
   summaryOfMoves,
 } from "../shared/moves/moves.ts";
-import { dryRunFlag, runPlan, sayObstacles } from "../shared/change.ts";
+import { dryRunFlag, runPlan, sayPreviewWarnings } from "../shared/change.ts";
 import { cancelReassignments, reassignPartitions } from "../../admin/cluster/reassign.ts";
 import { mustBeAccepted } from "../../admin/plan.ts";
 import { type PlannedMove } from "../../admin/cluster/moves.ts";
@@ -100,9 +103,9 @@ export const reassignCommand = defineCommand({
       if (!options.execute || options.dryRun) {
         await previewMoves(plan, moving);
         if (directories.length > 0) {
-          await sayObstacles(await moveBetweenDisks.plan(cluster, { moves: directories }), moving);
+          await sayPreviewWarnings(await moveBetweenDisks.plan(cluster, { moves: directories }), moving);
         }
-        return await tell(context, "", hint(plan.facts, directories.length));
+        return await sayOnTerminal(context, "", hint(plan.facts, directories.length));
       }
       if (directories.length > 0 && plan.facts.length > 0) {
         // A partition's brokers and its directories are one move, so a refusal of either must stop both.
@@ -129,7 +132,10 @@ function readPlan({ file }: ReassignOptions, { platform }: CliContext): PlannedR
   return parsePlan(savedText(file, platform.disk.readFile(file)), file);
 }
 
-/** Cancels the reassignments of the `named` partitions, or all reassignments if none is named. */
+/**
+ * Cancels the reassignments of the `named` partitions, or all if none is named. Then removes all replication throttles,
+ * unless a reassignment is still running.
+ */
 async function cancel(named: readonly TopicPartition[], moving: Moving): Promise<number> {
   const plan = await cancelReassignments.plan(moving.cluster, {
     partitions: named.length > 0 ? named : undefined,
@@ -138,7 +144,7 @@ async function cancel(named: readonly TopicPartition[], moving: Moving): Promise
   if (moving.dryRun && plan.steps.length > 0) {
     await warn(moving.context, ["if no reassignment is left then, all replication throttles are removed"]);
   }
-  // A preview lists only the moves, and names the throttles in warnings.
+  // Without `report`, the throttles stay out of a dry run's JSON output, and appear only in warnings.
   const { report: _, ...unreported } = moving.context;
   return Math.max(code, await endAllThrottles(moving.dryRun ? { ...moving, context: unreported } : moving));
 }

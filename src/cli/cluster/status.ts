@@ -38,7 +38,7 @@ export const statusCommand = defineCommand({
       return await withInterrupts(context, async (interrupts) => {
         while (!interrupts.asked) {
           await show();
-          await interrupts.orAsked(context.platform.timers.sleep(watch));
+          await interrupts.unlessInterrupted(context.platform.timers.sleep(watch));
         }
         return ExitCode.INTERRUPTED;
       });
@@ -62,7 +62,7 @@ async function showOnce(
   return overview.quorum === null ? ExitCode.FAILED : ExitCode.DONE;
 }
 
-/** The command prints -1 for a time that has never been, as `sluice cluster quorum` does. */
+/** Replaces missing fetch and catch-up times with -1, as `sluice cluster quorum` prints them. */
 function jsonOf(status: ClusterStatus) {
   const replicas = status.quorum?.replicas.map((one) => (
     { ...one, lastFetchMs: one.lastFetchMs ?? -1, lastCaughtUpMs: one.lastCaughtUpMs ?? -1 }

@@ -3,7 +3,7 @@
 import { upgradeFeatures } from "../../admin/cluster/features.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags } from "../shared/connection/connect.ts";
-import { tell } from "../context.ts";
+import { sayOnTerminal } from "../context.ts";
 import { argument, message, multiple, string, toggle } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { runChange } from "../shared/change.ts";
@@ -32,8 +32,8 @@ export const upgradeCommand = defineCommand({
           FROM: (one) => one.from,
           TO: (one) => one.to,
         });
-        if (changes.length === 0) await tell(context, "no feature needs an upgrade");
-        else if (options.dryRun) await tell(context, "nothing was changed: this is a dry run");
+        if (changes.length === 0) await sayOnTerminal(context, "no feature needs an upgrade");
+        else if (options.dryRun) await sayOnTerminal(context, "nothing was changed: this is a dry run");
       },
     }),
 });

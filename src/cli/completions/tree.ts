@@ -103,12 +103,12 @@ async function leafWords({ name, brief, load }: Leaf): Promise<WordLeaf> {
   const values = argument === undefined ? null : valuesNamed(argument.metavar, argument.choices, "resource");
   // Existing resource names are not offered as completions in two cases: the command is `create`, which needs a new
   // name, or the command has more than one positional argument.
-  const isOther = values?.kind === "names" && (name === "create" || others.length > 0);
+  const omitsExistingNames = values?.kind === "names" && (name === "create" || others.length > 0);
   return {
     name,
     brief,
     options: [...options, help],
-    argument: isOther ? { kind: "anything" } : values,
+    argument: omitsExistingNames ? { kind: "anything" } : values,
   };
 }
 

@@ -40,7 +40,8 @@ export const setCommand = defineCommand({
       value === null && definitionIn(table, baseName(name)) === undefined ? [name] : []
     );
     return await runChange(alter, async (cluster) => {
-      // Such a word is probably the value of the word before it, which would be reset or set to a part of its value.
+      // An unknown name without "=" is probably a value that a space has split off, as in `retention.ms 7d`. Accepting
+      // it would reset the preceding config, or set only a part of its value.
       if (unknown.length > 0 && changes.length > 1) {
         const { configs } = await describe.run(cluster, options);
         const stray = unknown.find((word) => !configs.some(({ name }) => name === word));

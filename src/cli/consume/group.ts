@@ -1,4 +1,8 @@
-/** Reads topics as a member of a group, prints the records, and commits the offsets of the printed records. */
+/**
+ * Runs `sluice consume --group`: reads topics as a group member and prints the records. Offsets are marked for commit
+ * only after the output is written, and include records that --filter skips. With --exit, each partition's end offset
+ * is looked up when it is assigned, and the command exits when it has reached them all.
+ */
 
 import { refuseMistakenTime } from "../../admin/checked_points.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -18,7 +22,7 @@ import { type Interrupts, withInterrupts } from "../shared/terminal/interrupt.ts
 import { isPattern, matchingTopics } from "../shared/values/partitions.ts";
 import type { ConsumeOptions } from "./command.ts";
 import { recordPrinter } from "../shared/records/format.ts";
-import { lookAgain } from "./later_topics.ts";
+import { pollPeriodically } from "./later_topics.ts";
 import { RecordOutput, tellReset } from "./output.ts";
 import { defaultPosition, isolationOf, resetPosition } from "./start.ts";
 
@@ -41,15 +45,14 @@ export async function runGroupConsume(
   const print = recordPrinter({ ...options, isTerminal: context.process.stdout.isTerminal });
   return await withInterrupts(context, async (interrupts) => {
     return await withCluster(options, context, async (cluster) => {
-      // A group member can wait for a missing topic to be created. With --exit, a missing topic is an error instead.
-      const mayCome = { mayCome: !options.exit };
-      const topics = await matchingTopics(cluster, options.topics, mayCome);
-      for (const topic of topics) await interrupts.orAsked(cluster.topic(topic));
+      // Without --exit, a pattern may match no topic yet. A missing topic that is given by name is always an error.
+      const topics = await matchingTopics(cluster, options.topics, { allowNoMatch: !options.exit });
+      for (const topic of topics) await interrupts.unlessInterrupted(cluster.topic(topic));
       if (options.from !== undefined && !interrupts.asked) {
         const places = topics.flatMap((topic) =>
           cluster.known(topic)?.partitions.map(({ index }) => ({ topic, partition: index })) ?? []
         );
-        await interrupts.orAsked(refuseMistakenTime(cluster, places, options.from));
+        await interrupts.unlessInterrupted(refuseMistakenTime(cluster, places, options.from));
       }
       if (interrupts.asked) return ExitCode.INTERRUPTED;
       const output = new RecordOutput(cluster, print, options, context);
@@ -68,7 +71,7 @@ class GroupReader {
   /** For --exit: the end offset of each assigned partition. A partition is removed when reading reaches that offset. */
   readonly #ends = new Map<string, number>();
   #topics: readonly string[];
-  /** Whether this member has received an assignment from the group. The assignment may be empty. */
+  /** For --exit only: whether this member has received an assignment that counts as final. It may be empty. */
   #hasJoined = false;
 
   constructor(
@@ -101,7 +104,7 @@ class GroupReader {
           tellReset(context, place, { from, to });
           // Closes the consumer if the offset reset has skipped all the records that were left to read. An open
           // consumer could wait forever for another record.
-          if (this.#endAt(place, to) && this.#isDone) void this.#consumer.close();
+          if (this.#finishIfAtEnd(place, to) && this.#isDone) void this.#consumer.close();
         },
       },
       listener: {
@@ -115,15 +118,15 @@ class GroupReader {
   async run(interrupts: Interrupts): Promise<number> {
     const hasPattern = this.#options.topics.some(isPattern);
     const stopLooking = hasPattern && !this.#options.exit
-      ? lookAgain(this.#cluster, () => this.#followPatterns())
+      ? pollPeriodically(this.#cluster, () => this.#followPatterns())
       : () => {};
     try {
       await this.#output.open();
       while (!this.#isDone) {
-        const fetched = await interrupts.orAsked(this.#consumer.next());
+        const fetched = await interrupts.unlessInterrupted(this.#consumer.next());
         if (fetched === undefined) return ExitCode.INTERRUPTED;
         if (fetched === null) break;
-        const upTo = await interrupts.orAsked(this.#take(fetched));
+        const upTo = await interrupts.unlessInterrupted(this.#printRecords(fetched));
         // `upTo` is undefined if the user interrupted the command. In that case, closes the output, which drops the
         // unprinted records instead of spending time on decoding them. Dropped records do not count as processed.
         if (upTo === undefined) this.#output.close();
@@ -141,7 +144,7 @@ class GroupReader {
 
   /** Updates the subscription: adds new topics that match the patterns, and drops deleted topics. */
   async #followPatterns(): Promise<void> {
-    const topics = await matchingTopics(this.#cluster, this.#options.topics, { mayCome: true });
+    const topics = await matchingTopics(this.#cluster, this.#options.topics, { allowNoMatch: true });
     if (isSameList([...topics].sort(), [...this.#topics].sort())) return;
     this.#topics = topics;
     this.#consumer.subscribe(topics);
@@ -152,20 +155,20 @@ class GroupReader {
   }
 
   /** Prints records and returns the offset up to which they were printed. */
-  async #take(fetched: FetchedRecords): Promise<number> {
+  async #printRecords(fetched: FetchedRecords): Promise<number> {
     const upTo = await this.#output.take(fetched, () => true);
-    this.#endAt(fetched, upTo);
+    this.#finishIfAtEnd(fetched, upTo);
     return upTo;
   }
 
   /** If `offset` has reached the partition's end offset, marks the partition as finished and returns true. */
-  #endAt(place: TopicPartition, offset: number): boolean {
+  #finishIfAtEnd(place: TopicPartition, offset: number): boolean {
     return offset >= (this.#ends.get(keyOf(place)) ?? Infinity) && this.#ends.delete(keyOf(place));
   }
 
   async #onAssigned(partitions: TopicPartitions): Promise<void> {
     const places = flatten(partitions);
-    if (places.length > 0) this.#tell("reads", partitions);
+    if (places.length > 0) this.#reportAssignment("reads", partitions);
     if (!this.#options.exit) return;
     if (places.length > 0) await this.#findEnds(places);
     // With the cooperative-sticky assignor, an empty first assignment is not final: other members may still have to
@@ -195,17 +198,18 @@ class GroupReader {
       const position = this.#consumer.position(place) ?? 0;
       // The committed offset may be out of range, for example after retention. The consumer then continues at the log
       // start offset or later, and the reset ends a partition that has nothing left.
-      const isThere = position >= startOffset && position <= endOffset;
-      if ((isThere ? position : startOffset) < end) this.#ends.set(keyOf(place), end);
+      const isInRange = position >= startOffset && position <= endOffset;
+      if ((isInRange ? position : startOffset) < end) this.#ends.set(keyOf(place), end);
     }
   }
 
   #onGone(what: string, partitions: TopicPartitions): void {
-    this.#tell(what, partitions);
+    this.#reportAssignment(what, partitions);
     for (const place of flatten(partitions)) this.#ends.delete(keyOf(place));
   }
 
-  #tell(what: string, partitions: TopicPartitions): void {
+  /** Reports an assignment change, but only if standard error is a terminal and the records go elsewhere. */
+  #reportAssignment(what: string, partitions: TopicPartitions): void {
     if (!this.#context.process.stderr.isTerminal || this.#context.process.stdout.isTerminal) return;
     sayLine(this.#context, `${what} ${shortPartitions(partitions)}`).catch(() => {});
   }

@@ -1,4 +1,4 @@
-/** Finds topics and partitions that are created after a consumer has started. */
+/** The timer with which `sluice consume` checks for topics and partitions that are created after it has started. */
 
 import type { Cluster } from "../../client/cluster.ts";
 import { messageOf } from "../../core/errors.ts";
@@ -11,7 +11,7 @@ const REFRESH_INTERVAL_MS = 3_000;
  * Calls `look` periodically, and returns a function that stops these calls. The calls continue after a failure, because
  * the next one may succeed.
  */
-export function lookAgain(cluster: Cluster, look: () => Promise<void>): () => void {
+export function pollPeriodically(cluster: Cluster, look: () => Promise<void>): () => void {
   const { timers, logger } = cluster.options;
   let timer: Timer;
   let isStopped = false;

@@ -1,4 +1,7 @@
-/** Prints records; a record with a schema is printed as JSON. Records that arrived together are written together. */
+/**
+ * Decodes, filters, counts and formats the records of `sluice consume`, with or without a group. A key or value with a
+ * schema is decoded to JSON, unless the user asks for raw bytes. Output is buffered until `flush`.
+ */
 
 import type { Filter } from "../../admin/records/filter.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -16,7 +19,7 @@ import type {
 } from "../../registry/reading/readable_records.ts";
 import type { RecordPart } from "../../schemas/wire_format.ts";
 import { type CliContext, sayLine } from "../context.ts";
-import { openSchemasLater } from "../shared/schemas/later_sources.ts";
+import { openSchemasLazily } from "../shared/schemas/later_sources.ts";
 import { readableRecordsOf } from "../shared/schemas/readable.ts";
 import type { ConsumeOptions } from "./command.ts";
 import type { RecordPrinter } from "../shared/records/format.ts";
@@ -31,7 +34,7 @@ import { consumerKeyHasherOf, type KeyHasher } from "../../admin/records/key_has
 
 const OUTPUT_BYTES = 256 * 1024;
 /** The maximum number of different record problems to report. */
-const MAX_TOLD = 20;
+const MAX_WARNINGS = 20;
 
 /** Warns that the offset `from` no longer exists, and that reading continues at `to`. */
 export function tellReset(
@@ -44,22 +47,23 @@ export function tellReset(
 }
 
 export class RecordOutput {
-  /** The offset up to which the latest call of {@link take} has printed records (exclusive). */
+  /** The offset after the last record that the latest {@link take} has buffered or skipped because of --filter. */
   printedUpTo = 0;
   readonly #print: RecordPrinter;
   readonly #options: ConsumeOptions;
   readonly #context: CliContext;
-  readonly #schemas: ReturnType<typeof openSchemasLater>;
+  readonly #schemas: ReturnType<typeof openSchemasLazily>;
   /** Decodes records with their schemas; null if the raw bytes are printed. */
   readonly #readable: ReadableRecords | null;
   #readAs: Partial<Record<RecordPart, ReadAs | undefined>> = {};
-  #waiting = new ByteWriter(OUTPUT_BYTES);
+  #buffer = new ByteWriter(OUTPUT_BYTES);
   #spare: ByteWriter | null = null;
-  readonly #told = new Set<string>();
+  readonly #warnedKinds = new Set<string>();
   /** How many records may still be printed. */
   #left: number;
   #isClosed = false;
   #filter: Filter | null = null;
+  /** The records that --filter could not evaluate. They are not printed, and {@link close} warns of them. */
   #unreadable: UnreadableRecords | undefined;
   readonly #cluster: Cluster;
   readonly #keyHashers = new Map<string, KeyHasher>();
@@ -69,7 +73,7 @@ export class RecordOutput {
     this.#print = print;
     this.#options = options;
     this.#context = context;
-    this.#schemas = openSchemasLater(cluster, options, context);
+    this.#schemas = openSchemasLazily(cluster, options, context);
     this.#left = options.count ?? Infinity;
     const isUndecoded = options.undecoded || (options.format === "raw" && options.filter === undefined);
     this.#readable = isUndecoded ? null : readableRecordsOf(this.#schemas, context);
@@ -81,10 +85,10 @@ export class RecordOutput {
     if (filter !== undefined) {
       this.#filter = await (await import("../../admin/records/filter.ts")).parseFilter(filter);
     }
-    this.#readAs = { key: await this.#chosen("key"), value: await this.#chosen("value") };
+    this.#readAs = { key: await this.#readAsOf("key"), value: await this.#readAsOf("value") };
   }
 
-  async #chosen(part: RecordPart): Promise<ReadAs | undefined> {
+  async #readAsOf(part: RecordPart): Promise<ReadAs | undefined> {
     const text = this.#options[`${part}As`];
     if (text === undefined) return undefined;
     if (this.#readable === null) {
@@ -108,13 +112,13 @@ export class RecordOutput {
   }
 
   /**
-   * Prints records, and stops at the first record for which `isWanted` returns false. Resolves with the offset up to
-   * which records were printed (exclusive).
+   * Adds the records that match --filter to the output buffer. Stops when --count is reached, the output is closed, or
+   * `isWanted` returns false. Resolves with the offset of the first record that it has not handled.
    */
   async take(fetched: FetchedRecords, isWanted: (record: ReadableRecord) => boolean): Promise<number> {
     let upTo = fetched.nextOffset;
     this.printedUpTo = fetched.fromOffset;
-    // JSON is the format that produce reads, so it says which records are not committed.
+    // JSON output marks the records of open and aborted transactions, because `sluice produce` may import it.
     const { format, committed } = this.#options;
     const stateAt = format === "json" && !committed
       ? await statesOf(this.#cluster.forSlowRequests, fetched)
@@ -133,16 +137,16 @@ export class RecordOutput {
       if (isMatch) {
         const transaction = stateAt?.(record.offset);
         this.#left--;
-        this.#print(this.#waiting, record, transaction ? { ...place, transaction } : place);
+        this.#print(this.#buffer, record, transaction ? { ...place, transaction } : place);
       } else if (isMatch === null) {
         this.#unreadable = addUnreadable(this.#unreadable, unreadableOf(record, fetched.partition));
       }
       this.printedUpTo = record.offset + 1;
       if (record.decodedKey?.problem) {
-        this.#tell(record.decodedKey, "key", { ...fetched, offset: record.offset });
+        this.#warnOnce(record.decodedKey, "key", { ...fetched, offset: record.offset });
       }
       if (record.decodedValue?.problem) {
-        this.#tell(record.decodedValue, "value", { ...fetched, offset: record.offset });
+        this.#warnOnce(record.decodedValue, "value", { ...fetched, offset: record.offset });
       }
       return true;
     };
@@ -158,9 +162,9 @@ export class RecordOutput {
 
   /**
    * Warns about a key or value that cannot be decoded properly. Each warning is printed only once. Warnings that differ
-   * only in their quoted values count as the same warning.
+   * only in values, numbers or UUIDs count as the same warning.
    */
-  #tell(
+  #warnOnce(
     { json, schema, problem }: Decoded,
     part: RecordPart,
     place: TopicPartition & { readonly offset: number },
@@ -168,11 +172,11 @@ export class RecordOutput {
     const kind = `${place.topic} ${part} ${schema?.id} ${
       problem!.replace(/ is .*, but |[\da-f-]{36}|\d+/gs, "")
     }`;
-    if (this.#told.size > MAX_TOLD || this.#told.has(kind)) return;
+    if (this.#warnedKinds.size > MAX_WARNINGS || this.#warnedKinds.has(kind)) return;
     const hint = schema === null && json === null && this.#readAs[part] === undefined
       ? `; set a type with --${part}-as`
       : "";
-    const line = this.#told.add(kind).size > MAX_TOLD
+    const line = this.#warnedKinds.add(kind).size > MAX_WARNINGS
       ? "further record warnings are suppressed; --format json shows all of them"
       : `${keyOf(place)} offset ${place.offset}: the ${part} ${
         json === null ? "is shown as bytes" : "has a warning"
@@ -181,18 +185,18 @@ export class RecordOutput {
   }
 
   async flush(): Promise<void> {
-    if (this.#waiting.position === 0) return;
+    if (this.#buffer.position === 0) return;
     // Switches to a spare buffer while the full buffer is being written. After Ctrl-C, `take` may still add output
     // during this write.
-    const full = this.#waiting;
-    this.#waiting = this.#spare ?? new ByteWriter(OUTPUT_BYTES);
+    const full = this.#buffer;
+    this.#buffer = this.#spare ?? new ByteWriter(OUTPUT_BYTES);
     this.#spare = null;
     await this.#context.process.stdout.write(full.written);
     full.reset();
     this.#spare = full;
   }
 
-  /** Closes the output. A running {@link take} stops at the next record. */
+  /** Closes the output without flushing it. A running {@link take} stops at the next record. */
   close(): void {
     if (this.#unreadable !== undefined && !this.#isClosed) {
       sayLine(this.#context, `warning: ${unreadableText(this.#unreadable)}`).catch(() => {});

@@ -1,4 +1,8 @@
-/** Reads topics and prints their records. */
+/**
+ * Runs `sluice consume` without a group: fetches the partitions directly, prints their records, and commits nothing.
+ * With --exit or --until, each partition has a stop offset. Otherwise the command also picks up new topics and
+ * partitions, and runs until --count is reached or it is interrupted.
+ */
 
 import { checkedPoints } from "../../admin/checked_points.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -17,16 +21,16 @@ import { type Interrupts, withInterrupts } from "../shared/terminal/interrupt.ts
 import { chosenPartitions, matchingTopics } from "../shared/values/partitions.ts";
 import type { ConsumeOptions } from "./command.ts";
 import { type RecordPrinter, recordPrinter } from "../shared/records/format.ts";
-import { lookAgain } from "./later_topics.ts";
+import { pollPeriodically } from "./later_topics.ts";
 import { RecordOutput, tellReset } from "./output.ts";
-import { defaultPosition, endOfWaiting, hasEnds, isolationOf } from "./start.ts";
+import { defaultPosition, futureUntilMs, hasStopOffsets, isolationOf } from "./start.ts";
 
 export async function runConsume(options: ConsumeOptions, context: CliContext): Promise<number> {
   // Creates the printer first, so that an invalid format throws before any connection is opened.
   const print = recordPrinter({ ...options, isTerminal: context.process.stdout.isTerminal });
   return await withInterrupts(context, async (interrupts) => {
     return await withCluster(options, context, async (cluster) => {
-      const points = await interrupts.orAsked(whereToBegin(cluster, options, context));
+      const points = await interrupts.unlessInterrupted(offsetRangesOf(cluster, options, context));
       if (points === undefined) return ExitCode.INTERRUPTED;
       await explainWaiting(options, context);
       const reader = new Reader(cluster, print, options, context);
@@ -35,19 +39,20 @@ export async function runConsume(options: ConsumeOptions, context: CliContext): 
   });
 }
 
-async function whereToBegin(
+/** Returns each partition with its first offset to read, and with its stop offset in `endOffset`. */
+async function offsetRangesOf(
   cluster: Cluster,
   options: ConsumeOptions,
   context: CliContext,
 ): Promise<StartingPoint[]> {
-  const topics = await matchingTopics(cluster, options.topics, { mayCome: !hasEnds(options) });
+  const topics = await matchingTopics(cluster, options.topics, { allowNoMatch: !hasStopOffsets(options) });
   const places = await chosenPartitions(cluster, topics, options.partitions);
   const nowMs = context.platform.clock.wallMs();
   const from = absolutePosition(options.from ?? defaultPosition(options), nowMs);
   const points = await checkedPoints(cluster, places, from, isolationOf(options));
   refuseMissingOffset(points);
   if (options.exit && options.committed) await warnOfOpenTransactions(cluster, places, context);
-  const isAwaited = endOfWaiting(options, nowMs) !== Infinity;
+  const isAwaited = futureUntilMs(options, nowMs) !== Infinity;
   const stops = options.until === undefined
     ? points.map((one) => one.endOffset)
     : (await checkedPoints(cluster, places, absolutePosition(options.until, nowMs))).map((one) =>
@@ -68,7 +73,7 @@ async function warnOfOpenTransactions(
   places: readonly TopicPartition[],
   context: CliContext,
 ): Promise<void> {
-  // In this order, records that arrive meanwhile do not look like held ones.
+  // The high watermarks are read first, so that records that arrive in between do not look like an open transaction.
   const ends = await findOffsets(cluster, places, { timestamp: LATEST });
   const stable = await findOffsets(cluster, places, { timestamp: LATEST, isolation: "read_committed" });
   const held = places.filter((_, index) => stable[index]! < ends[index]!).map(keyOf);
@@ -111,13 +116,16 @@ class Reader {
   readonly #options: ConsumeOptions;
   readonly #context: CliContext;
   readonly #output: RecordOutput;
-  /** The end offsets of the partitions that are still being read. */
+  /**
+   * For --exit and --until: the stop offset of each unfinished partition; Infinity until a future --until time comes.
+   */
   readonly #ends = new Map<string, number>();
   /** All partitions that this reader has discovered so far. */
   readonly #found = new Map<string, TopicPartition>();
   /** The current offset of the reader in each partition. */
   readonly #positions = new Map<string, number>();
-  readonly #endOfWaitingMs: Long;
+  /** The --until time if the command has to wait for it; otherwise Infinity. */
+  readonly #futureUntilMs: Long;
   #failure: unknown;
 
   constructor(cluster: Cluster, print: RecordPrinter, options: ConsumeOptions, context: CliContext) {
@@ -125,11 +133,11 @@ class Reader {
     this.#options = options;
     this.#context = context;
     this.#output = new RecordOutput(cluster, print, options, context);
-    this.#endOfWaitingMs = endOfWaiting(options, context.platform.clock.wallMs());
+    this.#futureUntilMs = futureUntilMs(options, context.platform.clock.wallMs());
     this.#fetcher = new Fetcher(cluster, {
       isolation: isolationOf(options),
       mayVanish: (topic) => {
-        if (hasEnds(options) || options.topics.includes(topic)) return false;
+        if (hasStopOffsets(options) || options.topics.includes(topic)) return false;
         // Forgets the partitions of the deleted topic. If the topic is created again, its partitions then count as new.
         for (const [key, place] of this.#found) {
           if (place.topic === topic && this.#found.delete(key)) this.#fetcher.remove(place);
@@ -138,7 +146,7 @@ class Reader {
       },
       onReset: (place, from, to) => {
         tellReset(context, place, { from, to });
-        this.#endAt(place, to);
+        this.#advanceTo(place, to);
         // The offset reset may have skipped all the records that were left to read. In that case, closes the fetcher,
         // which could otherwise wait forever for another record.
         if (this.#isDone) this.#fetcher.close();
@@ -147,18 +155,18 @@ class Reader {
   }
 
   async run(points: readonly StartingPoint[], interrupts: Interrupts): Promise<number> {
-    const stopLooking = hasEnds(this.#options)
+    const stopLooking = hasStopOffsets(this.#options)
       ? () => {}
-      : lookAgain(this.#cluster, () => this.#beginLaterOnes());
-    const timer = this.#endInTime();
+      : pollPeriodically(this.#cluster, () => this.#addNewPartitions());
+    const timer = this.#startUntilTimer();
     try {
       await this.#output.open();
       this.#begin(points);
       while (!this.#isDone) {
-        const fetched = await interrupts.orAsked(this.#fetcher.next());
+        const fetched = await interrupts.unlessInterrupted(this.#fetcher.next());
         if (fetched === undefined) return ExitCode.INTERRUPTED;
         if (fetched === null) break;
-        await interrupts.orAsked(this.#take(fetched));
+        await interrupts.unlessInterrupted(this.#printRecords(fetched));
         await this.#output.flush();
       }
       if (this.#failure !== undefined) throw this.#failure;
@@ -172,13 +180,13 @@ class Reader {
   }
 
   get #isDone(): boolean {
-    return (hasEnds(this.#options) && this.#ends.size === 0) || this.#output.isFull;
+    return (hasStopOffsets(this.#options) && this.#ends.size === 0) || this.#output.isFull;
   }
 
   #begin(points: readonly StartingPoint[]): void {
     for (const point of points) {
       this.#found.set(keyOf(point), point);
-      if (hasEnds(this.#options)) {
+      if (hasStopOffsets(this.#options)) {
         if (point.offset >= point.endOffset) continue;
         this.#ends.set(keyOf(point), point.endOffset);
       }
@@ -191,11 +199,11 @@ class Reader {
    * Starts a timer for the --until time. When the timer fires, it looks up the offset at which to stop in each
    * partition. Returns null if the command does not have to wait for a future time.
    */
-  #endInTime(): Timer | null {
-    if (this.#endOfWaitingMs === Infinity) return null;
+  #startUntilTimer(): Timer | null {
+    if (this.#futureUntilMs === Infinity) return null;
     const { clock, timers } = this.#context.platform;
     return timers.after(
-      Number(this.#endOfWaitingMs) - clock.wallMs(),
+      Number(this.#futureUntilMs) - clock.wallMs(),
       () =>
         void this.#findEnds().catch((error) => {
           this.#failure = error;
@@ -209,12 +217,12 @@ class Reader {
     const places = [...this.#ends].filter(([, end]) => end === Infinity).map(([key]) =>
       this.#found.get(key)!
     );
-    const until = { at: "time", timestampMs: this.#endOfWaitingMs } as const;
+    const until = { at: "time", timestampMs: this.#futureUntilMs } as const;
     for (const place of await startingPoints(this.#cluster, places, until)) {
       const key = keyOf(place);
       if (this.#ends.get(key) !== Infinity) continue;
       this.#ends.set(key, place.offset);
-      this.#endAt(place, this.#positions.get(key)!);
+      this.#advanceTo(place, this.#positions.get(key)!);
     }
     if (this.#isDone) this.#fetcher.close();
   }
@@ -223,9 +231,9 @@ class Reader {
    * Starts reading the partitions that were created since the last check. They are read from the start, because all
    * their records are new.
    */
-  async #beginLaterOnes(): Promise<void> {
+  async #addNewPartitions(): Promise<void> {
     const { topics, partitions: only } = this.#options;
-    const names = await matchingTopics(this.#cluster, topics, { mayCome: true });
+    const names = await matchingTopics(this.#cluster, topics, { allowNoMatch: true });
     await this.#cluster.refresh(names);
     const found = await Promise.all(names.map((name) => this.#cluster.topic(name)));
     const places = found.flatMap(({ name, partitions }) =>
@@ -239,19 +247,19 @@ class Reader {
     }
   }
 
-  async #take(fetched: FetchedRecords): Promise<void> {
+  async #printRecords(fetched: FetchedRecords): Promise<void> {
     const end = this.#ends.get(keyOf(fetched)) ?? Infinity;
     await this.#output.take(fetched, ({ offset, timestamp }) => {
       if (offset >= end) return false;
-      if (timestamp < this.#endOfWaitingMs) return true;
+      if (timestamp < this.#futureUntilMs) return true;
       this.#ends.set(keyOf(fetched), offset);
       return false;
     });
-    this.#endAt(fetched, fetched.nextOffset);
+    this.#advanceTo(fetched, fetched.nextOffset);
   }
 
-  /** Stops reading a partition if `offset` has reached its end. */
-  #endAt(place: TopicPartition, offset: number): void {
+  /** Records the position in a partition, and stops reading the partition if that has reached its stop offset. */
+  #advanceTo(place: TopicPartition, offset: number): void {
     this.#positions.set(keyOf(place), offset);
     if (offset < (this.#ends.get(keyOf(place)) ?? Infinity)) return;
     this.#ends.delete(keyOf(place));

@@ -6,7 +6,7 @@ import type { Long } from "../../core/bytes/long.ts";
 import type { ConsumeOptions } from "./command.ts";
 
 /** Whether reading stops at an end offset in every partition, because of --exit or --until. */
-export function hasEnds({ exit, until }: ConsumeOptions): boolean {
+export function hasStopOffsets({ exit, until }: ConsumeOptions): boolean {
   return exit || until !== undefined;
 }
 
@@ -14,7 +14,7 @@ export function hasEnds({ exit, until }: ConsumeOptions): boolean {
  * Returns the time given with --until, if that time is in the future and --exit is not set. The command then waits for
  * records until that time. Otherwise returns Infinity.
  */
-export function endOfWaiting({ exit, until }: ConsumeOptions, nowMs: number): Long {
+export function futureUntilMs({ exit, until }: ConsumeOptions, nowMs: number): Long {
   return !exit && until?.at === "time" && until.timestampMs > nowMs ? until.timestampMs : Infinity;
 }
 
@@ -23,7 +23,7 @@ export function endOfWaiting({ exit, until }: ConsumeOptions, nowMs: number): Lo
  * Otherwise it reads only new records.
  */
 export function defaultPosition(options: ConsumeOptions): Position {
-  return { at: hasEnds(options) || options.count !== undefined ? "start" : "end" };
+  return { at: hasStopOffsets(options) || options.count !== undefined ? "start" : "end" };
 }
 
 /**

@@ -50,7 +50,7 @@ export const listCommand = defineCommand({
  * Converts the connection flags into the settings to save, including the password if there is one. Paths are made
  * absolute, so that they work from any directory.
  */
-async function keptSettings(options: AccessOptions, context: CliContext): Promise<Map<string, string>> {
+async function settingsToSave(options: AccessOptions, context: CliContext): Promise<Map<string, string>> {
   const { clientSettings } = await import("../shared/connection/access.ts");
   const settings = clientSettings(options, context);
   // Validates the settings: the constructor throws for invalid values.
@@ -97,7 +97,7 @@ export const setCommand = defineCommand({
     const copied = options.context === undefined
       ? options
       : (await withClientConfig(options, context)).options;
-    const settings = await keptSettings(copied, context);
+    const settings = await settingsToSave(copied, context);
     if (options.bootstrap !== undefined) {
       settings.set("bootstrap.servers", options.bootstrap.map(formatAddress).join());
     }

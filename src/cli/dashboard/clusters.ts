@@ -1,6 +1,7 @@
 /**
- * The clusters that `sluice dashboard` shows. A cluster is accessed either with the login given to the command, or with
- * the login of a dashboard user.
+ * Chooses the clusters that `sluice dashboard` shows, and builds their client and schema registry settings at startup.
+ * With a login page (`hasLogin`), each visitor's own credentials are used; otherwise those of the command. A context is
+ * a cluster connection saved with `sluice context set`.
  */
 
 import { messageOf, UsageError } from "../../core/errors.ts";
@@ -16,14 +17,15 @@ import { type CliContext, ExitCode, sayLine } from "../context.ts";
 import { contextFile, contextNames } from "../shared/connection/context_files.ts";
 import { CommandError } from "../exit.ts";
 import { jaasOfUser } from "../shared/connection/login.ts";
-import { openSchemasLater } from "../shared/schemas/later_sources.ts";
+import { openSchemasLazily } from "../shared/schemas/later_sources.ts";
 import { HiddenRegistry, openRegistry, type RegistryOptions } from "../shared/schemas/registry.ts";
 import { type RegistryClient, RegistryRefusal } from "../shared/schemas/registry_client.ts";
 import type { DashboardOptions } from "./command.ts";
 
 /**
- * Returns the cluster that flags or environment variables select. If they select none, returns the clusters of all
- * contexts, the current context first.
+ * Returns the cluster that flags or variables other than SLUICE_CONTEXT select. Otherwise returns all contexts, the
+ * current one first, or the default address if there are none. Invalid settings throw for the first cluster; any other
+ * context is left out with a message.
  */
 export async function clustersOf(
   given: DashboardOptions,
@@ -91,7 +93,7 @@ async function accessOf(
       ask: (method, path, body) => registry().then((one) => one.ask(method, path, body)).catch(asProblem),
     },
     openSchemas(cluster) {
-      const schemas = openSchemasLater(cluster, options, context);
+      const schemas = openSchemasLazily(cluster, options, context);
       return {
         ...schemas,
         newest: (subject) => schemas.newest(subject).catch(asProblem),
@@ -117,8 +119,9 @@ function asProblem(error: unknown): never {
 }
 
 /**
- * Returns a function that connects with a dashboard user's own name and password. Throws {@link UsageError} if the
- * cluster does not use password authentication, because a visitor could then log in under any name.
+ * Returns a function that builds the client settings for a visitor's name and password. Throws {@link UsageError} if
+ * the client configs select something other than password authentication, because a visitor could then log in under any
+ * name.
  */
 async function accessForUsers(options: DashboardOptions, context: CliContext): Promise<AccessFor> {
   const settings = clientSettings(options, context);
@@ -140,7 +143,7 @@ async function accessForUsers(options: DashboardOptions, context: CliContext): P
     const set = [...options.set, ["sasl.jaas.config", jaasOfUser(name, password)] as const];
     return accessOf({ ...options, user: undefined, set, isVisitor: true }, context);
   };
-  // Tries a dummy login, so that invalid TLS settings fail at startup and not at the first login.
+  // Builds settings for a dummy user, without connecting, so that invalid TLS settings fail at startup.
   await accessFor("nobody", "none");
   return accessFor;
 }

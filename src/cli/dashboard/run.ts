@@ -1,4 +1,7 @@
-/** Runs `sluice dashboard`. */
+/**
+ * Runs `sluice dashboard`: an HTTP server with the dashboard and REST API for remote clusters, until Ctrl-C. On a
+ * non-loopback address, visitors must log in unless --no-login is given. Changes by logged-in visitors are logged.
+ */
 
 import { UsageError } from "../../core/errors.ts";
 import { listenHttp } from "../../http/listen.ts";
@@ -7,7 +10,7 @@ import { formatAddress, isLoopback } from "../../platform/network/address.ts";
 import type { HttpTls } from "../../platform/http.ts";
 import { ClientConfig, type ClientConfigName } from "../../config/client_config.ts";
 import { tlsMaterial } from "../../security/ssl_configs.ts";
-import { personLogger } from "../shared/connection/connect.ts";
+import { stderrLogger } from "../shared/connection/connect.ts";
 import { type CliContext, print, sayLine } from "../context.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import { clustersOf } from "./clusters.ts";
@@ -25,13 +28,13 @@ export async function runDashboard(options: DashboardOptions, context: CliContex
     throw new UsageError("--login and --no-login cannot be used together");
   }
   const address = options.http ?? DEFAULT_ADDRESS;
-  const isOpen = !isLoopback(address.host);
-  const hasLogin = options.login || (isOpen && !options.noLogin);
+  const isNonLoopback = !isLoopback(address.host);
+  const hasLogin = options.login || (isNonLoopback && !options.noLogin);
   if (hasLogin && options.user !== undefined) {
     throw new UsageError("--user has no effect, because visitors log in with their own credentials");
   }
   const tls = options.httpTls === undefined ? undefined : await tlsOf(options.httpTls, context);
-  const logger = personLogger(context);
+  const logger = stderrLogger(context);
   const remote = new RemoteServer(await clustersOf(options, context, { hasLogin }), {
     platform,
     logger,
@@ -57,7 +60,7 @@ export async function runDashboard(options: DashboardOptions, context: CliContex
   const { promise: stopped, resolve } = Promise.withResolvers<void>();
   const interrupts = listenForInterrupts(context, resolve);
   try {
-    if (isOpen && hasLogin && tls === undefined) {
+    if (isNonLoopback && hasLogin && tls === undefined) {
       await sayLine(context, "warning: browsers send passwords unencrypted; --http-tls FILE serves HTTPS");
     }
     await print(

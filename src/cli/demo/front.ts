@@ -62,7 +62,7 @@ export class Front {
   readonly #http: Http;
   readonly #nodes: readonly SupervisedNode[];
   /** Functions that abort the open requests, by node. */
-  readonly #underWay = new Map<SupervisedNode, Set<() => void>>();
+  readonly #openRequests = new Map<SupervisedNode, Set<() => void>>();
 
   constructor(http: Http, nodes: readonly SupervisedNode[]) {
     this.#http = http;
@@ -73,7 +73,7 @@ export class Front {
   handlerFor(control: DemoControl): HttpHandler {
     const router = routerOf(
       [...withContext(pageEndpoints, { demo: true }), ...withContext(demoEndpoints, control)],
-      (request) => this.#pass(request),
+      (request) => this.#forward(request),
     );
     return new OriginCheck({ names: () => [], origins: [] }).before(async (request, info) => {
       try {
@@ -89,15 +89,15 @@ export class Front {
 
   /** Aborts the open requests at a node, so that their clients retry at another node. */
   abandon(node: SupervisedNode): void {
-    for (const end of this.#underWay.get(node) ?? []) end();
+    for (const end of this.#openRequests.get(node) ?? []) end();
   }
 
-  async #pass(request: Request): Promise<Response> {
+  async #forward(request: Request): Promise<Response> {
     const body = request.body === null ? null : await request.arrayBuffer();
     let reason = "no node is healthy";
-    for (const node of this.#nodes.filter(({ isFit }) => isFit)) {
+    for (const node of this.#nodes.filter(({ isHealthy }) => isHealthy)) {
       try {
-        return await this.#passTo(node, request, body);
+        return await this.#forwardTo(node, request, body);
       } catch (error) {
         reason = messageOf(error);
       }
@@ -105,12 +105,12 @@ export class Front {
     throw new Problem(503, `no node of the demo cluster responds: ${reason}`, { retryAfterS: 1 });
   }
 
-  async #passTo(node: SupervisedNode, request: Request, sent: ArrayBuffer | null): Promise<Response> {
+  async #forwardTo(node: SupervisedNode, request: Request, sent: ArrayBuffer | null): Promise<Response> {
     const { pathname, search } = new URL(request.url);
     const headers = new Headers(request.headers);
     for (const name of HOP_HEADERS) headers.delete(name);
     headers.set("accept-encoding", "identity");
-    const { signal, end, release } = this.#enter(node);
+    const { signal, end, release } = this.#trackRequest(node);
     const abandoned = new Promise<never>((_, reject) => {
       signal.addEventListener("abort", () => reject(new Error(`the request to node ${node.id} was aborted`)));
     });
@@ -129,7 +129,9 @@ export class Front {
       for (const name of HOP_HEADERS) answered.delete(name);
       const isEvents = isEventStream(answer);
       if (answer.body === null) release();
-      const body = answer.body === null ? null : passedOn(answer.body, { isEvents, signal, end, release });
+      const body = answer.body === null
+        ? null
+        : forwardedBody(answer.body, { isEvents, signal, end, release });
       return new Response(body, { status: answer.status, headers: answered });
     } catch (error) {
       release();
@@ -138,21 +140,21 @@ export class Front {
   }
 
   /** Tracks an open request to a node until the request is released or aborted. */
-  #enter(node: SupervisedNode): UnderWay {
-    const underWay = this.#underWay.get(node) ?? new Set();
-    this.#underWay.set(node, underWay);
+  #trackRequest(node: SupervisedNode): OpenRequest {
+    const openRequests = this.#openRequests.get(node) ?? new Set();
+    this.#openRequests.set(node, openRequests);
     const cut = new AbortController();
-    const release = () => void underWay.delete(end);
+    const release = () => void openRequests.delete(end);
     const end = () => {
       release();
       cut.abort();
     };
-    underWay.add(end);
+    openRequests.add(end);
     return { signal: cut.signal, end, release };
   }
 }
 
-interface UnderWay {
+interface OpenRequest {
   readonly signal: AbortSignal;
   /** Aborts the request. */
   end(): void;
@@ -170,9 +172,9 @@ interface UnderWay {
  *
  * Aborting a request does not always stop its response body, so this function also cancels the body on abort.
  */
-function passedOn(
+function forwardedBody(
   from: ReadableStream<Uint8Array<ArrayBuffer>>,
-  { isEvents, signal, end, release }: UnderWay & { readonly isEvents: boolean },
+  { isEvents, signal, end, release }: OpenRequest & { readonly isEvents: boolean },
 ): ReadableStream<Uint8Array<ArrayBuffer>> {
   const reader = from.getReader();
   const leave = () => void reader.cancel().catch(() => {});

@@ -1,4 +1,8 @@
-/** Runs a demo cluster until it is stopped. */
+/**
+ * Runs `sluice demo` until it is stopped: starts the node processes, the dashboard's reverse proxy (`Front`) and the
+ * sample traffic, and deletes all data at the end. Each node is `sluice demo` again, with its settings in an
+ * environment variable, so this is also the entry point of the nodes.
+ */
 
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { type Address, NetworkError } from "../../platform/network/network.ts";
@@ -17,7 +21,7 @@ import { Traffic } from "./traffic.ts";
 
 /** How long open HTTP responses may continue during shutdown, in milliseconds. */
 const HTTP_GRACE_MS = 200;
-const USUAL_HTTP: Address = { host: "127.0.0.1", port: 8080 };
+const DEFAULT_HTTP: Address = { host: "127.0.0.1", port: 8080 };
 
 export async function runDemo(options: DemoOptions, context: CliContext): Promise<number> {
   const settings = context.process.env(SETTINGS_VARIABLE);
@@ -79,7 +83,7 @@ class Demo {
   }
 
   async start(): Promise<void> {
-    const address = await this.#listen(this.#options.http ?? USUAL_HTTP);
+    const address = await this.#listen(this.#options.http ?? DEFAULT_HTTP);
     await Promise.all(this.#nodes.map((node) => node.start()));
     await this.#traffic?.start(this.#nodes[0]!.http);
     const brokers = this.#nodes.map(({ client }) => formatAddress(client)).join(",");
@@ -107,7 +111,7 @@ class Demo {
       return server.address;
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error;
-      if (http === USUAL_HTTP) return await this.#listen({ ...http, port: 0 });
+      if (http === DEFAULT_HTTP) return await this.#listen({ ...http, port: 0 });
       throw new CommandError(`${messageOf(error)}; pass --http 127.0.0.1:0 to use any free port`);
     }
   }

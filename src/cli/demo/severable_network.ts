@@ -33,7 +33,7 @@ export class SeverableNetwork implements Network {
     this.#peerPorts = new Set(peerPorts);
   }
 
-  /** Blocks all traffic. */
+  /** Blocks all outgoing connections, and the incoming connections on the peer ports. */
   cut(): void {
     this.#cut ??= Promise.withResolvers();
   }

@@ -31,7 +31,7 @@ export class SupervisedNode {
   readonly http: Address;
   readonly #plan: PlannedNode;
   readonly #parts: SupervisedNodeParts;
-  /** One promise for each start. It resolves when the node and its stream applications have closed their shared stdout. */
+  /** One promise per start, resolved when the node and its stream applications have closed their shared stdout. */
   readonly #outputs: Promise<void>[] = [];
   #child: ChildProcess | null = null;
   #supervisor: Supervisor | null = null;
@@ -53,7 +53,7 @@ export class SupervisedNode {
   }
 
   /** Whether the node can answer requests. */
-  get isFit(): boolean {
+  get isHealthy(): boolean {
     return this.isReady && !this.isIsolated && !this.isFrozen;
   }
 
@@ -71,14 +71,14 @@ export class SupervisedNode {
     this.#outputs.push(followLines(child.stdout, (line) => {
       if (readyIn(line) !== null) ready.resolve("ready");
     }));
-    const logged = followLines(child.stderr, (line) => this.#keep(line));
+    const logged = followLines(child.stderr, (line) => this.#addLogLine(line));
     const supervisor = this.#supervisor = new Supervisor({
       platform,
       stopTimeoutMs: STOP_MS,
       start: () => ({ ended: logged.then(() => child.ended), signal: (signal) => child.signal(signal) }),
       // Never restarts automatically: the user decides when a node comes back.
       onEnded: () => "never",
-      onKill: () => this.#keep(`killing node ${this.id}: it did not stop within ${STOP_MS / 1_000} s`),
+      onKill: () => this.#addLogLine(`killing node ${this.id}: it did not stop within ${STOP_MS / 1_000} s`),
     });
     const ended = supervisor.ended.then(() => this.#onEnded());
     const outcome = await within(platform.timers, START_MS, Promise.race([ready.promise, ended]));
@@ -122,15 +122,15 @@ export class SupervisedNode {
 
   async isolate(): Promise<void> {
     this.isIsolated = true;
-    await this.#say("isolate");
+    await this.#sendCommand("isolate");
   }
 
   async heal(): Promise<void> {
     this.isIsolated = false;
-    await this.#say("heal");
+    await this.#sendCommand("heal");
   }
 
-  async #say(word: SupervisorCommand): Promise<void> {
+  async #sendCommand(word: SupervisorCommand): Promise<void> {
     await this.#child?.write(encodeUtf8(`${word}\n`));
   }
 
@@ -141,7 +141,7 @@ export class SupervisedNode {
     this.isFrozen = false;
   }
 
-  #keep(line: string): void {
+  #addLogLine(line: string): void {
     this.#log.push(line);
     if (this.#log.length > KEPT_LINES) this.#log.shift();
     this.#parts.onLog(this.id, line);

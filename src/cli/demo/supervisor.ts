@@ -1,6 +1,6 @@
 /**
- * Manages the nodes of the demo cluster: starts them, and simulates the failures that the user selects in the
- * dashboard.
+ * Carries out the actions that the user selects for a demo node in the dashboard, one at a time per node. "fence" and
+ * "unfence" freeze and resume the process (SIGSTOP, SIGCONT); "isolate" and "heal" cut and restore its network.
  */
 
 import type { DemoAction, DemoControl, DemoNode } from "../../http/demo.ts";
@@ -9,12 +9,12 @@ import type { SupervisedNode } from "./supervised_node.ts";
 export class DemoSupervisor implements DemoControl {
   readonly #nodes: ReadonlyMap<number, SupervisedNode>;
   readonly #busy = new Set<number>();
-  readonly #onUnfit: (node: SupervisedNode) => void;
+  readonly #onUnhealthy: (node: SupervisedNode) => void;
 
-  /** `onUnfit` is called when a node can no longer answer, because it is stopped, frozen or disconnected. */
-  constructor(nodes: readonly SupervisedNode[], onUnfit: (node: SupervisedNode) => void) {
+  /** `onUnhealthy` is called when a node can no longer answer, because it is stopped, frozen or disconnected. */
+  constructor(nodes: readonly SupervisedNode[], onUnhealthy: (node: SupervisedNode) => void) {
     this.#nodes = new Map(nodes.map((node) => [node.id, node]));
-    this.#onUnfit = onUnfit;
+    this.#onUnhealthy = onUnhealthy;
   }
 
   nodes(): readonly DemoNode[] {
@@ -37,7 +37,7 @@ export class DemoSupervisor implements DemoControl {
     this.#busy.add(nodeId);
     try {
       const done = perform(node, action);
-      if (!node.isFit) this.#onUnfit(node);
+      if (!node.isHealthy) this.#onUnhealthy(node);
       await done;
     } finally {
       this.#busy.delete(nodeId);

@@ -1,4 +1,7 @@
-/** Sample traffic: a shop and its sensors, read by two groups, one of which cannot always keep up, and a job queue. */
+/**
+ * The sample traffic of `sluice demo`: a producer of shop and sensor records, two consumer groups, one of which pauses
+ * to build up lag, and a share group worker whose jobs sometimes fail.
+ */
 
 import { Cluster } from "../../client/cluster.ts";
 import { GroupConsumer } from "../../client/group/member/group_consumer.ts";
@@ -29,12 +32,12 @@ interface SampleGroup {
   readonly topics: readonly SampleTopic[];
   readonly members: number;
   /** The group pauses for this many seconds each minute, so that lag builds up and shrinks again. */
-  readonly restSeconds: number;
+  readonly pauseSeconds: number;
 }
 
 const groups: readonly SampleGroup[] = [
-  { groupId: "billing", topics: ["orders", "payments"], members: 2, restSeconds: 0 },
-  { groupId: "analytics", topics: ["orders", "sensor-readings"], members: 3, restSeconds: 15 },
+  { groupId: "billing", topics: ["orders", "payments"], members: 2, pauseSeconds: 0 },
+  { groupId: "analytics", topics: ["orders", "sensor-readings"], members: 3, pauseSeconds: 15 },
 ];
 
 export class Traffic {
@@ -43,7 +46,7 @@ export class Traffic {
   readonly #replicas: number;
   readonly #clusters: Cluster[] = [];
   #worker: ShareWorker | null = null;
-  #isOver = false;
+  #isStopped = false;
 
   constructor(platform: Platform, bootstrap: readonly Address[], replicas: number) {
     this.#platform = platform;
@@ -52,8 +55,8 @@ export class Traffic {
   }
 
   /**
-   * Creates the sample topics, registers the schema and deploys the sample stream program. Throws if any of this fails.
-   * Then sends records until {@link stop} is called.
+   * Creates the sample topics, registers the schema and deploys the sample stream application. Throws if any of this
+   * fails. Then starts the clients, which run in the background until {@link stop} is called.
    */
   async start(registry: Address): Promise<void> {
     const admin = this.#connect("demo-admin");
@@ -64,18 +67,18 @@ export class Traffic {
       });
     }
     await deploySampleProgram(admin, { http: this.#platform.http!, registry, replicas: this.#replicas });
-    void this.#keepOn(() => this.#produce());
-    void this.#keepOn(() => this.#work());
+    void this.#runUntilStopped(() => this.#produce());
+    void this.#runUntilStopped(() => this.#work());
     for (const group of groups) {
       for (let member = 1; member <= group.members; member++) {
-        void this.#keepOn(() => this.#consume(group, member));
+        void this.#runUntilStopped(() => this.#consume(group, member));
       }
     }
   }
 
   /** Stops at once; unfinished requests are dropped. */
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
     this.#worker?.stop();
     for (const cluster of this.#clusters) cluster.close();
   }
@@ -100,14 +103,14 @@ export class Traffic {
   }
 
   /** Retries `work` whenever it fails, because nodes stop and start in the demo. */
-  async #keepOn(work: () => Promise<void>): Promise<void> {
-    while (!this.#isOver) {
+  async #runUntilStopped(work: () => Promise<void>): Promise<void> {
+    while (!this.#isStopped) {
       try {
         await work();
       } catch (error) {
         silentLogger.debug("sample traffic failed", { reason: messageOf(error) });
       }
-      if (!this.#isOver) await this.#platform.timers.sleep(RETRY_MS);
+      if (!this.#isStopped) await this.#platform.timers.sleep(RETRY_MS);
     }
   }
 
@@ -116,7 +119,7 @@ export class Traffic {
     const producer = new Producer(cluster, { lingerMs: 20, deliveryTimeoutMs: 30_000 });
     const { clock, timers, random } = this.#platform;
     try {
-      while (!this.#isOver) {
+      while (!this.#isStopped) {
         const wave = 1 + 0.6 * Math.sin(2 * Math.PI * clock.wallMs() / WAVE_MS);
         for (const topic of Object.keys(sampleTopics) as SampleTopic[]) {
           const count = Math.round(
@@ -162,7 +165,7 @@ export class Traffic {
     }
   }
 
-  async #consume({ groupId, topics, restSeconds }: SampleGroup, member: number): Promise<void> {
+  async #consume({ groupId, topics, pauseSeconds }: SampleGroup, member: number): Promise<void> {
     const cluster = this.#connect(`${groupId}-${member}`);
     const consumer = new GroupConsumer(cluster, {
       groupId,
@@ -176,9 +179,9 @@ export class Traffic {
     });
     const { clock, timers } = this.#platform;
     try {
-      while (!this.#isOver && await consumer.next() !== null) {
+      while (!this.#isStopped && await consumer.next() !== null) {
         const second = Math.floor(clock.wallMs() / 1_000) % 60;
-        if (second < restSeconds) await timers.sleep((restSeconds - second) * 1_000);
+        if (second < pauseSeconds) await timers.sleep((pauseSeconds - second) * 1_000);
       }
     } finally {
       await consumer.close().catch(() => {});

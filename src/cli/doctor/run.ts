@@ -1,4 +1,7 @@
-/** Checks the cluster and this machine, and prints a line for each check. */
+/**
+ * Runs `sluice doctor`: checks the cluster and this machine's open-file limit, prints the findings, and writes the
+ * support report of --bundle. Only a finding with the status "wrong" makes the command fail.
+ */
 
 import { VERSION } from "../../core/version.ts";
 import { readCluster } from "../shared/connection/connect.ts";

@@ -1,4 +1,4 @@
-/** `sluice group describe`. */
+/** `sluice group describe`, and the warnings about incomplete lag that `sluice group list` also prints. */
 
 import { message } from "@optique/core/message";
 import { describeGroup } from "../../admin/groups/describe.ts";
@@ -57,7 +57,7 @@ export const describeCommand = defineCommand({
   },
 });
 
-/** Marks each lag as incomplete, with a warning, if the brokers may have left out the offsets of hidden topics. */
+/** Warns and marks each lag as incomplete if ACLs may hide topics, and so their offsets, from this user. */
 export async function withHiddenLag<Group extends Pick<Described, "isLagComplete">>(
   groups: readonly Group[],
   { cluster, context }: Running,

@@ -11,8 +11,13 @@ import { listGroupLags } from "../../admin/groups/describe.ts";
 import { UnreachableError } from "../../client/errors.ts";
 
 const states = [
-  ...["stable", "empty", "preparingrebalance", "completingrebalance", "dead"] as const,
-  ...["assigning", "reconciling"] as const,
+  "stable",
+  "empty",
+  "preparingrebalance",
+  "completingrebalance",
+  "dead",
+  "assigning",
+  "reconciling",
 ] as const;
 
 export const listCommand = defineCommand({

@@ -4,7 +4,7 @@ import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { longOf, printExact } from "../../core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
 import { connectionFlags, resultFlags, withCluster } from "../shared/connection/connect.ts";
-import { ExitCode, print, sayLine, tell, warn } from "../context.ts";
+import { ExitCode, print, sayLine, sayOnTerminal, warn } from "../context.ts";
 import { fileFlag, readImport } from "../shared/terminal/input.ts";
 import { argument, message, option, string } from "../shared/values/options.ts";
 import { groupNames } from "../shared/group_names.ts";
@@ -51,7 +51,7 @@ export const importCommand = defineCommand({
       fields: "group, topic, partition and offset",
       parse: parsePosition,
     });
-    const show = () => tell(context, `${positions.length} positions`);
+    const show = () => sayOnTerminal(context, `${positions.length} positions`);
     return await runChange(importOffsets, { offsets: positions }, { options, context, show }).catch(
       async (error) => {
         // Scripts use a dry run to check a file where there is no cluster.
@@ -78,7 +78,7 @@ export const cloneCommand = defineCommand({
     runChange(cloneGroup, { group: options.name, to: options.to }, {
       options,
       context,
-      show: () => tell(context, `created group ${options.to}`),
+      show: () => sayOnTerminal(context, `created group ${options.to}`),
     }),
 });
 

@@ -4,7 +4,7 @@ import type { Change } from "../../admin/change.ts";
 import { deleteMirror, promoteMirror } from "../../admin/mirrors/promote.ts";
 import type { OutputOf } from "../../admin/operation.ts";
 import { defineCommand } from "../command.ts";
-import { type CliContext, sayLine, tell, warn } from "../context.ts";
+import { type CliContext, sayLine, sayOnTerminal, warn } from "../context.ts";
 import { confirmedPlan, dryRunFlag, runChange, runPlan, sayWarnings } from "../shared/change.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { printJson } from "../shared/terminal/output.ts";
@@ -23,7 +23,7 @@ async function showPromoted(
 ): Promise<void> {
   if (context.isJson) await printJson(context, output);
   await warn(context, output.warnings?.filter((text) => !announced.includes(text)));
-  await tell(context, ...output.topics.map((topic) => `Topic ${topic} is now writable.`));
+  await sayOnTerminal(context, ...output.topics.map((topic) => `Topic ${topic} is now writable.`));
 }
 
 export const promoteCommand = defineCommand({

@@ -4,7 +4,7 @@ import { describeMirror, listMirrors, type MirrorStatus } from "../../admin/mirr
 import { verifyMirror } from "../../admin/mirrors/verify.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { defineCommand } from "../command.ts";
-import { complain, sayLine, tell, warn } from "../context.ts";
+import { complain, sayLine, sayOnTerminal, warn } from "../context.ts";
 import { readCluster, resultFlags } from "../shared/connection/connect.ts";
 import { printJson, printResult } from "../shared/terminal/output.ts";
 import { anyTopicNames } from "../shared/topic_names.ts";
@@ -32,7 +32,7 @@ export const statusCommand = defineCommand({
       ? (await readCluster(listMirrors, {}, { options, context })).mirrors
       : [await readCluster(describeMirror, { mirror: options.name }, { options, context })];
     if (context.isJson) return await printJson(context, mirrors);
-    if (mirrors.length === 0) return await tell(context, "This cluster has no mirrors.");
+    if (mirrors.length === 0) return await sayOnTerminal(context, "This cluster has no mirrors.");
     await printResult(context, mirrors.flatMap(rowsOf), {
       "MIRROR": ({ mirror }) => mirror.name,
       "SOURCE": ({ mirror }) => mirror.source,

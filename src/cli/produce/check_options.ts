@@ -4,7 +4,7 @@ import { UsageError } from "../../core/errors.ts";
 import type { ProduceOptions } from "./command.ts";
 import { checkInput } from "./input_flags.ts";
 
-export function checkTogether(options: ProduceOptions): void {
+export function checkOptionCombinations(options: ProduceOptions): void {
   const { format, keySeparator, nullMarker, tombstone, transaction, acks } = options;
   if (transaction && (acks === "0" || acks === "1")) {
     throw new UsageError(`--transaction requires --acks all, got "${acks}"`);

@@ -99,7 +99,8 @@ async function* rowsOf(
 
 /** Decodes the input and yields its text in pieces. The first piece contains the whole header line. */
 async function* textsOf(source: ByteSource, maxBytes: number): AsyncGenerator<string> {
-  const [strict, lenient] = [new TextDecoder("utf-8", { fatal: true }), new TextDecoder()];
+  const strict = new TextDecoder("utf-8", { fatal: true });
+  const lenient = new TextDecoder();
   let text = "";
   function* append(chunk?: Uint8Array): Generator<string> {
     const options = { stream: chunk !== undefined };

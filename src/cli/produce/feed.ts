@@ -1,4 +1,8 @@
-/** Turns the lines of the input into records, and hands them to the producer in their order. */
+/**
+ * The main loop of `sluice produce`: turns input lines into records, and passes them to the producer in input order. An
+ * invalid line counts as a failure, and the loop continues. A `Draft` is a parsed record whose key or value may still
+ * need encoding with a schema. For speed, the per-line functions return a promise only if the caller must wait.
+ */
 
 import type { Expiry } from "../../admin/records/expiry.ts";
 import type { InputRecord } from "../../admin/records/originals.ts";
@@ -20,8 +24,8 @@ import type { Tally } from "./tally.ts";
 import { OPEN_BRACE } from "../../admin/records/input/target.ts";
 import { Pace } from "./pace.ts";
 
-/** The command sends this many input lines, and then yields to the event loop. */
-const LINES_PER_TURN = 5_000;
+/** The number of lines between yields to the event loop, and the most drafts that are encoded at once. */
+const LINES_PER_YIELD = 5_000;
 
 /** Whether a line is only an opening brace or bracket. */
 const opensJson = (line: Uint8Array) => line.length === 1 && (line[0] === 0x7b || line[0] === 0x5b);
@@ -60,13 +64,14 @@ class Feeder {
   readonly #send: ReturnType<typeof senderOf>;
   readonly #producer: Producer;
   readonly #pace: Pace | null;
+  /** Whether each line is just a value, so that the fast path of `#fillOpenBatch` applies. */
   readonly #hasBareValues: boolean;
-  /** The records that wait to be encoded with a schema, by line number. That is done for many at once. */
+  /** The records that wait for batch encoding, by line number. Later records queue here too, to keep the order. */
   readonly #drafts = new Map<number, Draft>();
   /** The number of the current line. */
-  #number = 0;
+  #lineNumber = 0;
   /** The number of the line after which the command yields next. */
-  #yieldAt = LINES_PER_TURN;
+  #yieldAt = LINES_PER_YIELD;
 
   constructor(sending: Sending, producer: Producer, input: Input) {
     this.#sending = sending;
@@ -81,15 +86,15 @@ class Feeder {
 
   async run(): Promise<void> {
     const { lines, interrupts } = this.#input;
-    while (await interrupts.orAsked(lines.fill())) {
+    while (await interrupts.unlessInterrupted(lines.fill())) {
       while (!interrupts.asked) {
         const wait = this.#takeLines();
         if (wait === undefined) break;
-        await interrupts.orAsked(wait);
+        await interrupts.unlessInterrupted(wait);
       }
       if (interrupts.asked) return;
       // Drafts may point into the read buffer.
-      await interrupts.orAsked(this.#sendDrafts());
+      await interrupts.unlessInterrupted(this.#sendDrafts());
     }
   }
 
@@ -97,12 +102,12 @@ class Feeder {
   #takeLines(): Promise<void> | undefined {
     const { lines } = this.#input;
     for (let line = lines.next(); line !== undefined; line = lines.next()) {
-      this.#number++;
+      this.#lineNumber++;
       const wait = this.#take(line);
       if (wait !== undefined) return wait;
       if (this.#hasBareValues) this.#fillOpenBatch();
-      if (this.#number >= this.#yieldAt) {
-        this.#yieldAt = this.#number + LINES_PER_TURN;
+      if (this.#lineNumber >= this.#yieldAt) {
+        this.#yieldAt = this.#lineNumber + LINES_PER_YIELD;
         return this.#sending.context.platform.timers.yield();
       }
     }
@@ -117,7 +122,7 @@ class Feeder {
       takeWhile: (append) =>
         lines.takeWhile!((buffer, from, to) => {
           if ((checksJson && buffer.getUint8(from) === OPEN_BRACE) || !append(buffer, from, to)) return false;
-          this.#number++;
+          this.#lineNumber++;
           tally.underWay++;
           tally.bytes += to - from;
           return true;
@@ -129,7 +134,7 @@ class Feeder {
     if (line === TOO_LONG) {
       const { lines, maxLineBytes } = this.#input;
       return void this.#sending.tally.onFailure(
-        `${lines.unit} ${this.#number} is longer than ${humanBytes(maxLineBytes)}`,
+        `${lines.unit} ${this.#lineNumber} is longer than ${humanBytes(maxLineBytes)}`,
       );
     }
     if (line instanceof UsageError) return this.#refuse(line);
@@ -141,15 +146,17 @@ class Feeder {
       throw error;
     }
     if (record === null) return undefined;
-    if (this.#drafts.size === 0 && isEncoded(record)) return this.#sendInTime(record);
-    return this.#drafts.set(this.#number, record).size === LINES_PER_TURN ? this.#sendDrafts() : undefined;
+    if (this.#drafts.size === 0 && isEncoded(record)) return this.#sendRateLimited(record);
+    return this.#drafts.set(this.#lineNumber, record).size === LINES_PER_YIELD
+      ? this.#sendDrafts()
+      : undefined;
   }
 
   #draftOf(line: Uint8Array): Draft | null {
     const { make, needsKeys, placing, warningCounts } = this.#input;
     const { tally, options } = this.#sending;
     tally.bytes += line.length;
-    if (this.#number === 1) warningCounts.isIndentedJson = options.format === "line" && opensJson(line);
+    if (this.#lineNumber === 1) warningCounts.isIndentedJson = options.format === "line" && opensJson(line);
     const record = make(line);
     if (needsKeys && record?.key === null) {
       throw new UsageError("missing key; a compacted topic needs one (INVALID_RECORD)");
@@ -162,7 +169,7 @@ class Feeder {
   async #refuse(error: UsageError): Promise<void> {
     const { tally } = this.#sending;
     await this.#sendDrafts();
-    const reason = `${this.#input.lines.unit} ${this.#number}: ${error.message}`;
+    const reason = `${this.#input.lines.unit} ${this.#lineNumber}: ${error.message}`;
     if (error instanceof UnreadableRest) tally.unread = reason;
     else tally.onFailure(reason);
   }
@@ -179,12 +186,12 @@ class Feeder {
         this.#sending.tally.onFailure(`${lines.unit} ${numbers[index]}: ${record}`);
         continue;
       }
-      const wait = this.#sendInTime(record);
+      const wait = this.#sendRateLimited(record);
       if (wait !== undefined) await wait;
     }
   }
 
-  #sendInTime(record: InputRecord): Promise<void> | undefined {
+  #sendRateLimited(record: InputRecord): Promise<void> | undefined {
     return this.#pace === null ? this.#send(record) : this.#sendAtPace(record, this.#pace);
   }
 
@@ -196,7 +203,10 @@ class Feeder {
   }
 }
 
-/** Returns a function that sends a record. The caller must wait for its promise. */
+/**
+ * Returns a function that partitions and sends a record, and counts its warnings. The function drops an imported record
+ * that would replace a newer one in a compacted topic. The caller must await any promise that it returns.
+ */
 function senderOf(
   { cluster, options: { topic, delayMs }, context, tally }: Sending,
   producer: Producer,
@@ -218,7 +228,7 @@ function senderOf(
       placing.isRestored(record) ? countIfMoved(record.origin!, warningCounts) : undefined,
     );
   };
-  const sendEverywhere = async (record: InputRecord) => {
+  const sendToListedPartitions = async (record: InputRecord) => {
     await send(record);
     for (const partition of record.alsoIn!) await send({ ...record, partition });
   };
@@ -234,7 +244,7 @@ function senderOf(
     if (record.warnings !== undefined) {
       for (const text of record.warnings) countWarning(warningCounts, text);
     }
-    return record.alsoIn === undefined ? send(record) : sendEverywhere(record);
+    return record.alsoIn === undefined ? send(record) : sendToListedPartitions(record);
   };
   return placeAndSend;
 }

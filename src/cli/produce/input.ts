@@ -60,7 +60,8 @@ const BINARY = /[\x00-\x08\x0e-\x1f]/;
  * may be many records, or a single record such as an HL7 message.
  */
 function textLines(source: ByteSource, maxBytes: number): Lines {
-  let [hasNewline, hasReturn] = [false, false];
+  let hasNewline = false;
+  let hasReturn = false;
   const reader = new LineReader({
     async read(target) {
       const count = await source.read(target);

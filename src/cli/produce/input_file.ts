@@ -1,4 +1,7 @@
-/** Reads a JSON `--file` ahead of sending it. A pipe cannot be read twice. */
+/**
+ * Extra passes of `sluice produce` over a JSON `--file`, which send nothing. One checks the schema ids of exported
+ * records, and one scans their keys to choose partitions. Neither runs for a pipe, which cannot be read twice.
+ */
 
 import type { FileScan } from "../../admin/records/input/export_sources.ts";
 import { type Draft, JsonPart } from "../../admin/records/input/json_part.ts";
@@ -23,8 +26,8 @@ export interface InputFile {
 }
 
 /**
- * Throws {@link CommandError} if the schema id of an exported record does not fit its JSON. The remedy is a flag, and a
- * second run would store all other lines twice.
+ * Throws {@link CommandError} if the decoded JSON of an exported record does not match the schema that its id names.
+ * This runs before anything is sent, because rerunning a partly failed import would store the other lines twice.
  */
 export async function checkSchemaIds(file: InputFile, writer: RecordWriter): Promise<void> {
   const exported = (part: Draft["key"]) =>

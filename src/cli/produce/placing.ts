@@ -1,4 +1,10 @@
-/** Chooses the partitions of the records of `sluice produce`, and reports how. */
+/**
+ * Chooses the partitions of the records of `sluice produce`. Kafka clients hash keys differently, so by default a key
+ * follows the partitioner of the topic's existing keys, then that of the exported input, then Java's. A record with an
+ * `origin` comes from an export, such as `consume --format json`. For each record, the caller repeats `lookUp` until it
+ * returns undefined, and then calls `placed`. For compacted topics, this class also detects ineffective tombstones and
+ * outdated imported records.
+ */
 
 import { ExportSources, type FileScan } from "../../admin/records/input/export_sources.ts";
 import type { Draft } from "../../admin/records/input/json_part.ts";
@@ -35,11 +41,12 @@ export class Placing {
   readonly #sources: ExportSources | null;
   /** Null unless the topic is compacted. */
   readonly #newest: NewestCopies | null;
+  /** Whether the topic has been examined for its partitioner and its use of schemas. */
   #isExamined = false;
   /** Whether the input was exported from this very topic; undefined until a record names it. */
   #isOwnExport: boolean | undefined;
-  /** The first partitioner that has selected a new partition, and is neither Java's nor the chosen one. */
-  #followed: PartitionerName | undefined;
+  /** For the final note: the first partitioner other than Java's that was applied without the user choosing it. */
+  #detectedPartitioner: PartitionerName | undefined;
   readonly #kept: KeptPartitions | null;
 
   private constructor(parts: Parts) {
@@ -61,7 +68,7 @@ export class Placing {
   }
 
   async #examine(): Promise<void> {
-    await this.#patiently(() => this.#target.examine(this.#parts.configs));
+    await this.#withRetries(() => this.#target.examine(this.#parts.configs));
     this.#isExamined = true;
   }
 
@@ -78,15 +85,15 @@ export class Placing {
 
   #lookUpSource(record: InputRecord): Promise<void> | undefined {
     const { cluster, options } = this.#parts;
-    if (this.#sources?.needsLookUp(record)) return this.#patiently(() => this.#sources!.lookUp(record));
+    if (this.#sources?.needsLookUp(record)) return this.#withRetries(() => this.#sources!.lookUp(record));
     if (this.#isOwnExport !== undefined || record.origin!.topic !== options.topic) return undefined;
-    return this.#patiently(async () => {
+    return this.#withRetries(async () => {
       this.#isOwnExport = await findOriginal(cluster, record) !== null;
     });
   }
 
-  /** Records that have been read wait for a broker as long as they would in the producer. */
-  #patiently(step: () => Promise<void>): Promise<void> {
+  /** Retries a lookup during an outage, for up to the producer's delivery timeout. */
+  #withRetries(step: () => Promise<void>): Promise<void> {
     const { cluster, interrupts } = this.#parts;
     return outlast(cluster.options, step, {
       what: "choose the partitions of records",
@@ -95,7 +102,7 @@ export class Placing {
     });
   }
 
-  /** The record as it is sent. */
+  /** Returns the record with its partitioning and warnings, and collects the facts for {@link notes}. */
   placed(given: InputRecord): InputRecord {
     const { partition, partitioner } = this.#parts.options;
     const target = this.#target;
@@ -104,8 +111,11 @@ export class Placing {
     if (this.#sources === null) return target.placed(checked, partitioner);
     const record = target.placed(this.#sources.withKeyHash(checked), partitioner);
     const { hash = "java" } = record;
-    if (this.#followed === undefined && hash !== "java" && target.partitionOf(record) !== given.partition) {
-      this.#followed = hash;
+    if (
+      this.#detectedPartitioner === undefined && hash !== "java" &&
+      target.partitionOf(record) !== given.partition
+    ) {
+      this.#detectedPartitioner = hash;
     }
     this.#kept!.add(given, record);
     if (!target.isPartitionerHidden || record.key === null || record.partition !== undefined) return record;
@@ -119,17 +129,20 @@ export class Placing {
   /** The lines to print after the last record. */
   get notes(): string[] {
     const notes: string[] = [];
-    if (this.#followed !== undefined) {
-      const isOfTopic = this.#followed === this.#target.partitionerOf({});
+    if (this.#detectedPartitioner !== undefined) {
+      const isOfTopic = this.#detectedPartitioner === this.#target.partitionerOf({});
       const model = isOfTopic ? `that "${this.#parts.options.topic}" has` : "of the input";
-      notes.push(`keys are partitioned by ${this.#followed}'s hash, like those ${model}`);
+      notes.push(`keys are partitioned by ${this.#detectedPartitioner}'s hash, like those ${model}`);
     }
     const kept = this.#kept?.warning(OPTION_NAMES);
     if (kept) notes.push(`warning: in ${counted(kept.count, "record")}, ${kept.text}`);
     return notes;
   }
 
-  /** Throws {@link UsageError} for a tombstone whose key is the text that `consume` shows in place of the bytes. */
+  /**
+   * Throws {@link UsageError} if --tombstone sends a text key to a compacted topic with binary keys, where it would
+   * delete nothing. An explicit partition or partitioner skips the check.
+   */
   checkTombstoneKey(key: Draft["key"]): void {
     const { topic, tombstone, partition, partitioner = "keep" } = this.#parts.options;
     if (!tombstone || this.#newest === null || partition !== undefined || partitioner !== "keep") return;
@@ -146,7 +159,10 @@ export class Placing {
     return this.#newest.isSuperseded(record, this.#target.partitionOf(record));
   }
 
-  /** Whether a record is meant to keep its offset: its topic had the same name, but was not this one. */
+  /**
+   * Whether a record seems to be restored from a backup, so that a changed offset deserves a warning. Its origin names
+   * this topic or no topic, and the input was not exported from this same log.
+   */
   isRestored({ origin }: InputRecord): boolean {
     const { topic } = this.#parts.options;
     return origin !== undefined && (origin.topic ?? topic) === topic && !this.#isOwnExport;

@@ -1,4 +1,7 @@
-/** Converts lines to records. */
+/**
+ * Chooses the function that converts each input line of `sluice produce` to a record. A key or value with a schema
+ * stays JSON (`JsonPart`), and is encoded later.
+ */
 
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
@@ -30,8 +33,9 @@ const SPACE = 32;
 type Headers = NonNullable<ProducerRecord["headers"]>;
 
 /**
- * Converts a line to a record; null for an empty line. Throws {@link UsageError} for an invalid line. The record's
- * bytes may be views of the line.
+ * Converts a line to a record. Returns null for an exported record of an aborted transaction, and for a blank line
+ * where JSON or a key separator is expected; other blank lines are records. Throws {@link UsageError} for an invalid
+ * line. The record's bytes may be views of the line.
  */
 export type RecordMaker = (line: Uint8Array) => Draft | null;
 

@@ -1,4 +1,8 @@
-/** Reads lines and sends them as records. */
+/**
+ * Runs `sluice produce`: prepares the topic, the schemas and the producer, has feed.ts send the input, and reports the
+ * result. A failed record does not stop the others, but fails the command. With --transaction, any failure or interrupt
+ * aborts the transaction.
+ */
 
 import { readableTopicConfigs } from "../../admin/configs/operations.ts";
 import { expiryOf } from "../../admin/records/expiry.ts";
@@ -8,12 +12,12 @@ import { Producer } from "../../client/producer/producer.ts";
 import { Delays } from "../../client/share/due_time.ts";
 import { counted, humanBytes, withCommas } from "../../core/text/amounts.ts";
 import { withCluster } from "../shared/connection/connect.ts";
-import { type CliContext, complain, ExitCode, say, sayLine, tell } from "../context.ts";
+import { type CliContext, complain, ExitCode, say, sayLine, sayOnTerminal } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { openSource, type Source } from "../shared/terminal/input.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import { showProgress } from "../shared/terminal/progress.ts";
-import { checkTogether } from "./check_options.ts";
+import { checkOptionCombinations } from "./check_options.ts";
 import type { ProduceOptions } from "./command.ts";
 import { feed, type Input, type Sending } from "./feed.ts";
 import { givenLines, readLines } from "./input.ts";
@@ -44,7 +48,7 @@ const GRACE_MS = 3_000;
 const LINGER_MS = 5;
 
 export async function runProduce(options: ProduceOptions, context: CliContext): Promise<number> {
-  checkTogether(options);
+  checkOptionCombinations(options);
   const given = givenLines(options, context);
   const source = openSource(options.file, context);
   const tally = new Tally();
@@ -85,7 +89,7 @@ export async function runProduce(options: ProduceOptions, context: CliContext): 
     );
   }
   const tombstones = tally.tombstones === 0 ? "" : `, including ${counted(tally.tombstones, "tombstone")}`;
-  await tell(context, `${counted(tally.stored, "record")} stored${tombstones}`);
+  await sayOnTerminal(context, `${counted(tally.stored, "record")} stored${tombstones}`);
   return isInterrupted ? ExitCode.INTERRUPTED : ExitCode.DONE;
 }
 
@@ -107,16 +111,16 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
   let placing: Placing | undefined;
   try {
     // The schemas come first, because the look-up of the topic may create it.
-    if (writer !== null) await interrupts.orAsked(writer.open());
+    if (writer !== null) await interrupts.unlessInterrupted(writer.open());
     // A missing topic is reported before any input is read, and before a schema is registered for it.
-    await interrupts.orAsked(cluster.topic(options.topic, { allowAutoCreate: true }));
-    const configs = await interrupts.orAsked(readableTopicConfigs(cluster, options.topic));
+    await interrupts.unlessInterrupted(cluster.topic(options.topic, { allowAutoCreate: true }));
+    const configs = await interrupts.unlessInterrupted(readableTopicConfigs(cluster, options.topic));
     if (configs === undefined) {
       await complain(context, "interrupted before a broker responded; nothing was sent");
       return true;
     }
     if (options.delayMs !== undefined) {
-      await interrupts.orAsked(new Delays(cluster).checkRetention(options.topic, options.delayMs));
+      await interrupts.unlessInterrupted(new Delays(cluster).checkRetention(options.topic, options.delayMs));
     }
     const maxRecordBytes = Number(configs.get("max.message.bytes") ?? MAX_RECORD_BYTES);
     const hasJson = options.format !== "line" || writer !== null;
@@ -125,11 +129,15 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
       ? { options, context, maxLineBytes, make: recordMaker(options, schemas) }
       : null;
     const scan = file && keyScanOf(file);
-    placing = await interrupts.orAsked(Placing.open({ cluster, options, configs, scan, interrupts }));
+    placing = await interrupts.unlessInterrupted(
+      Placing.open({ cluster, options, configs, scan, interrupts }),
+    );
     if (placing === undefined) return true;
     // A transaction is aborted after an error, and needs no check.
-    if (file !== null && !options.transaction) await interrupts.orAsked(checkSchemaIds(file, writer!));
-    if (writer !== null && !interrupts.asked) await interrupts.orAsked(writer.register());
+    if (file !== null && !options.transaction) {
+      await interrupts.unlessInterrupted(checkSchemaIds(file, writer!));
+    }
+    if (writer !== null && !interrupts.asked) await interrupts.unlessInterrupted(writer.register());
     if (interrupts.asked) return true;
     const lines = "read" in source ? await readLines(source, options, maxLineBytes) : source;
     const sizes = {
@@ -155,7 +163,7 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
   }
 }
 
-/** Fewer requests take less CPU time. Batches grow only as far as the topic is known to accept them. */
+/** Larger batches save CPU time. They exceed the minimum size only as far as the topic is known to accept them. */
 function batchBytesFor(configs: ReadonlyMap<string, string | null>): number {
   const limits = ["max.message.bytes", "segment.bytes"].map((name) => Number(configs.get(name) ?? 0));
   return Math.max(MIN_BATCH_BYTES, Math.min(MAX_BATCH_BYTES, ...limits));
@@ -169,7 +177,7 @@ async function sendLines(
   const { cluster, options, context, tally } = sending;
   const { interrupts } = input;
   const transaction = options.transaction
-    ? await interrupts.orAsked(beginTransaction(cluster, context.platform.random))
+    ? await interrupts.unlessInterrupted(beginTransaction(cluster, context.platform.random))
     : undefined;
   if (interrupts.asked) return true;
   const producer = new Producer(cluster, {
@@ -186,7 +194,7 @@ async function sendLines(
     await orAbort(transaction, feed(sending, producer, input));
     if (isTyped(options, context) && context.process.stdin.isLost()) interrupts.ask();
     const closed = producer.close();
-    await interrupts.orAsked(closed);
+    await interrupts.unlessInterrupted(closed);
     if (interrupts.asked) await Promise.race([closed, context.platform.timers.sleep(GRACE_MS)]);
     if (tally.underWay > 0) {
       tally.onFailure("interrupted before the brokers had stored all records", tally.underWay);

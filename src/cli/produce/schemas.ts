@@ -1,4 +1,7 @@
-/** Finds the schemas of `sluice produce`: those of `--schema` and `--key-schema`, and those that records name. */
+/**
+ * Finds and registers the schemas of `sluice produce`, and encodes JSON keys and values with them. The schemas come
+ * from `--schema` and `--key-schema`, or are named by the input records. Nothing here sends records.
+ */
 
 import { encodeDrafts, type Encoding, SchemaMismatch } from "../../admin/records/input/encode.ts";
 import type { InputRecord } from "../../admin/records/originals.ts";
@@ -15,7 +18,7 @@ import type { RecordPart, SchemaName } from "../../schemas/wire_format.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { schemaOfFile } from "../shared/schemas/file_schema.ts";
-import { openSchemasLater } from "../shared/schemas/later_sources.ts";
+import { openSchemasLazily } from "../shared/schemas/later_sources.ts";
 import type { ProduceOptions } from "./command.ts";
 import type { Draft } from "../../admin/records/input/json_part.ts";
 import { fieldError, OPTION_NAMES } from "../shared/records/json_record.ts";
@@ -27,10 +30,10 @@ const PARTY = "produce";
 export class RecordWriter {
   readonly #options: ProduceOptions;
   readonly #context: CliContext;
-  readonly #schemas: ReturnType<typeof openSchemasLater>;
+  readonly #schemas: ReturnType<typeof openSchemasLazily>;
   readonly #writers = new Map<RecordPart, Writer>();
-  /** The schemas that the originals of copies name. */
-  readonly #ofOriginals = new Map<string, SandboxedSchema | null>();
+  /** Caches the schemas that the original bytes of exported records name; null if the lookup found none or failed. */
+  readonly #exportedSchemas = new Map<string, SandboxedSchema | null>();
   /** The schemas from files that {@link register} registers. */
   readonly #bodies = new Map<RecordPart, Awaited<ReturnType<typeof schemaOfFile>>["body"]>();
   /** The writers that records have selected, by the JSON of the choice. */
@@ -40,7 +43,7 @@ export class RecordWriter {
   constructor(cluster: Cluster, options: ProduceOptions, context: CliContext) {
     this.#options = options;
     this.#context = context;
-    this.#schemas = openSchemasLater(cluster, options, context);
+    this.#schemas = openSchemasLazily(cluster, options, context);
     this.#encoding = {
       topic: options.topic,
       names: OPTION_NAMES,
@@ -139,12 +142,12 @@ export class RecordWriter {
 
   async #schemaOf(name: SchemaName, part: RecordPart): Promise<SandboxedSchema | null> {
     const key = `${part} ${name}`;
-    if (!this.#ofOriginals.has(key)) {
+    if (!this.#exportedSchemas.has(key)) {
       // The original may come from another cluster, and --no-register needs no registry.
       const found = await this.#schemas.find(name, { topic: this.#options.topic, part }).catch(() => null);
-      this.#ofOriginals.set(key, found?.schema ?? null);
+      this.#exportedSchemas.set(key, found?.schema ?? null);
     }
-    return this.#ofOriginals.get(key) ?? null;
+    return this.#exportedSchemas.get(key) ?? null;
   }
 
   close(): void {

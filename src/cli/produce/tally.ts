@@ -12,6 +12,7 @@ export class Tally {
   failed = 0;
   /** The number of tombstones that were sent. */
   tombstones = 0;
+  /** The size of the input lines that were read. */
   bytes = 0;
   /** Whether the transaction was aborted, so that none of its records is committed. */
   isAborted = false;

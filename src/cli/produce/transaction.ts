@@ -1,4 +1,4 @@
-/** Starts the transaction in which `sluice produce --transaction` sends its records. */
+/** Starts, commits and aborts the transaction in which `sluice produce --transaction` sends its records. */
 
 import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -15,8 +15,8 @@ export async function beginTransaction(cluster: Cluster, random: Random): Promis
 }
 
 /** Commits the transaction when all its records are stored, and aborts it otherwise. */
-export async function endTransaction(transaction: Transaction, isWhole: boolean): Promise<void> {
-  if (isWhole) return await transaction.commit();
+export async function endTransaction(transaction: Transaction, shouldCommit: boolean): Promise<void> {
+  if (shouldCommit) return await transaction.commit();
   // A failed abort is ignored: the coordinator aborts the transaction after the timeout, or has already done so.
   await transaction.abort().catch(() => {});
 }

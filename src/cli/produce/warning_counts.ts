@@ -1,4 +1,4 @@
-/** Counts the records that deserve a warning, and gives each warning once. */
+/** Counts the records of `sluice produce` that deserve a warning, and prints each warning once, at the end. */
 
 import type { TransactionState } from "../../admin/records/fetch_with_states.ts";
 import type { Origin } from "../../admin/records/originals.ts";
@@ -6,15 +6,18 @@ import type { RecordCallback } from "../../client/producer/options.ts";
 import { counted } from "../../core/text/amounts.ts";
 import { type CliContext, sayLine } from "../context.ts";
 
-/** The numbers of records to warn of. Those of aborted transactions are not sent, because a copy would count. */
+/**
+ * The numbers of records to warn of. Exported records of `aborted` transactions are not sent, because consumers would
+ * read them as committed. Those of `pending` (open) transactions are sent.
+ */
 export type WarningCounts = Record<TransactionState, number> & {
   /** The number of records for each warning about a field. */
   readonly warnings: Map<string, number>;
-  /** The number of exported records that were stored at another place than their originals. */
+  /** The number of imported records whose partition or offset differs from that in the export. */
   moved: number;
   /** Whether lines of text begin like indented JSON. */
   isIndentedJson: boolean;
-  /** The number of copies that were left out, because they would have replaced newer ones. */
+  /** The number of imported records that were left out, because compaction would keep them in place of newer ones. */
   superseded: number;
   /** The number of records that retention may delete at once, and the limit that they are older than. */
   readonly expired: { count: number; limit: string };
@@ -44,8 +47,8 @@ export function countWarning({ warnings }: WarningCounts, given: string): void {
 }
 
 /**
- * Counts a copy that is stored at another place than its original. The input cannot tell this: a gap may be a marker, an
- * aborted or a deleted record, and the topic may have other records.
+ * Returns a delivery callback that counts an imported record whose partition or offset has changed. The input alone
+ * cannot show this: offsets have gaps, and the topic may already have records.
  */
 export function countIfMoved(origin: Origin, warningCounts: WarningCounts): RecordCallback {
   return ({ partition, offset, error }) => {

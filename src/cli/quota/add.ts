@@ -4,7 +4,7 @@ import { parseLimit, setQuota } from "../../admin/access/quotas.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags } from "../shared/connection/connect.ts";
 import { message, pair, someArguments } from "../shared/values/options.ts";
-import { entityFlags, neededEntity } from "./values.ts";
+import { entityFlags, requiredEntity } from "./values.ts";
 import { dryRunFlag, runChange } from "../shared/change.ts";
 
 export const addCommand = defineCommand({
@@ -22,7 +22,7 @@ export const addCommand = defineCommand({
     ["sluice quota add --ip 10.1.2.3 connection_creation_rate=5", "For an address"],
   ],
   async run(options, context) {
-    const entity = neededEntity(options);
+    const entity = requiredEntity(options);
     const limits = Object.fromEntries(options.limits.map(([name, text]) => [name, parseLimit(name, text)]));
     return await runChange(setQuota, { ...entity, limits }, { options, context });
   },

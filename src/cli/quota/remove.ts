@@ -4,7 +4,7 @@ import { removeQuota } from "../../admin/access/quotas.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags } from "../shared/connection/connect.ts";
 import { argument, message, multiple, string } from "../shared/values/options.ts";
-import { entityFlags, neededEntity } from "./values.ts";
+import { entityFlags, requiredEntity } from "./values.ts";
 import { dryRunFlag, runChange } from "../shared/change.ts";
 
 export const removeCommand = defineCommand({
@@ -17,7 +17,7 @@ export const removeCommand = defineCommand({
     ["sluice quota remove --for alice producer_byte_rate", "One limit of a user"],
   ],
   async run(options, context) {
-    const input = { ...neededEntity(options), names: options.names.length > 0 ? options.names : undefined };
+    const input = { ...requiredEntity(options), names: options.names.length > 0 ? options.names : undefined };
     return await runChange(removeQuota, input, { options, context });
   },
 });

@@ -26,7 +26,7 @@ export function entityOf({ subject, clientId, ip }: EntityOptions) {
 }
 
 /** Like {@link entityOf}, but throws if the options name no entity. */
-export function neededEntity(options: EntityOptions) {
+export function requiredEntity(options: EntityOptions) {
   if ((options.subject ?? options.clientId ?? options.ip) === undefined) {
     throw new UsageError("missing quota target; pass --for, --client-id or --ip");
   }

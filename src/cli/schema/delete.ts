@@ -3,7 +3,7 @@
 import { changesIn } from "../../admin/plan.ts";
 import { planDeletion } from "../../admin/schemas/change.ts";
 import { defineCommand } from "../command.ts";
-import { tell } from "../context.ts";
+import { sayOnTerminal } from "../context.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
@@ -29,7 +29,7 @@ export const deleteCommand = defineCommand({
   ],
   async run(options, context) {
     const plan = await planDeletion(await openRegistry(options, context), options);
-    const show = () => tell(context, `deleted ${changesIn(plan)[0]!.name}`);
+    const show = () => sayOnTerminal(context, `deleted ${changesIn(plan)[0]!.name}`);
     return await runPlan(plan, { cluster: null, context, dryRun: options.dryRun, show });
   },
 });

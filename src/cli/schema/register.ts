@@ -3,7 +3,7 @@
 import { planRegistration } from "../../admin/schemas/change.ts";
 import { incompatibilitiesOf } from "../../admin/schemas/registry_api.ts";
 import { defineCommand } from "../command.ts";
-import { print, tell } from "../context.ts";
+import { print, sayOnTerminal } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { message, toggle } from "../shared/values/options.ts";
@@ -52,7 +52,7 @@ export const checkCommand = defineCommand({
     const registry = await openRegistry(options, context);
     const subject = await subjectToRead(registry, options.subject, context);
     const reasons = await incompatibilitiesOf(registry, { subject: options.subject, body });
-    if (reasons === null) return await tell(context, `the schema is compatible with ${subject}`);
+    if (reasons === null) return await sayOnTerminal(context, `the schema is compatible with ${subject}`);
     throw new CommandError([`the schema is not compatible with ${subject}`, ...reasons]);
   },
 });

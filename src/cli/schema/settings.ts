@@ -10,7 +10,7 @@ import { COMPATIBILITY_LEVELS } from "../../config/table/schema_registry.ts";
 import { UsageError } from "../../core/errors.ts";
 import { MODES } from "../../registry/records.ts";
 import { defineCommand } from "../command.ts";
-import { type CliContext, ExitCode, print, tell } from "../context.ts";
+import { type CliContext, ExitCode, print, sayOnTerminal } from "../context.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { argument, choice, message, option, optional, string, toggle } from "../shared/values/options.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
@@ -107,7 +107,7 @@ async function showOrChange(
   if (changes) {
     const planned = await plan(registry, subject ?? null);
     const name = subject === undefined ? "the registry" : changesIn(planned)[0]?.name ?? subject;
-    const show = () => tell(context, `changed ${name}`);
+    const show = () => sayOnTerminal(context, `changed ${name}`);
     return await runPlan(planned, { cluster: null, context, dryRun, show });
   }
   const owner = subject === undefined ? null : await subjectToRead(registry, subject, context);

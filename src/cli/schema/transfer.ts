@@ -4,7 +4,7 @@ import { type ExportedSchema, exportSchemas, omissionsOf } from "../../admin/sch
 import { planImport } from "../../admin/schemas/import.ts";
 import { isFields, printExact } from "../../core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
-import { print, sayLine, tell, warn } from "../context.ts";
+import { print, sayLine, sayOnTerminal, warn } from "../context.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { fileFlag, readImport } from "../shared/terminal/input.ts";
 import { argument, message, optional, string } from "../shared/values/options.ts";
@@ -49,7 +49,7 @@ export const importCommand = defineCommand({
       if (globalLevel !== null) {
         await sayLine(context, `the global compatibility level is now ${globalLevel}`);
       }
-      await tell(context, `${entries.length} schemas`);
+      await sayOnTerminal(context, `${entries.length} schemas`);
     };
     return await runPlan(plan, {
       cluster: null,

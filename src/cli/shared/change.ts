@@ -1,4 +1,8 @@
-/** Runs the plan of an operation for a command: its preview, its warnings, and the result of each change. */
+/**
+ * Previews, confirms and runs the changes of CLI commands, and prints their results. An admin operation returns a plan:
+ * a list of steps, each with its changes. A failure skips the later steps, unless it is a refusal in a step that is
+ * marked independent. A caveat is a reason why a real run may fail although its preview has passed.
+ */
 
 import { type Change, changeText, RISK_TEXTS } from "../../admin/change.ts";
 import type { ChangeOperation, GivenInput } from "../../admin/operation.ts";
@@ -17,7 +21,7 @@ import type { Cluster } from "../../client/cluster.ts";
 import { messageOf } from "../../core/errors.ts";
 import { firstOf } from "../../core/text/amounts.ts";
 import { confirm } from "../confirm.ts";
-import { type CliContext, complain, ExitCode, sayLine, tell, warn } from "../context.ts";
+import { type CliContext, complain, ExitCode, sayLine, sayOnTerminal, warn } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { type ConnectionOptions, withCluster } from "./connection/connect.ts";
 import { listenForInterrupts } from "./terminal/interrupt.ts";
@@ -99,7 +103,12 @@ export async function runPlan<Output>(
   if (showing.showsDryRun) await sayRisks(results, context);
   if (!dryRun || showing.showsDryRun) await showing.show?.(await plan.output(results));
   else if (!context.isJson) await printChanges(accepted, context);
-  if (!dryRun && showing.said) await tell(context, ...accepted.map(({ change }) => showing.said!(change)));
+  if (!dryRun && showing.said) {
+    await sayOnTerminal(
+      context,
+      ...accepted.map(({ change }) => showing.said!(change)),
+    );
+  }
   const errors = unignored.flatMap(({ error }) => error ?? []);
   const messages = new Set(errors.map(({ message }) => message));
   if (showing.warnsOfRefusals) {
@@ -113,7 +122,10 @@ export async function runPlan<Output>(
   return await complain(context, ...messages);
 }
 
-/** Throws the error that has stopped a plan. First says what has changed or may have, or what a run would change. */
+/**
+ * Throws the error that has stopped a plan. If the plan has several changes, first prints the outcome of each, unless
+ * all were refused or skipped.
+ */
 export async function failWith(results: readonly Result[], context: CliContext): Promise<void> {
   const hasChanged = results.some(({ outcome }) => outcome !== "refused" && outcome !== "skipped");
   for (const { change, outcome } of hasChanged && results.length > 1 ? results : []) {
@@ -139,8 +151,11 @@ export async function sayCaveats(results: readonly Result[], context: CliContext
   }
 }
 
-/** Warns of all that a run of the plan would meet, for a command that prints its preview itself and does not fail. */
-export async function sayObstacles(
+/**
+ * Previews a plan, and prints its warnings, risks, caveats and refusals, all as warnings. The caller prints the
+ * changes.
+ */
+export async function sayPreviewWarnings(
   plan: Plan<unknown>,
   { cluster, context }: Running,
 ): Promise<void> {
@@ -175,7 +190,7 @@ async function sayRisks(results: readonly Result[], context: CliContext): Promis
 
 /** Prints changes as a table or as JSON. The columns of a pipe are fixed, so its risks go to standard error. */
 export async function printChanges(results: readonly Result[], context: CliContext): Promise<void> {
-  if (results.length === 0 && !context.isJson) return await tell(context, "no changes");
+  if (results.length === 0 && !context.isJson) return await sayOnTerminal(context, "no changes");
   const risky = results.filter(({ change }) => change.risk !== undefined);
   const hasRisks = context.process.stdout.isTerminal && risky.length > 0;
   if (!hasRisks && !context.isJson) await sayRisks(results, context);
@@ -189,8 +204,9 @@ export async function printChanges(results: readonly Result[], context: CliConte
 }
 
 /**
- * Makes a plan and has the user confirm it. `ask` prints the changes and returns the action to confirm, or null if they
- * need no confirmation. If the cluster changes while the user reads, the new plan is shown instead of being run.
+ * Returns a plan that the user has confirmed, without running it; throws if the user declines. `ask` prints the changes
+ * and returns the action to confirm, or null if they need no confirmation. The plan is made again after each
+ * confirmation, and must be confirmed again if it differs.
  */
 export async function confirmedPlan<P extends Plan<unknown>>(
   makePlan: () => Promise<P>,

@@ -70,6 +70,9 @@ function instanceOptionsOf(options: StartOptions): InstanceOptions {
   };
 }
 
+/**
+ * Resolves when the instance leaves the state "starting". An earlier failure rejects; a later one is an "error" event.
+ */
 export async function startProgram(program: Program, options: StartOptions): Promise<RunningStream> {
   const applicationId = checkedApplicationId(options.applicationId, "the option applicationId");
   if (program.nodes.length === 0) {
@@ -144,7 +147,7 @@ class EmbeddedStream implements RunningStream {
   store<V, K>(store: string): QueriedStore<V, K> {
     const textOf = (key: K | undefined) => key === undefined ? undefined : storedText(key);
     const ask = async (query: Omit<StoreQuery, "store">) =>
-      (await this.#ask({ ...query, store, isTyped: true })).map(({ order: _, key, value, ...rest }) =>
+      (await this.#query({ ...query, store, isTyped: true })).map(({ order: _, key, value, ...rest }) =>
         ({ key: valueOfStored(key), value: valueOfStored(value), ...rest }) as WindowRow<V, K>
       );
     return {
@@ -178,12 +181,13 @@ class EmbeddedStream implements RunningStream {
     await this.#ended;
   }
 
-  get #isOver(): boolean {
+  get #hasEnded(): boolean {
     return this.state === "stopped" || this.state === "failed";
   }
 
-  async #ask(query: StoreQuery): Promise<PlacedRow[]> {
-    if (this.#isOver) {
+  /** Queries this instance's stores. If they cannot serve the query in time, asks all instances through a topic. */
+  async #query(query: StoreQuery): Promise<PlacedRow[]> {
+    if (this.#hasEnded) {
       throw new UsageError(
         `cannot query store "${query.store}": the state of this instance is "${this.state}"`,
       );
@@ -198,7 +202,7 @@ class EmbeddedStream implements RunningStream {
       return await queryStore(cluster, this.#applicationId, { ...query, timeoutMs: QUERY_TIMEOUT_MS });
     } finally {
       this.#busy.delete(cluster);
-      if (this.#isOver || this.#idle.length >= MAX_IDLE_CLIENTS) cluster.close();
+      if (this.#hasEnded || this.#idle.length >= MAX_IDLE_CLIENTS) cluster.close();
       else this.#idle.push(cluster);
     }
   }

@@ -18,7 +18,7 @@ import { hasStores, type Topology } from "../../stream/graph/topology.ts";
 import { clientSettings } from "../shared/connection/access.ts";
 import {
   type ConnectionOptions,
-  personLogger,
+  stderrLogger,
   withClientConfig,
   withCluster,
 } from "../shared/connection/connect.ts";
@@ -105,9 +105,9 @@ function streamOptionsOf(flags: ProgramOptions, config: StreamConfig): Partial<S
 
 /**
  * Opens the directory of the state stores. Throws if the user chose a directory that cannot be used. If the default
- * directory cannot be used, logs a warning and returns null; the stores then stay in memory.
+ * directory cannot be used, or the runtime has no SQLite, warns and returns null; the stores then stay in memory.
  */
-async function stateDirectoryOf(
+async function openStateDirectory(
   { applicationId }: Topology,
   { chosen, logger, stateBytes }: { chosen: string | undefined; logger: Logger; stateBytes: number },
   context: CliContext,
@@ -164,11 +164,11 @@ export async function withInstance<T>(
       ...connected.options,
       // A program retries for as long as it runs, and its readers and writers report trouble that lasts.
       leaderWait: { timeoutMs: options.timeout, onLong() {} },
-      logger: givenLogger ?? personLogger(context, "warning: "),
+      logger: givenLogger ?? stderrLogger(context, "warning: "),
       clientId: config["client.id"] ?? clientId,
       requestTimeoutMs: config["request.timeout.ms"] ?? requestTimeoutMs,
     });
-    const directory = !hasStores(topology) ? null : await stateDirectoryOf(topology, {
+    const directory = !hasStores(topology) ? null : await openStateDirectory(topology, {
       chosen: options.stateDir ?? config["state.dir"],
       logger: cluster.options.logger,
       stateBytes: others.stateBytes ?? DEFAULT_LIMIT_BYTES,

@@ -14,7 +14,7 @@ import { CommandError } from "../exit.ts";
 import { argument, message, string, toggle } from "../shared/values/options.ts";
 import { checkedApplicationId, defaultStateDir } from "./instance.ts";
 import { stateDirFlag } from "./run_command.ts";
-import { runPlan, sayObstacles } from "../shared/change.ts";
+import { runPlan, sayPreviewWarnings } from "../shared/change.ts";
 import { findGroup, listGroups } from "../../admin/groups/describe.ts";
 import { deleteTopic } from "../../admin/topics/delete.ts";
 import { listTopics } from "../../admin/topics/describe.ts";
@@ -47,7 +47,7 @@ export const resetCommand = defineCommand({
         ...plans.flatMap(({ steps }) => steps).map((one) => ({ ...one, isIndependent: false })),
       );
       if (options.dryRun) {
-        await sayObstacles(plan, { cluster, context });
+        await sayPreviewWarnings(plan, { cluster, context });
         return await print(context, changesIn(plan).map(({ kind, name }) => `${kind} ${name}\n`).join(""));
       }
       if (group !== null && group.members.length > 0) {

@@ -1,4 +1,7 @@
-/** Runs a stream program until it is told to stop. */
+/**
+ * Runs `sluice stream run` until a signal or a fatal error. A broker starts its deployed applications with the same
+ * command. `supervised` is then set, and reports tasks, warnings and failures to that broker.
+ */
 
 import { dirname, parse } from "node:path";
 import { messageOf } from "../../core/errors.ts";

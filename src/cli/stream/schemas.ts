@@ -1,4 +1,4 @@
-/** Gives stream programs access to the cluster's schema registry. */
+/** Gives stream applications access to the schema registry, and converts retriable failures to `RegistryOutage`. */
 
 import type { Cluster } from "../../client/cluster.ts";
 import { messageOf } from "../../core/errors.ts";
@@ -10,7 +10,7 @@ import type { SchemaText } from "../../stream/serdes/serde.ts";
 import { type CliContext, ExitCode } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import type { RegistryOptions } from "../shared/schemas/registry.ts";
-import { openSchemasLater } from "../shared/schemas/later_sources.ts";
+import { openSchemasLazily } from "../shared/schemas/later_sources.ts";
 
 /** Returns the schema registry for a stream program. It connects only when the first record needs a schema. */
 export function registryOf(
@@ -18,7 +18,7 @@ export function registryOf(
   options: RegistryOptions,
   context: CliContext,
 ): SchemaRegistry & { register(subject: string, text: SchemaText): Promise<number>; close(): void } {
-  const schemas = openSchemasLater(cluster, options, context);
+  const schemas = openSchemasLazily(cluster, options, context);
   const orOutage = (error: unknown): never => {
     if (!isRetriable(error)) throw error;
     throw new RegistryOutage(`the schema registry does not respond: ${messageOf(error)}`);
@@ -34,10 +34,8 @@ export function registryOf(
 
 /**
  * Parses a schema in this process. Other commands use a helper process to guard against malicious schemas, but that
- * would be too slow for a stream program.
- *
- * The risk is small. Each program has its own process, so a malicious schema can harm only that program. A deployed
- * program also has resource limits.
+ * would be too slow for a stream application. Such a schema can harm only the application's own process, which has
+ * resource limits if it is deployed.
  */
 async function parsed(
   found: FoundSchema | null,

@@ -1,4 +1,7 @@
-/** `sluice stream test`. */
+/**
+ * `sluice stream test`: runs a stream application in memory over JSON records, with a simulated clock, and prints its
+ * output records. A failing record is reported, and the test continues. --order only analyzes the topology.
+ */
 
 import { ByteWriter } from "../../core/bytes/bytes.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
@@ -153,7 +156,10 @@ function schemasOf(topic: string, topology: Topology): WithSchemas {
   return { key: hasSchema(serdes?.keySerde), value: hasSchema(serdes?.valueSerde) };
 }
 
-/** Prints the notes for several partitions, any input and any code, each as a paragraph. */
+/**
+ * Prints which results may depend on record order, assuming the worst case: several partitions, equal timestamps within
+ * a partition (twins) and across partitions (ties), out-of-order records, and arbitrary user code.
+ */
 async function explainOrder(topology: Topology, context: CliContext): Promise<number> {
   const notes = orderNotes(topology, {
     partitionsOf: () => 3,

@@ -33,7 +33,7 @@ interface InputPart {
   readonly serde: AnySerde;
 }
 
-/** Protobuf prints a 64-bit integer so. Only the schema tells it from a text. */
+/** Matches quoted digits, which may be a 64-bit Protobuf integer or a string. Only the schema tells which. */
 const DIGITS_AS_TEXT = /"-?\d{1,20}"/;
 
 const LAST_ID = 2 ** 32 - 1;
@@ -45,8 +45,10 @@ export class TestSchemas {
   /** The schemas that were found so far. */
   readonly #known = new Map<SchemaName, Schema>();
   #remote: Promise<SchemaRegistry & { close(): void }> | null = null;
-  /** A cluster that the user has not named is asked only for what cannot be read without it. */
-  #mayAsk = false;
+  /**
+   * Whether to query the registry: the user has named it or a cluster, or the input is ambiguous without its schema.
+   */
+  #mayQueryRegistry = false;
   #hasFailed = false;
 
   private constructor(topology: Topology, options: Options, context: CliContext) {
@@ -64,8 +66,8 @@ export class TestSchemas {
       texts[subject] = { type, schema };
     }
     const registry = await givenSchemas(texts, {
-      find: (name, topic) => schemas.#ask((remote) => remote.find(name, topic)),
-      newest: (subject) => schemas.#ask((remote) => remote.newest(subject)),
+      find: (name, topic) => schemas.#queryRegistry((remote) => remote.find(name, topic)),
+      newest: (subject) => schemas.#queryRegistry((remote) => remote.newest(subject)),
     });
     topology.schemas.isTest = true;
     topology.schemas.registry = {
@@ -113,13 +115,16 @@ export class TestSchemas {
     return { ...record, key: key!, value: value! };
   }
 
-  /** Returns the original bytes of a record that `sluice consume` has printed, unless its JSON was edited. */
+  /**
+   * Returns the original data of a key or value that `sluice consume` has printed, with a schema id in front. Returns
+   * null if the line has no such data, its schema is not found, or its JSON was edited.
+   */
   async #printedBytes(json: string, { line, topic, part }: InputPart): Promise<Uint8Array | null> {
     if (!((part === "key" ? "decodedKey" : "decodedValue") in JSON.parse(line))) return null;
     const { [part]: bytes, headers } = jsonRecord(line);
     const named = bytes instanceof Uint8Array ? schemaDataOf(part, bytes, headers) : null;
     if (named === null) return null;
-    this.#mayAsk ||= DIGITS_AS_TEXT.test(json);
+    this.#mayQueryRegistry ||= DIGITS_AS_TEXT.test(json);
     const schema = (await this.#topology.schemas.registry!.find(named.schema, topic))?.parsed;
     const decoded = schema && jsonOrNull(() => decodeText(schema, named.data));
     if (!decoded || printExact(parseGiven(decoded)) !== json) return null;
@@ -131,12 +136,14 @@ export class TestSchemas {
     return withId(id, named.data);
   }
 
-  /** Asks the cluster's registry. Resolves with null if there is none, or if it has failed. */
-  async #ask<T>(question: (remote: SchemaRegistry) => Promise<T | null>): Promise<T | null> {
+  /** Queries the registry. Resolves with null if it may not be queried. A failure warns, and disables later queries. */
+  async #queryRegistry<T>(question: (remote: SchemaRegistry) => Promise<T | null>): Promise<T | null> {
     const options = this.#options;
     const context = this.#context;
     try {
-      if (this.#hasFailed || !(this.#mayAsk ||= await isNamed(options, context))) return null;
+      if (this.#hasFailed || !(this.#mayQueryRegistry ||= await namesClusterOrRegistry(options, context))) {
+        return null;
+      }
       this.#remote ??= clientOf(options, context).then(({ client }) => {
         const cluster = new Cluster(client);
         const registry = registryOf(cluster, options, context);
@@ -155,7 +162,7 @@ export class TestSchemas {
   }
 }
 
-async function isNamed(given: Options, context: CliContext): Promise<boolean> {
+async function namesClusterOrRegistry(given: Options, context: CliContext): Promise<boolean> {
   const { options: { bootstrap, clientConfig } } = await withClientConfig(given, context);
   return Boolean(bootstrap ?? clientConfig ?? context.process.env("SLUICE_BOOTSTRAP")) ||
     await hasNamedRegistry(given, context);

@@ -5,7 +5,7 @@ import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
 import { distinctConfigs } from "../shared/values/config_values.ts";
 import { connectionFlagsOfTopics } from "../shared/connection/connect.ts";
-import { tell } from "../context.ts";
+import { sayOnTerminal } from "../context.ts";
 import { argument, integer, message, multiple, option, optional, string } from "../shared/values/options.ts";
 import { configFlag, deletedConfig, splitConfigs } from "./config_flags.ts";
 import { dryRunFlag, forceFlag, runChange } from "../shared/change.ts";
@@ -42,7 +42,7 @@ export const alterCommand = defineCommand({
       throw new UsageError("missing option; pass --partitions, --config or --delete-config");
     }
     const input = { topic: name, partitions, configs: distinctConfigs(changes), force };
-    const show = () => tell(context, `changed topic ${name}`);
+    const show = () => sayOnTerminal(context, `changed topic ${name}`);
     return await runChange(alterTopic, input, { options: { ...connection, dryRun }, context, show });
   },
 });

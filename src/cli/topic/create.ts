@@ -4,7 +4,7 @@ import { createTopics } from "../../admin/topics/change.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
 import { connectionFlagsOfTopics } from "../shared/connection/connect.ts";
-import { tell } from "../context.ts";
+import { sayOnTerminal } from "../context.ts";
 import { integer, message, option, optional, toggle } from "../shared/values/options.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import { configFlag, splitConfigs } from "./config_flags.ts";
@@ -50,7 +50,7 @@ export const createCommand = defineCommand({
         if (context.isJson) return await printJson(context, topics);
         for (const { name, partitions } of topics) {
           const count = partitions < 0 ? "" : ` with ${counted(partitions, "partition")}`;
-          await tell(context, `${validateOnly ? "could create" : "created"} topic ${name}${count}`);
+          await sayOnTerminal(context, `${validateOnly ? "could create" : "created"} topic ${name}${count}`);
         }
       },
     });

@@ -33,7 +33,7 @@ export const deleteCommand = defineCommand({
     withCluster(options, context, async (cluster) => {
       const { names, ifExists, dryRun, force } = options;
       const makePlan = async () => {
-        const matching = await matchingTopics(cluster, names, { mayCome: ifExists });
+        const matching = await matchingTopics(cluster, names, { allowNoMatch: ifExists });
         const spared = matching.filter((name) => holdsOwnState(name) && !force && !names.includes(name));
         for (const name of spared) {
           await sayLine(context, `${name} is left out: it holds the cluster's own state`);

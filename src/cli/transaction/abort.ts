@@ -7,7 +7,7 @@ import { keyOf } from "../../client/group/topic_partitions.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
-import { complain, tell, warn } from "../context.ts";
+import { complain, sayOnTerminal, warn } from "../context.ts";
 import { argument, message, multiple, string, toggle } from "../shared/values/options.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { type Change } from "../../admin/change.ts";
@@ -43,7 +43,7 @@ export const abortCommand = defineCommand({
           context,
           dryRun: options.dryRun,
           show: ({ transactions }) =>
-            tell(
+            sayOnTerminal(
               context,
               ...transactions.filter(({ error }) => error === null).map((one) =>
                 `aborted the hanging transaction in ${keyOf(one)} at offset ${one.startOffset}`

@@ -1,4 +1,4 @@
-/** The arguments and the password prompt that the `sluice user` commands share. */
+/** The flags and the implementation of `sluice user create` and `sluice user password`. */
 
 import { createUser, expectUser, setPassword } from "../../admin/access/users.ts";
 import { DEFAULT_ITERATIONS, MAX_ITERATIONS, MIN_ITERATIONS } from "../../security/sasl/scram/scram_keys.ts";

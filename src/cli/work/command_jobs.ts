@@ -1,6 +1,7 @@
 /**
- * Runs a command for each record. The command gets the record on standard input and in environment variables, never as
- * an argument.
+ * Runs a command for each record of `sluice work`. The command gets the record on standard input and in environment
+ * variables, never as an argument. Its exit code accepts, rejects or postpones the record; any other end releases it
+ * for a retry. If the command cannot be started, `run` throws, which stops the worker.
  */
 
 import { keyOf } from "../../client/group/topic_partitions.ts";
@@ -23,7 +24,7 @@ const PREFIX = "SLUICE_";
  * incorrect".
  */
 const REJECT_CODE = 65;
-/** With --postpone, the exit code that gives a job back: EX_TEMPFAIL of sysexits.h. */
+/** With --postpone, the exit code that delays a job without using a delivery attempt: EX_TEMPFAIL of sysexits.h. */
 const POSTPONE_CODE = 75;
 /**
  * Upper limit for the total size of a record's environment variables. Linux cannot start a process with a variable
@@ -66,7 +67,7 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
    * Waits for a command to end, and returns its exit code or signal, or null if the job times out or `signal` aborts.
    * Before a retry it ends the job's processes, so that none runs beside that retry.
    */
-  async function endOf(
+  async function waitForExit(
     command: RunningCommand,
     delivery: Delivery,
     signal: AbortSignal,
@@ -76,7 +77,7 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
       const aborted = new Promise<null>((resolve) => signal.addEventListener("abort", () => resolve(null)));
       const ending = Promise.race([command.ended, aborted]);
       const end = await (jobTimeoutMs === undefined ? ending : within(timers, jobTimeoutMs, ending));
-      if (end === 0 || end === rejectCode || await endProcesses(command)) return end;
+      if (end === 0 || end === rejectCode || await terminateProcesses(command)) return end;
       const job = `${keyOf(delivery)} at offset ${delivery.offset}`;
       await warn(context, [
         `a process that the job of ${job} has started is still running, and may run beside a retry; it is a daemon, or belongs to another user`,
@@ -87,8 +88,8 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
     }
   }
 
-  /** Returns false if a process is known to be left. */
-  async function endProcesses(command: RunningCommand): Promise<boolean> {
+  /** Sends SIGTERM and later SIGKILL to the processes of a job. Returns false if one is known to survive. */
+  async function terminateProcesses(command: RunningCommand): Promise<boolean> {
     const killMs = clock.monotonicMs() + KILL_AFTER_MS;
     for (let isFirst = true; command.hasProcesses(); isFirst = false) {
       const lateMs = clock.monotonicMs() - killMs;
@@ -125,7 +126,7 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
     let detail = "";
     let end;
     try {
-      end = await endOf(
+      end = await waitForExit(
         startCommand(words, {
           input: delivery.value ?? new Uint8Array(0),
           environment: Object.fromEntries([...inherited, ...variables]),

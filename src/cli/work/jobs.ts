@@ -8,7 +8,10 @@ import { textOf } from "../../core/bytes/utf8.ts";
 export interface Jobs {
   /** Resolves when jobs can run, or after {@link stop}. */
   ready?(): Promise<void>;
-  /** Runs the job for one record, and ends it when `signal` aborts. Rejects only if no job can run at all, which stops the worker. */
+  /**
+   * Runs the job for one record, and ends it when `signal` aborts. Rejects only if no job can run at all, which stops
+   * the worker.
+   */
   run(delivery: Delivery, signal: AbortSignal): Promise<Outcome | Deferral>;
   /** Called when the worker is stopping. */
   stop(): void;

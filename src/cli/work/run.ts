@@ -1,11 +1,15 @@
-/** Runs a worker until it is stopped, and reports the jobs that fail. */
+/**
+ * Runs `sluice work`: a share group member that runs a command or sends an HTTP request for each record. Failed jobs
+ * are reported, but the command fails only if the worker itself cannot continue. The first stop signal lets running
+ * jobs finish, and the second kills them.
+ */
 
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { ShareWorker } from "../../client/share/worker.ts";
 import { withCommas } from "../../core/text/amounts.ts";
 import { UsageError } from "../../core/errors.ts";
 import { withCluster } from "../shared/connection/connect.ts";
-import { type CliContext, sayLine, tell, warn } from "../context.ts";
+import { type CliContext, sayLine, sayOnTerminal, warn } from "../context.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import type { WorkOptions } from "./command.ts";
 import { commandJobs } from "./command_jobs.ts";
@@ -25,7 +29,7 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
   }
   const counts = { accept: 0, release: 0, reject: 0, givenUp: 0, unused: 0 };
   const failures: unknown[] = [];
-  let isRepeatTold = false;
+  let hasWarnedOfRepeatedHeader = false;
   await withCluster(options, context, async (cluster) => {
     const worker: ShareWorker = new ShareWorker(cluster, {
       topic: topics,
@@ -37,21 +41,21 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
       ready: jobs.ready?.(),
       onWaiting: () => void sayLine(context, `${context.command}: ${WAITING}`).catch(() => {}),
       async handle(delivery, lock) {
-        const repeated = isRepeatTold ? undefined : repeatedHeaderOf(delivery);
+        const repeated = hasWarnedOfRepeatedHeader ? undefined : repeatedHeaderOf(delivery);
         if (repeated !== undefined) {
-          isRepeatTold = true;
+          hasWarnedOfRepeatedHeader = true;
           const fact = `${keyOf(delivery)} at offset ${delivery.offset} repeats the header ${
             JSON.stringify(repeated)
           }`;
           warn(context, [`${fact}; jobs get only the last value of a header`]).catch(() => {});
         }
         const outcome = await jobs.run(delivery, lock.signal).catch((error) => {
-          // No job can run. This one is not at fault, so it keeps its deliveries.
+          // No job can run. This record is not at fault, so it is deferred without using a delivery attempt.
           failures.push(error);
           worker.stop();
           return { type: "defer" } as const;
         });
-        // The worker has warned of a lost lock. The broker never hears of that outcome.
+        // A job whose acquisition lock was lost is not counted: its outcome is not sent, and the worker has warned.
         if (outcome.type === "defer" || !lock.isHeld()) return outcome;
         if (outcome.type === "accept" || outcome.type === "unused") {
           lock.onResult = (isStored) => {
@@ -75,7 +79,7 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
     const interrupts = listenForInterrupts(context, () => {
       worker.stop();
       jobs.stop();
-      tell(context, "Finishing the running jobs. Press Ctrl-C again to kill them.").catch(() => {});
+      sayOnTerminal(context, "Finishing the running jobs. Press Ctrl-C again to kill them.").catch(() => {});
     });
     releases.push(...listenForPauses(worker, context));
     try {
@@ -90,7 +94,7 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
     .map((count) => withCommas(count));
   const rest = (counts.givenUp === 0 ? "" : `, ${givenUp} given up`) +
     (counts.unused === 0 ? "" : `, ${postponed} postponed`);
-  await tell(context, `${accepted} accepted, ${released} released, ${rejected} rejected${rest}`);
+  await sayOnTerminal(context, `${accepted} accepted, ${released} released, ${rejected} rejected${rest}`);
 }
 
 /** The signals are those of Resque and Laravel. Node keeps SIGUSR1 for its debugger, and SIGTSTP is Ctrl-Z. */

@@ -1,6 +1,7 @@
 /**
- * Sends each record to an HTTP service in a POST request. The record's value is the request body, and its other fields
- * are request headers.
+ * Sends each record of `sluice work --post` to an HTTP service, with its value as the body and its other fields as
+ * headers. A 2xx status accepts the record, and the reject status rejects it. A busy or unreachable service defers it,
+ * which pauses the worker. Any other failure releases it for a retry.
  */
 
 import type { Delivery, Outcome } from "../../client/share/deliveries.ts";
@@ -46,25 +47,25 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
   if (rejectCode < 300) {
     throw new UsageError(`invalid --reject-code ${rejectCode}; expected an HTTP status of 300 or higher`);
   }
-  const { url, login } = withoutLogin(given);
+  const { url, login } = splitCredentials(given);
   const host = url.hostname.replaceAll(/[[\]]/g, "");
   const isLocal = url.protocol === "http:" && isLoopback(host);
   let isStopping = false;
   let isDown = false;
-  let toldPauseMs = MAX_PAUSE_MS;
-  const tellDown = (error: unknown) =>
+  let reportedPauseMs = MAX_PAUSE_MS;
+  const reportOutage = (error: unknown) =>
     sayLine(context, `cannot reach ${url.origin}, retrying: ${messageOf(error)}`);
 
   /**
    * Reports the beginning of an outage, and each pause that is longer than the reported one. The job uses up no
    * delivery, because it is not at fault.
    */
-  async function defer(tell: () => Promise<void>, pauseMs = 0): Promise<Deferral> {
-    const isNews = !isDown || pauseMs > toldPauseMs;
+  async function defer(report: () => Promise<void>, pauseMs = 0): Promise<Deferral> {
+    const shouldReport = !isDown || pauseMs > reportedPauseMs;
     isDown = true;
-    if (isNews) {
-      toldPauseMs = Math.max(pauseMs, MAX_PAUSE_MS);
-      await tell().catch(() => {});
+    if (shouldReport) {
+      reportedPauseMs = Math.max(pauseMs, MAX_PAUSE_MS);
+      await report().catch(() => {});
     }
     return { type: "defer", pauseMs };
   }
@@ -106,7 +107,9 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
       const detail = (textOf(body) ?? "").replaceAll(/\s+/g, " ").slice(0, DETAIL_LENGTH);
       return { ...failure(`status ${status}`, { isRejected: status === rejectCode, detail }), retryAfterMs };
     } catch (error) {
-      if (error instanceof NotSentError && !abort.signal.aborted) return await defer(() => tellDown(error));
+      if (error instanceof NotSentError && !abort.signal.aborted) {
+        return await defer(() => reportOutage(error));
+      }
       return { type: "release", reason: messageOf(abort.signal.aborted ? abort.signal.reason : error) };
     } finally {
       timer?.cancel();
@@ -114,8 +117,8 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
   }
 
   /**
-   * Waits until the service accepts connections. The worker fetches no records before that, because each fetch uses up
-   * one of a record's delivery attempts.
+   * Waits until the service accepts connections, unless a proxy may be in between. The worker fetches no records before
+   * that, because each fetch uses up one of a record's delivery attempts.
    */
   async function ready(): Promise<void> {
     const hasProxy = Object.keys(context.process.environment()).some((name) => PROXY_VARIABLE.test(name));
@@ -128,7 +131,7 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
       } catch (error) {
         // Stops waiting on any other error. The first job will hit that error and report it.
         if (!(error instanceof NetworkError && DOWN.includes(error.code))) return;
-        if (!isDown) await tellDown(error).catch(() => {});
+        if (!isDown) await reportOutage(error).catch(() => {});
         isDown = true;
       }
       await retries.next();
@@ -169,7 +172,7 @@ function retryAfterMsOf({ headers }: Response, wallMs: number): number | undefin
 }
 
 /** Moves the credentials in a URL into an Authorization header, because `fetch` rejects URLs that contain them. */
-function withoutLogin(given: URL): { readonly url: URL; readonly login: [string, string][] } {
+function splitCredentials(given: URL): { readonly url: URL; readonly login: [string, string][] } {
   const url = Object.assign(new URL(given), { username: "", password: "" });
   if (url.href === given.href) return { url, login: [] };
   try {

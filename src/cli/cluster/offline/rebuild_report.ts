@@ -1,4 +1,7 @@
-/** Reports the contents of a rebuilt cluster, and its losses. */
+/**
+ * Builds the report of `sluice cluster recover --from`: what was restored from tiered storage, and what is lost. Losses
+ * are measured against the log end offsets in the last metadata backup, so later records are not counted.
+ */
 
 import { humanBytes, withCommas } from "../../../core/text/amounts.ts";
 import { sum } from "../../../core/collections/lists.ts";
@@ -14,7 +17,7 @@ const MAX_LINES = 20;
  */
 const RESTORED = new Set(["__consumer_offsets", "__transaction_state"]);
 
-function topicsToTell({ image, schemas }: StoredCluster): TopicImage[] {
+function reportedTopics({ image, schemas }: StoredCluster): TopicImage[] {
   const isRestored = (name: string) => RESTORED.has(name) || name === SCHEMAS_TOPIC && schemas !== null;
   return [...image.topics.byId.values()].filter(({ name }) => !isRestored(name));
 }
@@ -30,7 +33,7 @@ export function describeFound(cluster: StoredCluster, positions: readonly Rebuil
     partitions.flatMap(({ inForce, repairable }) => [...inForce.map(({ segment }) => segment), ...repairable])
       .map((one) => one.sizeBytes),
   );
-  const topics = topicsToTell(cluster);
+  const topics = reportedTopics(cluster);
   const groups = sum(positions.map((one) => one.groups.size));
   return `Cluster ${clusterId}, last backed up at ${new Date(copiedMs).toISOString()}:\n` +
     `  ${withCommas(topics.length)} topics with their configs\n` +
@@ -46,7 +49,7 @@ export function describeFound(cluster: StoredCluster, positions: readonly Rebuil
  */
 export function describeLost(cluster: StoredCluster, positions: readonly RebuiltPositions[]): string {
   const { unknownFolders, partitions } = cluster;
-  const topics = topicsToTell(cluster);
+  const topics = reportedTopics(cluster);
   const stored = new Map(partitions.map((one) => [partitionKey(one.topicId, one.index), one.endOffset]));
   const lines = topics.flatMap((topic) => lostIn(topic, cluster, stored));
   const gaps = partitions.flatMap((one) =>

@@ -1,4 +1,7 @@
-/** `sluice cluster recover`. */
+/**
+ * `sluice cluster recover`: shows the quorum state in the data directory of a stopped controller, and with --lost makes
+ * that controller the only voter. With --from, rebuild.ts creates a data directory from tiered storage instead.
+ */
 
 import { UsageError } from "../../../core/errors.ts";
 import { silentLogger } from "../../../core/logger.ts";
@@ -128,10 +131,10 @@ async function checkLost(
   lost: readonly number[],
 ): Promise<void> {
   const { others } = remains;
-  const strangers = lost.filter((id) => !others.some((voter) => voter.id === id));
-  if (strangers.length > 0) {
+  const unknownIds = lost.filter((id) => !others.some((voter) => voter.id === id));
+  if (unknownIds.length > 0) {
     throw new UsageError(
-      `--lost: node ${strangers.join()} is not one of the other voters; the other voters are ` +
+      `--lost: node ${unknownIds.join()} is not one of the other voters; the other voters are ` +
         `${others.map(({ id }) => id).join()}`,
     );
   }

@@ -8,6 +8,7 @@ import type { Decoded } from "./coordinator_record.ts";
 export function decodeMetadata(_key: Uint8Array | null, value: Uint8Array | null): Decoded {
   const { type, data } = decodeMetadataRecord(value);
   const reader = new ByteReader(value!);
+  // Skips the frame version and the record type, which precede the record version.
   reader.readUvarint();
   reader.readUvarint();
   return { type, version: reader.readUvarint(), value: data };

@@ -31,7 +31,7 @@ export async function dumpBatches(
   options: BatchDumpOptions,
 ): Promise<void> {
   const damages: Damage[] = [];
-  const tell = async (position: number, what: string) => {
+  const reportProblem = async (position: number, what: string) => {
     await output.flush();
     await options.onProblem(position, what);
   };
@@ -40,14 +40,14 @@ export async function dumpBatches(
     let hasBatch = true;
     while (hasBatch) {
       hasBatch = reader.next();
-      for (const { position, what } of damages.splice(0)) await tell(position, what);
+      for (const { position, what } of damages.splice(0)) await reportProblem(position, what);
       if (!hasBatch || reader.batch.lastOffset < options.from) continue;
       const problem = await dumpBatch(reader, output, printer, options);
-      if (problem !== null) await tell(reader.position, problem);
+      if (problem !== null) await reportProblem(reader.position, problem);
       if (output.isFull) await output.flush();
     }
   } while (await reader.fill());
-  for (const { position, what } of damages) await tell(position, what);
+  for (const { position, what } of damages) await reportProblem(position, what);
 }
 
 /** Dumps the current batch. Returns the problem found in its records, if any. */

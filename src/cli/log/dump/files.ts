@@ -1,4 +1,4 @@
-/** Dumps the files of a data directory, each according to its kind. */
+/** Formats the files without record batches for `sluice log dump`: indexes, producer snapshots and text files. */
 
 import { withCommas } from "../../../core/text/amounts.ts";
 import { DecodeError, messageOf } from "../../../core/errors.ts";

@@ -20,8 +20,8 @@ export interface DumpPrinter {
    */
   batch(batch: BatchView, position: number, extent: Extent): string;
   /**
-   * Formats a record. For an internal topic, `decoded` is the record's decoded content, or the reason why decoding
-   * failed. For an ordinary topic, `decoded` is null.
+   * Formats a record. For a control record or an internal topic, `decoded` is the decoded content, or the reason why
+   * decoding failed. It is null if no decoder applies.
    */
   record(record: KafkaRecord, decoded: Decoded | string | null): string;
   /** Formats one entry of a file without batches, such as an index. `type` is the kind of entry. */

@@ -1,4 +1,7 @@
-/** Dumps files one after the other. */
+/**
+ * Runs `sluice log dump`: prints the given files of a data directory, without a broker. Corruption is reported on
+ * standard error and makes the command fail, but the dump continues.
+ */
 
 import { UsageError } from "../../../core/errors.ts";
 import { type KnownFile, knownFile } from "../../../log/inspect/file_kind.ts";
@@ -14,17 +17,17 @@ import type { DumpPrinter } from "./printer.ts";
 import { TextPrinter } from "./text_printer.ts";
 
 export async function runDump(options: DumpOptions, context: CliContext): Promise<number> {
-  const files = options.files.map((path) => toDump(path, context));
+  const files = options.files.map((path) => identifyFile(path, context));
   const dump = new Dump(options, context);
   for (const file of files) await dump.file(file);
-  return dump.isSound ? ExitCode.DONE : ExitCode.FAILED;
+  return dump.isIntact ? ExitCode.DONE : ExitCode.FAILED;
 }
 
 /**
  * Identifies the kind of file from its path. Throws {@link UsageError} if this is not a kind of file that occurs in
  * data directories.
  */
-function toDump(given: string, { process }: CliContext): KnownFile {
+function identifyFile(given: string, { process }: CliContext): KnownFile {
   const path = process.withSlashes?.(given) ?? given;
   const file = knownFile(path);
   if (file === null) {
@@ -41,7 +44,7 @@ function toDump(given: string, { process }: CliContext): KnownFile {
 }
 
 class Dump {
-  isSound = true;
+  isIntact = true;
   readonly #options: DumpOptions;
   readonly #context: CliContext;
   readonly #output: TextOutput;
@@ -64,7 +67,7 @@ class Dump {
       this.#output.add(text);
       await this.#output.flush();
       if (note !== null) await sayLine(this.#context, `${file.path}: ${note}`);
-      if (problem !== null) await this.#problem(file, problem.what, problem.position);
+      if (problem !== null) await this.#reportProblem(file, problem.what, problem.position);
     }
     await this.#output.flush();
   }
@@ -78,15 +81,15 @@ class Dump {
         decoder: await decoderFor(decode, decodedAs(file)),
         batchesOnly,
         from,
-        onProblem: (position, what) => this.#problem(file, what, position),
+        onProblem: (position, what) => this.#reportProblem(file, what, position),
       });
     } finally {
       opened.close();
     }
   }
 
-  #problem({ path }: KnownFile, what: string, position?: number): Promise<void> {
-    this.isSound = false;
+  #reportProblem({ path }: KnownFile, what: string, position?: number): Promise<void> {
+    this.isIntact = false;
     const style = styleFor(this.#context.process.stderr, this.#context.process);
     const at = position === undefined ? "" : ` at byte ${position}`;
     return say(this.#context, `${path}: ${style.red("damaged")}${at}: ${what}\n`);

@@ -1,4 +1,4 @@
-/** Prints the findings of a verification and a summary. */
+/** Runs a check for `sluice log verify`, then prints its findings and a summary. Corruption fails it; notes do not. */
 
 import { humanBytes, withCommas } from "../../../core/text/amounts.ts";
 import { type Finding, VerifyReport } from "../../../log/inspect/finding.ts";

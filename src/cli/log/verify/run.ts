@@ -1,4 +1,4 @@
-/** Verifies a data directory and reports the findings. */
+/** Runs `sluice log verify` on a data directory or one partition. A URL of tiered storage is passed on to store.ts. */
 
 import { UsageError } from "../../../core/errors.ts";
 import { planVerification, verifyDirectory, type VerifyPlan } from "../../../log/inspect/verify_directory.ts";

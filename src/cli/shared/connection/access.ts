@@ -20,7 +20,7 @@ import { clientNetwork, jaasOf, protocolOf } from "../../../security/client_secu
 export interface Access {
   /** The network to connect through, wrapped with TLS if the security protocol requires it. */
   readonly network: Network;
-  /** Null when no login is needed. */
+  /** The SASL authentication; null if the security protocol has none. */
   readonly login: ClientLogin | null;
   /** Whether this client presents a TLS certificate to brokers. */
   readonly hasCertificate: boolean;
@@ -76,7 +76,7 @@ export function clientSettings(options: AccessOptions, context: CliContext): Map
   const flags: [string, string][] = [];
   if (ca !== undefined) flags.push(["ssl.truststore.location", ca]);
   if (cert !== undefined) flags.push(["ssl.keystore.location", cert]);
-  if (cert !== undefined && ca === undefined && holdsAuthority(cert, context)) {
+  if (cert !== undefined && ca === undefined && containsCaCertificate(cert, context)) {
     flags.push(["ssl.truststore.location", cert]);
   }
   if (user !== undefined) flags.push(["sasl.jaas.config", jaasOfUser(user)]);
@@ -88,7 +88,7 @@ export function clientSettings(options: AccessOptions, context: CliContext): Map
  * Whether a PEM file contains a CA certificate in addition to the client's certificate. The files that `sluice
  * certificate` creates contain both.
  */
-function holdsAuthority(path: string, { platform: { disk } }: CliContext): boolean {
+function containsCaCertificate(path: string, { platform: { disk } }: CliContext): boolean {
   return disk.exists(path) && pemContent(readTextFile(disk, path)).certificates.length > 1;
 }
 

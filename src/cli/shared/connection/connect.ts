@@ -1,4 +1,8 @@
-/** The flags and the connection of every command that talks to a cluster. */
+/**
+ * The connection flags of commands, the client that is built from them, and the advice when no broker is reachable.
+ * Bootstrap brokers come from --bootstrap, then the client configs, then SLUICE_BOOTSTRAP, then 127.0.0.1:9092. A saved
+ * context is a named file of client configs (`sluice context`), and is unrelated to `CliContext`.
+ */
 
 import { Cluster, type ClusterOptions } from "../../../client/cluster.ts";
 import { UnreachableError } from "../../../client/errors.ts";
@@ -14,7 +18,7 @@ import { type CliContext, ExitCode, sayLine, steer, WIPE_LINE } from "../../cont
 import { CommandError } from "../../exit.ts";
 import { duration, message, option, optional, string, valueOf } from "../values/options.ts";
 import { outputFlags } from "../terminal/output.ts";
-import { noteConflict } from "./variables.ts";
+import { warnOfOverride } from "./variables.ts";
 
 const DEFAULT_BOOTSTRAP: readonly Address[] = [{ host: "127.0.0.1", port: 9092 }];
 /** How long brokers may be unreachable before a command gives up, in milliseconds. */
@@ -32,7 +36,7 @@ function timeoutFlag(name: `--${string}`) {
   return optional(option(name, duration, { description }));
 }
 
-const placeFlags = {
+const clusterFlags = {
   context: optional(option("--context", string({ metavar: "CONTEXT" }), {
     description:
       message`Use a saved context for this command. Default: SLUICE_CONTEXT, or the context in use.`,
@@ -46,7 +50,7 @@ const placeFlags = {
   timeout: timeoutFlag("--timeout"),
 };
 
-export const connectionFlags = { ...placeFlags, ...accessFlags };
+export const connectionFlags = { ...clusterFlags, ...accessFlags };
 
 /** The connection flags for a command whose --timeout has another meaning. */
 export function connectionFlagsWithTimeout(name: `--${string}`) {
@@ -56,7 +60,7 @@ export function connectionFlagsWithTimeout(name: `--${string}`) {
 /** The flags of commands that print data from a cluster. */
 export const resultFlags = { ...connectionFlags, ...outputFlags };
 /** The connection flags for commands in which --config sets a topic config. */
-export const connectionFlagsOfTopics = { ...placeFlags, ...accessFlagsOfTopics };
+export const connectionFlagsOfTopics = { ...clusterFlags, ...accessFlagsOfTopics };
 
 export type ConnectionOptions = ValuesOf<typeof connectionFlags>;
 
@@ -87,8 +91,9 @@ async function accessFor(options: ConnectionOptions, context: CliContext): Promi
 }
 
 /**
- * Adds the path of the client config file to the options. The default is the file in SLUICE_CLIENT_CONFIG, or else the
- * file of the current context.
+ * Adds the path of the client config file to the options: that of --context or --config, or else SLUICE_CLIENT_CONFIG.
+ * The current context applies only if none of these, --bootstrap or SLUICE_BOOTSTRAP is set. `inUse` is the context
+ * that selects the brokers, or null.
  */
 export async function withClientConfig<O extends ConnectionOptions>(options: O, context: CliContext) {
   const { process } = context;
@@ -107,15 +112,15 @@ export async function withClientConfig<O extends ConnectionOptions>(options: O, 
   const clientConfig = options.clientConfig ?? (process.env("SLUICE_CLIENT_CONFIG") || undefined);
   const isNamed = (options.bootstrap ?? clientConfig) !== undefined || process.env("SLUICE_BOOTSTRAP");
   if (isNamed && (options.bootstrap ?? options.clientConfig) === undefined) {
-    await compareVariables(options, context);
+    await warnOfConflictingVariables(options, context);
   }
   const inUse = isNamed ? null : await contextInUse(context);
   // Scripts pass an empty --config to mean no file.
   return { options: { ...options, clientConfig: (clientConfig ?? inUse?.clientConfig) || undefined }, inUse };
 }
 
-/** Notes a conflict if two variables name different brokers. No flag names any. */
-async function compareVariables(options: ConnectionOptions, context: CliContext): Promise<void> {
+/** Warns if two environment variables name different clusters. Called only if no flag selects the cluster. */
+async function warnOfConflictingVariables(options: ConnectionOptions, context: CliContext): Promise<void> {
   const [file, bootstrap, name] = ["SLUICE_CLIENT_CONFIG", "SLUICE_BOOTSTRAP", "SLUICE_CONTEXT"]
     .map((one) => context.process.env(one) || undefined);
   if ([file, bootstrap, name].filter(Boolean).length < 2) return;
@@ -133,9 +138,9 @@ async function compareVariables(options: ConnectionOptions, context: CliContext)
   const listOf = (text: string) => text.split(",").map((one) => one.trim());
   // Two lists with a common broker name one cluster.
   const isUsed = (text = "") => listOf(text).some((one) => one !== "" && listOf(used).includes(one));
-  if (bootstrap && !isUsed(bootstrap)) await noteConflict(winner, "SLUICE_BOOTSTRAP", context);
+  if (bootstrap && !isUsed(bootstrap)) await warnOfOverride(winner, "SLUICE_BOOTSTRAP", context);
   if (name && !(contextNames(context).includes(name) && isUsed(brokersIn(contextFile(name, context))))) {
-    await noteConflict(winner, `SLUICE_CONTEXT=${name}`, context);
+    await warnOfOverride(winner, `SLUICE_CONTEXT=${name}`, context);
   }
 }
 
@@ -162,7 +167,7 @@ export async function clientOf(given: ConnectionOptions, context: CliContext) {
     ...context.platform,
     network: access.network,
     login: access.login,
-    logger: personLogger(context),
+    logger: stderrLogger(context),
     bootstrap,
     met: inUse?.met ?? null,
     clientId: "sluice-cli",
@@ -197,10 +202,10 @@ export async function withCluster<T>(
       [
         ...(error.brokerId === null
           ? [
-            ...nobodyThere(client.bootstrap, error, access),
+            ...unreachableClusterLines(client.bootstrap, error, access),
             ...inUse === null ? [] : contextHint(inUse.name),
           ]
-          : wronglyAdvertised(error)),
+          : unreachableBrokerLines(error)),
         ...shortTimeoutHint(client.connectTimeoutMs),
       ],
       ExitCode.UNREACHABLE,
@@ -234,7 +239,7 @@ function unreachedBroker(error: unknown, { brokers }: Cluster): UnreachableError
   return null;
 }
 
-function nobodyThere(
+function unreachableClusterLines(
   bootstrap: readonly Address[],
   { message }: UnreachableError,
   { hasCertificate }: Access,
@@ -268,10 +273,7 @@ function contextHint(name: string): string[] {
   ];
 }
 
-/**
- * Returns a hint if the timeout is very short. Kafka's tools read plain numbers as seconds, but Sluice reads them as
- * milliseconds.
- */
+/** Returns a hint if the timeout is very short. A plain number means milliseconds, but the user may mean seconds. */
 function shortTimeoutHint(timeoutMs: number): string[] {
   if (timeoutMs >= SHORT_TIMEOUT_MS) return [];
   const seconds = `${Math.max(1, timeoutMs)}s`;
@@ -282,7 +284,7 @@ function shortTimeoutHint(timeoutMs: number): string[] {
  * Explains the case where the cluster responded but an advertised broker address did not. This is common with
  * containers and port forwarding.
  */
-function wronglyAdvertised({ brokerId, message }: UnreachableError): string[] {
+function unreachableBrokerLines({ brokerId, message }: UnreachableError): string[] {
   return [
     `broker ${brokerId} cannot be reached at its advertised address (${message})`,
     'Check that the broker is running. If its address is wrong, change it with "sluice broker --advertise HOST:PORT".',
@@ -290,7 +292,7 @@ function wronglyAdvertised({ brokerId, message }: UnreachableError): string[] {
 }
 
 /** Creates a logger that prints warnings and errors on standard error, and skips immediate repetitions. */
-export function personLogger(context: CliContext, prefix = ""): Logger {
+export function stderrLogger(context: CliContext, prefix = ""): Logger {
   let last = "";
   return warningLogger((text) => {
     if (text === last) return;
@@ -300,10 +302,10 @@ export function personLogger(context: CliContext, prefix = ""): Logger {
   });
 }
 
-/** Creates a logger that passes each warning and error to `tell`, as one line with its reason. */
-export function warningLogger(tell: (text: string) => void): Logger {
+/** Creates a logger that passes each warning and error to `onLine`, as one line with its reason. */
+export function warningLogger(onLine: (text: string) => void): Logger {
   const warn: Logger["warn"] = (message, fields = {}) =>
-    tell([message, fields["reason"]].filter((part) => part !== undefined).join(": "));
+    onLine([message, fields["reason"]].filter((part) => part !== undefined).join(": "));
   const logger: Logger = { debug() {}, info() {}, warn, error: warn, with: () => logger };
   return logger;
 }

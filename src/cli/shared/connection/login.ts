@@ -1,6 +1,6 @@
 /**
- * Builds the login of a CLI command, from Kafka's client configs or from a user name and a password. The password is
- * never passed as a command-line argument.
+ * Builds the SASL authentication of a command: Amazon MSK IAM, an OAuth token from a shell command, or the credentials
+ * in `sasl.jaas.config`. A missing password comes from a file, a program, SLUICE_PASSWORD or a prompt.
  */
 
 import type { ClientConfig } from "../../../config/client_config.ts";
@@ -72,7 +72,7 @@ export async function loginOf(
  */
 const knownPasswords = new WeakMap<CliContext["process"], Map<string, string>>();
 
-/** Parses `sasl.jaas.config`, and adds the password if it is missing. The user is prompted at most once per command. */
+/** Parses `sasl.jaas.config`, and adds the password if it is missing. Prompts at most once for each user name. */
 export async function jaasWithPassword(
   config: ClientConfig,
   options: AccessOptions,

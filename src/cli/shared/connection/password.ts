@@ -1,6 +1,6 @@
 /**
- * Reads a password from a file, an environment variable, a program or the terminal. There is no flag for the password itself,
- * because all users of the machine can see the command line.
+ * Reads a password from a file, an environment variable, a program or the terminal. There is no flag for the password
+ * itself, because all users of the machine can see the command line.
  */
 
 import { messageOf, UsageError } from "../../../core/errors.ts";

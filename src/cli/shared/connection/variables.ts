@@ -6,7 +6,7 @@ import { type CliContext, warn } from "../../context.ts";
 const warnings = new WeakMap<CliContext["process"], Set<string>>();
 
 /** Warns that the source `winner` overrides another one. */
-export async function noteConflict(winner: string, loser: string, context: CliContext): Promise<void> {
+export async function warnOfOverride(winner: string, loser: string, context: CliContext): Promise<void> {
   const text = `${winner} overrides ${loser}`;
   const known = warnings.get(context.process) ?? new Set<string>();
   if (known.has(text)) return;

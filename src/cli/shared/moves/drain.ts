@@ -1,7 +1,10 @@
-/** Moves all replicas away from a broker, and removes a node. */
+/**
+ * Reassigns all replicas of a broker, and decommissions a node. Used by `sluice cluster drain` and `remove`, and by a
+ * broker that leaves after `broker.cores` was lowered. The `facts` of a plan are the partitions to wait for.
+ */
 
 import type { TopicPartition } from "../../../client/leaders.ts";
-import { ExitCode, tell } from "../../context.ts";
+import { ExitCode, sayOnTerminal } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
 import { argument, integer, message, toggle } from "../values/options.ts";
 import { moveFlags } from "./flags.ts";
@@ -39,8 +42,8 @@ export async function drain(
 }
 
 /**
- * Moves all replicas off a node and removes it from the cluster. `check` may refuse each plan by throwing. Resolves with
- * the exit code.
+ * Moves all replicas off a node and removes it from the cluster. `check` may refuse each plan by throwing. A dry run
+ * only previews the first plan, without `check`. Resolves with the exit code.
  */
 export async function takeOut(
   input: GivenInput<typeof removeNode.input>,
@@ -56,7 +59,7 @@ export async function takeOut(
     return plan;
   }, moving);
   if (code !== ExitCode.DONE) return code;
-  await tell(
+  await sayOnTerminal(
     context,
     `node ${node} is no longer in the cluster`,
     `If it runs, it can be stopped. It can rejoin only after "sluice cluster remove ${node} --cancel" or with --join.`,

@@ -1,4 +1,7 @@
-/** Carries out a plan that moves partitions, and shows the progress while it waits. */
+/**
+ * Starts or previews partition reassignments ("moves") for the `sluice cluster` commands, waits for them, and ends
+ * their replication throttle. Ctrl-C stops only the waiting: the reassignments and the throttle stay.
+ */
 
 import { type AwaitedMove, failedMoves } from "../../../admin/cluster/moves.ts";
 import { listReassignments } from "../../../admin/cluster/reassign.ts";
@@ -9,7 +12,7 @@ import type { TopicPartition } from "../../../client/leaders.ts";
 import { sum } from "../../../core/collections/lists.ts";
 import { humanBytes } from "../../../core/text/amounts.ts";
 import { complain, ExitCode, warn } from "../../context.ts";
-import { type Running, runPlan, sayObstacles } from "../change.ts";
+import { type Running, runPlan, sayPreviewWarnings } from "../change.ts";
 import { targetBytes } from "./overview_output.ts";
 import { Stalls } from "./stalls.ts";
 import { waitForEnd } from "./waiting.ts";
@@ -35,7 +38,7 @@ export async function movePartitions(
   moving: Moving,
 ): Promise<number> {
   const { cluster, context } = moving;
-  const ending = await endingOf(plan, moving);
+  const ending = await planThrottleEnding(plan, moving);
   const started = await runPlan(plan, moving);
   if (ending === null) return started;
   const code = Math.max(started, await waitForMoves({ places: plan.facts, ending }, moving));
@@ -46,14 +49,17 @@ export async function movePartitions(
   return code;
 }
 
-/** Warns of all that a run of the plan would meet, for a preview that the command has printed. */
+/** Prints the warnings and refusals that a run of the plan would get. The caller has printed the plan itself. */
 export async function previewMoves(plan: MovePlan, moving: Moving): Promise<void> {
-  await endingOf(plan, moving);
-  await sayObstacles(plan, moving);
+  await planThrottleEnding(plan, moving);
+  await sayPreviewWarnings(plan, moving);
 }
 
-/** Finds out what becomes of the existing throttles, and warns if some are lost. Null if the command does not wait. */
-async function endingOf(
+/**
+ * Reads the existing throttles before the plan runs, to restore them afterwards, and warns if some will be lost.
+ * Returns null if the command will not wait.
+ */
+async function planThrottleEnding(
   plan: MovePlan,
   { cluster, context, wait, throttle }: Moving,
 ): Promise<ThrottleEnding | null> {

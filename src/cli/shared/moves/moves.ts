@@ -2,7 +2,7 @@
 
 import { counted, humanBytes } from "../../../core/text/amounts.ts";
 import { UsageError } from "../../../core/errors.ts";
-import { type CliContext, tell } from "../../context.ts";
+import { type CliContext, sayOnTerminal } from "../../context.ts";
 import { valueOf } from "../values/options.ts";
 import { printResult, sizeCell } from "../terminal/output.ts";
 import { type WantedMove } from "../../../admin/cluster/moves.ts";
@@ -105,7 +105,11 @@ export async function printMoves(moves: readonly WantedMove[], context: CliConte
 
 /** Prints the summary of a plan, and says that nothing was changed. */
 export async function tellPlan(moves: readonly WantedMove[], context: CliContext): Promise<void> {
-  await tell(context, "", `${summaryOfMoves(moves)}. Nothing was changed; run without --plan to apply.`);
+  await sayOnTerminal(
+    context,
+    "",
+    `${summaryOfMoves(moves)}. Nothing was changed; run without --plan to apply.`,
+  );
 }
 
 /** Summarizes moves in one line, such as "12 partitions, 1.2 GiB to copy". */

@@ -1,4 +1,7 @@
-/** Notices moves that a command would wait for in vain. */
+/**
+ * Builds warnings for a command that waits for reassignments: a partition has no leader, or no reassignment has made
+ * progress for a while. The command keeps waiting.
+ */
 
 import type { Reassignment } from "../../../admin/cluster/status.ts";
 import type { Cluster } from "../../../client/cluster.ts";
@@ -11,7 +14,7 @@ const ADVICE = 'run "sluice doctor"';
 export class Stalls {
   readonly #cluster: Pick<Cluster, "refresh" | "known">;
   /** The partitions that have had a warning. */
-  readonly #told = new Set<string>();
+  readonly #warned = new Set<string>();
   #progress = "";
   #sinceMs = 0;
 
@@ -19,10 +22,10 @@ export class Stalls {
     this.#cluster = cluster;
   }
 
-  /** Call it with each look at the moves that have not ended. Names no partition twice. */
+  /** Called after each poll with the unfinished reassignments. Returns new warnings, at most one for each partition. */
   async warningsOf(open: readonly Reassignment[], nowMs: number): Promise<string[]> {
-    const untold = open.filter((one) => !this.#told.has(keyOf(one)));
-    const unsized = untold.filter(({ leaderBytes }) => leaderBytes === null);
+    const unwarned = open.filter((one) => !this.#warned.has(keyOf(one)));
+    const unsized = unwarned.filter(({ leaderBytes }) => leaderBytes === null);
     if (unsized.length > 0) await this.#cluster.refresh([...new Set(unsized.map(({ topic }) => topic))]);
     const leaderless = unsized.filter(({ topic, partition }) =>
       (this.#cluster.known(topic)?.partitions[partition]?.leaderId ?? 0) < 0
@@ -34,8 +37,8 @@ export class Stalls {
     }
     const stalled = nowMs - this.#sinceMs < STALL_MS
       ? []
-      : untold.filter(({ leaderBytes }) => leaderBytes !== null);
-    for (const one of [...leaderless, ...stalled]) this.#told.add(keyOf(one));
+      : unwarned.filter(({ leaderBytes }) => leaderBytes !== null);
+    for (const one of [...leaderless, ...stalled]) this.#warned.add(keyOf(one));
     const others = stalled.length > 1 ? ` and ${stalled.length - 1} more` : "";
     return [
       ...leaderless.map((one) => `${keyOf(one)} cannot move while it has no leader; ${ADVICE}`),

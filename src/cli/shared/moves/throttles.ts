@@ -1,4 +1,4 @@
-/** Ends the throttle of moves when a command has waited for them. */
+/** Removes replication throttles after a command has waited for reassignments or disk moves, or has cancelled them. */
 
 import {
   removeThrottles,
@@ -15,7 +15,10 @@ function showWarnings({ context }: Running) {
     warn(context, warnings);
 }
 
-/** Resolves with the exit code. */
+/**
+ * Removes the command's throttle and restores the earlier settings, except where other reassignments still use the
+ * throttle. Does nothing if `input` is null. Resolves with the exit code.
+ */
 export async function endThrottle({ input }: ThrottleEnding, where: Running): Promise<number> {
   if (input === null) return ExitCode.DONE;
   const { now, stays } = await splitRemoval(where.cluster, input);

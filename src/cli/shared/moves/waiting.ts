@@ -33,7 +33,7 @@ export async function waitForEnd(
   try {
     for (let open = await look(); open.count > 0; open = await look()) {
       line = `moving ${counted(open.count, what)}: ${open.progress}`;
-      await interrupts.orAsked(context.platform.timers.sleep(POLL_INTERVAL_MS));
+      await interrupts.unlessInterrupted(context.platform.timers.sleep(POLL_INTERVAL_MS));
       if (!interrupts.asked) continue;
       await progress.stop();
       await say(

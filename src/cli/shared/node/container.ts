@@ -1,6 +1,7 @@
 /**
- * The defaults of a node in Sluice's image. They depend on how the container was started, so the image's file of
- * defaults cannot hold them. The image sets SLUICE_IMAGE to the path of the file that its health check reads.
+ * Adapts a node to Sluice's container image: chooses its default data directory and addresses, following the mounts and
+ * variables of common Kafka images, and writes the status file for the health check. These defaults depend on how the
+ * container was started, so the image's config file cannot hold them. SLUICE_IMAGE is the status file's path.
  */
 
 import { BrokerConfig } from "../../../config/broker_config.ts";
@@ -11,9 +12,9 @@ import type { Ready } from "../../../node/ready.ts";
 import { type Disk, DiskError } from "../../../platform/disk.ts";
 import { isWildcard } from "../../../platform/network/address.ts";
 
-const OWN_FOLDER = "/data";
+const IMAGE_DATA_DIR = "/data";
 /** Where the images of Confluent, Apache, Bitnami and Wurstmeister keep their data, and where compose files put it. */
-const KAFKAS_FOLDERS = [
+const KAFKA_DATA_DIRS = [
   "/var/lib/kafka/data",
   "/bitnami/kafka/data",
   "/tmp/kraft-combined-logs",
@@ -21,12 +22,12 @@ const KAFKAS_FOLDERS = [
   "/kafka/kafka-logs",
 ];
 /** Where compose files mount a `server.properties` for the images of Bitnami and Apache. */
-const KAFKAS_FILES = [
+const KAFKA_CONFIG_FILES = [
   "/bitnami/kafka/config/server.properties",
   "/opt/bitnami/kafka/config/server.properties",
   "/mnt/shared/config/server.properties",
 ];
-/** Linux has this file only in the network of the machine itself. */
+/** Linux has this file only in the host's network namespace. */
 const HOST_NETWORK_FILE = "/proc/sys/net/core/netdev_max_backlog";
 
 /** Whether the container has a network of its own, and not that of its host. */
@@ -36,7 +37,7 @@ export function hasOwnNetwork(disk: Disk): boolean {
 
 /** Returns the config file that is mounted where Kafka's images read one. */
 export function mountedConfigFile(disk: Disk): string | undefined {
-  return KAFKAS_FILES.find((path) => disk.exists(path));
+  return KAFKA_CONFIG_FILES.find((path) => disk.exists(path));
 }
 
 export interface Container {
@@ -53,28 +54,29 @@ export function withImageDefaults(
   { disk, environment, file, isMounted }: Container,
 ): LoadedConfig {
   const statics = new Map(config.statics);
-  const said = { notes: [...notes], warnings: [...warnings] };
+  const messages = { notes: [...notes], warnings: [...warnings] };
   const given = statics.get("log.dirs");
-  const isOfImage = given?.text === OWN_FOLDER && given.origin === "file" &&
+  const isImageDefault = given?.text === IMAGE_DATA_DIR && given.origin === "file" &&
     (file === undefined || !/^\s*"?(log\.)?dirs\b/m.test(textOf(disk, file)));
-  const folder = isOfImage
+  const folder = isImageDefault
     ? config.statics.get("log.dir")?.text ?? mountedFolder(disk)
     : isMounted && given?.origin === "file"
     ? given.text
     : undefined;
-  if (folder !== undefined && folder !== OWN_FOLDER) {
-    const hasOwnData = disk.exists(`${OWN_FOLDER}/meta.properties`);
-    statics.set("log.dirs", { text: hasOwnData ? OWN_FOLDER : folder, origin: "node" });
+  if (folder !== undefined && folder !== IMAGE_DATA_DIR) {
+    const hasOwnData = disk.exists(`${IMAGE_DATA_DIR}/meta.properties`);
+    statics.set("log.dirs", { text: hasOwnData ? IMAGE_DATA_DIR : folder, origin: "node" });
     if (hasOwnData) {
-      said.warnings.push(
-        `${folder} is not used, because ${OWN_FOLDER} has the data of this node; to use it, move the data there`,
+      messages.warnings.push(
+        `${folder} is not used, because ${IMAGE_DATA_DIR} has the data of this node; to use it, move the data there`,
       );
     }
   }
   const zooKeeper = ["KAFKA_ZOOKEEPER_CONNECT", "KAFKA_CFG_ZOOKEEPER_CONNECT"].find((name) =>
     environment[name]
   );
-  // Such a file is written for clients in other containers. Without a listener, Bitnami's image tells them its host.
+  // These variables indicate a compose file whose clients run in other containers. The image's default advertised
+  // address is then dropped, since Bitnami's image would advertise the container's host name.
   const isAmongContainers = zooKeeper !== undefined || Boolean(environment["KAFKA_CFG_PROCESS_ROLES"]);
   if (isAmongContainers && file === undefined && statics.get("advertised.listeners")?.origin === "file") {
     statics.delete("advertised.listeners");
@@ -89,7 +91,7 @@ export function withImageDefaults(
     statics.set("advertised.listeners", { text, origin: "node" });
   }
   if (zooKeeper !== undefined && config.isSingleNode && config.get("node.id") > 1) {
-    said.warnings.push(
+    messages.warnings.push(
       `${zooKeeper} is not used, so this broker forms a single-node cluster; to form a larger cluster, set ` +
         "KAFKA_CONTROLLER_QUORUM_VOTERS on each, and otherwise remove that variable",
     );
@@ -100,22 +102,25 @@ export function withImageDefaults(
       statics.set("http.listen", { text: "0.0.0.0:8080", origin: "node" });
       statics.set("http.allow.remote", { text: "true", origin: "node" });
     } else {
-      said.notes.push(
+      messages.notes.push(
         `HTTP is reachable only inside the container, because ${reason}; set http.listen to open it`,
       );
     }
   }
-  return { config: new BrokerConfig(statics), ...said };
+  return { config: new BrokerConfig(statics), ...messages };
 }
 
 /** Returns the first of Kafka's folders that is on a volume. */
 function mountedFolder(disk: Disk): string | undefined {
   const mounts = textOf(disk, "/proc/self/mountinfo").split("\n").map((line) => line.split(" ")[4] ?? "")
     .filter((path) => /kafka|kraft|bitnami/.test(path));
-  return KAFKAS_FOLDERS.find((folder) => mounts.some((path) => `${folder}/`.startsWith(`${path}/`)));
+  return KAFKA_DATA_DIRS.find((folder) => mounts.some((path) => `${folder}/`.startsWith(`${path}/`)));
 }
 
-/** HTTP has no login by default. So it is open only to those who can do everything over Kafka's protocol anyway. */
+/**
+ * Returns why HTTP must stay inside the container, or null to open it. HTTP has no authentication by default, so it is
+ * opened only to those who can do everything over the Kafka protocol anyway.
+ */
 function reasonToHideHttp(config: BrokerConfig, disk: Disk): string | null {
   const listeners = configuredListeners(config, "broker");
   if (config.statics.get("http.allow.remote")?.text === "false") return "http.allow.remote is false";

@@ -1,6 +1,7 @@
 /**
- * Removes a broker from the cluster permanently after `broker.cores` was lowered. All its replicas are first moved to
- * other brokers.
+ * Lets a broker decommission itself after `broker.cores`, the number of brokers on its machine, was lowered. It
+ * reassigns its replicas, lowering the replication factor where it must, and then prints `LEFT` for its parent process.
+ * If the config is raised again before that, the broker cancels the drain at its next start.
  */
 
 import { cancelDrain } from "../../../admin/cluster/drain.ts";
@@ -74,7 +75,7 @@ export async function leaveForGood(
   const options = { node: node.id, fewerReplicas: true };
   const cluster = node.openClient("sluice-broker");
   const check = (plan: Plan<unknown>) => mustKeepRecords(plan, node.id);
-  const isOut = async () => {
+  const tryDecommission = async () => {
     try {
       return await takeOut(options, { cluster, context: { ...context, process } }, { check }) ===
         ExitCode.DONE;
@@ -93,7 +94,7 @@ export async function leaveForGood(
     run.logger.warn("failed to record that this broker is leaving", { reason: messageOf(error) });
   }
   run.logger.info("moving all replicas to other brokers before leaving the cluster");
-  while (!isStopping && !await isOut()) await timers.sleep(RETRY_MS);
+  while (!isStopping && !await tryDecommission()) await timers.sleep(RETRY_MS);
   for (let checks = 0; checks < MAX_CHECKS && !isStopping; checks++) {
     if (logsIn(run.directories, disk).length === 0) break;
     await timers.sleep(CHECK_INTERVAL_MS);

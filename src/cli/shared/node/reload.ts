@@ -1,4 +1,7 @@
-/** `systemctl reload` for a node of one core. If its configs have changed, the node starts again in the same process. */
+/**
+ * Handles `systemctl reload` (SIGHUP) for a node that runs in a single process. If the configs have changed, it asks
+ * run.ts to restart the node in the same process. Invalid configs and ephemeral nodes cause no restart.
+ */
 
 import type { LoadedConfig } from "../../../config/sources/load.ts";
 import { messageOf } from "../../../core/errors.ts";

@@ -1,4 +1,8 @@
-/** Runs a node until it receives a stop signal. With `broker.cores`, runs several brokers on this machine. */
+/**
+ * The process lifecycle of `sluice broker`, `sluice controller` and demo nodes: logging, signals, ephemeral data, and
+ * restarts after a reload. The process runs one node (serve.ts), or with `broker.cores` is the parent of several
+ * brokers (serve_all.ts). Each child runs this code too, with `supervised` set.
+ */
 
 import type { Planner } from "../../../admin/cluster_file/section.ts";
 import type { BrokerConfig } from "../../../config/broker_config.ts";
@@ -23,11 +27,11 @@ export interface Run {
   readonly logger: Logger;
   /** The node's data directories. */
   readonly directories: readonly string[];
-  /** Resolves when a signal first asks the node to stop. The result is the signal's name. */
+  /** Resolves with the signal's name when the node must stop, which includes a restart after a reload. */
   readonly stopped: Promise<string>;
   /** Stops the node as if the process had received `signal`. */
   stop(signal: string): void;
-  /** Cleanup functions that run in reverse order when the process exits, even on an immediate exit. */
+  /** Cleanup functions that run in reverse order after a stop or a second signal, but not after an uncaught error. */
   readonly lastSteps: (() => void)[];
   /** The link to the parent process if this is one of several supervised brokers on a machine; otherwise null. */
   readonly supervised: SupervisedBroker | null;
@@ -67,7 +71,9 @@ async function runWith(
   context: CliContext,
 ): Promise<LoadedConfig | null> {
   const { process, platform } = context;
-  const config = supervised === null ? dataPlace(loaded.config, context) : supervised.settle(loaded.config);
+  const config = supervised === null
+    ? withEphemeralDirectory(loaded.config, context)
+    : supervised.settle(loaded.config);
   const output = new LogOutput({
     stream: process.stderr,
     clock: platform.clock,
@@ -82,22 +88,22 @@ async function runWith(
   const directories = directoriesOf(config);
   const removeData = () => directories.forEach((path) => platform.disk.remove(path));
   const lastSteps = config.get("ephemeral") ? [removeData] : [];
-  const isSeveral = supervised === null && needsSeveral(config, context);
+  const isParentOfBrokers = supervised === null && needsSeveral(config, context);
   // systemd reloads a service with SIGHUP.
-  const reload = supervised === null && !isSeveral && isService(process)
+  const reload = supervised === null && !isParentOfBrokers && isService(process)
     ? new Reload(loaded, { process, logger, load: () => load(context) })
     : null;
-  const hasRestart = isSeveral || reload !== null;
-  const stop = stopRequests(context, logger, { hasRestart, cleanUp: () => takeSteps(lastSteps) });
+  const hasRestart = isParentOfBrokers || reload !== null;
+  const stop = stopRequests(context, logger, { hasRestart, cleanUp: () => runCleanups(lastSteps) });
   let isStopped = false;
   void stop.requested.then(() => isStopped = true);
   const path = supervised === null ? process.env("SLUICE_IMAGE") : undefined;
   const container = path ? await import("./container.ts") : null;
-  const tell = (ready: Ready | null) => {
+  const writeHealthStatus = (ready: Ready | null) => {
     const reason = container?.writeStatus({ disk: platform.disk, path: path! }, ready && { ready, config });
     if (reason) logger.warn("the health check of the image cannot see this node", { reason });
   };
-  tell(null);
+  writeHealthStatus(null);
   process.onUncaught((error) => {
     const stack = error instanceof Error ? error.stack : undefined;
     logger.error("stopping: unhandled error", { error: messageOf(error), stack });
@@ -108,7 +114,7 @@ async function runWith(
     directories,
     stopped: reload === null ? stop.requested : Promise.race([stop.requested, reload.requested]),
     onReady(ready) {
-      tell(ready);
+      writeHealthStatus(ready);
       reload?.onReady();
       process.tellReady();
     },
@@ -118,7 +124,7 @@ async function runWith(
     ...options,
   };
   try {
-    if (isSeveral) {
+    if (isParentOfBrokers) {
       const loadAgain = async () => {
         const { config: fresh } = await load(context);
         return fresh.get("ephemeral") ? withDataIn(directories.join(), fresh) : fresh;
@@ -129,12 +135,12 @@ async function runWith(
   } finally {
     reload?.release();
     stop.release();
-    takeSteps(lastSteps);
+    runCleanups(lastSteps);
     await output.flush();
   }
 }
 
-function takeSteps(steps: (() => void)[]): void {
+function runCleanups(steps: (() => void)[]): void {
   for (let step = steps.pop(); step !== undefined; step = steps.pop()) step();
 }
 
@@ -142,7 +148,7 @@ function takeSteps(steps: (() => void)[]): void {
  * For an ephemeral node, creates a temporary data directory and returns a config that uses it. Otherwise returns
  * `config` unchanged.
  */
-function dataPlace(config: BrokerConfig, { platform }: CliContext): BrokerConfig {
+function withEphemeralDirectory(config: BrokerConfig, { platform }: CliContext): BrokerConfig {
   if (!config.get("ephemeral")) return config;
   return withDataIn(makeEphemeralDirectory(platform.disk), config);
 }
@@ -160,7 +166,7 @@ const SAME_SIGNAL_MS = 250;
 
 /**
  * Installs the handlers for stop signals. The first signal stops the node gracefully; a second signal exits
- * immediately.
+ * immediately. With `hasRestart`, SIGHUP is left to the handler that reloads the configs.
  */
 export function stopRequests(
   { process, platform: { clock } }: CliContext,

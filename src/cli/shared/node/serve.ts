@@ -1,4 +1,8 @@
-/** Runs one node in this process. */
+/**
+ * Runs one node in this process, for run.ts: starts it, applies the cluster file, prints the ready line, and starts the
+ * deployed stream applications. The node stops on a signal, on a failure, or after it has left the cluster.
+ * `supervised` is set if it is one of several brokers under a parent process (`broker.cores`).
+ */
 
 import type { BrokerConfig } from "../../../config/broker_config.ts";
 import { Node, type NodeOptions } from "../../../node/node.ts";
@@ -10,7 +14,7 @@ import { routesTo } from "../../../node/cores/routes.ts";
 import { readyLine } from "../../../node/ready.ts";
 import type { Run } from "./run.ts";
 
-/** Locking takes some milliseconds, which the first clients should not wait for. */
+/** The delay before the executable's code is locked in memory. The first clients should not wait for that. */
 const LOCK_CODE_AFTER_MS = 1_000;
 
 /** How long the startup may continue after a stop signal, in milliseconds. */

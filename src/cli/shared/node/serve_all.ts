@@ -1,6 +1,7 @@
 /**
- * Runs several brokers on one machine, which the user controls like a single broker: one command starts them all, and
- * one signal stops them all.
+ * The parent process of several brokers on one machine (`broker.cores`): one command starts them all, and one signal
+ * stops them all. SIGHUP causes a rolling restart, unless it means that the terminal was closed. Once all are ready,
+ * `shrink` decommissions the brokers beyond the configured number.
  */
 
 import type { BrokerConfig } from "../../../config/broker_config.ts";

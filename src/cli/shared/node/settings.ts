@@ -1,4 +1,7 @@
-/** Converts the flags of `sluice broker` to the config of a node. */
+/**
+ * Loads the config of a node from its flags, its config file, the environment and the container image's defaults.
+ * Expands --tls and --users to broker configs, and rejects them if they would protect no client listener.
+ */
 
 import type { BrokerConfig } from "../../../config/broker_config.ts";
 import { withImageSecrets } from "../../../config/sources/image_secrets.ts";
@@ -72,15 +75,15 @@ function loginSettings(options: NodeOptions, file: string): [string, string][] {
 }
 
 /**
- * Returns the broker configs that --tls implies. These configs enable TLS on all connections of a node, using one PEM
- * file. Configs that the user sets explicitly take precedence.
+ * Returns the broker configs that --tls implies: mutual TLS for clients and controllers, with one PEM file. They count
+ * as command-line settings, which --set and the other flags override.
  */
 function tlsSettings({ config, listen, http }: NodeOptions, file: string): [string, string][] {
   const settings: [string, string][] = [
     ["ssl.keystore.location", file],
     ["ssl.truststore.location", file],
     ["ssl.client.auth", "required"],
-    // Enables TLS for HTTP, unless HTTP listens only on loopback.
+    // Enables TLS for HTTP only if --http gives a non-loopback address.
     ["http.tls", String(http !== undefined && !/^(127\.|localhost:|\[::1\]|off$)/i.test(http))],
     ["listener.security.protocol.map", "CONTROLLER:SSL,SSL:SSL,SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT"],
   ];

@@ -63,8 +63,9 @@ export function startPrograms(
 }
 
 /**
- * Starts the process of a program. The program's code and credentials are written to a temporary folder. That folder is
- * removed when the process exits or fails to start.
+ * Starts the process of an application. Its code and credentials are written to a temporary directory, which is removed
+ * when the process exits or fails to start. Before its delegation token expires, the process gets SIGTERM, so that
+ * `ProgramHost` restarts it with a new token.
  */
 export function startProgram(
   program: Program,

@@ -11,10 +11,8 @@ import { type ProgramWord, WORD_MARK } from "../../../stream/deploy/supervisor.t
 import { SupervisedProcess } from "../../../node/cores/supervised_process.ts";
 
 /**
- * The limits and routes that a broker passes to a program.
- *
- * A broker of an older release passes no `routes` and no `deployment`. Such a broker starts a newer program if the Sluice executable was
- * upgraded while the broker was running.
+ * The limits and routes that a broker passes to an application. A broker of an older release passes no `routes` and no
+ * `deployment`. It starts a newer application process if the executable was upgraded while the broker was running.
  */
 type ChildSettings = WatchLimits & { readonly routes?: readonly LocalRoute[]; readonly deployment?: string };
 
@@ -48,6 +46,7 @@ export class SupervisedProgram {
     this.stateBytes = limits.maxMemoryBytes / 2;
   }
 
+  /** Reports tasks, a warning or a failure to the broker, as a marked JSON line on standard error. */
   tell(word: ProgramWord): void {
     this.process.stderr.writeNow(encodeUtf8(`${WORD_MARK}${JSON.stringify(word)}\n`));
   }

@@ -1,6 +1,7 @@
 /**
- * Writes the JSON line of a text record straight from its bytes, without objects or strings. The line is the same as
- * that of `recordFields`, which handles all other records.
+ * The fast path of `consume --format json`: writes the JSON line of a text record straight from its bytes. The line is
+ * the same as that of `recordFields`, which handles all other records. A placeholder is the text that stands for binary
+ * data in an export, such as `<binary: see valueBase64>`; data that contains one needs base64 too.
  */
 
 import {

@@ -1,6 +1,7 @@
 /**
- * Reads an unedited line of `ExportLines` straight from its bytes, without a JSON parser. It only recognizes lines that
- * need no decision: text without `\u` escapes, and the fields in their order. All others are left to `jsonRecord`.
+ * The fast path of `produce --format json`: reads a line of `consume --format json` straight from its bytes, without a
+ * JSON parser. It recognizes only the exact layout of that output, with text that has no `\u` escapes and no
+ * placeholder for binary data. The caller passes all other lines to the general parser, `jsonRecord`.
  */
 
 import { isUtf8 } from "node:buffer";

@@ -102,7 +102,7 @@ class Splitter {
   split(chunk: Uint8Array): Line[] {
     const found: Line[] = [];
     for (const byte of chunk) {
-      if (this.#depth === 0 && !this.#isInString && this.#separates(byte)) {
+      if (this.#depth === 0 && !this.#isInString && this.#consumeSeparator(byte)) {
         found.push(...this.#take());
         continue;
       }
@@ -125,7 +125,8 @@ class Splitter {
     return [new UsageError("invalid JSON: the input ends before its last bracket is closed")];
   }
 
-  #separates(byte: number): boolean {
+  /** Returns whether `byte` separates values. A bracket of a top-level array does, and also toggles `#isInArray`. */
+  #consumeSeparator(byte: number): boolean {
     if (byte !== (this.#isInArray ? CLOSE_ARRAY : OPEN_ARRAY)) return byte <= SPACE || byte === COMMA;
     this.#isInArray = !this.#isInArray;
     return true;

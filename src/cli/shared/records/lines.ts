@@ -1,4 +1,7 @@
-/** Splits a stream of bytes into lines, without copying each line. */
+/**
+ * Defines `Lines`, the input of commands that read records, and `LineReader`, which splits bytes into lines without
+ * copying each line. A caller awaits `fill`, calls `next` until it returns undefined, and repeats.
+ */
 
 import { UsageError } from "../../../core/errors.ts";
 import type { ValueRanges } from "../../../client/producer/batch.ts";
@@ -122,7 +125,7 @@ export class LineReader implements Lines {
     return line.length === 0 ? undefined : line;
   }
 
-  /** Reads more input into the buffer. Resolves with false at the end of the input. */
+  /** Reads more input into the buffer. Resolves with false if the input has ended and no last line is left. */
   async fill(): Promise<boolean> {
     if (this.#atEnd) return false;
     this.#makeRoom();

@@ -1,4 +1,4 @@
-/** The schemas of a Sluice cluster, requested one by one over Kafka's protocol. */
+/** Looks up and registers schemas over broker connections, with Sluice's own FindSchema API instead of HTTP. */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { decodeUtf8, encodeUtf8 } from "../../../core/bytes/utf8.ts";

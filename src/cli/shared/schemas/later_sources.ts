@@ -8,7 +8,7 @@ import type { RegistryOptions } from "./registry.ts";
 import type { SchemaFinder } from "../../../registry/schema_finder.ts";
 
 /** Returns a `SchemaFinder` that connects on its first request. If connecting fails, the next request tries again. */
-export function openSchemasLater(
+export function openSchemasLazily(
   cluster: Cluster,
   options: RegistryOptions,
   context: CliContext,

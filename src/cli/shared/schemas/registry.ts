@@ -1,4 +1,7 @@
-/** Shared by the schema commands: the address of the registry, and the login. */
+/**
+ * Creates the HTTP client of a schema registry for commands, and decides which credentials it may receive. The URL
+ * comes from --registry, SLUICE_REGISTRY or `schema.registry.url`, or else from the `http.listen` config of a broker.
+ */
 
 import { describeBrokerConfigs } from "../../../admin/configs/operations.ts";
 import type { Cluster } from "../../../client/cluster.ts";
@@ -19,7 +22,7 @@ import {
 import { type CliContext, sayLine } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
 import { jaasWithPassword } from "../connection/login.ts";
-import { noteConflict } from "../connection/variables.ts";
+import { warnOfOverride } from "../connection/variables.ts";
 import { RegistryClient, RegistryRefusal } from "./registry_client.ts";
 import { registryFlag } from "./registry_url.ts";
 import { basicAuthOf, type RegistryAccess } from "../../../admin/schemas/http_registry.ts";
@@ -66,11 +69,12 @@ async function settingsOf(given: RegistryOptions, context: CliContext) {
   let variable = given.registry ? undefined : context.process.env("SLUICE_REGISTRY") || undefined;
   if (variable !== undefined && inUse !== null && variable !== configured) {
     const name = `the context "${inUse.name}"`;
-    // The variable completes a context that the flag names, unless it comes with the brokers of another cluster.
+    // A context given with --context overrides the variable if it has its own registry, or if SLUICE_BOOTSTRAP suggests
+    // that the variable belongs to another cluster.
     if (given.context !== undefined && (configured || context.process.env("SLUICE_BOOTSTRAP"))) {
-      await noteConflict(name, "SLUICE_REGISTRY", context);
+      await warnOfOverride(name, "SLUICE_REGISTRY", context);
       variable = undefined;
-    } else await noteConflict("SLUICE_REGISTRY", `the registry of ${name}`, context);
+    } else await warnOfOverride("SLUICE_REGISTRY", `the registry of ${name}`, context);
   }
   const url = given.registry || variable || configured;
   return {
@@ -82,9 +86,10 @@ async function settingsOf(given: RegistryOptions, context: CliContext) {
 }
 
 /**
- * Chooses the login for a registry. The password for the brokers goes to the cluster's own registry, and to another one
- * with SASL_INHERIT. Otherwise it is sent only to a registry that asks for a login, with a warning unless that is a
- * node of Sluice. A visitor of the dashboard sees no warning, so their password goes only to such a node.
+ * Chooses the credentials for a registry. Its own basic auth configs come first, except for a dashboard visitor at the
+ * cluster's own registry. Otherwise the broker password goes to the cluster's own registry, and to another one with
+ * SASL_INHERIT. Any other registry gets it only after a challenge, with a warning unless the realm is Sluice's. A
+ * visitor sees no warning, so their password is then sent only for that realm.
  */
 async function loginOf(
   { config, options, named, isVisitor }: Awaited<ReturnType<typeof settingsOf>>,

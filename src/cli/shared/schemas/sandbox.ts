@@ -1,6 +1,6 @@
 /**
- * Creates the `Sandbox` of a command, which runs schema jobs in a helper process with time and memory limits. The limits
- * come from the same environment variables as on a broker.
+ * Creates the `Sandbox` of a command, which runs schema jobs in a helper process with time and memory limits. The
+ * limits come from the same environment variables as on a broker.
  */
 
 import { schemaRegistryConfigs } from "../../../config/table/schema_registry.ts";

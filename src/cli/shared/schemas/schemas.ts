@@ -1,4 +1,4 @@
-/** The flags with which the schema commands name a subject, a version and the file of a schema. */
+/** The flags of the schema commands, and the helpers that read a schema file and resolve a subject's alias. */
 
 import { resolveSubject } from "../../../admin/schemas/aliases.ts";
 import type { RegistryApi } from "../../../admin/schemas/registry_api.ts";

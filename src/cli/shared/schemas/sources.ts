@@ -1,6 +1,6 @@
 /**
- * Finds the schemas of records for commands: from the brokers, from the topic `_schemas`, or from a registry that the
- * user names.
+ * Chooses where commands look up and register the schemas of records: in a registry that the user names, or else
+ * through the schema API of Sluice brokers, or else, as with Apache Kafka, by reading the topic `_schemas`.
  */
 
 import { registerSchema } from "../../../admin/schemas/change.ts";
@@ -63,7 +63,7 @@ function topicSchemas(
     replicationFactor: () => 1,
   });
   let isRefused = false;
-  const mayRead = async () => {
+  const tryReadTopic = async () => {
     try {
       if (!isRefused) await topic.read();
     } catch (error) {
@@ -76,10 +76,10 @@ function topicSchemas(
   return {
     async find(name, column) {
       const known = () => found(schemaNamed(name, column.topic, topic.state));
-      return known() ?? (await mayRead() ? known() : await (await overHttp()).find(name, column));
+      return known() ?? (await tryReadTopic() ? known() : await (await overHttp()).find(name, column));
     },
     newest: async (subject) =>
-      await mayRead()
+      await tryReadTopic()
         ? found(topic.state.version(topic.state.behind(subject), "latest"))
         : await (await overHttp()).newest(subject),
     register: async (subject, body) => await (await overHttp()).register(subject, body),

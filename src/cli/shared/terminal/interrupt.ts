@@ -9,10 +9,10 @@ export interface Interrupts {
   /** Whether the command was asked to stop. */
   readonly asked: boolean;
   /**
-   * Resolves with the result of `work`, or with undefined as soon as the command is asked to stop. Only one call may be
-   * pending at a time.
+   * Resolves with the result of `work`, or with undefined as soon as the command is asked to stop. `work` is not
+   * cancelled. Only one call may be pending at a time.
    */
-  orAsked<T>(work: Promise<T>): Promise<T | undefined>;
+  unlessInterrupted<T>(work: Promise<T>): Promise<T | undefined>;
   /** Asks the command to stop, as a first signal does. */
   ask(): void;
   /** Removes the signal handlers. */
@@ -44,7 +44,7 @@ export function listenForInterrupts({ process }: CliContext, onAsked: () => void
     get asked() {
       return asked;
     },
-    orAsked<T>(work: Promise<T>) {
+    unlessInterrupted<T>(work: Promise<T>) {
       return new Promise<T | undefined>((resolve, reject) => {
         if (asked) resolve(undefined);
         stopWaiting = () => resolve(undefined);

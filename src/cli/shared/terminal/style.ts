@@ -1,4 +1,4 @@
-/** Bold and dim on a terminal, plain text elsewhere (https://no-color.org). */
+/** Bold, dim and colored text on a terminal; plain text elsewhere or with NO_COLOR (https://no-color.org). */
 
 import pc from "picocolors";
 import { visible } from "../../../core/text/visible.ts";
@@ -9,14 +9,14 @@ export type Style = Readonly<Record<"bold" | "dim" | "red" | "green" | "yellow",
 
 /** Chooses the text styles for one of the process's output streams. */
 export function styleFor(stream: OutputStream, process: Pick<Process, "env">): Style {
-  const isRefused = (process.env("NO_COLOR") ?? "") !== "" || process.env("TERM") === "dumb";
-  const { bold, dim, red, green, yellow } = pc.createColors(stream.isTerminal && !isRefused);
-  const ofName = (style: (text: string) => string) => (text: string) => style(visible(text));
+  const isDisabled = (process.env("NO_COLOR") ?? "") !== "" || process.env("TERM") === "dumb";
+  const { bold, dim, red, green, yellow } = pc.createColors(stream.isTerminal && !isDisabled);
+  const escaping = (style: (text: string) => string) => (text: string) => style(visible(text));
   return {
-    bold: ofName(bold),
-    dim: ofName(dim),
-    red: ofName(red),
-    green: ofName(green),
-    yellow: ofName(yellow),
+    bold: escaping(bold),
+    dim: escaping(dim),
+    red: escaping(red),
+    green: escaping(green),
+    yellow: escaping(yellow),
   };
 }

@@ -10,20 +10,20 @@ import { CommandError } from "../../exit.ts";
  * Returns the named and the matching topics, each once. A pattern is either a regular expression that begins with `^`,
  * or a name that contains `*` or `?`.
  *
- * Throws {@link CommandError} if a pattern matches no topic. Set `mayCome` to suppress this error when the topics may
- * be created later.
+ * Throws {@link CommandError} if a pattern matches no topic. Set `allowNoMatch` to suppress this error when the topics
+ * may be created later.
  */
 export async function matchingTopics(
   cluster: Cluster,
   wanted: readonly string[],
-  { mayCome = false } = {},
+  { allowNoMatch = false } = {},
 ): Promise<string[]> {
   if (!wanted.some(isPattern)) return [...new Set(wanted)];
   const names = (await listTopics.run(cluster, {})).topics.map((one) => one.name);
   const matching = wanted.flatMap((text) => {
     if (!isPattern(text)) return [text];
     const found = names.filter(matcherOf(text));
-    if (found.length === 0 && !mayCome) throw new CommandError(`no topic matches "${text}"`);
+    if (found.length === 0 && !allowNoMatch) throw new CommandError(`no topic matches "${text}"`);
     return found;
   });
   return [...new Set(matching)];
@@ -53,7 +53,7 @@ export async function chosenPartitions(
 ): Promise<TopicPartition[]> {
   const chosen: TopicPartition[] = [];
   const names = [...new Set(topics)];
-  // A topic that is asked for alone waits a while for its leaders.
+  // Fetches all metadata at once. A single topic is left to `cluster.topic`, which also waits briefly for leaders.
   if (names.length > 1) await cluster.refresh(names);
   for (const topic of names) {
     const { partitions } = await cluster.topic(topic);

@@ -1,4 +1,7 @@
-/** Deploys a program to the cluster, and waits until a broker runs it. */
+/**
+ * Runs `sluice stream deploy`: bundles a stream application, stores it in the cluster, and waits until one broker runs
+ * it. It stays deployed if that wait fails. The other deployment commands share `withDeployments`.
+ */
 
 import { join } from "node:path";
 import { planDeployment } from "../../../admin/programs.ts";
@@ -10,7 +13,7 @@ import { MAX_PROGRAM_BYTES, ProgramsReader } from "../../../stream/deploy/topic.
 import { topologyOf } from "../../../stream/graph/subtopologies.ts";
 import { runPlan } from "../../shared/change.ts";
 import { withCluster } from "../../shared/connection/connect.ts";
-import { type CliContext, tell } from "../../context.ts";
+import { type CliContext, sayOnTerminal } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
 import type { DeployOptions } from "./deploy_command.ts";
 import { withStreamConfig } from "../instance.ts";
@@ -45,8 +48,8 @@ export async function deployProgram(given: DeployOptions, context: CliContext): 
 }
 
 /**
- * Returns the topics that others must write for a program. It runs the program's stream declarations once, so that most
- * errors appear before anything is deployed.
+ * Returns the topics that an application reads but does not write itself. Runs its stream declarations once in this
+ * process, so that most errors appear before anything is deployed.
  */
 async function inputsOf(
   text: string,
@@ -136,7 +139,7 @@ async function untilStarted(
           `The broker will retry; see "sluice stream logs ${name}".`,
         ]);
       }
-      return await tell(context, `${name}: runs on broker ${brokerId}`);
+      return await sayOnTerminal(context, `${name}: runs on broker ${brokerId}`);
     }
   }
   if (starting !== null) {

@@ -59,8 +59,8 @@ export const logsCommand = defineCommand({
       if (!follow) return;
       return await withInterrupts(context, async (interrupts) => {
         while (!interrupts.asked) {
-          await interrupts.orAsked(context.platform.timers.sleep(FOLLOW_MS));
-          if (!interrupts.asked) await interrupts.orAsked(printLines(Infinity));
+          await interrupts.unlessInterrupted(context.platform.timers.sleep(FOLLOW_MS));
+          if (!interrupts.asked) await interrupts.unlessInterrupted(printLines(Infinity));
         }
       });
     });
