@@ -1,4 +1,4 @@
-/** The exports of `sluice/stream`. */
+/** The exports of `sluice/stream`. Loading this file also fills the class registry and installs the argument checks. */
 
 import { warnOfUnusedArguments } from "./dsl/arguments.ts";
 import { classes } from "./dsl/classes.ts";

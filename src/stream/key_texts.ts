@@ -1,6 +1,6 @@
 /**
- * Keys and values as a query shows them, and the way back from such a text to the keys of a store. The text is JSON,
- * which has no types: 42 may stand for a number, a bigint, a decimal or a string.
+ * Formats keys and values for the results of store queries, and finds the store keys that a user's query text may mean.
+ * The text is JSON, so it can have several readings: 42 may stand for a number, a bigint, a decimal or a string.
  */
 
 import { Buffer } from "node:buffer";
@@ -102,7 +102,10 @@ function readingsOf(text: string): unknown[] {
   ];
 }
 
-/** The keys that `text` may stand for, the usual one first. Throws if the serde of the store takes none of them. */
+/**
+ * The keys that `text` may stand for, the usual one first. If the store's serde accepts none, throws for a built-in
+ * serde, and returns an empty list for a custom one.
+ */
 export function keysOfText(text: string, { keys }: KeyedStore): unknown[] {
   if (keys.isText) return [text];
   const isShown = isShownAs(text);

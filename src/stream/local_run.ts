@@ -86,7 +86,7 @@ export class LocalRun {
   async process(topic: string, record: Omit<SourceRecord, "offset">): Promise<void> {
     const numbered = { ...record, offset: this.#offset++ };
     this.#waiting.pushLast({ topic, record: numbered });
-    await this.#settle();
+    await this.#drain();
     const timeMs = Math.max(...this.#tasks.map((task) => task.streamTimeMs));
     this.#last = { wallMs: this.#wallMs, timeMs };
   }
@@ -95,16 +95,16 @@ export class LocalRun {
   async tick(wallMs: number): Promise<void> {
     this.#wallMs = wallMs;
     for (const task of this.#tasks) task.tick(wallMs);
-    await this.#settle();
+    await this.#drain();
     const quietMs = wallMs - this.#last.wallMs;
     if (this.#last.timeMs < 0 || quietMs < (this.#options.idleTimeoutMs ?? Infinity)) return;
     for (const task of this.#tasks) {
       task.advanceTo(Math.min(this.#last.timeMs + quietMs, this.#time.limitOf(task)));
-      await this.#settle();
+      await this.#drain();
     }
   }
 
-  async #settle(): Promise<void> {
+  async #drain(): Promise<void> {
     for (const task of this.#tasks) await task.prepare();
     while (true) {
       const next = this.#waiting.takeFirst();

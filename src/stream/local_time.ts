@@ -1,6 +1,8 @@
 /**
- * Keeps stream time back in a run without a broker, where results that an upstream task holds back would otherwise be
- * late. It follows the rule of runtime/stream_time.ts. All other records come in order there, and need no limit.
+ * Limits stream time in a run without a broker. An upstream operator such as `suppress` emits results with old
+ * timestamps. So that these are not late, the stream time of a downstream task stays behind by the longest such delay,
+ * as runtime/stream_time.ts does on a cluster. Other tasks need no limit, because a local run delivers their records in
+ * order.
  */
 
 import type { Subtopology, Topology } from "./graph/topology.ts";

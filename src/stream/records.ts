@@ -1,4 +1,4 @@
-/** The types of the records that a stream task reads and writes. */
+/** The records that a stream task reads and writes, and functions that copy them to keep them beyond a call. */
 
 import type { Long } from "../core/bytes/long.ts";
 import type { Serdes } from "./serdes/serde.ts";
@@ -60,7 +60,7 @@ export interface SinkRecord {
   readonly exactSerdes?: Serdes | undefined;
 }
 
-/** Copies a record for a short wait. That is necessary because a serde may use its bytes again. */
+/** Copies the keys and the value, but not the headers, of a record that is sent later. A serde may reuse its buffer. */
 export function heldRecord(record: SinkRecord): SinkRecord {
   const { key, value, partitionKey } = record;
   return {

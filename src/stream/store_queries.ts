@@ -57,7 +57,9 @@ function checked(store: Store, { key, from, to, sinceMs, untilMs }: RowQuery): Q
   return store;
 }
 
-/** Returns the first rows of each store that match `query`. Throws {@link UsageError} if the query does not fit them. */
+/**
+ * Returns the first rows of each store that match `query`. Throws {@link UsageError} if the query does not fit them.
+ */
 export function rowsOf(stores: readonly Store[], query: RowQuery, readKeys?: ReadKeys): QueriedRow[][] {
   const { key, from, to, limit, isTyped } = query;
   const all = stores.map((store) => checked(store, query));

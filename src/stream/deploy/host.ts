@@ -1,6 +1,7 @@
 /**
- * Runs the deployed stream programs on one broker. Follows the topic of deployed programs, and writes each program's
- * state to that topic.
+ * Runs the deployed stream applications on one broker. Follows the topic of deployed applications, keeps a supervised
+ * process for each one that is not paused, and writes its status to that topic. Its printed output goes to the log
+ * topic.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -44,10 +45,10 @@ export function changesTo(
   running: ReadonlyMap<string, { readonly program: Pick<Program, "version"> }>,
 ): { readonly ends: readonly string[]; readonly starts: readonly Program[] } {
   const active = new Map(wanted.filter(({ isPaused }) => !isPaused).map((one) => [one.name, one]));
-  const isRight = (name: string) => running.get(name)?.program.version === active.get(name)?.version;
+  const isCurrent = (name: string) => running.get(name)?.program.version === active.get(name)?.version;
   return {
-    ends: [...running.keys()].filter((name) => !isRight(name)),
-    starts: [...active.values()].filter(({ name }) => !isRight(name)),
+    ends: [...running.keys()].filter((name) => !isCurrent(name)),
+    starts: [...active.values()].filter(({ name }) => !isCurrent(name)),
   };
 }
 
@@ -80,7 +81,7 @@ export class ProgramHost {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#reading.close();
-    await Promise.all([...this.#supervisors.keys()].map((name) => this.#end(name)));
+    await Promise.all([...this.#supervisors.keys()].map((name) => this.#stopProgram(name)));
     await within(this.#writing.options.timers, FLUSH_TIMEOUT_MS, this.#producer.flush());
     this.#producer.abort();
     this.#writing.close();
@@ -95,7 +96,7 @@ export class ProgramHost {
         if (!hasTopics) await createProgramTopics(this.#writing, this.#parts.replicationFactor);
         hasTopics = true;
         const { all } = await reader.read(FOLLOW_MS);
-        if (!this.#isStopped) await this.#settle(all);
+        if (!this.#isStopped) await this.#reconcile(all);
         attempt = 0;
       } catch (error) {
         if (this.#isStopped) return;
@@ -106,25 +107,27 @@ export class ProgramHost {
     }
   }
 
-  async #settle(wanted: readonly Program[]): Promise<void> {
+  async #reconcile(wanted: readonly Program[]): Promise<void> {
     // A program whose user is deleted is restarted, so that its start fails with that reason.
     for (const { program } of [...this.#supervisors.values()]) {
-      if (this.#parts.isOrphaned(program) && !this.#orphans.has(program.name)) await this.#end(program.name);
+      if (this.#parts.isOrphaned(program) && !this.#orphans.has(program.name)) {
+        await this.#stopProgram(program.name);
+      }
     }
     const { ends, starts } = changesTo(wanted, this.#supervisors);
-    await Promise.all(ends.map((name) => this.#end(name)));
+    await Promise.all(ends.map((name) => this.#stopProgram(name)));
     if (this.#isStopped) return;
-    for (const program of starts) this.#supervisors.set(program.name, this.#keep(program));
+    for (const program of starts) this.#supervisors.set(program.name, this.#supervise(program));
   }
 
-  async #end(name: string): Promise<void> {
+  async #stopProgram(name: string): Promise<void> {
     await this.#supervisors.get(name)?.stop();
     this.#supervisors.delete(name);
     this.#orphans.delete(name);
     this.#report(name, null);
   }
 
-  #keep(program: Program): ProgramSupervisor {
+  #supervise(program: Program): ProgramSupervisor {
     const { clock, timers, random } = this.#writing.options;
     const { name } = program;
     const headers = [{ key: "broker", value: encodeUtf8(String(this.#parts.brokerId)) }];

@@ -1,4 +1,7 @@
-/** The deployed programs and their state on each broker, built from the records of their topic. */
+/**
+ * The format of the topic of deployed stream applications. `Programs` builds their current state from its records. The
+ * functions at the end build the records that deploy, pause or remove an application, or report its status.
+ */
 
 import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
 import { SENDER_HAS_PASSWORD, SENT_BY } from "../../protocol/records/stream_programs.ts";

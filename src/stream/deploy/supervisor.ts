@@ -42,12 +42,12 @@ export class ProgramSupervisor {
   constructor(program: Program, parts: ProgramSupervisorParts) {
     this.program = program;
     this.#parts = parts;
-    this.#tell("starting");
+    this.#reportStatus("starting");
     this.#supervisor = new Supervisor({
       platform: parts.platform,
       backoff: BACKOFF,
       stopTimeoutMs: STOP_TIMEOUT_MS,
-      start: () => parts.start(program, (line) => this.#hear(line)),
+      start: () => parts.start(program, (line) => this.#onOutputLine(line)),
       onEnded: (end) => this.#onEnded(end),
     });
   }
@@ -66,34 +66,34 @@ export class ProgramSupervisor {
     // counts as a failure.
     if (reason === null && attempt === 1) return "now";
     this.#lastError = reason ?? "it exited";
-    this.#tell("failing", this.#lastError);
+    this.#reportStatus("failing", this.#lastError);
     this.#parts.onWarning(`error: ${this.program.name}: ${this.#lastError}`);
     return "later";
   }
 
-  #hear(line: string): void {
+  #onOutputLine(line: string): void {
     if (!line.startsWith(WORD_MARK)) {
       if (line !== "") this.#parts.onLine(line);
       return;
     }
-    const word = wordIn(line);
+    const word = parseStatusMessage(line);
     if (word === null) return;
     if ("failure" in word) this.#failure = String(word.failure);
     else if ("warning" in word) this.#parts.onWarning(word.warning);
     else {
       this.#tasks = word.tasks;
-      this.#tell("running");
+      this.#reportStatus("running");
     }
   }
 
-  #tell(state: InstanceStatus["state"], reason: string | null = null): void {
+  #reportStatus(state: InstanceStatus["state"], reason: string | null = null): void {
     const { version } = this.program;
     this.#parts.onStatus({ state, reason, lastError: this.#lastError, tasks: this.#tasks, version });
   }
 }
 
 /** Parses a status message from a program. Returns null if the line is not a valid message. */
-function wordIn(line: string): ProgramWord | null {
+function parseStatusMessage(line: string): ProgramWord | null {
   try {
     const word = JSON.parse(line.slice(WORD_MARK.length)) as Partial<
       Record<"tasks" | "failure" | "warning", unknown>

@@ -1,4 +1,7 @@
-/** How many arguments each method of streams and tables takes. The types require a row for every method. */
+/**
+ * Wraps the methods of streams and tables to warn of surplus arguments, and of arguments that should be functions.
+ * Applications run without a type check. index.ts installs the wrappers once, when it is loaded.
+ */
 
 import { noteMistake } from "../graph/mistakes.ts";
 import { Branches } from "./branches.ts";
@@ -10,12 +13,15 @@ import { KStream } from "./kstream.ts";
 import { KTable } from "./ktable.ts";
 import { checkArguments } from "./options.ts";
 
-type Most = number | ((given: readonly unknown[]) => number);
+type MaxArguments = number | ((given: readonly unknown[]) => number);
 
-/** For each method, the positions of the arguments that must be functions. The simple operators of streams refuse others themselves. */
-type Functions = Readonly<Record<string, readonly number[]>>;
+/**
+ * For each method, the positions of the arguments that must be functions. The simple operators of streams throw for a
+ * non-function themselves.
+ */
+type FunctionPositions = Readonly<Record<string, readonly number[]>>;
 
-const USUAL_FUNCTIONS: Functions = {
+const USUAL_FUNCTIONS: FunctionPositions = {
   ...Object.fromEntries([
     ...["filter", "filterNot", "mapValues", "mapAsync", "mapValuesAsync"],
     ...["groupBy", "branch", "reduce", "cogroup"],
@@ -24,13 +30,13 @@ const USUAL_FUNCTIONS: Functions = {
   ...Object.fromEntries(["aggregate", "join", "leftJoin", "outerJoin"].map((name) => [name, [1]])),
 };
 
-function limit<T>(
+function addArgumentChecks<T>(
   { prototype }: { readonly prototype: T },
-  counts: Record<keyof T & string, Most>,
-  functions: Functions = {},
+  counts: Record<keyof T & string, MaxArguments>,
+  functions: FunctionPositions = {},
 ): void {
   const methods = prototype as Record<string, (...given: unknown[]) => unknown>;
-  for (const [name, most] of Object.entries<Most>(counts)) {
+  for (const [name, most] of Object.entries<MaxArguments>(counts)) {
     const method = methods[name]!;
     methods[name] = function (...given) {
       checkArguments(name, given, typeof most === "number" ? most : most(given));
@@ -45,11 +51,11 @@ function limit<T>(
 }
 
 /** A join by a foreign key has a second function. */
-const ofTableJoin: Most = (given) => typeof given[2] === "function" ? 4 : 3;
+const ofTableJoin: MaxArguments = (given) => typeof given[2] === "function" ? 4 : 3;
 
 /** Makes all methods warn of arguments that they would ignore, and of missing functions. */
 export function warnOfUnusedArguments(): void {
-  limit(KStream, {
+  addArgumentChecks(KStream, {
     filter: 1,
     filterNot: 1,
     map: 1,
@@ -74,7 +80,7 @@ export function warnOfUnusedArguments(): void {
     processValues: 2,
     to: 2,
   });
-  limit(KTable, {
+  addArgumentChecks(KTable, {
     filter: 2,
     filterNot: 2,
     mapValues: 2,
@@ -87,10 +93,23 @@ export function warnOfUnusedArguments(): void {
     leftJoin: ofTableJoin,
     outerJoin: 3,
   });
-  limit(Branches, { branch: 1, defaultBranch: 0 });
-  limit(GroupedStream, { count: 1, reduce: 3, aggregate: 3, window: 2, windowedBy: 1, cogroup: 1 });
-  limit(GroupedTable, { count: 1, reduce: 3, aggregate: 4 }, { reduce: [0, 1], aggregate: [1, 2] });
-  limit(WindowedStream, { count: 1, reduce: 3, aggregate: 3 });
-  limit(SessionWindowedStream, { count: 1, reduce: 2, aggregate: 4 });
-  limit(CogroupedStream, { cogroup: 2, aggregate: 2, windowedBy: 1 }, { cogroup: [1], aggregate: [] });
+  addArgumentChecks(Branches, { branch: 1, defaultBranch: 0 });
+  addArgumentChecks(GroupedStream, {
+    count: 1,
+    reduce: 3,
+    aggregate: 3,
+    window: 2,
+    windowedBy: 1,
+    cogroup: 1,
+  });
+  addArgumentChecks(GroupedTable, { count: 1, reduce: 3, aggregate: 4 }, {
+    reduce: [0, 1],
+    aggregate: [1, 2],
+  });
+  addArgumentChecks(WindowedStream, { count: 1, reduce: 3, aggregate: 3 });
+  addArgumentChecks(SessionWindowedStream, { count: 1, reduce: 2, aggregate: 4 });
+  addArgumentChecks(CogroupedStream, { cogroup: 2, aggregate: 2, windowedBy: 1 }, {
+    cogroup: [1],
+    aggregate: [],
+  });
 }

@@ -1,4 +1,7 @@
-/** A stream of records. */
+/**
+ * The `KStream` API. Its methods only add operators to the application's graph; tasks run them later. Each operator
+ * lists `roles`, the rules by which graph/proof checks whether its results are deterministic.
+ */
 
 import { UsageError } from "../../core/errors.ts";
 import type { Node } from "../graph/node.ts";
@@ -56,8 +59,8 @@ export interface GroupOptions<K, V> extends SerdeOptions<K, V> {
 
 export interface PartitionerOptions<K, V> {
   /**
-   * Returns the partition of a record, from 0 to `count - 1`. By default, the murmur2 hash of the key selects the
-   * partition.
+   * Returns the partition of a record, from 0 to `count - 1`. By default, a hash of the key selects the partition:
+   * murmur2, unless a repartition topic follows `key.partitioner` or a joined source.
    */
   readonly partitioner?: (value: V, key: K, count: number) => number;
 }
@@ -84,7 +87,7 @@ export class KStream<K, V> {
   filter<W extends V>(predicate: (value: V, key: K) => value is W): KStream<K, W>;
   filter(predicate: (value: V, key: K) => boolean): KStream<K, V>;
   filter(predicate: (value: V, key: K) => boolean): KStream<K, V> {
-    return this.#then({
+    return this.#addOperator({
       kind: "filter",
       roles: ["select"],
       code: predicate,
@@ -94,7 +97,7 @@ export class KStream<K, V> {
 
   /** Drops the records for which `predicate` returns true. */
   filterNot(predicate: (value: V, key: K) => boolean): KStream<K, V> {
-    return this.#then({
+    return this.#addOperator({
       kind: "filterNot",
       roles: ["select"],
       code: predicate,
@@ -104,16 +107,16 @@ export class KStream<K, V> {
 
   /** Replaces each record. A later aggregate or join sends the records through a repartition topic. */
   map<K2, V2>(mapper: (value: V, key: K) => readonly [K2, V2]): KStream<K2, V2> {
-    return this.#then(
+    return this.#addOperator(
       { kind: "map", roles: ["rekey"], code: mapper, make: mapping(mapper) },
       "key",
       "value",
     );
   }
 
-  /** Replaces each value. Keys stay, so a later aggregate or join needs no repartition topic. */
+  /** Replaces each value. Keys stay, so this step causes no repartitioning. */
   mapValues<V2>(mapper: (value: V, key: K) => V2): KStream<K, V2> {
-    return this.#then(
+    return this.#addOperator(
       { kind: "mapValues", roles: ["pass"], code: mapper, make: mappingValues(mapper) },
       "value",
     );
@@ -128,7 +131,7 @@ export class KStream<K, V> {
     mapper: (value: V, key: K) => Promise<readonly [K2, V2]>,
     options: AsyncOptions = {},
   ): KStream<K2, V2> {
-    return this.#then(
+    return this.#addOperator(
       {
         kind: "mapAsync",
         roles: ["wait", "rekey"],
@@ -144,7 +147,7 @@ export class KStream<K, V> {
   /** Like {@link mapAsync}, but replaces only the value of each record. */
   mapValuesAsync<V2>(mapper: (value: V, key: K) => Promise<V2>, options: AsyncOptions = {}): KStream<K, V2> {
     const mapped = async (value: V, key: K) => [key, await mapper(value, key)] as const;
-    return this.#then(
+    return this.#addOperator(
       {
         kind: "mapValuesAsync",
         roles: ["wait"],
@@ -159,7 +162,7 @@ export class KStream<K, V> {
 
   /** Replaces each record with any number of records. */
   flatMap<K2, V2>(mapper: (value: V, key: K) => Iterable<readonly [K2, V2]>): KStream<K2, V2> {
-    return this.#then(
+    return this.#addOperator(
       {
         kind: "flatMap",
         roles: ["expand", "rekey"],
@@ -173,7 +176,7 @@ export class KStream<K, V> {
 
   /** Replaces each value with any number of values, all with the same key. */
   flatMapValues<V2>(mapper: (value: V, key: K) => Iterable<V2>): KStream<K, V2> {
-    return this.#then({
+    return this.#addOperator({
       kind: "flatMapValues",
       roles: ["expand"],
       code: mapper,
@@ -183,7 +186,7 @@ export class KStream<K, V> {
 
   /** Replaces each key. A later aggregate or join sends the records through a repartition topic. */
   selectKey<K2>(mapper: (value: V, key: K) => K2): KStream<K2, V> {
-    return this.#then(
+    return this.#addOperator(
       { kind: "selectKey", roles: ["rekey"], code: mapper, make: selectingKeys(mapper) },
       "key",
     );
@@ -191,7 +194,7 @@ export class KStream<K, V> {
 
   /** Calls `look` with each record, and passes the record on. */
   peek(look: (value: V, key: K) => void): KStream<K, V> {
-    return this.#then({ kind: "peek", roles: ["pass"], code: look, make: peeking(look) }, "content");
+    return this.#addOperator({ kind: "peek", roles: ["pass"], code: look, make: peeking(look) }, "content");
   }
 
   /** Calls `look` with each record. After a crash, it may be called again for the most recently processed records. */
@@ -204,7 +207,7 @@ export class KStream<K, V> {
     return new Branches(this[parts]);
   }
 
-  /** The records of both streams, in the order of their arrival. */
+  /** The records of both streams. A task interleaves the records of different topics by their times. */
   merge(other: KStream<K, V>): KStream<K, V> {
     const one = this[parts];
     const two = other[parts];
@@ -281,7 +284,8 @@ export class KStream<K, V> {
 
   /**
    * Joins each record by key with another stream or with a table. Drops records that have no key, no value or no match.
-   * - With a table, a record matches the table's current row. A later change of the row does not update the result.
+   * - With a table, a record matches the table's current row, or the row at the record's timestamp if the table has a
+   *   `history`. A later change of the row does not update the result.
    * - With a stream, a record matches the other stream's records within the join window.
    *
    * A join of two streams keeps their records in stores with a changelog. A record can be matched until its join window
@@ -307,8 +311,8 @@ export class KStream<K, V> {
    * Like {@link join}, but also emits records that have no match or no key. For them, `joiner` gets null as the other
    * value.
    *
-   * In a join of two streams, an unmatched record is emitted when stream time passes the end of its join window. A
-   * record that arrives after its window has closed is emitted immediately.
+   * In a join of two streams, an unmatched record is emitted when stream time passes the end of its join window plus
+   * the grace period. A record that arrives after its window has closed is emitted immediately.
    */
   leftJoin<V2, R>(
     other: KStream<K, V2>,
@@ -348,7 +352,7 @@ export class KStream<K, V> {
     processor: Processor<K, V, K2, V2, S, R>,
     options: ProcessorOptions<S> = {},
   ): KStream<Yielded<R, "key", K2>, Yielded<R, "value", V2>> {
-    return this.#after(this.#process(processor, options, false), "key", "value");
+    return this.#streamFrom(this.#process(processor, options, false), "key", "value");
   }
 
   /**
@@ -359,7 +363,7 @@ export class KStream<K, V> {
     processor: ValueProcessor<K, V, V2, S, R>,
     options: ProcessorOptions<S> = {},
   ): KStream<K, Yielded<R, "value", V2>> {
-    return this.#after(this.#process(processor, options, true), "value", "content");
+    return this.#streamFrom(this.#process(processor, options, true), "value", "content");
   }
 
   /**
@@ -428,7 +432,7 @@ export class KStream<K, V> {
    * - "key" or "value": it replaces the key or the value.
    * - "content": it may modify the key or value object in place.
    */
-  #then<K2, V2>(
+  #addOperator<K2, V2>(
     operator: Pick<Node, "make" | "roles" | "waits"> & {
       readonly kind: string;
       readonly code: unknown;
@@ -439,10 +443,13 @@ export class KStream<K, V> {
     if (typeof code !== "function") {
       throw new UsageError(`${kind}: invalid argument of type ${typeof code}; expected a function`);
     }
-    return this.#after(this[parts].program.add([this[parts].node], { ...operator, code }), ...changed);
+    return this.#streamFrom(this[parts].program.add([this[parts].node], { ...operator, code }), ...changed);
   }
 
-  #after<K2, V2>(node: StreamParts["node"], ...changed: ("key" | "value" | "content")[]): KStream<K2, V2> {
+  #streamFrom<K2, V2>(
+    node: StreamParts["node"],
+    ...changed: ("key" | "value" | "content")[]
+  ): KStream<K2, V2> {
     const former = this[parts];
     const [key, value, content] = (["key", "value", "content"] as const).map((one) => changed.includes(one));
     return new KStream<K2, V2>({

@@ -1,4 +1,7 @@
-/** A table: the last value of each key. A record without a value removes its row. */
+/**
+ * The `KTable` API. A table has the last value of each key; a record without a value removes its row. The methods only
+ * add operators to the application's graph; tasks run them later.
+ */
 
 import { UsageError } from "../../core/errors.ts";
 import { settled } from "../promises.ts";
@@ -40,8 +43,8 @@ type Mapper = (value: unknown, key: unknown) => unknown;
 
 /**
  * A table with the last value of each key. The callbacks of its operators are called for existing rows, but not for
- * removals. A derived table has a store only if the `store` option is set. Without a store, each look-up computes the
- * row again.
+ * removals, except in `transformValues` and `toStream`. A derived table has a store only if the `store` option is set.
+ * Without a store, each look-up computes the row again.
  */
 export class KTable<K, V> {
   readonly [parts]: TableParts;
@@ -141,8 +144,8 @@ export class KTable<K, V> {
   /**
    * Delays changes, and emits only the last change of each key. Pass `untilWindowCloses()` or `untilTimeLimit("1m")`.
    *
-   * The delay is measured with record timestamps, so a change is emitted only when a later record arrives. Until then,
-   * the change waits in a store with a changelog.
+   * The delay is measured with record timestamps, so a change is emitted only when a later record or the idle timeout
+   * advances stream time. Until then, the change waits in a store with a changelog.
    */
   suppress(suppressed: Suppressed | ((closesAfterMs: number | undefined) => Suppressed)): KTable<K, V> {
     const made = this[parts];
@@ -277,10 +280,7 @@ export class KTable<K, V> {
     });
   }
 
-  /**
-   * Creates the state of a table that is computed from another table. The new table gets a store only if the `store`
-   * option is set. Without a store, each look-up computes the row again.
-   */
+  /** Implements `filter` and `filterNot`. A rejected row becomes null, which removes it from the result. */
   #filter(
     predicate: (value: V, key: K) => boolean,
     options: StoreOptions<K, V>,
@@ -292,6 +292,7 @@ export class KTable<K, V> {
     return this.#derive("filter", { open: ofRows(derive as Mapper), isFilter: true, code }, options);
   }
 
+  /** Creates the state of a derived table. It gets a store only if the `store` option is set. */
   #state(
     kind: string,
     serdes: Pick<TableParts, "keySerde" | "valueSerde">,

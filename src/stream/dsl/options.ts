@@ -22,7 +22,8 @@ const types: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns the options. Throws {@link UsageError} when they are not an object, or contain a name that is not in `known`.
+ * Returns the options. Throws {@link UsageError} when they are not an object, contain a name that is not in `known`, or
+ * have a value of the wrong type.
  */
 export function checked<T>(operator: string, options: T, known: readonly string[]): T {
   const rules = Object.fromEntries(known.map((name) => [name, ruleOf(name)]));
@@ -35,7 +36,7 @@ export function checked<T>(operator: string, options: T, known: readonly string[
   return options;
 }
 
-/** Warns if a call has more than `most` arguments. It is not refused, because such a program may be running. */
+/** Warns if a call has more than `most` arguments. An error would break applications that are already deployed. */
 export function checkArguments(operator: string, given: ArrayLike<unknown>, most: number): void {
   const extra = Array.from(given).findLastIndex((one) => one !== undefined) + 1 - most;
   if (extra <= 0) return;

@@ -1,4 +1,8 @@
-/** The internal state of streams and tables. It is stored under a symbol key, which hides it from user programs. */
+/**
+ * The internal state of streams and tables. It is stored under a symbol key, which hides it from user programs.
+ *
+ * Also has the serde and store options that operators share, and the functions that choose their default serdes.
+ */
 
 import type { Aggregation } from "../steps/aggregates.ts";
 import type { Change, Node, Step, TopicName } from "../graph/node.ts";
@@ -45,7 +49,8 @@ export interface StreamParts extends Parts {
   readonly hasSourceValue: boolean;
   /**
    * For a cogroup, the graph nodes of its input streams. A windowed aggregate keeps a separate stream time for each
-   * input, and uses it to decide whether a record from that input is late.
+   * input, and uses it to decide whether a record from that input is late. With `emit: "onClose"`, the inputs share one
+   * stream time.
    */
   readonly members?: readonly Node[];
 }
@@ -76,6 +81,7 @@ export interface TableParts extends Parts {
    * the result is false. Otherwise the result is true.
    */
   sendPrevious(mayKeep: boolean): boolean;
+  /** Returns a view for look-ups. This may add a store to the table, so call it while the topology is being built. */
   view(): View;
 }
 
@@ -123,7 +129,10 @@ export function chosenSerdes({ key, value }: Pick<AnyOptions, "key" | "value">, 
   };
 }
 
-/** The serdes of an aggregate's input, for its results. These are JSON, unless they begin with a value, as in `reduce`. */
+/**
+ * Returns the default serdes of an aggregate. Keys keep the input's serde. Values are JSON, except that a `reduce`
+ * without an initial value keeps the input's value serde.
+ */
 export function aggregateSerdes({ program, keySerde, valueSerde }: Parts, { initial }: Aggregation): Serdes {
   const warn = (change: string) =>
     program.schemas.warn(

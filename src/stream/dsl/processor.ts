@@ -44,8 +44,8 @@ export interface StateStore<K, V> {
  */
 export interface VersionedStateStore<K, V> extends Pick<StateStore<K, V>, "put" | "delete"> {
   /**
-   * Returns the latest value of `key`, or its value at `asOfMs`. Returns null if `asOfMs` is older than the retained
-   * history.
+   * Returns the latest value of `key`, or its value at `asOfMs`. Returns null if `asOfMs` is older than both the
+   * retained history and the latest value.
    */
   get(key: K, asOfMs?: number): V | null;
 }
@@ -117,7 +117,8 @@ export interface ProcessorContext<K, V, S extends ProcessorStores = Record<never
   forward(record: { key: K; value: V; timestamp?: number; headers?: readonly Header[] }): void;
   /**
    * Calls `act` at intervals of `every`, in stream time or wall-clock time. Returns a function that cancels the timer.
-   * Stream time is the largest record timestamp so far, so it does not advance without records.
+   * Stream time is the largest record timestamp so far, so it does not advance without records, unless an idle timeout
+   * is set.
    */
   schedule(every: Duration, clock: "stream" | "wall", act: (nowMs: number) => void): () => void;
   readonly streamTimeMs: number;
@@ -168,7 +169,7 @@ export interface ProcessorOptions<S extends ProcessorStores> {
 
 export type DeclaredStores = Readonly<Record<string, TableStore | StoreSpec<TimeStore<unknown, unknown>>>>;
 
-/** The rule for a processor with these stores. */
+/** Returns the rule by which graph/proof checks whether a processor with these stores is deterministic. */
 export function roleOfStores(stores: DeclaredStores): Role {
   const all = Object.values(stores);
   return all.length === 0 ? "pass" : all.some(({ isTimed }) => isTimed) ? "foldInTime" : "fold";

@@ -53,8 +53,8 @@ export function repartition(former: StreamParts, options: RepartitionOptions): S
 }
 
 /**
- * The keys of a table that were read with a schema and then repartitioned. They may be placed by their values, so a new
- * key reaches their partition only in their form.
+ * If a table's keys were read with a schema and then repartitioned, returns their normalizer; otherwise undefined. Such
+ * keys may be partitioned by their decoded value, so a join must normalize its keys to reach the same partition.
  */
 export const movedKeysOf = ({ readKeys, topics }: Pick<Parts, "readKeys" | "topics">): ReadKeys | undefined =>
   topics.every(({ repartition }) => repartition) ? readKeys : undefined;

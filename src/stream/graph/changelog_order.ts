@@ -1,4 +1,7 @@
-/** The order in which changelogs must be stored without transactions, so that a crash loses no result between stores. */
+/**
+ * Computes the order in which an at-least-once commit writes changelogs: downstream stores first. A crash between two
+ * writes then repeats a result instead of losing it.
+ */
 
 import { reachable } from "../../core/collections/reachable.ts";
 import type { StoreSpec } from "../stores/store.ts";

@@ -1,4 +1,7 @@
-/** Follows records through a topology: from operator to operator, and through the topics that the program writes. */
+/**
+ * Static reachability queries on a topology: which operators and topics the records of a topic can reach, also through
+ * topics that the application writes and reads again. Used to plan record order, co-partitioning and stream time.
+ */
 
 import { addTo } from "../../core/collections/lists.ts";
 import { reachable } from "../../core/collections/reachable.ts";
@@ -10,14 +13,15 @@ import { readersOf, type Subtopology, topicOf, type Topology } from "./topology.
 /** Returns `nodes` and the operators after them in their subtopology. */
 export const nodesFrom = (nodes: Iterable<Node>): Node[] => [...reachable(nodes, (node) => node.children)];
 
+/** Whether an operator delays results until stream time advances, as `suppress` and outer joins do. */
 export const holdsBack = ({ delayMs }: Node): boolean => delayMs !== undefined;
 
 export const changedStores = ({ stores, reads = [] }: Node): StoreSpec[] =>
   stores.filter((one) => !reads.includes(one));
 
 /**
- * Whether a record can have changed a store or have other results by the time that it fails after a wait. Other records
- * are processed during the wait, so these cannot be undone.
+ * Whether a record can have changed a store or have other results by the time that it fails after waiting in an
+ * asynchronous step. Other records are processed during the wait, so these cannot be undone.
  */
 export function mayFailPartly({ nodes }: Subtopology): boolean {
   return nodes.some((node) => {
@@ -37,7 +41,7 @@ export class Flow {
   readonly #topology: Topology;
   /** All topics that tasks read. */
   readonly #topics: readonly string[];
-  #turns: readonly string[] | undefined;
+  #breadthFirstTopics: readonly string[] | undefined;
 
   constructor(topology: Topology) {
     this.#topology = topology;
@@ -124,14 +128,14 @@ export class Flow {
   }
 
   /**
-   * The place of `topic` in the order in which a run without a broker processes the results of one record: shorter ways
-   * first, and ways of the same length in the order of their branches.
+   * Returns a sort key for the order in which a run without a broker processes the topics that one record reaches:
+   * shorter paths first, and paths of equal length in the declaration order of their branches.
    */
   turnOf(topic: string): number {
-    this.#turns ??= [
+    this.#breadthFirstTopics ??= [
       ...reachable(this.#topics.filter((one) => this.before(one).length === 0), (one) => this.after(one)),
     ];
-    return this.depthOf(topic) * this.#topics.length + Math.max(0, this.#turns.indexOf(topic));
+    return this.depthOf(topic) * this.#topics.length + Math.max(0, this.#breadthFirstTopics.indexOf(topic));
   }
 
   /** Whether the tasks that write `topic` depend on the tasks that read it, as in a foreign-key join. */

@@ -13,6 +13,10 @@ export interface KeyGroup {
   readonly hasState: boolean;
 }
 
+/**
+ * Returns the groups of topics that feed the same join, keyed store or sink. A group that meets only in a sink is
+ * returned only if it has both a source topic and a hashed repartition topic.
+ */
 export function keyGroupsOf(topology: Topology): KeyGroup[] {
   const meetings = [...new Flow(topology).topicsByKeyedNode()];
   const withState = [

@@ -1,6 +1,7 @@
 /**
- * Collects the warnings about calls of operators until a program takes them. Windows and stores may be made before
- * their program is declared. The warnings are in a global variable for the same reason as the current program.
+ * Collects warnings about misused operators, such as surplus arguments, until `declared` in program.ts takes them.
+ * Windows and stores may be created before their application is declared. The warnings are in a global variable,
+ * because the application and the executable may each load their own copy of this file.
  */
 
 const place = Symbol.for("sluice.stream.mistakes");

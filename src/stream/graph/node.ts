@@ -49,7 +49,7 @@ export interface Node {
   /** The next operators, which get each record in the order of their declaration. */
   readonly children: Node[];
   readonly make: MakeStep;
-  /** The rules that say what the operator needs of its records and what it keeps, in the order in which they apply. */
+  /** The rules of proof/rules.ts that apply, in order: the guarantees that the operator needs and preserves. */
   readonly roles: readonly [Role, ...Role[]];
   /** The operators whose results this one combines with its own records, by way of a store. */
   readonly meets?: readonly Node[];
@@ -59,8 +59,8 @@ export interface Node {
    */
   readonly code?: object | undefined;
   /**
-   * Set if the operator keeps no results, and makes the previous value of a row again with this function of the program.
-   * Null if it passes on the previous values that it gets.
+   * Set if the operator keeps no results, and recomputes the previous value of a row with this user function. Null if
+   * it passes on the previous values that it gets.
    */
   readonly remakes?: object | null;
   /** Set if the operator runs user code that may depend on stream time. */

@@ -1,4 +1,9 @@
-/** Finds out where the results of a program depend on the order of records, and what each task must wait for. */
+/**
+ * Finds out where the results of a program depend on the order of records, and what each task must wait for.
+ *
+ * The plan is computed from the topology alone; runtime/order applies it when a task merges its inputs by time. A loop
+ * is a cycle of tasks that write to each other through topics, as in a foreign-key join.
+ */
 
 import { changedStores, Flow, nodesFrom } from "./flow.ts";
 import { reachable } from "../../core/collections/reachable.ts";
@@ -14,7 +19,7 @@ export interface InputPlan {
    * them. Empty if the task does not wait for them.
    */
   readonly upstream: readonly (readonly string[])[];
-  /** Whether its records carry the order header. */
+  /** Whether its records carry the order header: the writing task's input time, by which the reader sorts them. */
   readonly isOrdered: boolean;
   /** Whether its writers depend on the task that reads it. Its records are then processed as they come. */
   readonly isInLoop: boolean;
@@ -73,7 +78,7 @@ export class OrderPlan {
     return this.#inputs.get(topic)?.isOrdered ?? false;
   }
 
-  /** The topics that the tasks read which write `topic`. */
+  /** Returns all source topics of the subtopologies that write `topic`. */
   sourcesOfWriters(topic: string): readonly string[] {
     return this.#flow.before(topic).flatMap((one) => this.#flow.readerOf(one).sources);
   }
@@ -95,15 +100,16 @@ export class OrderPlan {
         showsOrder(flow.nodesOf(one), isInternal) ||
         flow.nodesOf(one).some((node) => needsOrder(node, flow.readerOf(one)))
       );
-    const isRelated = flow.readerOf(topic).sources.some((other) =>
+    const sharesUpstreamTopic = flow.readerOf(topic).sources.some((other) =>
       other !== topic &&
       [other, ...flow.ancestorsOf(other)].some((one) => [topic, ...ancestors].includes(one))
     );
-    const isRows = isTable && !isRelated;
+    const isIndependentTable = isTable && !sharesUpstreamTopic;
     const stages = [...Map.groupBy(matters ? ancestors : [], (one) => flow.depthOf(one))];
     return {
-      // A record finds a row of its own time, unless both come from the same record and the row's turn is later.
-      rank: isRows ? -1 : flow.turnOf(topic),
+      // At equal times, table updates go first, so that a join finds them. If the table shares an upstream topic with
+      // another input, the order of their paths decides instead.
+      rank: isIndependentTable ? -1 : flow.turnOf(topic),
       upstream: stages.sort(([one], [other]) => one - other).map(([, topics]) => topics),
       isOrdered: isInternal && matters && !isInLoop,
       isInLoop,

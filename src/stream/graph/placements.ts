@@ -48,9 +48,11 @@ export function placementsOf(
 export interface Move {
   readonly from: Placement;
   readonly to: Placement;
+  /** False if the keys may still get the same partitions, for example after a mere edit of a partitioner's code. */
   readonly isCertain: boolean;
 }
 
+/** Compares how two versions of an application partition a store's input, and returns the differences that matter. */
 export function movesOf(former: readonly Placement[], now: readonly Placement[]): Move[] {
   const isIn = (all: readonly Placement[], one: Placement) =>
     all.some((other) => JSON.stringify(other) === JSON.stringify(one));

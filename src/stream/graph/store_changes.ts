@@ -1,6 +1,9 @@
 /**
  * Describes the stores of a program, so that the stores of two program versions can be compared. Saved state is matched
  * to a store by name alone, so a new version could otherwise load the wrong state or lose its state.
+ *
+ * At startup, `storeChanges` compares the saved description with the current one. Its conflicts prevent the start
+ * unless the user accepts them; its notes are warnings.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -35,13 +38,15 @@ export interface KnownStore {
   readonly inputs?: readonly string[];
   /** Those that feed the first operator with the store. It serves to compare with releases that lack `inputs`. */
   readonly sources?: readonly string[];
-  /** The shapes in which the program reads those topics, as `{ "values of a": "json" }`. Absent from earlier releases. */
+  /**
+   * The shapes in which the program reads those topics, as `{ "values of a": "json" }`. Absent from earlier releases.
+   */
   readonly shapes?: Readonly<Record<string, string | undefined>>;
   /** The kinds of the operators that write it. Absent from earlier releases. */
   readonly operators?: readonly string[];
   /**
-   * For an aggregate of a table: a hash of the functions that say what it subtracts for a stored row. Absent from earlier
-   * releases.
+   * For an aggregate of a table: a hash of the functions that say what it subtracts for a stored row. Absent from
+   * earlier releases.
    */
   readonly subtraction?: string | undefined;
   /** The repartition topics that its records pass, and how its keys are placed. Absent from earlier releases, too. */
@@ -148,7 +153,10 @@ export function knownStores({ applicationId, subtopologies, families }: Topology
 export interface StoreChanges {
   /** Descriptions of the store changes that would lose state or misread it. */
   readonly conflicts: readonly string[];
-  /** Descriptions of the changes that need only a warning: added stores, removed stores, changed sources or operators, and windows that close otherwise. */
+  /**
+   * Descriptions of the changes that need only a warning: added stores, removed stores, changed sources or operators,
+   * and changed window settings.
+   */
   readonly notes: readonly string[];
 }
 
@@ -189,8 +197,9 @@ function operatorNotes(
 }
 
 /**
- * `kept` lists the changelogs that still exist from any earlier version of the program. `isUnread` tells whether the
- * application has yet to read its first record of a topic; stores of such topics come and go without a loss.
+ * Compares the stores of the previous version with the current ones. `kept` lists the changelogs that still exist from
+ * any earlier version of the program. `isUnread` tells whether the application has yet to read its first record of a
+ * topic; stores of such topics come and go without a loss.
  */
 export function storeChanges(
   former: readonly KnownStore[],

@@ -54,7 +54,10 @@ function checkNames({ nodes, globals }: Program): void {
   }
 }
 
-/** The topology of a program that runs with an application id. Throws `UsageError` when a name is used twice. */
+/**
+ * The topology of a program that runs with an application id. Throws `UsageError` when a name is used twice. Also
+ * records the repartition topics in `program.schemas`.
+ */
 export function topologyOf(program: Program, applicationId: string): Topology {
   checkNames(program);
   const nameOf = (topic: TopicName) => topicOf(applicationId, topic);

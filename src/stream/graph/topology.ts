@@ -1,7 +1,4 @@
-/**
- * The topology of a stream program, in the form that the runtime uses. All fields are plain data, except `nodes` and
- * `spec`.
- */
+/** The topology of a stream application, in the form that the runtime uses, and look-ups of its topics and serdes. */
 
 import { PROGRAM_TOPIC } from "../../core/topic_names.ts";
 import type { KeyForm } from "../serdes/key_form.ts";
@@ -46,7 +43,7 @@ export interface Subtopology {
   readonly patterns: readonly RegExp[];
   /** Sources that are joined, so they need the same number of partitions and the same partitioner. */
   readonly copartitioned: readonly (readonly string[])[];
-  /** The repartition topics that this subtopology writes and another subtopology reads. */
+  /** The repartition topics that this subtopology writes. */
   readonly repartitions: readonly RepartitionTopic[];
   /** All other topics that the subtopology writes to, except topics that are chosen per record. */
   readonly sinks: readonly string[];
@@ -58,8 +55,8 @@ export interface RepartitionTopic {
   /** The topic name, in the form `APPLICATION-NAME-repartition`. */
   readonly topic: string;
   /**
-   * The partition count of the topic. Null selects the default: the largest partition count among the source topics of
-   * the writing subtopology.
+   * The partition count of the topic. Null selects the default: the count of the topics that it is joined with, or else
+   * the largest partition count among the source topics of the writing subtopology.
    */
   readonly partitions: number | null;
 }
@@ -88,7 +85,10 @@ export function topicsRead({ subtopologies, globalTables }: Topology): ReadonlyS
   ]);
 }
 
-/** Whether a pattern matches a topic. Patterns never match internal topics or topics that the program writes. */
+/**
+ * Whether a pattern matches a topic. Patterns never match internal topics (including all that begin with "_") or the
+ * application's fixed sink topics.
+ */
 export function matches({ subtopologies }: Topology, pattern: RegExp, topic: string): boolean {
   const isInternal = topic.startsWith("_") || PROGRAM_TOPIC.test(topic);
   return !isInternal && topic.search(pattern) >= 0 &&

@@ -74,7 +74,7 @@ export function usesTime({ stores, nodes }: Subtopology): boolean {
 /**
  * Returns the subtopologies whose stream time is limited by the progress of their upstream tasks. Such a subtopology
  * meets both conditions:
- * - It reads a repartition topic.
+ * - It reads a repartition topic whose writer is not in a cycle with it.
  * - It uses stream time itself, or feeds a subtopology that uses stream time.
  */
 export function heldSubtopologies(topology: Topology): ReadonlySet<Subtopology> {

@@ -1,4 +1,6 @@
-/** Work beside the tasks of an instance. It is tried again when it fails. */
+/**
+ * Runs the periodic background jobs of an instance. A failure is logged, and the job runs again after its usual pause.
+ */
 
 import type { ClusterOptions } from "../../client/cluster.ts";
 import { isOutage } from "../../client/outlast.ts";

@@ -10,30 +10,36 @@ const ENOUGH_RECORDS = 10_000;
 
 export class DroppingJoins {
   readonly #logger: Logger;
-  readonly #joins = new Map<string, JoinCounts & { recordsAtLook: number; least: number }>();
+  readonly #joins = new Map<string, JoinCounts & { recordsAtLastCheck: number; minRecords: number }>();
 
   constructor(logger: Logger) {
     this.#logger = logger;
   }
 
+  /** Returns the counters of a join, which the join's steps in all tasks increment directly. */
   countsOf(join: string): JoinCounts {
     if (!this.#joins.has(join)) {
-      this.#joins.set(join, { records: 0, dropped: 0, recordsAtLook: 0, least: MIN_RECORDS });
+      this.#joins.set(join, { records: 0, dropped: 0, recordsAtLastCheck: 0, minRecords: MIN_RECORDS });
     }
     return this.#joins.get(join)!;
   }
 
-  /** Call it a few times a second, and with `isLast` when the instance stops. Each join gets one warning. */
+  /**
+   * Logs the warnings that are due, at most one for each join. Call it a few times a second, and with `isLast` when the
+   * instance stops.
+   */
   tell({ isLast = false } = {}): void {
     for (const [join, counts] of this.#joins) {
-      const { records, dropped, recordsAtLook, least } = counts;
-      counts.recordsAtLook = records;
-      const isDue = isLast || records === recordsAtLook || records >= ENOUGH_RECORDS;
-      if (!isDue || records < least) continue;
+      const { records, dropped, recordsAtLastCheck, minRecords } = counts;
+      counts.recordsAtLastCheck = records;
+      const isDue = isLast || records === recordsAtLastCheck || records >= ENOUGH_RECORDS;
+      if (!isDue || records < minRecords) continue;
       // Earlier matches must not hide that the keys have stopped matching.
-      if (records >= ENOUGH_RECORDS) Object.assign(counts, { records: 0, dropped: 0, least: ENOUGH_RECORDS });
+      if (records >= ENOUGH_RECORDS) {
+        Object.assign(counts, { records: 0, dropped: 0, minRecords: ENOUGH_RECORDS });
+      }
       if (dropped < DROPPED_SHARE * records) continue;
-      counts.least = Infinity;
+      counts.minRecords = Infinity;
       this.#logger.warn(
         `${join} has dropped ${dropped} of ${records} records, because it found no row for them`,
         {

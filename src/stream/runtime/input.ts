@@ -1,4 +1,7 @@
-/** A source partition of a task: its fetched records, and the task's position. */
+/**
+ * Buffers the fetched records of one source partition of a task, and tracks the offset to commit. This class yields
+ * records in offset order; its subclass `SortedInput` reorders them by time.
+ */
 
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
@@ -68,7 +71,7 @@ export class Input implements TopicPartition {
     return this.#head !== null;
   }
 
-  /** The warning to give if the head has arrived after its turn. */
+  /** The warning to log if the head is out of time order. Only `SortedInput` ever has one. */
   get problem(): string | null {
     return null;
   }
@@ -110,7 +113,7 @@ export class Input implements TopicPartition {
     else this.#finishChunk();
   }
 
-  /** Frees the memory that the input shares with others. */
+  /** Does nothing here. `SortedInput` releases its share of the sort memory. */
   close(): void {}
 
   #finishChunk(): void {

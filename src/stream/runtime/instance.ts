@@ -1,5 +1,8 @@
 /**
- * Runs the tasks of one application instance until it is stopped. The instance resumes after outages of the cluster.
+ * Runs one instance of a stream application until it is stopped. The instance checks the saved state, creates the
+ * internal topics, serves store queries, and runs one session (a membership in the consumer group) after another. After
+ * a recoverable error, a new session resumes from the last commit. Any error before the first session has opened is
+ * fatal.
  */
 
 import { Cluster } from "../../client/cluster.ts";
@@ -52,7 +55,7 @@ const STOP_TIMEOUT_MS = 8_000;
  * The error codes from which the instance recovers by rejoining the group and continuing from the last commit. Retrying
  * only the failed request would not help.
  */
-const passingCodes: ReadonlySet<number> = new Set([
+const recoverableCodes: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_PRODUCER_ID_MAPPING,
   ErrorCode.INVALID_TXN_STATE,
   // Occurs when retention deletes records of a changelog that is being restored.
@@ -98,7 +101,8 @@ export class StreamInstance {
 
   /**
    * Runs the instance, and resolves after {@link stop}. Throws `RecordFailure` if the program fails on a record, and
-   * `UsageError` if the topics do not fit the program. Also throws client errors that are not retriable.
+   * `UsageError` if the topics do not fit the program. Also throws client errors that are not retriable, and
+   * `StuckError` if the same records repeatedly cannot be committed.
    */
   async run(): Promise<void> {
     const { timers } = this.#clusters.writes.options;
@@ -123,7 +127,7 @@ export class StreamInstance {
         await this.#runSession();
         continue;
       } catch (error) {
-        if (!mayPass(error) || this.#session === null) throw this.#explained(error);
+        if (!isRecoverable(error) || this.#session === null) throw this.#explained(error);
         if (this.#isAbandoned) return;
         this.#countStall(error);
         this.#options.onState?.("recovering");
@@ -159,7 +163,7 @@ export class StreamInstance {
     );
     this.#upkeep?.cancel();
     await this.#session?.abandon().catch((error) => {
-      if (!mayPass(error)) throw this.#explained(error);
+      if (!isRecoverable(error)) throw this.#explained(error);
     });
   }
 
@@ -283,11 +287,11 @@ export class StreamInstance {
 }
 
 /** Whether the instance may recover from this error by rejoining the group and continuing from the last commit. */
-function mayPass(error: unknown): boolean {
+function isRecoverable(error: unknown): boolean {
   if (isRetriable(error) || error instanceof RegistryOutage) return true;
   // The instance can recover from a corrupt database, by deleting it and rebuilding its stores.
   if (error instanceof DatabaseError) return error.isDamage;
   if (error instanceof NetworkError) return !(error instanceof NotServedError);
   return error instanceof BrokerError &&
-    (passingCodes.has(error.code) || ["fenced", "not a member"].includes(faultOf(error)));
+    (recoverableCodes.has(error.code) || ["fenced", "not a member"].includes(faultOf(error)));
 }

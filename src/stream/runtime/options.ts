@@ -1,4 +1,4 @@
-/** The options of an instance of an application. Names and defaults follow Kafka Streams. */
+/** The options of an instance of a stream application. Comments name the matching config, where there is one. */
 
 import type { FetcherOptions } from "../../client/consumer/options.ts";
 import type { ProducerOptions } from "../../client/producer/options.ts";
@@ -57,11 +57,11 @@ export interface StreamOptions {
   readonly partitioner: PartitionerName | null;
   /** `repartition.sort.max.bytes`: the memory for the records that wait to be sorted by time. */
   readonly sortBytes: number;
-  /** The memory limit for in-memory stores, including those of standby copies, in bytes. */
+  /** The memory limit for in-memory stores, including those of standby replicas, in bytes. */
   readonly stateBytes: number;
   /** The name under which the instance serves queries of its stores; null when it serves none. */
   readonly instanceName: string | null;
-  /** `num.standby.replicas`: the number of standby copies of the stores of each task. */
+  /** `num.standby.replicas`: the number of standby replicas of the stores of each task. */
   readonly standbyReplicas: number;
   /** Called when the instance starts or finishes restoring stores, or recovering from an error. */
   readonly onState?: (state: "restoring" | "running" | "recovering") => void;

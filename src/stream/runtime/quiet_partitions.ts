@@ -1,6 +1,7 @@
 /**
- * Warns when a task holds results that one task with all partitions would have emitted. The task cannot take over the
- * stream time of the others, because records that its partition gets later might then be dropped as late.
+ * Warns, once for each subtopology, when an idle partition holds back results, such as final windows, that are already
+ * due by the stream time of other partitions. Used only without an idle timeout. The task cannot adopt the stream time
+ * of the others, because later records of its partition might then be dropped as late.
  */
 
 import { holdsBack } from "../graph/flow.ts";
@@ -9,7 +10,7 @@ import { markIn } from "../task/marks.ts";
 import { type Position, positionsIn, type ProgressParts } from "./order/progress.ts";
 import type { RunningTask } from "./running_task.ts";
 
-/** How long results may be overdue without a warning, in milliseconds. It is also the pause between two looks. */
+/** How long results may be overdue without a warning, in milliseconds. It is also the pause between two polls. */
 const OVERDUE_MS = 3_000;
 
 const WARNING =
@@ -18,9 +19,12 @@ const WARNING =
 
 export class QuietPartitions {
   readonly #parts: ProgressParts;
-  /** The positions of all tasks at the last look, for each subtopology that holds results back and has no warning. */
+  /**
+   * The committed progress of all tasks at the last poll, for each subtopology that holds results back and has no
+   * warning.
+   */
   readonly #watched = new Map<Subtopology, readonly Position[]>();
-  /** The positions of the look before the last one, with which a task is still to be compared. */
+  /** The progress at the poll before the last one, with which a task is still to be compared. */
   readonly #due = new WeakMap<RunningTask, readonly Position[]>();
   #lookedMs = -Infinity;
 
@@ -47,7 +51,7 @@ export class QuietPartitions {
     }
   }
 
-  /** Warns if the task has processed all that it had at the earlier look, and holds results that were due then. */
+  /** Warns if the task has processed all that it had at the earlier poll, and holds results that were due then. */
   check(running: RunningTask): void {
     const { task, subtopology, inputs, name } = running;
     const positions = this.#due.get(running);

@@ -1,4 +1,7 @@
-/** The warnings about records that were late, have failed or have another problem. Each names the last such record. */
+/**
+ * Logs rate-limited warnings about late, failed and otherwise suspect records. Each has a count and names the last
+ * record.
+ */
 
 import { WarningLimiter, type WarningLimiterParts } from "../../core/warning_limiter.ts";
 import type { LateRecord, RecordProblem } from "../task/task_host.ts";

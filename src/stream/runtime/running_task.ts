@@ -1,4 +1,8 @@
-/** Runs a task: gives it the records of its partitions in the order of their times. */
+/**
+ * Drives one task on a cluster: feeds it the fetched records of its partitions, merged by time, in short time slices.
+ * Also provides the offsets to commit, passes on the limit that upstream tasks put on its stream time, and records how
+ * long user code has blocked it. Marks are the task's saved times, which are committed as offset metadata.
+ */
 
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { OffsetToCommit } from "../../client/group/group_offsets.ts";
@@ -19,7 +23,7 @@ import type { TableFill } from "./state/table_fill.ts";
  * The maximum number of records that a task processes before it checks whether its time slice is over. It checks sooner
  * if records are slow.
  */
-const RECORDS_PER_LOOK = 64;
+const MAX_RECORDS_PER_CLOCK_CHECK = 64;
 
 export interface RunningTaskParts {
   readonly task: Task;
@@ -56,7 +60,7 @@ export class RunningTask {
   stall: Stall | null = null;
   readonly #fill: TableFill;
   #committedMarks: string;
-  #recordsPerLook = 1;
+  #recordsPerClockCheck = 1;
   #lastOffset = -1;
   readonly task: Task;
   readonly subtopology: Subtopology;
@@ -65,7 +69,7 @@ export class RunningTask {
   readonly #busy: () => Promise<void> | null;
   readonly merge: Merge;
   /** The only queue, if its records need neither merging nor a look at their times. */
-  readonly #plainLane: InputQueue | null;
+  readonly #onlyQueue: InputQueue | null;
   readonly #mayOvertake: boolean;
   #lastQueue: InputQueue | null = null;
   /** The time up to which the task's inputs have all records of the upstream tasks; see stream_time.ts. */
@@ -90,7 +94,7 @@ export class RunningTask {
     this.merge = new Merge(task, inputs, plan);
     this.#hasOneSource = hasOneSource === true;
     const isPlain = inputs.length === 1 && !(inputs[0] instanceof SortedInput) && !local.state.isTimeHeld;
-    this.#plainLane = isPlain ? this.merge.queues[0]! : null;
+    this.#onlyQueue = isPlain ? this.merge.queues[0]! : null;
     this.#mayOvertake = inputs.length > 1 && mayOvertake(task.subtopology);
     const plans = this.merge.queues.map(({ plan }) => plan);
     const isInOrder = plans.every(({ isInLoop, isAfterLoop }) => !isInLoop && !isAfterLoop);
@@ -120,7 +124,10 @@ export class RunningTask {
     this.inputs.find(({ topic }) => topic === fetched.topic)?.add(fetched);
   }
 
-  /** Processes records for about `sliceMs` milliseconds; returns whether there are more. */
+  /**
+   * Processes records for about `sliceMs` milliseconds. Returns false if no record can be processed now, although some
+   * may be waiting for other inputs. While table stores are being backfilled, runs one step of that instead.
+   */
   async run(sliceMs: number): Promise<boolean> {
     if (!this.#fill.isDone) {
       await this.#fill.step();
@@ -135,8 +142,9 @@ export class RunningTask {
     for (let isEmpty = false; !isEmpty;) {
       const startMs = nowMs;
       let busy: Promise<void> | null = null;
-      let [last, count]: [Input | null, number] = [null, 0];
-      while (count < this.#recordsPerLook && busy === null) {
+      let last: Input | null = null;
+      let count = 0;
+      while (count < this.#recordsPerClockCheck && busy === null) {
         const queue = this.#next();
         isEmpty = queue === null;
         if (queue === null) break;
@@ -159,7 +167,9 @@ export class RunningTask {
       }
       nowMs = this.#clock.monotonicMs();
       const isSlow = nowMs - startMs > sliceMs;
-      this.#recordsPerLook = isSlow ? 1 : Math.min(2 * this.#recordsPerLook, RECORDS_PER_LOOK);
+      this.#recordsPerClockCheck = isSlow
+        ? 1
+        : Math.min(2 * this.#recordsPerClockCheck, MAX_RECORDS_PER_CLOCK_CHECK);
       if (isSlow) this.#noteStall(nowMs - startMs, count === 1 && this.task.work.isIdle ? last : null);
       if (busy !== null) await busy;
       if (!isEmpty && (busy !== null || nowMs >= endMs)) return true;
@@ -167,7 +177,7 @@ export class RunningTask {
     return false;
   }
 
-  /** Resolves when the task has processed all records received so far, and has sent all changes of its stores. */
+  /** Resolves when the task has finished the records that it has begun, and has sent all changes of its stores. */
   async flush(): Promise<void> {
     const startMs = this.task.work.isIdle ? null : this.#clock.monotonicMs();
     this.#fill.onFlush();
@@ -245,7 +255,7 @@ export class RunningTask {
 
   /** Returns the queue whose head goes next; null if there is none for now, or a promise to wait for first. */
   #next(): InputQueue | Promise<void> | null {
-    if (this.#plainLane !== null) return this.#plainLane.input.head === null ? null : this.#plainLane;
+    if (this.#onlyQueue !== null) return this.#onlyQueue.input.head === null ? null : this.#onlyQueue;
     const queue = this.merge.next();
     if (queue instanceof Promise) return queue;
     if (queue === null || this.#awaitsTime(queue)) {

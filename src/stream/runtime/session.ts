@@ -100,6 +100,7 @@ export class Session {
   readonly #parts: SessionParts;
   readonly #time: StreamTime;
   readonly #waiting: WaitingTasks;
+  /** Whether all members support the header by which readers sort repartition topics, so that tasks may write it. */
   #writesOrder = false;
   #hasGlobals = false;
   #globalsDatabase: Database | null = null;
@@ -115,13 +116,13 @@ export class Session {
    * The standby replicas that the last rebalance assigned to this instance. Reset to null once the assignment has been
    * applied.
    */
-  #plan: StandbyPlan | null = null;
+  #standbyPlan: StandbyPlan | null = null;
   /**
    * Resolves when all queued work is done. It acts as a lock, so that tasks, commits and rebalances run one at a time.
    */
-  #turn: Promise<unknown> = Promise.resolve();
+  #lock: Promise<unknown> = Promise.resolve();
   #timer: Timer | null = null;
-  readonly #watches: Timer[] = [];
+  readonly #periodicJobs: Timer[] = [];
   #globalReader: GlobalReader | null = null;
   #failure: { readonly reason: unknown } | null = null;
   #closing: Promise<void> | null = null;
@@ -194,7 +195,7 @@ export class Session {
       ...ofTasks,
       replicas: options.standbyReplicas,
       lags: () => session!.#standbys!.lags(),
-      onPlan: (plan: StandbyPlan) => session!.#plan = plan,
+      onPlan: (plan: StandbyPlan) => session!.#standbyPlan = plan,
     };
     // The group uses the standby assignor only when all members support it.
     const assignors = [
@@ -261,7 +262,7 @@ export class Session {
         fetched = await this.#consumer.next()
       ) {
         const records = fetched;
-        await this.#exclusive(() => this.#take(records));
+        await this.#exclusive(() => this.#onFetched(records));
       }
     } catch (error) {
       this.#fail(error);
@@ -277,13 +278,13 @@ export class Session {
 
   async #close(): Promise<void> {
     this.#timer?.cancel();
-    for (const watch of this.#watches) watch.cancel();
+    for (const watch of this.#periodicJobs) watch.cancel();
     this.#waiting.close();
     this.#globalReader?.close();
     this.#standbys?.close();
     const late = this.#clusters.writes.options.timers.after(STEPS_TIMEOUT_MS, () => this.#tasks.interrupt());
     if (this.#failure !== null) {
-      await this.#turn;
+      await this.#lock;
       await this.#closeWriter();
     }
     await this.#consumer.close();
@@ -366,15 +367,15 @@ export class Session {
 
   /** Runs `work` after all other work of the session. */
   #exclusive<T>(work: () => Promise<T>, { isReading = false } = {}): Promise<T> {
-    const run = this.#turn.then(() => {
+    const run = this.#lock.then(() => {
       this.#mayHaveChanged ||= !isReading;
       return work();
     });
-    this.#turn = run.catch(() => {});
+    this.#lock = run.catch(() => {});
     return run;
   }
 
-  async #take(fetched: FetchedRecords): Promise<void> {
+  async #onFetched(fetched: FetchedRecords): Promise<void> {
     const running = this.#tasks.of(fetched);
     if (running === undefined) return;
     await this.#parts.keys.check(fetched, this.#parts.warnings);
@@ -453,8 +454,8 @@ export class Session {
     this.#commits.isHeld = false;
     await this.#parts.onAssigned();
     await this.#tasks.add(added);
-    if (this.#plan !== null) this.#standbys?.follow(this.#plan);
-    this.#plan = null;
+    if (this.#standbyPlan !== null) this.#standbys?.follow(this.#standbyPlan);
+    this.#standbyPlan = null;
   }
 
   async #onRevoked(revoked: TopicPartitions): Promise<void> {
@@ -503,17 +504,18 @@ export class Session {
     this.#setTimer();
     // Commits and rebalances wait for asynchronous steps.
     const stuck = "the application is waiting for an asynchronous step that does not finish";
-    this.#watches.push(every(options.timers, STUCK_INTERVAL_MS, () => {
+    this.#periodicJobs.push(every(options.timers, STUCK_INTERVAL_MS, () => {
       for (const task of this.#tasks.stuck()) options.logger.warn(stuck, { task, reason: `task ${task}` });
     }));
     if (!this.#time.isNeeded) return;
     const often = { what: "advance stream time", pauseMs: TIME_INTERVAL_MS };
-    this.#watches.push(repeat(options, () => this.#time.look(this.#tasks.ready()), often));
+    this.#periodicJobs.push(repeat(options, () => this.#time.look(this.#tasks.ready()), often));
   }
 
   /**
    * Commits, and then calls `read`, so that `read` sees only committed state. Resolves with null if the group is
-   * rebalancing or the session is ending.
+   * rebalancing, the global tables are still loading, or the session is ending. An error fails the session, and also
+   * gives null.
    */
   readCommitted<T>(read: (tasks: readonly RunningTask[], globals: GlobalTables) => T): Promise<T | null> {
     return this.#exclusive(async () => {

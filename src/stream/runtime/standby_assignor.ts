@@ -1,5 +1,5 @@
 /**
- * Assigns tasks to instances when stores have standby copies (`num.standby.replicas`).
+ * Assigns tasks to instances when stores have standby replicas (`num.standby.replicas`).
  *
  * As in Kafka Streams (KIP-441), a task goes to an instance with an up-to-date copy of the task's stores. If a task
  * must move to balance the load, the move waits until the target instance has such a copy.
@@ -22,25 +22,25 @@ import { checkJoined, type PartitionCounts, taskCount } from "./topics/partition
 import { partitionsOf, shapeOf, type TaskAssignorOptions, withTasks } from "./task_assignor.ts";
 
 /**
- * The maximum lag, in records, at which a standby copy counts as up to date and can take over its task
+ * The maximum lag, in records, at which a standby replica counts as up to date and can take over its task
  * (`acceptable.recovery.lag`).
  */
 export const ACCEPTABLE_LAG = 10_000;
 
 /**
- * The lag of each standby copy of an instance, in records, by task name. The value is null while the lag is unknown.
+ * The lag of each standby replica of an instance, in records, by task name. The value is null while the lag is unknown.
  */
 export type Lags = Readonly<Record<string, number | null>>;
 
-/** The standby copies that the group leader assigns to an instance, as task names. */
+/** The standby replicas that the group leader assigns to an instance, as task names. */
 export interface StandbyPlan {
   readonly copies: readonly string[];
-  /** The tasks that will move to this instance once its standby copies of them are up to date. */
+  /** The tasks that will move to this instance once its standby replicas of them are up to date. */
   readonly moving: readonly string[];
 }
 
 export interface StandbyAssignorOptions extends TaskAssignorOptions {
-  /** The number of standby copies of the stores of each task. */
+  /** The number of standby replicas of the stores of each task. */
   readonly replicas: number;
   readonly lags: () => Lags;
   readonly onPlan: (plan: StandbyPlan) => void;
@@ -124,7 +124,7 @@ function withNames(member: AssignorMember): AssignorMember {
   return { ...member, subscription: { ...member.subscription, userData: null, owned } };
 }
 
-interface World {
+interface GroupState {
   /**
    * The group's members. A member's index in this list is called its rank. The subscriptions list tasks instead of
    * partitions.
@@ -139,34 +139,35 @@ interface Placed {
   readonly plan: { readonly copies: string[]; readonly moving: string[] };
 }
 
-/** Assigns the tasks and standby copies. Returns one entry per member, in the order of `world.members`. */
-function placeTasks(tasks: readonly TaskToPlace[], world: World): Placed[] {
+/** Assigns the tasks and standby replicas. Returns one entry per member, in the order of `world.members`. */
+function placeTasks(tasks: readonly TaskToPlace[], world: GroupState): Placed[] {
   const { members, lags, replicas } = world;
   const placed = members.map((): Placed => ({ tasks: [], plan: { copies: [], moving: [] } }));
   const ranks = members.map((_, rank) => rank);
   const now = balance(tasks, members, (task) => task.hasStores ? ranksWithState(task.name, world) : ranks);
-  const later = isLevel(now, members.length) ? now : balance(tasks, members, () => ranks);
+  const later = isBalanced(now, members.length) ? now : balance(tasks, members, () => ranks);
   for (const { name, hasStores } of tasks) {
     const { former, next } = now.get(name)!;
     const isFree = former === NOBODY || former === next;
     // If another member still owns the task, the task is not assigned yet. The owner must release it first, and a later
     // rebalance then assigns it.
     //
-    // Until then, the old owner keeps a standby copy of the task, and the other standby copies do not move.
+    // Until then, the old owner keeps a standby replica of the task, and the other standby replicas do not move.
     if (isFree) placed[next]!.tasks.push(name);
     if (!hasStores) continue;
     const target = later.get(name)!.next;
     if (isFree && target !== next) placed[target]!.plan.moving.push(name);
-    const quality = (rank: number) => {
+    const staleness = (rank: number) => {
       const lag = lags[rank]![name];
       return lag === undefined ? 2 : (lag ?? Infinity) > ACCEPTABLE_LAG ? 1 : 0;
     };
     const others = ranks.filter((rank) => rank !== next);
     const wanted = isFree
       ? others.sort((one, other) =>
-        quality(one) - quality(other) || placed[one]!.plan.copies.length - placed[other]!.plan.copies.length
+        staleness(one) - staleness(other) ||
+        placed[one]!.plan.copies.length - placed[other]!.plan.copies.length
       ).slice(0, replicas)
-      : ranks.filter((rank) => rank === former || quality(rank) < 2);
+      : ranks.filter((rank) => rank === former || staleness(rank) < 2);
     if (isFree && target !== next) wanted.push(target);
     for (const rank of new Set(wanted)) placed[rank]!.plan.copies.push(name);
   }
@@ -175,9 +176,9 @@ function placeTasks(tasks: readonly TaskToPlace[], world: World): Placed[] {
 
 /**
  * Returns the indexes of the members that may run a stateful task. These are the task's owner and the members with an
- * up-to-date standby copy. If no member qualifies, returns the members whose copies have the lowest lag.
+ * up-to-date standby replica. If no member qualifies, returns the members whose copies have the lowest lag.
  */
-function ranksWithState(name: string, { members, lags }: World): readonly number[] {
+function ranksWithState(name: string, { members, lags }: GroupState): readonly number[] {
   const ranks = members.map((_, rank) => rank);
   const ready = ranks.filter((rank) =>
     members[rank]!.subscription.owned.has(name) || (lags[rank]![name] ?? Infinity) <= ACCEPTABLE_LAG
@@ -190,7 +191,7 @@ function ranksWithState(name: string, { members, lags }: World): readonly number
 /** For each task, the member indexes of its previous owner and its next owner. */
 type Owners = ReadonlyMap<string, { readonly former: number; readonly next: number }>;
 
-function isLevel(owners: Owners, memberCount: number): boolean {
+function isBalanced(owners: Owners, memberCount: number): boolean {
   const loads = new Array<number>(memberCount).fill(0);
   for (const { next } of owners.values()) loads[next]!++;
   return Math.max(...loads) - Math.min(...loads) <= 1;

@@ -3,8 +3,8 @@
  *
  * Case 1: The task receives no records, and an idle timeout is set. Its stream time then follows the wall clock.
  *
- * Case 2: The task reads a repartition topic. Its stream time must not pass that of the slowest upstream task, ignoring
- * idle tasks. This limit is raised in three steps:
+ * Case 2: The task reads a repartition topic, and it or a downstream task uses stream time. Its stream time must not
+ * pass that of the slowest upstream task, ignoring idle tasks. This limit is raised in three steps:
  * 1. Read the stream times that the upstream tasks have committed with their offsets.
  * 2. Read the end offsets of the repartition topics.
  * 3. When the task has read up to these end offsets, raise its limit to the times from step 1.
@@ -62,7 +62,7 @@ function limitOf(tasks: readonly Progress[], idleMs: number): number {
   return times.reduce((least, time) => Math.min(least, time), Infinity);
 }
 
-interface Followed {
+interface TaskTimeState {
   /**
    * Future upper limits for the task's stream time. A limit takes effect when the task has read each topic up to its
    * offset in `ends`.
@@ -80,7 +80,7 @@ interface Followed {
   } | null;
   /** The stream time that the task should advance to because it is idle; -1 if the idle timeout has not passed. */
   clockMs: number;
-  /** The task's `directMs` at an earlier look. */
+  /** An earlier sample of `directMs`: the time reached in the source topics that the application does not write. */
   direct: { readonly atMs: number; readonly ms: number } | null;
 }
 
@@ -89,9 +89,9 @@ export class StreamTime {
   readonly #held: ReadonlySet<Subtopology>;
   readonly #delayed: ReadonlySet<Subtopology>;
   readonly #internal: ReadonlySet<string>;
-  /** Null if an idle timeout lets quiet partitions emit their results. */
+  /** Warns of results that idle partitions hold back. Null if an idle timeout lets them emit their results. */
   readonly #quiet: QuietPartitions | null;
-  readonly #followed = new WeakMap<RunningTask, Followed>();
+  readonly #taskStates = new WeakMap<RunningTask, TaskTimeState>();
   /** For each subtopology, recent samples of the largest timestamp of its upstream tasks, oldest first. */
   readonly #latest = new Map<Subtopology, { readonly atMs: number; readonly ms: number }[]>();
 
@@ -136,7 +136,7 @@ export class StreamTime {
   /** Advances a task's stream time, using the progress that {@link look} has fetched from the cluster. */
   apply(running: RunningTask): void {
     this.#quiet?.check(running);
-    const followed = this.#followed.get(running);
+    const followed = this.#taskStates.get(running);
     if (followed === undefined) return;
     const { waiting, quiet, clockMs } = followed;
     const isDelayed = this.#delayed.has(running.subtopology);
@@ -157,9 +157,9 @@ export class StreamTime {
     }
   }
 
-  #stateOf(running: RunningTask): Followed {
-    const followed = this.#followed.get(running) ?? { waiting: [], quiet: null, clockMs: -1, direct: null };
-    this.#followed.set(running, followed);
+  #stateOf(running: RunningTask): TaskTimeState {
+    const followed = this.#taskStates.get(running) ?? { waiting: [], quiet: null, clockMs: -1, direct: null };
+    this.#taskStates.set(running, followed);
     return followed;
   }
 

@@ -1,4 +1,9 @@
-/** The tasks of an instance: created when their partitions are assigned, and restored before they get records. */
+/**
+ * The tasks of an instance: created when their partitions are assigned, and restored before they get records.
+ *
+ * Also sends their failed and late records to the dead-letter topic and the late topic. Without a dead-letter topic, a
+ * failed record stops the application.
+ */
 
 import { BrokerError } from "../../client/errors.ts";
 import type { GroupConsumer } from "../../client/group/member/group_consumer.ts";
@@ -27,10 +32,10 @@ import { lateReason, type RecordWarnings } from "./record_warnings.ts";
 import type { Standbys } from "./state/standbys.ts";
 import { TableFill } from "./state/table_fill.ts";
 
-/** The maximum length of a failure's reason in the log, in characters. The dead letter has more of it. */
+/** The maximum length of a failure's reason in the log, in characters. The dead-letter record has more of it. */
 const MAX_REASON_LENGTH = 500;
 
-/** The counts of troubled records, which an instance keeps through all its sessions. */
+/** The counts of late, failed and dropped records, which an instance keeps through all its sessions. */
 export interface Tallies {
   readonly warnings: RecordWarnings;
   readonly joins: DroppingJoins;
@@ -48,7 +53,7 @@ interface TasksParts extends Tallies {
   readonly writesOrder: () => boolean;
   /** How long an asynchronous step may take, in milliseconds. */
   readonly stepTimeoutMs: number;
-  /** The standby copies of this instance; null if standby replicas are disabled. */
+  /** The standby replicas of this instance; null if standby replicas are disabled. */
   readonly standbys: Standbys | null;
   /** Called when a store could not be restored. */
   readonly onError: (error: unknown) => void;
@@ -68,7 +73,7 @@ interface NewTask {
 export class Tasks {
   readonly #parts: TasksParts;
   /** The tasks by source partition. */
-  readonly #byPlace = new Map<string, RunningTask>();
+  readonly #byPartition = new Map<string, RunningTask>();
   readonly #restoring = new Set<RunningTask>();
 
   readonly #sortMemory: SortMemory;
@@ -80,7 +85,7 @@ export class Tasks {
 
   /** The task that reads a partition. */
   of(place: TopicPartition): RunningTask | undefined {
-    return this.#byPlace.get(keyOf(place));
+    return this.#byPartition.get(keyOf(place));
   }
 
   isRestoring(task: RunningTask): boolean {
@@ -89,7 +94,7 @@ export class Tasks {
 
   /** Returns the tasks that are not restoring and can process records. */
   ready(): readonly RunningTask[] {
-    return [...new Set(this.#byPlace.values())].filter((one) => !this.isRestoring(one));
+    return [...new Set(this.#byPartition.values())].filter((one) => !this.isRestoring(one));
   }
 
   /** Starts the tasks of new partitions. Tasks with stores are restored in the background. */
@@ -113,7 +118,7 @@ export class Tasks {
         this.#start({ subtopology, partition, inputs, marks: marks ?? "" });
       }
     }
-    this.#tell();
+    this.#reportTasks();
   }
 
   /** Throws if a newly assigned partition belongs to a task that is already running. */
@@ -123,8 +128,8 @@ export class Tasks {
   }
 
   /**
-   * Closes the tasks that move to other instances, once their progress is committed. Their stores may stay as standby
-   * copies.
+   * Closes the revoked tasks. If their progress `isCommitted`, their stores are checkpointed, and may stay as standby
+   * replicas.
    */
   async remove(revoked: TopicPartitions, { isCommitted }: { readonly isCommitted: boolean }): Promise<void> {
     const { standbys } = this.#parts;
@@ -147,7 +152,7 @@ export class Tasks {
     }
     // `onTasks` is called only if tasks were removed, because it also marks the program as running. That would be wrong
     // for a program that has never started a task.
-    if (gone.length > 0) this.#tell();
+    if (gone.length > 0) this.#reportTasks();
   }
 
   /** The names of tasks whose asynchronous steps have made no progress since the last call. */
@@ -170,12 +175,12 @@ export class Tasks {
 
   /** Fails each task that has an unfinished asynchronous step. */
   interrupt(): void {
-    for (const { task } of this.#byPlace.values()) task.interrupt();
+    for (const { task } of this.#byPartition.values()) task.interrupt();
   }
 
   /** Closes all tasks at the end of a session, including those that are still being restored. */
   close(): void {
-    this.#drop([...this.#byPlace.values()]);
+    this.#drop([...this.#byPartition.values()]);
   }
 
   #drop(gone: readonly RunningTask[]): void {
@@ -188,7 +193,7 @@ export class Tasks {
 
   #forget(running: RunningTask): void {
     for (const input of running.inputs) {
-      this.#byPlace.delete(keyOf(input));
+      this.#byPartition.delete(keyOf(input));
       input.close();
     }
     this.#restoring.delete(running);
@@ -198,17 +203,17 @@ export class Tasks {
     return this.of(running.inputs[0]!) === running;
   }
 
-  #tell(): void {
-    this.#parts.options.onTasks?.([...new Set(this.#byPlace.values())].map(({ name }) => name).sort());
-    this.#tellState();
+  #reportTasks(): void {
+    this.#parts.options.onTasks?.([...new Set(this.#byPartition.values())].map(({ name }) => name).sort());
+    this.#reportState();
   }
 
-  #tellState(): void {
+  #reportState(): void {
     this.#parts.options.onState?.(this.#restoring.size > 0 ? "restoring" : "running");
   }
 
   /** Whether any of `topics` has several partitions. The session has looked all of them up before it began. */
-  #isSpread(topics: readonly string[]): boolean {
+  #hasSeveralPartitions(topics: readonly string[]): boolean {
     return topics.some((topic) => this.#parts.clusters.writes.known(topic)?.partitions.length !== 1);
   }
 
@@ -244,7 +249,7 @@ export class Tasks {
       },
     });
     const inputs = unsorted.map((input) =>
-      plan.isOrdered(input.topic) && this.#isSpread(plan.sourcesOfWriters(input.topic))
+      plan.isOrdered(input.topic) && this.#hasSeveralPartitions(plan.sourcesOfWriters(input.topic))
         ? new SortedInput(input, local.state.marks, { memory: this.#sortMemory })
         : input
     );
@@ -252,7 +257,7 @@ export class Tasks {
     const running = new RunningTask({
       plan,
       hasOneSource: inputs.length === 1 && !isAfterLoop && upstream.every(({ length }) => length === 1) &&
-        !this.#isSpread(upstream.flat()) && !staysBehind(options.topology, subtopology),
+        !this.#hasSeveralPartitions(upstream.flat()) && !staysBehind(options.topology, subtopology),
       task,
       local,
       fill: new TableFill(clusters.writes, local.state, { stores: subtopology.stores, inputs }),
@@ -262,7 +267,7 @@ export class Tasks {
       busy: () => outbox.busy,
     });
     if (subtopology.stores.length === 0) task.start();
-    for (const input of inputs) this.#byPlace.set(keyOf(input), running);
+    for (const input of inputs) this.#byPartition.set(keyOf(input), running);
     if (subtopology.stores.length === 0) return;
     this.#restore(running).catch((error) => {
       if (this.#isHere(running)) this.#parts.onError(error);
@@ -286,13 +291,13 @@ export class Tasks {
     const tookMs = Math.round(clock.monotonicMs() - startMs);
     logger.info("restored the state of a task", { task: running.name, records: count, tookMs });
     for (const input of inputs) consumer.resume(input);
-    this.#tellState();
+    this.#reportState();
   }
 
   #onFailure(failure: Failure, partition: number): void {
     const { deadLetterTopic } = this.#parts.options;
     if (deadLetterTopic === null) throw new RecordFailure(failure, partition);
-    this.#sendAside(deadLetterTopic, failure, partition);
+    this.#sendWithErrorHeaders(deadLetterTopic, failure, partition);
     const reason = new RecordFailure(failure, partition).message.slice(0, MAX_REASON_LENGTH);
     this.#parts.warnings.onFailed(reason, deadLetterTopic);
   }
@@ -302,10 +307,10 @@ export class Tasks {
     this.#parts.warnings.onLate(late, partition, lateTopic);
     if (lateTopic === null) return;
     const error = Object.assign(new Error(lateReason(late)), { name: "LateRecord", stack: "" });
-    this.#sendAside(lateTopic, { ...late, error }, partition);
+    this.#sendWithErrorHeaders(lateTopic, { ...late, error }, partition);
   }
 
-  #sendAside(topic: string, failure: Failure, partition: number): void {
+  #sendWithErrorHeaders(topic: string, failure: Failure, partition: number): void {
     const { outbox, state: { limits }, clusters } = this.#parts;
     const letter = deadLetter(failure, partition, (record) => limits.fits(topic, record));
     if (letter.value === null && failure.record.value !== null) {

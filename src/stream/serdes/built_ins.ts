@@ -1,4 +1,7 @@
-/** Finds what an array, a set, a map, a date or bytes have besides their content. Only the content can be stored. */
+/**
+ * Detects custom fields and subclass methods on an Array, Set, Map, Date or Uint8Array. Serialization keeps only the
+ * content of these types, so callers use this to reject such a value or to warn of the loss.
+ */
 
 const TYPES = new Set(["Array", "Set", "Map", "Date", "Uint8Array"]);
 /** The fields of the result of `match` that only repeat its arguments and their position. */
@@ -28,7 +31,9 @@ export function extraFieldOf(value: object, type: string): string | undefined {
   );
 }
 
-/** Returns, in words, what a copy of the content of `value` would lack; null if nothing, or if `type` is another one. */
+/**
+ * Returns, in words, what a copy of the content of `value` would lack; null if nothing, or if `type` is another one.
+ */
 export function extrasOf(value: object, type: string): string | null {
   if (!TYPES.has(type)) return null;
   if (hasMethods(value, type)) return "methods";

@@ -1,4 +1,7 @@
-/** Reads back what a program has written in a test, where the written value shows what its bytes mean. */
+/**
+ * Chooses the serde with which a test reads an output record back. The bytes alone are ambiguous: `42` may be a string
+ * or a number. So the choice depends on the value that the application wrote.
+ */
 
 import { typedValueOf } from "../../schemas/json/values.ts";
 import { type AnySerde, isBytes, jsonSerde, plainSerde, serdeOf, textSerde } from "./serde.ts";

@@ -1,6 +1,7 @@
 /**
- * A merge and a `reduce` go on with the serde of their input, although it has not read their values. Stored state has
- * its bytes, so it stays. If it is the user's own, nothing says what it leaves out, so each value is read back.
+ * Detects data loss in an inherited custom serde. `merge` and `reduce` keep the serde of their input, but may give it
+ * values that it was not written for. Another serde could not read the existing state. So each written value is
+ * deserialized again and compared, until the first difference has been reported. Built-in serdes are not checked.
  */
 
 import { type AnySerde, serdeNameOf } from "./serde.ts";
@@ -8,7 +9,7 @@ import { jsonOf, shownValue, sortedKey } from "./values.ts";
 
 const checked = new WeakSet<AnySerde>();
 
-const isUsersOwn = (serde: AnySerde): boolean =>
+const isUncheckedCustomSerde = (serde: AnySerde): boolean =>
   serdeNameOf(serde) === undefined && !serde.inner && !serde.schema && !serde.beforeReading &&
   !serde.partitionKey &&
   typeof serde.serialize === "function" && typeof serde.deserialize === "function" && !checked.has(serde);
@@ -32,16 +33,18 @@ function changeOf(serde: AnySerde, value: unknown, bytes: Uint8Array, topic: str
   }
 }
 
-/** Returns a serde with the same bytes, which calls `onChange` for the first value that does not come back as it was. */
+/**
+ * Returns a serde with the same bytes, which calls `onChange` for the first value that does not come back as it was.
+ */
 export function readingBack(serde: AnySerde, onChange: (change: string) => void): AnySerde {
-  if (!isUsersOwn(serde)) return serde;
-  let isTold = false;
+  if (!isUncheckedCustomSerde(serde)) return serde;
+  let hasReported = false;
   const made: AnySerde = {
     serialize(value, topic, onLoss) {
       const bytes = serde.serialize(value, topic, onLoss);
-      const change = isTold ? null : changeOf(serde, value, bytes, topic);
+      const change = hasReported ? null : changeOf(serde, value, bytes, topic);
       if (change !== null) onChange(change);
-      isTold ||= change !== null;
+      hasReported ||= change !== null;
       return bytes;
     },
     deserialize: (bytes, topic, headers) => serde.deserialize(bytes, topic, headers),

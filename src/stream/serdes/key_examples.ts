@@ -1,4 +1,7 @@
-/** What the keys of a source show of their schemas, before the program has read any of them. */
+/**
+ * Finds the registry schemas in a sample of a source topic's keys, before the application processes them. The
+ * co-partitioning check compares these schemas, and joins use them to normalize their look-up keys.
+ */
 
 import { schemaDataOf } from "../../schemas/wire_format.ts";
 import { readersOf, serdesOfSource, type Topology } from "../graph/topology.ts";
@@ -7,14 +10,14 @@ import { blameRegistry, type KeyPrefix, prefixOf, readerSchemaOf, seeKey } from 
 
 /** The schema and the Protobuf message of some keys. */
 export interface KeyExample {
-  /** How the bytes of the keys begin; null if with their data. */
+  /** The schema id, and any Protobuf message, with which the key bytes begin; null if the id is in a header. */
   readonly prefix: KeyPrefix | null;
   readonly message?: string | undefined;
 }
 
 /**
- * Returns an example for each schema and message among `keys`, and tells them to the serdes that read `topic`. Rows
- * that come from a changelog have a schema that no serde has read yet.
+ * Returns an example for each schema and message among `keys`, and registers them with the serdes that read `topic`.
+ * Rows that come from a changelog have a schema that no serde has read yet.
  */
 export async function learnKeySchemas(
   topology: Topology,

@@ -1,7 +1,7 @@
 /**
- * Gives a key that a program builds the form in which it would be read from a topic with a schema. A store has keys as
- * they are read, but a schema writes many values as the same key: with or without a default, a number or a bigint, the
- * name of an enum or its number.
+ * Normalizes the look-up key of a join or query, by encoding and decoding it with the key schema of the table's topic.
+ * A store has keys as they are read, but a schema writes many values as the same key: with or without a default, a
+ * number or a bigint, the name of an enum or its number.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -55,7 +55,8 @@ export class ReadKeys {
   /** Returns `key` as it would be read. That is `key` itself if it has this form, or if it matches no schema. */
   of(key: unknown, onMismatch?: (error: unknown) => void): unknown {
     if (key === null) return key;
-    const [forms, errors]: [unknown[], unknown[]] = [[], []];
+    const forms: unknown[] = [];
+    const errors: unknown[] = [];
     for (
       const roundTrip of this.#seen.size === 0 && this.#expected ? [this.#expected] : this.#seen.values()
     ) {
@@ -71,7 +72,7 @@ export class ReadKeys {
     return forms[0] ?? key;
   }
 
-  /** Like {@link of}, and warns if the key can find no row. */
+  /** Like {@link of}, and warns if the key matches none of the schemas. */
   forJoin(key: unknown): unknown {
     return this.of(key, (error) =>
       this.#parts.warn(

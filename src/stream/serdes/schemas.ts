@@ -1,4 +1,10 @@
-/** Keys and values that are written with a schema of the registry: Avro, JSON Schema or Protobuf. */
+/**
+ * The serde for keys and values with a registry schema: Avro, JSON Schema or Protobuf. Serialization is synchronous, so
+ * callers first await `beforeReading` or `beforeWriting`, which load and cache the schema.
+ *
+ * Stores and repartition topics hold JSON instead. For a repartition topic, a key is encoded with the schema only to
+ * choose its partition, which is called placing the key.
+ */
 
 import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { isSameList } from "../../core/collections/lists.ts";
@@ -45,7 +51,9 @@ export interface PlacingSchema {
 export interface PlacingSchemas {
   /** The schema that `topic` must go on with, if there is one. */
   kept(topic: string): Promise<PlacingSchema | undefined>;
-  /** Resolves with the schema to use for `topic`, once that choice is saved. `prefixFor` takes a message of `newest`. */
+  /**
+   * Resolves with the schema to use for `topic`, once that choice is saved. `prefixFor` takes a message of `newest`.
+   */
   choose(
     topic: string,
     newest: PlacingSchema,
@@ -213,7 +221,7 @@ interface Writer {
 }
 
 class SchemaSerde {
-  readonly #place: SerdeContext;
+  readonly #context: SerdeContext;
   readonly #choice: SchemaChoice;
   readonly #readers = new Map<SchemaName, (data: Uint8Array) => unknown>();
   /** By {@link #writerName}. A test has null for a subject without a schema. */
@@ -224,7 +232,7 @@ class SchemaSerde {
   readonly #keys: ReadKeys | undefined;
 
   constructor(place: SerdeContext, choice: SchemaChoice) {
-    this.#place = place;
+    this.#context = place;
     this.#choice = choice;
     const { part, topic } = place;
     this.#keys = part !== "key" || place.schemas.isClient ? undefined : new ReadKeys({
@@ -234,7 +242,7 @@ class SchemaSerde {
   }
 
   get serde(): AnySerde {
-    const { schemas, part } = this.#place;
+    const { schemas, part } = this.#context;
     return {
       inner: jsonSerde,
       reading: this.#choice,
@@ -273,8 +281,8 @@ class SchemaSerde {
 
   /** A sink without a serde of its own writes with the source's subject. */
   #warnOfShape(to: string): void {
-    if (this.#place.schemas.isClient) return;
-    if (this.#place.part === "key" || to === this.#place.topic || this.#warned.has(`${to} shape`)) return;
+    if (this.#context.schemas.isClient) return;
+    if (this.#context.part === "key" || to === this.#context.topic || this.#warned.has(`${to} shape`)) return;
     this.#warnOnce(
       "shape",
       to,
@@ -287,17 +295,17 @@ class SchemaSerde {
   }
 
   #subjectFor(other: string): string {
-    const { topic, part } = this.#place;
+    const { topic, part } = this.#context;
     return this.#choice.subject ?? `${topic ?? other}-${part}`;
   }
 
   /** Each repartition topic has a writer of its own. All other topics share that of their subject. */
   #writerName(to: string): string {
-    return this.#place.schemas.repartitions?.has(to) ? to : this.#subjectFor(to);
+    return this.#context.schemas.repartitions?.has(to) ? to : this.#subjectFor(to);
   }
 
   async #writerId(to: string): Promise<KeyPrefix | undefined> {
-    const { schemas, topic } = this.#place;
+    const { schemas, topic } = this.#context;
     if (topic === null) return undefined;
     const writer = this.#writers.get(this.#writerName(to));
     if (writer) return writer.prefix;
@@ -314,19 +322,19 @@ class SchemaSerde {
 
   /** The message that the program names, or else that of the source with which `to` is joined. */
   #messageFor(to: string, schema: Schema): string | undefined {
-    const joined = this.#place.schemas.joinedMessages?.get(to);
+    const joined = this.#context.schemas.joinedMessages?.get(to);
     return this.#choice.message ?? (joined && schema.fullNameOf?.(joined)) ?? undefined;
   }
 
   /** The schema to write with: the newest one, unless `to` is a repartition topic that has begun with another. */
   async #chosen(to: string, newest: { readonly id: number; readonly parsed: Schema }) {
-    const { placing, repartitions } = this.#place.schemas;
+    const { placing, repartitions } = this.#context.schemas;
     const usual = { id: newest.id, message: this.#messageFor(to, newest.parsed) };
     const prefixFor = (message?: string) => prefixOf(newest.id, newest.parsed, message);
     const { id, message } = placing && repartitions?.has(to)
       ? await placing.choose(to, usual, prefixFor)
       : usual;
-    const parsed = id === newest.id ? newest.parsed : await this.#find(id, this.#place.topic ?? to);
+    const parsed = id === newest.id ? newest.parsed : await this.#find(id, this.#context.topic ?? to);
     if (parsed !== null) return { id, message, parsed };
     throw new TaskError(
       `the registry has no schema ${id}, with which "${to}" places its keys; import it again, or run ` +
@@ -335,29 +343,29 @@ class SchemaSerde {
   }
 
   async #expectedKeys(): Promise<RoundTrip | null> {
-    const { schemas: { registry }, topic } = this.#place;
+    const { schemas: { registry }, topic } = this.#context;
     const schema = await readerSchemaOf(this.#choice, registry, topic ?? "") ??
       (topic === null ? null : (await this.#newest(this.#subjectFor(topic)))?.parsed);
     return schema ? roundTripOf(schema, this.#choice) : null;
   }
 
   async #newest(subject: string) {
-    return await this.#place.schemas.registry?.newest(subject).catch(blameRegistry) ?? null;
+    return await this.#context.schemas.registry?.newest(subject).catch(blameRegistry) ?? null;
   }
 
   async #find(name: SchemaName, topic: string): Promise<Schema | null> {
-    return (await this.#place.schemas.registry?.find(name, topic).catch(blameRegistry))?.parsed ?? null;
+    return (await this.#context.schemas.registry?.find(name, topic).catch(blameRegistry))?.parsed ?? null;
   }
 
   async #loadReader(name: SchemaName, topic: string): Promise<void> {
     const writer = await this.#find(name, topic);
     if (writer === null) {
-      throw new UsageError(`the registry has no schema ${name}, which the ${this.#place.part} refers to`);
+      throw new UsageError(`the registry has no schema ${name}, which the ${this.#context.part} refers to`);
     }
-    const wanted = await readerSchemaOf(this.#choice, this.#place.schemas.registry, topic);
+    const wanted = await readerSchemaOf(this.#choice, this.#context.schemas.registry, topic);
     const { typed } = this.#choice;
     const schema = wanted ?? writer;
-    const hint = this.#place.schemas.isClient ? TYPED_HINT : TYPED_HINT + RESET_HINT;
+    const hint = this.#context.schemas.isClient ? TYPED_HINT : TYPED_HINT + RESET_HINT;
     const warn = (kind: string, text: string) => this.#warnOnce(kind, topic, `${text}; ${hint}`);
     if (schema.type !== writer.type) {
       throw new UsageError(
@@ -380,7 +388,7 @@ class SchemaSerde {
   }
 
   async #loadWriter(to: string): Promise<void> {
-    const { schemas, topic } = this.#place;
+    const { schemas, topic } = this.#context;
     const subject = this.#subjectFor(to);
     const newest = await this.#newest(subject);
     if (newest === null && schemas.isTest) {
@@ -424,6 +432,6 @@ class SchemaSerde {
   #warnOnce(kind: string, topic: string, text: string): void {
     if (this.#warned.has(`${topic} ${kind}`)) return;
     this.#warned.add(`${topic} ${kind}`);
-    this.#place.schemas.warn(`the ${this.#place.part}s of "${topic}": ${text}`);
+    this.#context.schemas.warn(`the ${this.#context.part}s of "${topic}": ${text}`);
   }
 }

@@ -1,4 +1,7 @@
-/** Serializes and deserializes keys and values. */
+/**
+ * The `Serde` interface and the built-in serdes. Also derives their "inner" variants for stores and internal topics,
+ * and the bytes that choose a key's partition.
+ */
 
 import { UsageError } from "../../core/errors.ts";
 import { SCHEMA_TYPES } from "../../schemas/schema.ts";
@@ -42,7 +45,9 @@ export interface Serde<T> {
   readonly schema?: SchemaChoice;
   /** Set if the serde is bound to a registry. It has the choices that determine what the program reads. */
   readonly reading?: Pick<SchemaChoice, "typed" | "reader">;
-  /** Set if the serde is bound to a registry. Resolves with the schema id, and any message, that it writes to `topic`. */
+  /**
+   * Set if the serde is bound to a registry. Resolves with the schema id, and any message, that it writes to `topic`.
+   */
   readonly writerId?: ((topic: string) => Promise<number | string | undefined>) | undefined;
   /** Set if the serde reads keys with a schema. */
   readonly readKeys?: ReadKeys | undefined;
@@ -175,8 +180,8 @@ export const storedSerde: Serde<unknown> = {
 };
 
 /**
- * As {@link storedSerde}, for values only. It also keeps -0. A `Buffer` comes back as plain bytes, which programs rely on
- * being written to JSON sinks as Base64.
+ * As {@link storedSerde}, for values only. It also keeps -0. A `Buffer` comes back as plain bytes, which programs rely
+ * on being written to JSON sinks as Base64.
  */
 const storedValueSerde: Serde<unknown> = {
   serialize: (value) => simpleJson(value) ?? bytesOfText(storedText(value, true, false)),
@@ -362,8 +367,8 @@ export function partitionKeyOf(serde: AnySerde, key: unknown, topic: string): Ui
 }
 
 /**
- * Returns a new key as it goes to a topic that is joined with keys of a schema. As in JSON, except that an integer keeps
- * all its digits, and that typed keys keep the values which `serde` takes.
+ * Returns a new key as it goes to a topic that is joined with keys of a schema. As in JSON, except that an integer
+ * keeps all its digits, and that typed keys keep the values which `serde` takes.
  */
 export function keyBesideSchema(
   key: unknown,

@@ -1,6 +1,7 @@
 /**
- * Allocates byte arrays for keys and values. Arrays of middle size are views of a shared large buffer, because
- * allocating a buffer takes much longer than filling it. The shared buffer is never reused, so callers may keep the arrays.
+ * Fast allocation, copying and text conversion for the bytes of keys and values. Arrays of middle size are views of a
+ * shared large buffer, because allocating a buffer takes much longer than filling it. The shared buffer is never
+ * reused, so callers may keep the arrays.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -26,7 +27,7 @@ export function roomFor(length: number): Uint8Array<ArrayBuffer> {
   return shared.subarray(usedBytes - length, usedBytes);
 }
 
-/** Copies `bytes`, behind `gap` zeros. */
+/** Copies `bytes`, preceded by `gap` zero bytes. */
 export function smallCopyOf(bytes: Uint8Array, gap = 0): Uint8Array<ArrayBuffer> {
   const copy = roomFor(gap + bytes.length);
   copy.set(bytes, gap);
@@ -41,7 +42,7 @@ export function partOf(bytes: Uint8Array, from: number, to: number): Uint8Array 
   return part;
 }
 
-/** The UTF-8 bytes of `text`, behind `gap` zeros. */
+/** The UTF-8 bytes of `text`, preceded by `gap` zero bytes. */
 export function bytesOfText(text: string, gap = 0): Uint8Array<ArrayBuffer> {
   if (text.length > LARGEST_BYTES) return encodedText(text, gap);
   const bytes = roomFor(gap + text.length);
@@ -56,7 +57,7 @@ export function bytesOfText(text: string, gap = 0): Uint8Array<ArrayBuffer> {
 const encodedText = (text: string, gap: number) =>
   gap === 0 ? encodeUtf8(text) : smallCopyOf(encodeUtf8(text), gap);
 
-/** The text of a number as bytes, behind `gap` zeros. Counts are written without making a string. */
+/** The text of a number as bytes, preceded by `gap` zero bytes. Counts are written without making a string. */
 export function bytesOfNumber(value: number, gap = 0): Uint8Array<ArrayBuffer> {
   const count = value | 0;
   if (count !== value || count < 0) return bytesOfText(String(value), gap);

@@ -1,11 +1,13 @@
 /**
- * Converts keys and values to text.
+ * Converts keys and values to and from text. Also deep-copies values, sorts the fields of keys, and prepares values for
+ * schema encoders.
  *
- * Plain JSON cannot represent dates, sets, maps, bytes, decimals, big integers and non-finite numbers. These values are written:
+ * Plain JSON cannot represent dates, sets, maps, bytes, decimals, big integers and non-finite numbers. These values are
+ * written:
  * - with a type tag in stores and internal topics, so that they can be restored,
- * - in the closest JSON form in sink topics.
+ * - in the closest JSON form in sink topics, except that non-finite numbers are rejected there.
  *
- * All other objects that JSON cannot represent are rejected.
+ * Stores reject instances of other classes with methods. Sinks write their `toJSON` result or their own fields.
  */
 
 import { Buffer } from "node:buffer";

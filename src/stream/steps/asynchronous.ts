@@ -16,7 +16,7 @@ export interface AsyncOptions {
   readonly concurrency?: number;
   /**
    * How long a call may take before its record fails. Both the default and the maximum are 3/4 of the transaction
-   * timeout.
+   * timeout. With at-least-once, there is no default and no maximum.
    */
   readonly timeout?: Duration;
 }
@@ -68,7 +68,7 @@ const mappingInOrder = (
         timer?.cancel();
         task.work.timers.delete(timer!);
         waiting.outcome = outcome;
-        giveOut();
+        emitFinished();
       };
       const timer = task.limitStep(timeoutMs, (limitMs) => {
         const limit = limitMs === timeoutMs ? "its timeout" : "3/4 of transaction.timeout.ms";
@@ -80,7 +80,7 @@ const mappingInOrder = (
       waiting.start().then((pair) => settle({ pair }), (error) => settle({ error }));
     }
   };
-  const giveOut = () => {
+  const emitFinished = () => {
     for (let first = queue.first(); first !== undefined && first.outcome !== null; first = queue.first()) {
       const { origin, timestamp, headers, outcome } = first;
       queue.takeFirst();

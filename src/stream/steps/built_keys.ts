@@ -1,17 +1,21 @@
-/** Lets keys that the program builds meet keys that were read with a schema. Other keys pass without any work. */
+/**
+ * Normalizes the join keys that an application computes, so that they equal keys that were decoded with a registry
+ * schema. `ReadKeys` encodes and decodes a key with that schema, which for example fills in defaults. Where `keys` is
+ * undefined, the other side has no schema, and nothing is changed.
+ */
 
 import type { View } from "../dsl/parts.ts";
 import type { MakeStep } from "../graph/node.ts";
 import type { ReadKeys } from "../serdes/read_keys.ts";
 import type { TaskParts } from "../task/task_parts.ts";
 
-/** Has a step begin with the schema that `keys` needs. */
+/** Wraps `make`, so that the task loads the schema for `keys` before its first record. */
 export const loading = (keys: ReadKeys | undefined, make: MakeStep): MakeStep => (task, ...rest) => {
   if (keys !== undefined) task.preload(() => keys.load());
   return make(task, ...rest);
 };
 
-/** Gives each record the key that would be read. */
+/** Creates a step that normalizes the key of each record. */
 export const rereading = (keys: ReadKeys): MakeStep =>
   loading(
     keys,
@@ -19,8 +23,9 @@ export const rereading = (keys: ReadKeys): MakeStep =>
   );
 
 /**
- * Returns a function that calls `use` with a key as it would be read, and then as it is, unless the first call has a
- * result. A store may have rows of a schema that its topic no longer shows, and subscriptions in any form.
+ * Returns a function that calls `use` with the normalized key and, if that gives no result, with the original key.
+ * Returns null without `keys`. A store may have rows of a schema that its topic no longer shows, and subscriptions in
+ * any form.
  */
 export function inBothForms(task: TaskParts, keys: ReadKeys | undefined) {
   if (keys === undefined) return null;

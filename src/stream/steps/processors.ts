@@ -72,7 +72,7 @@ function stateStore(
 class TaskContext {
   readonly stores: Readonly<Record<string, AnyStateStore>>;
   current: Omit<ProcessorRecord<unknown, unknown>, "value"> = { key: null, timestamp: 0, headers: [] };
-  /** False while the program's function for the whole task runs, which every start of the task repeats. */
+  /** False while the user's factory function runs. Only timers that it schedules are created again after a restart. */
   isSetUp = false;
   readonly #task: TaskParts;
   readonly #next: Step;
@@ -97,7 +97,7 @@ class TaskContext {
           : stateStore(rows, { now, late });
         const methods = Object.entries(store).map((
           [method, act],
-        ) => [method, method === "put" || method === "delete" ? this.#checked(act) : act]);
+        ) => [method, method === "put" || method === "delete" ? this.#guardLateCall(act) : act]);
         return [name, Object.fromEntries(methods) as AnyStateStore];
       }),
     );
@@ -119,7 +119,7 @@ class TaskContext {
    * Wraps `effect` to warn of a call after the processor has returned. If the processor has returned a promise, the
    * record has failed, and the call is dropped.
    */
-  #checked<A extends unknown[]>(effect: (...args: A) => void): (...args: A) => void {
+  #guardLateCall<A extends unknown[]>(effect: (...args: A) => void): (...args: A) => void {
     return (...args) => {
       if (this.#depth === 0) {
         this.#task.warn(LATE_CALL);
@@ -150,7 +150,7 @@ class TaskContext {
     return this.#task.source.offset;
   }
 
-  readonly forward: Context["forward"] = this.#checked((record) => {
+  readonly forward: Context["forward"] = this.#guardLateCall((record) => {
     if (typeof record !== "object" || record === null || Array.isArray(record)) {
       throw new UsageError("forward: the argument is not a record; expected { key, value }");
     }
@@ -218,8 +218,8 @@ export const stepOfProcessor = (
 };
 
 /**
- * Wraps the user's function for `transformValues` in a factory. Each task calls the factory once, to create its own
- * transformer for the changes of a table.
+ * Wraps the user's function for `transformValues` in a factory. Each task calls the factory once for the changes of the
+ * table, and once for each view that computes its rows.
  */
 export const transforming = (
   transformer: ValueTransformer<unknown, unknown, unknown, never>,

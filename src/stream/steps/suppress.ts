@@ -36,8 +36,8 @@ export const suppressing = ({ store }: SuppressState, options: Suppressed): Make
 
   const release = (key: unknown, { time, value, timestamp }: TimeRow<Held>) => {
     held.put(key, { time, value: null, timestamp });
-    // The operators after this one know only what was emitted. Kafka Streams passes the value before the last change, so
-    // that an aggregate takes back what it has never got.
+    // The operators after this one know only what was emitted. Kafka Streams passes the value before the last change,
+    // so that an aggregate subtracts a value that it never added.
     const [now, , previous] = value;
     // If only final results are emitted, skips the tombstone of a removed window. No result was ever emitted for that
     // window.

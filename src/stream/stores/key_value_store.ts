@@ -1,4 +1,6 @@
-/** A table: the last value of each key. */
+/**
+ * The key-value state store: the last value of each key. A row's id is its serialized key, with one character per byte.
+ */
 
 import type { AnySerde } from "../serdes/serde.ts";
 import { type Timed, ValueCodec } from "./rows/cell.ts";

@@ -36,7 +36,7 @@ export interface Store {
 /** A store that a program declares. Each task of the store's subtopology has its own instance of the store. */
 export interface StoreSpec<S extends Store = Store> {
   readonly name: string;
-  /** The meaning of the store's rows, such as "windows of 300000 ms". Rows with another layout are unusable. */
+  /** The meaning of the store's rows, such as "time windows of 300000 ms". Rows with another layout are unusable. */
   readonly layout: string;
   /** The serdes of the program's keys and values in the store. */
   readonly serdes?: Serdes;

@@ -1,6 +1,7 @@
 /**
  * A store whose rows have a key and a time. The time is a window's start, a session's end, or the timestamp of a record
- * that waits for a join. Rows expire as stream time advances, at exactly the same time as in Kafka Streams.
+ * that waits for a join. If the store has a retention, rows expire when a row with a sufficiently later time is
+ * written.
  */
 
 import { UsageError } from "../../core/errors.ts";
@@ -66,8 +67,8 @@ export class TimeStore<K, V> implements Store {
   /** A time index of the rows, sorted by `time`, then by `second`, then by key. Its entries have no values. */
   readonly #times: Rows;
   /**
-   * The saved counters of the store. `observedMs` is the largest row time seen so far, and `firstMs` is a lower bound
-   * for all row times.
+   * The saved counters of the store. `observedMs` is the largest row time seen so far, capped by the task's limit on
+   * stream time, and `firstMs` is a lower bound for all row times.
    */
   readonly #totals: { observedMs: number; firstMs: number; count: number; bytes: number };
 
@@ -110,7 +111,7 @@ export class TimeStore<K, V> implements Store {
   *scan(key: K, from: number, to: number): Generator<TimeRow<V>> {
     if (to < 0) return;
     const prefix = prefixOf(this.keys.idOf(key));
-    const first = prefix + idOfNumber(Math.max(from, this.#earliest));
+    const first = prefix + idOfNumber(Math.max(from, this.#firstUnexpiredMs));
     for (const [id, cell] of this.#rows.range(first, prefix + idOfNumber(to) + AFTER_NUMBERS)) {
       yield this.#read(cell, numberIn(id, prefix.length), numberIn(id, prefix.length + NUMBER_LENGTH));
     }
@@ -124,14 +125,14 @@ export class TimeStore<K, V> implements Store {
   /** Whether `key` has an expired session that reaches into the time from `from` to `to`, and is not deleted yet. */
   hasExpired(key: K, from: number, to: number): boolean {
     const first = Math.max(0, from);
-    if (first >= this.#earliest) return false;
+    if (first >= this.#firstUnexpiredMs) return false;
     const prefix = prefixOf(this.keys.idOf(key));
-    const [row] = this.#rows.range(prefix + idOfNumber(first), prefix + idOfNumber(this.#earliest));
+    const [row] = this.#rows.range(prefix + idOfNumber(first), prefix + idOfNumber(this.#firstUnexpiredMs));
     return row !== undefined && numberIn(row[0], prefix.length + NUMBER_LENGTH) <= to;
   }
 
   get(key: K, time: number, second = 0): TimeRow<V> | null {
-    if (time < this.#earliest) return null;
+    if (time < this.#firstUnexpiredMs) return null;
     const cell = this.#rows.get(this.#idOf(this.keys.idOf(key), time, second));
     return cell === null ? null : this.#read(cell, time, second);
   }
@@ -141,7 +142,7 @@ export class TimeStore<K, V> implements Store {
    * key.
    */
   *between(from: number, to: number): Generator<[K, TimeRow<V>]> {
-    for (const [keyId, time, second] of this.#places(Math.max(from, this.#firstHeld), to)) {
+    for (const [keyId, time, second] of this.#scanTimeIndex(Math.max(from, this.#firstStoredMs), to)) {
       yield [
         this.keys.keyOf(keyId),
         this.#read(this.#rows.get(this.#idOf(keyId, time, second))!, time, second),
@@ -151,7 +152,7 @@ export class TimeStore<K, V> implements Store {
 
   /** Whether any key has a row with a time from `from` to `to`, both inclusive. */
   hasBetween(from: number, to: number): boolean {
-    const [first] = this.#places(Math.max(from, this.#firstHeld), to);
+    const [first] = this.#scanTimeIndex(Math.max(from, this.#firstStoredMs), to);
     return first !== undefined;
   }
 
@@ -159,7 +160,7 @@ export class TimeStore<K, V> implements Store {
   put(key: K, row: { time: number; second?: number; value: V | null; timestamp: number }): boolean {
     const { time, second = 0, value, timestamp } = row;
     this.#advance(time, "put");
-    if (time < this.#firstHeld) return false;
+    if (time < this.#firstStoredMs) return false;
     const id = this.#idOf(this.keys.idOf(key), time, second);
     const held = this.#values.heldOf(value);
     this.#parts.checkRow(id, held, timestamp);
@@ -202,14 +203,14 @@ export class TimeStore<K, V> implements Store {
     }
     const second = secondBytes === 4 ? view.getInt32(8) : Number(view.getBigInt64(8));
     this.#advance(time, "set");
-    if (time < this.#firstHeld) return;
+    if (time < this.#firstStoredMs) return;
     const id = this.#idOf(idOfBytes(key.subarray(0, keyBytes)), time, second);
     const held = this.#values.restored(value);
     this.#index(id, time, held);
     this.#rows.set(id, held, timestamp);
   }
 
-  get #earliest(): number {
+  get #firstUnexpiredMs(): number {
     const { retentionMs, layout, includesLimit } = this.#options;
     if (retentionMs === null) return 0;
     // The window of a join includes both its ends.
@@ -223,9 +224,9 @@ export class TimeStore<K, V> implements Store {
    * stay in the store for a while after it has expired. Such a session accepts no more records, but its final result
    * can still be emitted.
    */
-  get #firstHeld(): number {
+  get #firstStoredMs(): number {
     const { retentionMs, secondBytes } = this.#options;
-    if (retentionMs === null || secondBytes === 4) return this.#earliest;
+    if (retentionMs === null || secondBytes === 4) return this.#firstUnexpiredMs;
     const atOnceMs = Math.max(Math.floor(retentionMs / 2), 60_000);
     return Math.floor((this.#totals.observedMs - retentionMs) / atOnceMs) * atOnceMs;
   }
@@ -240,7 +241,7 @@ export class TimeStore<K, V> implements Store {
     return this.#last.id;
   }
 
-  *#places(from: number, to: number): Generator<[keyId: string, time: number, second: number]> {
+  *#scanTimeIndex(from: number, to: number): Generator<[keyId: string, time: number, second: number]> {
     const totals = this.#totals;
     if (to < totals.firstMs || to < from) return;
     const isFromFirst = from <= totals.firstMs;
@@ -294,15 +295,15 @@ export class TimeStore<K, V> implements Store {
   }
 
   /**
-   * Advances the store's observed time to `time`, and removes the rows that have expired. With "put", the removals go to
-   * the changelog. The brokers cannot expire rows themselves, because their clock is not the stream time.
+   * Advances the store's observed time to `time`, and removes the rows that have expired. With "put", the removals go
+   * to the changelog. The brokers cannot expire rows themselves, because their clock is not the stream time.
    */
   #advance(time: number, how: "put" | "set"): void {
     const totals = this.#totals;
     if (time <= totals.observedMs) return;
     totals.observedMs = Math.max(totals.observedMs, Math.min(time, this.#parts.timeLimitMs()));
-    if (this.#firstHeld <= totals.firstMs) return;
-    for (const [keyId, rowTime, second] of this.#places(0, this.#firstHeld - 1)) {
+    if (this.#firstStoredMs <= totals.firstMs) return;
+    for (const [keyId, rowTime, second] of this.#scanTimeIndex(0, this.#firstStoredMs - 1)) {
       const id = this.#idOf(keyId, rowTime, second);
       this.#index(id, rowTime, null);
       this.#rows[how](id, null, rowTime);

@@ -73,15 +73,15 @@ export class VersionedStore<K, V> implements Store {
 
   /**
    * Returns the latest value of a key, or its value at `asOfMs`. Returns null if there is no value, or if `asOfMs` is
-   * older than the retained history.
+   * older than both the retained history and the latest version.
    */
   get(key: K, asOfMs = Infinity): Timed<V> | null {
     const keyId = this.keys.idOf(key);
-    let [version] = this.#until(keyId, Infinity);
+    let [version] = this.#versionsUpTo(keyId, Infinity);
     // The latest version never expires. The history retention applies only when `asOfMs` asks for an older version.
     if (version !== undefined && version.timestamp > asOfMs) {
       if (asOfMs < Math.max(0, this.#earliestMs)) return null;
-      [version] = this.#until(keyId, asOfMs);
+      [version] = this.#versionsUpTo(keyId, asOfMs);
     }
     if (version === undefined || version.held === null) return null;
     return { value: this.#values.valueOf(version.held), timestamp: version.timestamp };
@@ -102,7 +102,7 @@ export class VersionedStore<K, V> implements Store {
     const keyId = this.keys.idOf(key);
     const held = this.#values.heldOf(value);
     this.#parts.checkRow(keyId, held, timestamp);
-    const [last] = this.#until(keyId, Infinity);
+    const [last] = this.#versionsUpTo(keyId, Infinity);
     if (!this.#set(keyId, held, timestamp)) return "expired";
     this.#log(keyId, { held, timestamp });
     if (last === undefined || last.timestamp <= timestamp) return "latest";
@@ -129,7 +129,7 @@ export class VersionedStore<K, V> implements Store {
   }
 
   /** Yields the versions of a key with a timestamp at or before `time`, newest first. */
-  *#until(keyId: string, time: number): Generator<Version> {
+  *#versionsUpTo(keyId: string, time: number): Generator<Version> {
     const prefix = prefixOf(keyId);
     for (const [id, cell] of this.#versions.range(prefix + ageOf(time), prefix + AFTER_NUMBERS)) {
       const timestamp = Number.MAX_SAFE_INTEGER - numberIn(id, prefix.length);
@@ -156,7 +156,7 @@ export class VersionedStore<K, V> implements Store {
     for (const [id] of this.#times.range("", idOfNumber(this.#earliestMs + 1))) {
       this.#times.set(id, null, 0);
       let isValid = true;
-      for (const version of this.#until(id.slice(NUMBER_LENGTH), this.#earliestMs)) {
+      for (const version of this.#versionsUpTo(id.slice(NUMBER_LENGTH), this.#earliestMs)) {
         if (!isValid || version.held === null) this.#versions.set(version.id, null, 0);
         isValid = false;
       }

@@ -1,4 +1,7 @@
-/** Counts the records that the asynchronous steps of a task are processing. */
+/**
+ * Counts the records in the asynchronous steps of a task. Lets the task wait until no queue is full (backpressure), or
+ * until all records are done (before a commit).
+ */
 
 export class AsyncWork {
   /** The number of asynchronous processing steps whose queue of records is full. */
@@ -33,7 +36,10 @@ export class AsyncWork {
     if (open < 0 || full < 0) this.wake();
   }
 
-  /** True if records were already in progress at the previous call, and no record has finished since then. */
+  /**
+   * True if records were already in progress at the previous call, and no record has finished since then. Each call
+   * starts a new observation period.
+   */
   isStuck(): boolean {
     const isStuck = !this.isIdle && this.#finishedBefore === this.#finishedCount;
     this.#finishedBefore = this.isIdle ? -1 : this.#finishedCount;

@@ -1,4 +1,8 @@
-/** Runs the pieces of a task's work so that each one succeeds completely, or fails without a trace. */
+/**
+ * Runs each unit of a task's work (a record, a timer or a delayed result) as an attempt. If the attempt throws, the
+ * journal undoes its store changes and drops its output, and the failure is reported. The task continues, unless the
+ * error is fatal (`endsTask`) or the report throws.
+ */
 
 import type { Change, Step } from "../graph/node.ts";
 import { ownedRecord, type SourceRecord } from "../records.ts";
@@ -52,8 +56,8 @@ export class Attempts {
   end: { readonly error: unknown } | null = null;
   readonly #journal: Journal | null;
   readonly #report: (failure: Failure) => void;
-  /** The error that a {@link guarded} step has kept from the user's code in the current attempt. */
-  #hidden: { readonly error: unknown } | null = null;
+  /** The error of the current attempt, which a {@link guarded} step may have hidden from the user's code. */
+  #caught: { readonly error: unknown } | null = null;
   #isInTimer = false;
   /** What the current attempt would blame, and its cause once a step has asked for that. */
   #blame: Blame | null = null;
@@ -78,20 +82,20 @@ export class Attempts {
    * attempts that continue one `cause`, only the first failure is reported.
    */
   run(act: () => void, blame: Blame, cause: Cause | null = null): void {
-    const outer = this.#hidden;
+    const outer = this.#caught;
     const outerBlame = this.#blame;
     const outerCause = this.#cause;
-    this.#hidden = null;
+    this.#caught = null;
     this.#blame = blame;
     this.#cause = cause;
     const savepoint = this.#journal?.begin();
     try {
       act();
     } catch (error) {
-      if (this.#hidden === null || endsTask(error)) this.#hidden = { error };
+      if (this.#caught === null || endsTask(error)) this.#caught = { error };
     }
-    const failure = this.#hidden as Attempts["end"];
-    this.#hidden = outer;
+    const failure = this.#caught as Attempts["end"];
+    this.#caught = outer;
     this.#blame = outerBlame;
     this.#cause = outerCause;
     try {
@@ -138,9 +142,9 @@ export class Attempts {
     return (key, value, timestamp, headers) => {
       if (this.#isInTimer) return separate(key, value, timestamp, headers);
       try {
-        if (this.#hidden === null) step(key, value, timestamp, headers);
+        if (this.#caught === null) step(key, value, timestamp, headers);
       } catch (error) {
-        this.#hidden ??= { error };
+        this.#caught ??= { error };
       }
     };
   }

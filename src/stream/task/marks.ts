@@ -1,4 +1,8 @@
-/** Marks are named times, such as stream time, that a task saves so that another instance can continue the task. */
+/**
+ * Marks are named times, such as stream time, that a task saves so that another instance can continue the task.
+ *
+ * A few marks hold an offset instead of a time. The value -1 means that a mark is not set.
+ */
 
 import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
 import type { Mark } from "./task_parts.ts";
@@ -36,8 +40,8 @@ function marksIn(text: string): [name: string, ms: number][] {
 /**
  * The marks of a task: named timestamps, such as its stream time, that must survive a restart.
  *
- * They are normally saved in the metadata of the task's offset commits. If they are too large for that, they are
- * written to the changelogs of the task's stores.
+ * They are normally saved in the metadata of the task's offset commits. If they are too large for that, the marks that
+ * belong to a store are written to its changelog instead.
  */
 export class Marks {
   readonly #marks = new Map<string, Mark>();

@@ -1,4 +1,10 @@
-/** The side of a task that its operators use: the current record, time, stores, timers and output. */
+/**
+ * The side of a task that its operators use: the current record, time, stores, timers and output.
+ *
+ * A mark is a number that is saved with the task's committed offsets. The order header carries the task's input time on
+ * records for repartition topics, so that their readers can sort them. A loop is a cycle of tasks, as in a foreign-key
+ * join.
+ */
 
 import { assert } from "../../core/assert.ts";
 import { toNumber } from "../../core/bytes/long.ts";
@@ -79,7 +85,9 @@ export class OperatorContext implements TaskParts {
     this.subtopology = subtopology;
     this.partition = partition;
     this.wallMs = wallMs;
-    [this.#host, this.#state, this.#globals] = [host, state, globals ?? new GlobalTables(topology)];
+    this.#host = host;
+    this.#state = state;
+    this.#globals = globals ?? new GlobalTables(topology);
     this.source = noRecord(wallMs);
     this.keyForm = topology.keyForm;
     this.getsDelayed = getsDelayed(topology, subtopology);
@@ -117,7 +125,7 @@ export class OperatorContext implements TaskParts {
     const headers = orderMs === null ? all : all.length === 1 ? NO_HEADERS : all.slice(0, -1);
     this.#hasOrder = orderMs !== null;
     this.#isFromLoop = isInLoop;
-    this.#reach(orderMs ?? -1);
+    this.#advanceOrder(orderMs ?? -1);
     this.attempt(() => step(record.key, record.value, timestamp, headers));
     this.timers.stream.run(this.streamTimeMs);
   }
@@ -126,7 +134,7 @@ export class OperatorContext implements TaskParts {
   clearRecord(): void {
     this.source = noRecord(this.wallMs);
     this.sourceTopic = "";
-    this.#reach(-1);
+    this.#advanceOrder(-1);
   }
 
   /** Runs `act`. If it throws, the current record fails. */
@@ -169,7 +177,7 @@ export class OperatorContext implements TaskParts {
     }
     this.#time.see(timestamp);
     if (this.#isFromLoop) this.#loopOrder.ms = Math.max(this.#loopOrder.ms, timestamp);
-    else if (!this.#hasOrder) this.#reach(timestamp);
+    else if (!this.#hasOrder) this.#advanceOrder(timestamp);
   }
 
   late(store: string, timeMs: number, option: LateOption = "grace"): void {
@@ -270,7 +278,7 @@ export class OperatorContext implements TaskParts {
     return isAfterLoop ? Math.max(this.#orderMs, this.#loopOrder.ms) : this.#orderMs;
   }
 
-  #reach(orderMs: number): void {
+  #advanceOrder(orderMs: number): void {
     if (orderMs > this.#order.ms) this.#order.ms = orderMs;
     this.#orderMs = this.#order.ms;
   }

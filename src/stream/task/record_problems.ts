@@ -1,4 +1,7 @@
-/** Problems that do not fail a record, but may make results wrong. They are counted and reported as warnings. */
+/**
+ * The warning texts for problems that do not fail a record, but may make results wrong. Also detects lossy
+ * deserialization: rounded integers and invalid UTF-8.
+ */
 
 import { textOf } from "../../core/bytes/bytes.ts";
 import { type AnySerde, jsonSerde, serdeOf, textSerde } from "../serdes/serde.ts";

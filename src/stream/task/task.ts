@@ -88,13 +88,13 @@ export class Task {
    * asynchronous step is full: the next record must wait for the promise.
    */
   process(topic: string, record: SourceRecord): Promise<void> | undefined {
-    this.#check();
+    this.#throwIfEnded();
     this.start();
     const input = this.#steps.inputOf(topic);
     const missing = missingIn(input, topic, record);
     if (missing === null) this.context.take(topic, record, input);
     else void this.#takeWhenLoaded(topic, ownedRecord(record), missing);
-    return this.work.isFull ? this.work.untilReady(this.#check) : undefined;
+    return this.work.isFull ? this.work.untilReady(this.#throwIfEnded) : undefined;
   }
 
   /** A record waits before any step has it, so that it has the same effects as one that runs at once. */
@@ -113,7 +113,7 @@ export class Task {
       input = { ...input, step };
     }
     try {
-      this.#check();
+      this.#throwIfEnded();
       this.context.take(topic, record, input);
     } catch (error) {
       // The next call into the task throws the error.
@@ -162,21 +162,21 @@ export class Task {
 
   /** Prepares for work that no record triggers, such as a timer. */
   #withoutRecord(): void {
-    this.#check();
+    this.#throwIfEnded();
     this.start();
     this.context.clearRecord();
   }
 
-  /** Resolves when all records have been processed: offsets may be committed then. */
+  /** Waits for asynchronous steps, and then sends the changed rows to the changelogs. Call it before a commit. */
   async flush(): Promise<void> {
-    this.#check();
+    this.#throwIfEnded();
     await this.settle();
     this.state.log(this.context.wallMs);
   }
 
   /** Resolves when no record waits in a step. */
   settle(): Promise<void> {
-    return this.work.untilIdle(this.#check);
+    return this.work.untilIdle(this.#throwIfEnded);
   }
 
   /** The saved times that another instance needs to continue this task. They are committed with the task's offsets. */
@@ -198,7 +198,7 @@ export class Task {
     this.work.wake();
   }
 
-  /** Ends the task and returns its stores, still open, so that they can become a standby copy. */
+  /** Ends the task and returns its stores, still open, so that they can become a standby replica. */
   release(): TaskState {
     this.context.attempts.end ??= { error: new Error("the task is closed") };
     this.work.cancelTimers();
@@ -212,7 +212,7 @@ export class Task {
     this.release().close();
   }
 
-  readonly #check = (): void => {
+  readonly #throwIfEnded = (): void => {
     if (this.context.attempts.end !== null) throw this.context.attempts.end.error;
   };
 }

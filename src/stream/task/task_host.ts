@@ -20,7 +20,7 @@ export interface TaskHost {
   readonly endsAtFailure?: boolean;
   /** Called for a record that arrived too late for a window, a join or a versioned table. */
   late?(late: LateRecord): void;
-  /** Returns the counts of an inner join with a table, which all tasks share. */
+  /** Returns the counts of a stream-table join, which all tasks share. */
   joinCounts?(join: string): JoinCounts;
   /** Reports a problem with a record as a warning. The record does not count as failed. */
   warn?(problem: RecordProblem): void;
@@ -49,7 +49,9 @@ export interface LateRecord {
   readonly record: SourceRecord;
   /** The name of the state store of the operator that dropped the late record. */
   readonly store: string;
-  /** The stream time of the operator that dropped the late record, or the time of a window store, in Unix milliseconds. */
+  /**
+   * The stream time of the operator that dropped the late record, or the time of a window store, in Unix milliseconds.
+   */
   readonly timeMs: number;
   /** The option that says how late a record may be. */
   readonly option: LateOption;
@@ -58,7 +60,7 @@ export interface LateRecord {
 export interface RecordProblem {
   readonly topic: string;
   readonly record: SourceRecord;
-  /** The warning text, one of the constants in record_problems.ts. */
+  /** The warning text, such as one of the constants in record_problems.ts. */
   readonly problem: string;
 }
 

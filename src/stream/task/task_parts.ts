@@ -28,7 +28,9 @@ export interface Origin {
 
 export type GlobalRows = KeyValueStore<unknown, unknown>;
 
-/** How many records a join has looked up in its table, and for how many of them it has found no row. */
+/**
+ * How many records a join has looked up in its table, and how many of them an inner join has dropped for lack of a row.
+ */
 export interface JoinCounts {
   records: number;
   dropped: number;
@@ -36,7 +38,10 @@ export interface JoinCounts {
 
 export interface TaskParts {
   readonly partition: number;
-  /** The largest timestamp of all records so far; -1 before the first. */
+  /**
+   * The largest timestamp of all records so far, which upstream tasks may cap and an idle timeout may advance; -1
+   * before the first.
+   */
   readonly streamTimeMs: number;
   readonly wallMs: number;
   /**
@@ -53,18 +58,20 @@ export interface TaskParts {
   mark(name: string): Mark;
   /** Returns the stream time of the operator `name`. This time is committed together with the task's offsets. */
   time(name: string): OperatorTime;
-  /** Set by operators whose user code depends on the stream time at each record, and not only on which records are late. */
+  /**
+   * Set by operators whose user code depends on the stream time at each record, and not only on which records are late.
+   */
   isTimeWatched: boolean;
   /** Whether the task gets results that an upstream task has held back. */
   readonly getsDelayed: boolean;
   /** Observes the timestamp of the record that a source has read. Throws when the timestamp is invalid. */
   see(timestamp: number): void;
   /**
-   * Reports that the current record is late and is dropped. `store` identifies the operator that drops it, and `timeMs`
-   * is that operator's current time. `option` is "grace" by default.
+   * Reports the current record as late, at most once. The caller decides whether to drop it. `store` identifies the
+   * operator, and `timeMs` is that operator's current time. `option` is "grace" by default.
    */
   late(store: string, timeMs: number, option?: LateOption): void;
-  /** Reports a problem with the current record. `problem` is one of the warning texts in record_problems.ts. */
+  /** Reports a problem with the current record. `problem` is a warning text, such as those in record_problems.ts. */
   warn(problem: string): void;
   joinCounts(join: string): JoinCounts;
   readonly keyForm: KeyForm;
@@ -84,7 +91,7 @@ export interface TaskParts {
   readonly work: AsyncWork;
   /** Has the task load something, such as the schema of a sink, before its first record. */
   preload(load: () => Promise<void> | null | undefined): void;
-  /** Runs `effect` unless the current record fails. */
+  /** Runs `effect` once the current record has succeeded, or at once if any failure would end the task. */
   afterwards(effect: () => void): void;
   /** Returns what {@link resume} needs to continue the current record later. */
   origin(): Origin;

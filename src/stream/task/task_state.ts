@@ -1,5 +1,5 @@
 /**
- * The state of a task: its stores and its saved times (`Marks`). A standby copy holds the same state, but updates it
+ * The state of a task: its stores and its saved times (`Marks`). A standby replica holds the same state, but updates it
  * from the changelogs instead of processing records.
  */
 
@@ -21,7 +21,10 @@ import type { StoreDescription } from "../graph/topology.ts";
 /** A callback that writes the change of a row to the changelog `topic`. */
 export type OnChange = (topic: string, key: Uint8Array, value: Uint8Array | null, timestamp: number) => void;
 
-/** Far below the day by which the changelog of a history stays uncompacted for longer than the history. */
+/**
+ * The minimum time between two records of `#protectHistory`. It must be far below one day, the margin by which
+ * `min.compaction.lag.ms` of a versioned store's changelog exceeds the history.
+ */
 const PROTECTION_INTERVAL_MS = 3_600_000;
 
 type Row = Pick<SourceRecord, "key" | "value" | "timestamp">;
@@ -50,7 +53,7 @@ export class TaskState {
   onChange: OnChange = () => {};
   /** Returns the time of the task's clock. */
   wallMs: () => number = () => 0;
-  /** For each store with a history, when its changelog last got a record of the present. */
+  /** For each store with a history, when its changelog last got a no-op record with the wall-clock time. */
   readonly #protectedMs = new Map<string, number>();
   readonly #stores = new Map<string, Store>();
   readonly #changelogs: ReadonlyMap<string, string>;
@@ -142,7 +145,8 @@ export class TaskState {
 
   /**
    * Keeps the brokers from compacting the history of a backlog. `min.compaction.lag.ms` goes by the timestamps of the
-   * records, and spares everything from the first recent record on. So old versions follow a record of the present.
+   * records, and spares everything from the first recent record on. So a no-op record with the wall-clock time is
+   * written before versions with old timestamps.
    */
   #protectHistory(store: string, timestamp: number): void {
     const nowMs = this.wallMs();

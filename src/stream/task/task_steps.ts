@@ -1,4 +1,7 @@
-/** Compiles the operators of a subtopology to the steps of one task. */
+/**
+ * Compiles the operators of a subtopology to the steps of one task. A step is a function that handles a record and
+ * calls the next steps.
+ */
 
 import { assert } from "../../core/assert.ts";
 import type { Node, Step } from "../graph/node.ts";
@@ -78,7 +81,7 @@ export function missingIn({ loaders }: TaskInput, topic: string, record: SourceR
   }
 }
 
-/** Gives `step` a copy of each value, so that the steps after it do not see what it modifies. */
+/** Gives `step` a copy of each value, so that its sibling branches do not see what it modifies. */
 const withOwnValue = (step: Step): Step => (key, value, timestamp, headers) =>
   step(key, unshared(value), timestamp, headers);
 

@@ -15,10 +15,10 @@ export class Timers {
   add(firstMs: number, everyMs: number, act: (nowMs: number) => void): () => void {
     const timer = { everyMs, act, nextMs: firstMs };
     this.#timers.add(timer);
-    this.#settle();
+    this.#updateNextMs();
     return () => {
       this.#timers.delete(timer);
-      this.#settle();
+      this.#updateNextMs();
     };
   }
 
@@ -31,10 +31,10 @@ export class Timers {
       timer.nextMs += Math.max(1, passed + 1) * timer.everyMs;
       timer.act(nowMs);
     }
-    this.#settle();
+    this.#updateNextMs();
   }
 
-  #settle(): void {
+  #updateNextMs(): void {
     this.nextMs = Infinity;
     for (const { nextMs } of this.#timers) this.nextMs = Math.min(this.nextMs, nextMs);
   }

@@ -56,16 +56,16 @@ export class CogroupedStream<K, A> {
   /**
    * Merges the cogrouped streams into one, and tags each value with the index of its stream.
    *
-   * A null value stays null, so that the aggregate skips it. Windowed aggregates must not skip null values. They pass
-   * `hasNulls`, which tags null values too.
+   * A null value stays null, so that the aggregate skips it. Time windows and sessions must not skip null values. They
+   * pass `tagsNulls`, which tags null values too.
    */
-  #merged(hasNulls: boolean): GroupedStream<K, Tagged> {
+  #merged(tagsNulls: boolean): GroupedStream<K, Tagged> {
     const { program, ...first } = this.#members[0]!.placed;
     const topics = this.#members.flatMap(({ placed }) => placed.topics);
     const nodes = this.#members.map(({ placed }, member) =>
       program.add([placed.node], {
         roles: ["pass"],
-        make: mappingValues((value) => value === null && !hasNulls ? null : [member, value]),
+        make: mappingValues((value) => value === null && !tagsNulls ? null : [member, value]),
       })
     );
     program.copartitioned.push(topics);

@@ -15,8 +15,8 @@ import { Aggregates, SessionWindowedStream, WindowedStream } from "./windowed_st
 /**
  * The records of a stream, grouped by key.
  *
- * Aggregates skip records with a null key or value, but include records that arrive late. An aggregate without windows
- * keeps its results forever, in a store with a changelog.
+ * An aggregate without windows skips records with a null key or value, but includes records that arrive late. It keeps
+ * its results forever, in a store with a changelog.
  */
 export class GroupedStream<K, V> extends Aggregates<K, V, K> {
   readonly #made: StreamParts;

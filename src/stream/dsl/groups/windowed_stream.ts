@@ -1,4 +1,7 @@
-/** The records of a stream, grouped by key and window for aggregates. */
+/**
+ * Declares the windowed aggregates of a grouped stream, with their stores and retention. Also has `Aggregates`, the
+ * base class that gives `count`, `reduce` and `aggregate` to grouped streams with and without windows.
+ */
 
 import { UsageError } from "../../../core/errors.ts";
 import type { MakeStep } from "../../graph/node.ts";
@@ -49,6 +52,7 @@ function layoutOf(windows: Windows): Pick<TimeStoreOptions, "layout" | "windowMs
   return { layout: `${windows.kind} windows of ${windowMs} ms`, windowMs };
 }
 
+/** Describes when the windows close and emit. The text is saved, to warn if a later version changes these settings. */
 function closingOf(windows: Windows): string {
   const spacing = windows.kind === "session"
     ? `, gap ${windows.gapMs} ms`

@@ -1,4 +1,4 @@
-/** The kinds of windows. */
+/** Defines and validates tumbling, hopping, sliding, session and unlimited windows. Also parses the DSL's durations. */
 
 import { parseDuration } from "../../../config/units.ts";
 import { UsageError } from "../../../core/errors.ts";
@@ -11,11 +11,8 @@ export interface WindowOptions {
   /** How long a window still accepts late records after it has ended. Defaults to 0. */
   readonly grace?: Duration;
   /**
-   * When a window emits its value: after every update ("onUpdate", the default), or a single time when it closes
-   * ("onClose").
-   *
-   * As in Kafka Streams, "onClose" can lose a window's final value. This happens if stream time jumps forward by more
-   * than the window size plus the grace period. `suppress(untilWindowCloses())` does not have this problem.
+   * When a window emits its value: after every update ("onUpdate", the default), or a single time when stream time
+   * closes it ("onClose").
    */
   readonly emit?: "onUpdate" | "onClose";
 }
@@ -49,7 +46,8 @@ export interface SessionWindows extends Window {
 export type Windows = TimeWindows | SlidingWindows | SessionWindows;
 
 /**
- * A key in one window. For a time window, `end` is exclusive. For a session, `end` is the timestamp of its last record.
+ * A key in one window. For a time window, `end` is exclusive; for a sliding window, it is inclusive. For a session,
+ * `end` is the timestamp of its last record.
  */
 export interface Windowed<K> {
   readonly key: K;

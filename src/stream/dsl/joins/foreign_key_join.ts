@@ -38,20 +38,20 @@ export function joinByForeignKey(
   const label = `${left.label}-${right.label}`;
   const chosen = options.store === undefined ? undefined : `${options.store}-foreign-key`;
   const name = program.nameOf(chosen, `${label}-foreign-key`);
-  const asked: TopicName = {
+  const subscriptionTopic: TopicName = {
     name: `${name}-subscription`,
     repartition: { partitions: null },
     keySerde: right.keySerde,
   };
-  const answered: TopicName = {
+  const responseTopic: TopicName = {
     name: `${name}-response`,
     repartition: { partitions: null, hasPartitioner: true },
   };
   const keySerde = innerOf(left.keySerde);
   const valueSerde = innerOf(left.valueSerde);
   const foreignKeySerde = innerKeyOf(right.keySerde);
-  const askedSerdes = { keySerde: foreignKeySerde, valueSerde: subscriptionSerde(keySerde) };
-  const answeredSerdes = { keySerde, valueSerde: answerSerde(innerValueOf(right.valueSerde)) };
+  const subscriptionSerdes = { keySerde: foreignKeySerde, valueSerde: subscriptionSerde(keySerde) };
+  const responseSerdes = { keySerde, valueSerde: answerSerde(innerValueOf(right.valueSerde)) };
   const store = subscriptionStore({ name, foreignKeySerde, keySerde });
   for (const table of [left, right]) table.sendPrevious(true);
   const ofLeft = left.view();
@@ -63,10 +63,12 @@ export function joinByForeignKey(
     roles: ["table"],
     make: loading(moved, subscribing(join, { foreignKeySerde, valueSerde })),
   });
-  const subscribe = writing(asked, askedSerdes);
-  program.add([subscriptions], { roles: ["pass"], sink: asked, make: subscribe });
+  const subscribe = writing(subscriptionTopic, subscriptionSerdes);
+  program.add([subscriptions], { roles: ["pass"], sink: subscriptionTopic, make: subscribe });
   const answers = [
-    program.add([program.add([], { roles: ["pass"], source: asked, ...reading(askedSerdes) })], {
+    program.add([
+      program.add([], { roles: ["pass"], source: subscriptionTopic, ...reading(subscriptionSerdes) }),
+    ], {
       kind,
       roles: ["pass"],
       stores: [store, ...ofRight.stores],
@@ -83,12 +85,15 @@ export function joinByForeignKey(
   ];
   program.add(answers, {
     roles: ["sides"],
-    sink: answered,
-    make: writing(answered, { ...answeredSerdes, partitionOf: (answer) => (answer as Answer).partition }),
+    sink: responseTopic,
+    make: writing(responseTopic, {
+      ...responseSerdes,
+      partitionOf: (answer) => (answer as Answer).partition,
+    }),
   });
-  program.copartitioned.push([...right.topics, asked], [...left.topics, answered]);
+  program.copartitioned.push([...right.topics, subscriptionTopic], [...left.topics, responseTopic]);
 
-  const source = program.add([], { roles: ["pass"], source: answered, ...reading(answeredSerdes) });
+  const source = program.add([], { roles: ["pass"], source: responseTopic, ...reading(responseSerdes) });
   const node = program.add([source], {
     kind,
     roles: ["joinResponses"],

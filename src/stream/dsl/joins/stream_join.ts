@@ -38,7 +38,7 @@ interface SideOptions extends Pick<JoinSide, "isLeft" | "beforeMs" | "afterMs"> 
   readonly name: string;
   readonly keySerde: AnySerde;
   readonly retentionMs: number;
-  /** The window of the join in words. One store has it, so that a change is told once. */
+  /** A description of the join window. Only the left store has it, so that a changed window causes one warning. */
   readonly closing?: string;
   /**
    * Whether a record of this side is also emitted if it finds no match. This happens when it is too late for a match to

@@ -1,4 +1,4 @@
-/** Creates tables from streams, and joins streams with tables. */
+/** Declares three kinds of operators: aggregates without windows, tables built from streams, and stream-table joins. */
 
 import { UsageError } from "../../../core/errors.ts";
 import type { MakeStep, TopicName } from "../../graph/node.ts";

@@ -1,4 +1,12 @@
-/** What is proven of the records that a task reads from a topic. */
+/**
+ * The step of the static determinism check (notes.ts) that crosses a topic: computes which guarantees still hold for
+ * the records that a task reads from it.
+ *
+ * A `Proof` maps each guarantee to null if it holds, or to a `Doubt`: the text that tells the user why it may not.
+ * `without` withdraws guarantees, unless its doubt is null. "place" means that records are in time order, "turn" that
+ * equal times keep their write order, and "time" that stream time is deterministic. `ties` tracks the results of one
+ * input record, and `twins` the records of one partition whose timestamps do not increase.
+ */
 
 import type { Flow } from "../flow.ts";
 import type { OrderPlan } from "../order_plan.ts";
@@ -73,7 +81,7 @@ function inTopic(topic: string, written: Proof, { flow, plan, internal, partitio
   }
   if (isSpread && proof.ties === Ties.APART) proof = without(proof, ["place"], TIED);
   if (isSpread && proof.twins === Ties.APART) proof = without(proof, ["turn"], TWINS);
-  // The records of a key that come from several tasks have only their places to be sorted by.
+  // The records of a key that come from several tasks can be sorted only by time.
   if (proof.together !== null) proof = without(proof, ["order", "last"], sortingDoubt(proof));
   proof = without(proof, ["sequence", "time"], sortingDoubt(proof));
   return without(proof, ["time"], inputs.length > 1 ? HELD_TIME : null);

@@ -1,4 +1,8 @@
-/** What can be proven of the records between two operators, whenever the program runs and on whichever partitions. */
+/**
+ * The data model of the static determinism check (notes.ts). A fact is a guarantee about the records between two
+ * operators that holds in every run, whatever the timing. A note is the warning for an operator that needs a fact which
+ * is not proven.
+ */
 
 /** Each fact, in the words with which a note says that an operator needs it. */
 export const FACTS = {
@@ -32,8 +36,12 @@ export interface Proof extends Readonly<Record<Fact, Doubt | null>> {
   readonly topics: ReadonlySet<string>;
   /** The asynchronous steps that the records have passed. */
   readonly waits: ReadonlySet<object>;
+  /** A value of {@link Ties}. */
   readonly ties: number;
-  /** The same for input records of one partition that have the same place. */
+  /**
+   * Like `ties`, for input records of one partition whose timestamps do not increase, so that sorting cannot order
+   * them.
+   */
   readonly twins: number;
   /** The number of partitions of the last topic. */
   readonly partitions: number;
@@ -42,7 +50,10 @@ export interface Proof extends Readonly<Record<Fact, Doubt | null>> {
 export const factsOf = (doubtOf: (fact: Fact) => Doubt | null): Record<Fact, Doubt | null> =>
   Object.fromEntries(Object.keys(FACTS).map((fact) => [fact, doubtOf(fact as Fact)])) as never;
 
-/** Returns `proof` with a doubt about `facts`. An earlier doubt stays, because it is nearer to the cause. */
+/**
+ * Returns `proof` with a doubt about `facts`. An earlier doubt stays, because it is nearer to the cause. A null `doubt`
+ * changes nothing.
+ */
 export function without(proof: Proof, facts: readonly Fact[], doubt: Doubt | null): Proof {
   return { ...proof, ...factsOf((fact) => proof[fact] ?? (facts.includes(fact) ? doubt : null)) };
 }
@@ -87,8 +98,11 @@ export function mixed(proofs: readonly Proof[]): Proof {
   return proofs.length > 1 ? without(all, ["order", "sequence"], all.place) : all;
 }
 
-/** The doubt about whether sorting by places brings records back into the order of the input. */
+/** The doubt about whether sorting by time brings records back into the order of the input. */
 export const sortingDoubt = ({ place, turn }: Proof): Doubt | null => place ?? turn;
 
-/** Returns `proof` for records of which each counts, so that the last one is only as certain as all before it. */
+/**
+ * Treats the records as events, not table updates: a key's last value is certain only if all records and their order
+ * are.
+ */
 export const asEvents = (proof: Proof): Proof => without(proof, ["last"], proof.records ?? proof.order);

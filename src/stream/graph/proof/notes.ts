@@ -1,6 +1,10 @@
 /**
- * Tries to prove that the results of a program depend only on its input, and makes a note of each operator for which that
- * fails. Facts start at the sources, and each operator keeps what its rules say.
+ * The static determinism check of `testStream` and `sluice stream test`. Tries to prove that the results of an
+ * application depend only on its input, and returns a note (a warning text) for each operator where that fails.
+ *
+ * Facts, which are guarantees such as per-key order, start at the sources. The rules of each operator say which facts
+ * it needs and preserves. A `Proof` maps each fact to null if it holds, or else to the reason for doubt. The doubt
+ * `TOLD` marks the results of an operator that already has a note, so that downstream operators do not repeat it.
  */
 
 import { changedStores, Flow, nodesFrom, shareTopic } from "../flow.ts";
@@ -42,7 +46,9 @@ export interface Assumptions {
   readonly hasAnyCode?: boolean;
 }
 
-/** Says of each operator whose results may differ from run to run what it needs, why that is uncertain, and what helps. */
+/**
+ * Says of each operator whose results may differ from run to run what it needs, why that is uncertain, and what helps.
+ */
 export function orderNotes(topology: Topology, assumed: Assumptions = {}): string[] {
   const flow = new Flow(topology);
   const plan = new OrderPlan(topology);
@@ -76,7 +82,7 @@ class Prover {
   }
 
   notes(): string[] {
-    // Topics and shared stores can form circles. Each round only adds doubts, so the rounds end.
+    // Topics and shared stores can form cycles. Each round only adds doubts, so the rounds end.
     for (let former = -1, size = 0; size !== former;) {
       const done = new Set<Node>();
       for (const node of this.#nodes) this.#proofOf(node, done);
@@ -85,7 +91,7 @@ class Prover {
     return [...new Set(this.#notes.values())];
   }
 
-  /** Returns what holds for the results of `node`. Within a circle, that is the proof of the last round, if any. */
+  /** Returns what holds for the results of `node`. Within a cycle, that is the proof of the last round, if any. */
   #proofOf(node: Node, done: Set<Node>): Proof[] {
     if (!done.has(node)) {
       done.add(node);

@@ -1,4 +1,11 @@
-/** What each kind of operator needs of its records, and what it keeps. Each node names its rules as `roles`. */
+/**
+ * The rules of the static determinism check (notes.ts): the facts that each kind of operator needs of its input, and
+ * those that hold for its output. Each node names its rules as `roles`. An unmet need gives a note, which is a warning.
+ *
+ * A fact is a guarantee, such as "order" (per key), "sequence" (per partition), "place" (time order), "together" (each
+ * key in one partition) or "alone" (only one partition); facts.ts lists all. In a `Proof`, null means that the fact
+ * holds, and a `Doubt` says why it may not. `without` withdraws facts, unless its doubt is null.
+ */
 
 import { asEvents, type Doubt, type Fact, type Proof, sortingDoubt, Ties, without } from "./facts.ts";
 
@@ -95,7 +102,7 @@ export const RULES = {
   },
   /** The same with a store that drops old rows. */
   foldInTime: { needs: ["records", "order", "together", "timely"], gives: same },
-  /** Sends each row of a table to a group, and takes the former row back. */
+  /** Sends each row of a table to a group, and retracts the previous row. */
   regroup: { needs: ["last"], gives: (input, operator) => rekeyed(fannedOut(input), operator) },
   subtract: { needs: [], gives: rows },
 
@@ -112,7 +119,7 @@ export const RULES = {
   },
 
   lookUp: { needs: ["records", "place", "together"], gives: asEvents },
-  /** Finds the row of a record's own time, so the record may come later than its place. The row may not. */
+  /** Finds the row of a record's own time, so the record may be processed out of time order. The row may not. */
   lookUpVersion: {
     needs: ["records", "timely", "together", "stamps"],
     needsOfOthers: ["place"],

@@ -1,6 +1,7 @@
 /**
- * Lets the members of a group agree on whether they write order headers. Earlier releases of Sluice know neither the
- * header nor the marks of a sorted input, so the headers begin when a rolling upgrade has replaced the last of them.
+ * Lets the members of a group agree on whether they write order headers, by which readers sort repartition topics. Each
+ * assignor is also offered, with priority, as `NAME-ordered`. The coordinator picks a name that all members support, so
+ * the headers begin once a rolling upgrade has replaced the last release that cannot read them.
  */
 
 import type { Assignor } from "../../../client/group/assignors/assignor.ts";

@@ -1,4 +1,7 @@
-/** An input as the merge sees it: the time of its next record, and what is known of the records still to come. */
+/**
+ * Wraps one input partition for merge.ts, which feeds a task the records of all its inputs in time order. Holds the
+ * time of the head (the next buffered record), and the watermarks that say how early an unread record can be.
+ */
 
 import type { FetchedRecord, FetchedRecords } from "../../../client/consumer/fetched.ts";
 import { Deque } from "../../../core/collections/deque.ts";
@@ -8,13 +11,13 @@ import { endsTask } from "../../task/task_error.ts";
 import type { Input } from "../input.ts";
 import type { InputPlan } from "../../graph/order_plan.ts";
 
-/** The statement that an input has no records before a time, other than those below an offset. */
+/** A guarantee that the input's records from `offset` on have no time before `ms`. */
 export interface Watermark {
   /** The time; Infinity if all upstream tasks had processed all their input. */
   readonly ms: number;
   readonly offset: number;
   /**
-   * The end offsets that the task's inputs had before the cluster was asked. The statement is of use only for records
+   * The end offsets that the task's inputs had before the cluster was asked. The guarantee applies only for records
    * below these, because a later record may have been written after a record that the cluster did not have yet.
    */
   readonly ends: readonly number[];
@@ -37,10 +40,10 @@ export class InputQueue {
   /** The position of the input among those of its task. */
   readonly index: number;
   readonly #task: Task;
-  readonly #waiting = new Deque<Watermark>();
+  readonly #pendingWatermarks = new Deque<Watermark>();
   /** The latest watermarks that are in effect: one with a time, and one for all times. */
-  #timed: Watermark | null = null;
-  #complete: Watermark | null = null;
+  #timeWatermark: Watermark | null = null;
+  #completeWatermark: Watermark | null = null;
   /** The offset of the record whose time is `#timeMs`. */
   #timedOffset = -1;
   #timeMs = -1;
@@ -53,7 +56,10 @@ export class InputQueue {
     this.index = index;
   }
 
-  /** The time of the head, once {@link readTime} has returned null. */
+  /**
+   * The time of the head, once {@link readTime} has returned null. It is -1, so that the head goes first, for an
+   * invalid record and for a topic in a cycle of tasks.
+   */
   get timeMs(): number {
     return this.#timeMs;
   }
@@ -81,7 +87,7 @@ export class InputQueue {
   }
 
   add(watermark: Watermark): void {
-    const waiting = this.#waiting;
+    const waiting = this.#pendingWatermarks;
     // An end offset shrinks when the partition has lost records. The former one may then never be reached.
     while ((waiting.last()?.offset ?? -1) > watermark.offset || waiting.size >= MAX_WAITING) {
       waiting.takeLast();
@@ -92,12 +98,12 @@ export class InputQueue {
   /** Whether no record that this input has still to read can go before the head of `other`, which may be this queue. */
   allows(other: InputQueue): boolean {
     if (this.input.isHeadFirst) return true;
-    while (this.#waiting.size > 0 && this.input.hasRead(this.#waiting.first()!.offset)) {
-      const watermark = this.#waiting.takeFirst()!;
-      if (watermark.ms === Infinity) this.#complete = watermark;
-      else this.#timed = watermark;
+    while (this.#pendingWatermarks.size > 0 && this.input.hasRead(this.#pendingWatermarks.first()!.offset)) {
+      const watermark = this.#pendingWatermarks.takeFirst()!;
+      if (watermark.ms === Infinity) this.#completeWatermark = watermark;
+      else this.#timeWatermark = watermark;
     }
-    return this.#covers(this.#complete, other) || this.#covers(this.#timed, other);
+    return this.#covers(this.#completeWatermark, other) || this.#covers(this.#timeWatermark, other);
   }
 
   /** Whether the head of this queue goes before a record of `other` that has the time `ms`. */

@@ -3,6 +3,9 @@
  *
  * The earliest record that has arrived goes next, once no earlier one can still arrive. For an input that has no record
  * at hand, a watermark must say so; watermarks.ts asks the cluster for these.
+ *
+ * A watermark guarantees that no unread record of an input is earlier than a given time. A loop is a cycle of tasks, as
+ * in a foreign-key join. Records of its topics never wait, and records that feed it do not wait for those topics.
  */
 
 import type { Task } from "../../task/task.ts";
@@ -35,15 +38,15 @@ export class Merge {
       if (loading !== null) return loading;
     }
     const first = earliest(this.queues);
-    const obstacle = first && this.#obstacleFor(first);
+    const obstacle = first && this.#blockingQueueOf(first);
     this.isWaiting = obstacle !== null;
     if (obstacle === null) return first;
     // The records that lead into a loop go ahead, because the loop would otherwise never be done.
     const feeder = obstacle.plan.isInLoop ? earliest(this.#feeders) : null;
-    return feeder !== null && this.#obstacleFor(feeder) === null ? feeder : null;
+    return feeder !== null && this.#blockingQueueOf(feeder) === null ? feeder : null;
   }
 
-  #obstacleFor(queue: InputQueue): InputQueue | null {
+  #blockingQueueOf(queue: InputQueue): InputQueue | null {
     if (queue.plan.isInLoop) return null;
     for (const other of this.queues) {
       const { isInLoop, upstream } = other.plan;

@@ -1,4 +1,4 @@
-/** Asks the cluster how far the tasks of all instances have come. */
+/** Fetches the committed offsets and end offsets that show the progress of an application's tasks on all instances. */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
@@ -19,7 +19,7 @@ export interface Position extends TopicPartition {
   readonly offset: number;
   /** The end offset that the partition had before the commit was read. */
   readonly endOffset: number;
-  /** The task's marks; empty if it has not committed. */
+  /** The commit's metadata, which holds the task's saved times, such as stream time; empty if it has not committed. */
   readonly marks: string;
 }
 

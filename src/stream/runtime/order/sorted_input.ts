@@ -5,6 +5,10 @@
  * Records are then not processed in the order of their offsets. The committed offset is that of the first record that
  * is still buffered. Marks say which of the later records were processed: all that were read, and that do not sort
  * after the last record that was taken from the buffer.
+ *
+ * An order header has the input time that the writing task had reached. Marks are numbers saved in the metadata of the
+ * offset commit; their field `ms` holds an offset in three of the four used here. If the buffer is full, its earliest
+ * record is released without waiting, so records may then be out of order.
  */
 
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
@@ -32,7 +36,7 @@ interface SortOptions {
 }
 
 /** An input may always use this much, so that inputs which wait for long cannot take all memory from the others. */
-const OWN_BYTES = 262_144;
+const GUARANTEED_BYTES = 262_144;
 
 interface Entry extends SourceRecord {
   readonly orderMs: number;
@@ -115,14 +119,14 @@ export class SortedInput extends Input {
       entry.isDone = true;
       this.#lastMs.ms = entry.orderMs;
       this.#lastOffset.ms = entry.offset;
-      this.#count(-sizeOf(entry));
+      this.#addUsedBytes(-sizeOf(entry));
       while (this.#byOffset.first()?.isDone) this.#byOffset.takeFirst();
     }
     this.#fill();
   }
 
   override close(): void {
-    this.#count(-this.#usedBytes);
+    this.#addUsedBytes(-this.#usedBytes);
   }
 
   #fill(): void {
@@ -142,7 +146,7 @@ export class SortedInput extends Input {
         const entry = { offset, timestamp: toNumber(timestamp), key, value, headers, orderMs, isDone: false };
         this.#byOrder.push(entry);
         this.#byOffset.pushLast(entry);
-        this.#count(sizeOf(entry));
+        this.#addUsedBytes(sizeOf(entry));
         if (!isKnown) this.#read.ms = offset + 1;
       }
       super.advance();
@@ -151,10 +155,10 @@ export class SortedInput extends Input {
   }
 
   get #isFull(): boolean {
-    return this.#usedBytes >= OWN_BYTES && this.#memory.usedBytes >= this.#memory.limitBytes;
+    return this.#usedBytes >= GUARANTEED_BYTES && this.#memory.usedBytes >= this.#memory.limitBytes;
   }
 
-  #count(bytes: number): void {
+  #addUsedBytes(bytes: number): void {
     this.#usedBytes += bytes;
     this.#memory.usedBytes += bytes;
   }

@@ -1,6 +1,8 @@
 /**
- * Lets a record wait until stream time may reach it. Behind a repartition topic, that limit comes up to a second after
- * the records. A whole backlog would pass in that second, and a processor's timers would not run meanwhile.
+ * Delays a record until the task's limit on stream time has reached the record's time, for at most `MAX_WAIT_MS`.
+ * Downstream of a repartition topic, that limit follows the commits of the upstream tasks, about a second after the
+ * records. A whole backlog could be processed in that second, without the stream-time timers of a processor running in
+ * between.
  */
 
 import type { Clock } from "../../../platform/platform.ts";
@@ -18,7 +20,7 @@ export class TimeWait {
     this.#clock = clock;
   }
 
-  /** Whether the next record must wait. */
+  /** Whether the next record must wait. The first call for a `timeMs` starts its timeout; the caller polls. */
   holds(timeMs: number, limitMs: number): boolean {
     if (timeMs <= limitMs || limitMs < this.#missedMs) return false;
     const nowMs = this.#clock.monotonicMs();

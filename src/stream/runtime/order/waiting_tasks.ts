@@ -1,4 +1,7 @@
-/** Looks for watermarks whenever a task waits for one, and at no other time. */
+/**
+ * Polls the cluster for watermarks while any task waits for one. A watermark guarantees that no earlier record can
+ * still arrive on an input, so that a task which merges its inputs by time can continue.
+ */
 
 import type { Timer } from "../../../platform/platform.ts";
 import { logFailure } from "../background.ts";
@@ -6,7 +9,9 @@ import type { Merge } from "./merge.ts";
 import type { ProgressParts } from "./progress.ts";
 import { Watermarks } from "./watermarks.ts";
 
-/** The pause after a look, in milliseconds: for end offsets alone, for the commits of other tasks, and after an error. */
+/**
+ * The pause after a poll, in milliseconds: for end offsets alone, for the commits of other tasks, and after an error.
+ */
 const PAUSE_MS = { ends: 5, commits: 50, error: 1_000 };
 
 interface WaitingParts extends ProgressParts {
@@ -19,7 +24,7 @@ interface WaitingParts extends ProgressParts {
 export class WaitingTasks {
   readonly #parts: WaitingParts;
   readonly #watermarks: Watermarks;
-  /** Whether a look, or the pause after it, is in progress. */
+  /** Whether a poll, or the pause after it, is in progress. */
   #isBusy = false;
   #pause: Timer | null = null;
   #isClosed = false;
@@ -29,13 +34,13 @@ export class WaitingTasks {
     this.#watermarks = new Watermarks(parts);
   }
 
-  /** Starts a look if a task waits, unless one is in progress. */
+  /** Starts a poll if a task waits, unless one is in progress. */
   attend(): void {
     if (this.#isBusy || this.#isClosed) return;
     const waiting = this.#parts.merges().filter(({ isWaiting }) => isWaiting);
     if (waiting.length === 0) return;
     this.#isBusy = true;
-    void this.#look(waiting).then((pauseMs) => {
+    void this.#poll(waiting).then((pauseMs) => {
       if (this.#isClosed) return;
       this.#parts.onWatermarks();
       this.#pause = this.#parts.cluster.options.timers.after(pauseMs, () => {
@@ -50,8 +55,8 @@ export class WaitingTasks {
     this.#pause?.cancel();
   }
 
-  /** Resolves with the length of the pause before the next look. */
-  async #look(waiting: readonly Merge[]): Promise<number> {
+  /** Resolves with the length of the pause before the next poll. */
+  async #poll(waiting: readonly Merge[]): Promise<number> {
     try {
       await this.#watermarks.look(waiting);
     } catch (error) {

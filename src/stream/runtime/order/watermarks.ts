@@ -1,5 +1,6 @@
 /**
- * Asks the cluster for the watermarks that let waiting tasks go on.
+ * Computes watermarks for tasks that merge their inputs by time. A watermark guarantees that an input has no record
+ * before a given time from a given offset on.
  *
  * A topic that others write needs only its end offset. A topic that the program writes also depends on the upstream
  * tasks, which commit only after their output is stored. Their commits give two kinds of watermarks:
@@ -15,7 +16,10 @@ import type { InputQueue, Watermark } from "./input_queue.ts";
 import type { Merge } from "./merge.ts";
 import { endOffsets, isBehind, type Position, positionsIn, type ProgressParts } from "./progress.ts";
 
-/** A wait for the records that the upstream topics had at its beginning, on their way from stage to stage. */
+/**
+ * A wait for the records that the upstream topics had at its beginning, on their way from stage to stage. A stage is
+ * the set of upstream topics at the same distance from the sources.
+ */
 interface Barrier {
   readonly ends: Watermark["ends"];
   stage: number;
@@ -52,7 +56,7 @@ export class Watermarks {
       const ms = stages.flat().filter(isBehind)
         .reduce((least, { marks }) => Math.min(least, markIn(marks, ORDER_MARK)), Infinity);
       const barrier = this.#barriers.get(queue) ?? { ends, stage: 0, targets: null };
-      if (ms === Infinity || isPassed(barrier, stages)) {
+      if (ms === Infinity || advanceBarrier(barrier, stages)) {
         this.#barriers.delete(queue);
         queue.add({ ms: Infinity, offset, ends: ms === Infinity ? ends : barrier.ends });
       } else this.#barriers.set(queue, barrier);
@@ -62,7 +66,7 @@ export class Watermarks {
 }
 
 /** Moves a barrier through the stages that have reached it. Returns whether it has passed the last one. */
-function isPassed(barrier: Barrier, stages: readonly (readonly Position[])[]): boolean {
+function advanceBarrier(barrier: Barrier, stages: readonly (readonly Position[])[]): boolean {
   for (const positions of stages.slice(barrier.stage)) {
     const targets = barrier.targets ??= new Map(positions.map((one) => [keyOf(one), one.endOffset]));
     if (positions.some((one) => isBehind(one) && one.offset < (targets.get(keyOf(one)) ?? 0))) return false;

@@ -1,6 +1,8 @@
 /**
  * Aborts the open transactions of dead instances. Such a transaction blocks the reading of committed offsets and
  * changelogs. Without the abort, other instances would wait until the transaction times out.
+ *
+ * The group leader does this each time it assigns tasks.
  */
 
 import { abortTransaction, listTransactions } from "../../../client/admin/transactions.ts";
@@ -12,7 +14,7 @@ import { Retries } from "../../../platform/time/retries.ts";
 
 /**
  * The transaction timeout in the request that aborts a dead instance's transaction, in milliseconds. Any valid value
- * will do, because that transactional id is never used again.
+ * will do, because that transactional id is never used again. It is also the time limit for retries.
  */
 const TIMEOUT_MS = 60_000;
 
@@ -39,7 +41,7 @@ export function endAbandoned(cluster: Cluster, applicationId: string, generation
     const retries = new Retries(cluster.options, { timeoutMs: TIMEOUT_MS });
     do {
       try {
-        return await endAll(cluster, applicationId, generation);
+        return await abortAll(cluster, applicationId, generation);
       } catch (error) {
         cluster.options.logger.debug("could not abort old transactions", { reason: messageOf(error) });
       }
@@ -47,7 +49,7 @@ export function endAbandoned(cluster: Cluster, applicationId: string, generation
   })();
 }
 
-async function endAll(
+async function abortAll(
   cluster: Cluster,
   applicationId: string,
   { living, isCurrent }: Generation,

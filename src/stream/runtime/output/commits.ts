@@ -1,4 +1,7 @@
-/** Commits the progress of all tasks of an instance, at intervals and when tasks move. */
+/**
+ * Commits the progress of all tasks of an instance: at intervals, and before rebalances and store queries. After a
+ * commit, it checkpoints the local stores and periodically deletes the processed records of repartition topics.
+ */
 
 import { trimPartitions } from "../../../client/admin/topics.ts";
 import { messageOf } from "../../../core/errors.ts";
@@ -26,8 +29,8 @@ export class Commits {
   #dueMs: number;
   #purgeDueMs: number;
   /**
-   * True while commits are paused for a rebalance. The coordinator may reject a commit during a rebalance, and a
-   * rejected commit would force the instance to restart from its last commit.
+   * True while periodic commits ({@link runIfDue}) are paused for a rebalance. The coordinator may reject a commit
+   * during a rebalance, and a rejected commit would force the instance to restart from its last commit.
    */
   isHeld = false;
 

@@ -1,4 +1,4 @@
-/** Handles records whose processing fails. Such a record goes to a dead-letter topic, or it stops the program. */
+/** Builds the errors and dead-letter records for records whose processing fails, or whose output a broker rejects. */
 
 import { BrokerError } from "../../../client/errors.ts";
 import { messageOf } from "../../../core/errors.ts";
@@ -26,7 +26,7 @@ export class StuckError extends Error {
 }
 
 /** The error codes with which a broker rejects the content of a batch. */
-const refusals: readonly number[] = [
+const rejectionCodes: readonly number[] = [
   ErrorCode.MESSAGE_TOO_LARGE,
   ErrorCode.RECORD_LIST_TOO_LARGE,
   ErrorCode.INVALID_RECORD,
@@ -38,7 +38,9 @@ const refusals: readonly number[] = [
  * records that are not committed yet. Returns other errors unchanged.
  */
 export function withRecords(error: unknown, records: readonly string[]): unknown {
-  if (!(error instanceof BrokerError && refusals.includes(error.code)) || records.length === 0) return error;
+  if (!(error instanceof BrokerError && rejectionCodes.includes(error.code)) || records.length === 0) {
+    return error;
+  }
   return new StuckError(
     `the broker rejected an output record (its input was ${records.join(" or ")}): ${error.message}`,
   );

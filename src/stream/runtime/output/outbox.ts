@@ -1,4 +1,7 @@
-/** Sends the records of tasks in order. The order is kept even when the producer has to wait. */
+/**
+ * Passes the output of all tasks to the writer in order, and applies custom partitioners and partition keys. While the
+ * writer or a topic's metadata is not ready, records wait in an unbounded queue, and `busy` tells the tasks to pause.
+ */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { type PartitionerName, PARTITIONERS } from "../../../client/partitioner.ts";
@@ -29,7 +32,7 @@ export class Outbox {
   /** Runs the record's custom partitioner if the topic's metadata is already known, so that its errors come now. */
   withPartition(topic: string, record: SinkRecord): SinkRecord {
     if (record.partitioner === undefined || this.#cluster.known(topic) === undefined) return record;
-    return { ...record, partition: this.#placed(topic, record).partition, partitioner: undefined };
+    return { ...record, partition: this.#partitioned(topic, record).partition, partitioner: undefined };
   }
 
   /** Sends a record. The caller may reuse the record's bytes after the call. */
@@ -38,7 +41,7 @@ export class Outbox {
     if (this.#sending === null && this.#isReadyFor(topic, record)) {
       // The writer's `send` returns a promise only if the writer is not ready. It is ready here, so there is nothing to
       // await.
-      void this.#writer.send(topic, this.#placed(topic, record));
+      void this.#writer.send(topic, this.#partitioned(topic, record));
       return;
     }
     const partitionKey = record.partitionKey?.slice();
@@ -67,12 +70,12 @@ export class Outbox {
       if (record.partitionKey ?? record.partitioner) {
         await this.#cluster.topic(topic, { allowAutoCreate: true });
       }
-      await this.#writer.send(topic, this.#placed(topic, record));
+      await this.#writer.send(topic, this.#partitioned(topic, record));
     }
     this.#sending = null;
   }
 
-  #placed(topic: string, record: SinkRecord): SinkRecord & { readonly hash?: PartitionerName } {
+  #partitioned(topic: string, record: SinkRecord): SinkRecord & { readonly hash?: PartitionerName } {
     const { key, value, timestamp, headers, partitionKey, partitioner } = record;
     const hash = this.#hashOf(topic);
     if (partitionKey === undefined && partitioner === undefined) {

@@ -105,8 +105,8 @@ export async function exactlyOnceWriter(
 
 /**
  * Holds the records for `changelogs` back until a commit has stored all output. Otherwise a store could remember, after
- * a crash, that it has given out a result which no topic has. For the same reason, each changelog waits for those with a
- * lower rank.
+ * a crash, that it has given out a result which no topic has. For the same reason, each changelog waits for those with
+ * a lower rank, which belong to downstream stores. `changelogs` maps each topic to its rank.
  */
 export function atLeastOnceWriter(
   cluster: Cluster,

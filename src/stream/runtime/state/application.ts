@@ -1,5 +1,8 @@
 /**
- * The state that an application records about itself in its own topic: its stores, its topics, and how it writes keys.
+ * Protects an application's state against incompatible code changes and lost topics. The application saves a
+ * description of its stores, topics and key format in a compacted topic of its own. At startup and before each session,
+ * `Application` checks the code and the cluster against it, and refuses to run if state would be lost or misread,
+ * unless the user passes `--accept-state-changes`.
  */
 
 import { createMissingTopics } from "../../../client/admin/topics.ts";
@@ -31,7 +34,10 @@ export interface Remembered {
   readonly stores: readonly KnownStore[];
   /** All internal topics that the application has ever had. */
   readonly topics: readonly string[];
-  /** The topics that need as many partitions as another. Only plans read it, to name the program that they end. */
+  /**
+   * The co-partitioned topics. Saved only so that a planned change of partitions can name the application that it
+   * breaks.
+   */
   readonly joined?: readonly string[] | undefined;
   readonly sortsKeys: boolean;
   /**
@@ -82,7 +88,7 @@ export function isDenied(error: unknown): boolean {
 export class Application {
   readonly #cluster: Cluster;
   readonly #topology: Topology;
-  #isAccepted: boolean;
+  #acceptsStateLoss: boolean;
   /** The deployment that accepts changes; null if none does. */
   readonly #deployment: string | null;
   #acceptedBy: string | undefined;
@@ -106,7 +112,7 @@ export class Application {
     { isAccepted, deployment }: { readonly isAccepted: boolean; readonly deployment: string | null },
   ) {
     this.#deployment = isAccepted ? deployment : null;
-    this.#isAccepted = isAccepted;
+    this.#acceptsStateLoss = isAccepted;
     this.#cluster = cluster;
     this.#topology = topology;
   }
@@ -114,7 +120,9 @@ export class Application {
   /**
    * Compares the program with the saved description of the application. Call it before creating the internal topics.
    *
-   * Warns about added and removed stores. Throws {@link UsageError} if state would be lost or misread.
+   * Warns about added and removed stores. Throws {@link UsageError} if state would be lost or misread. Also sets how
+   * the topology serializes and partitions keys, and saves the first description of a new application. If access to a
+   * topic is denied, it warns and skips the remaining checks.
    */
   async check(): Promise<void> {
     const { applicationId, keyForm } = this.#topology;
@@ -127,7 +135,7 @@ export class Application {
     const existing = internal.filter((topic) => this.#cluster.known(topic) !== undefined);
     try {
       const former = await readApplication(this.#cluster, applicationId);
-      if (former?.acceptedBy === this.#deployment) this.#isAccepted = false;
+      if (former?.acceptedBy === this.#deployment) this.#acceptsStateLoss = false;
       this.#acceptedBy = this.#deployment ?? former?.acceptedBy;
       for (const topic of existing) if (!former?.topics.includes(topic)) await this.#checkOwner(topic);
       const trimmed = await this.#checkChangelogs(existing, former);
@@ -178,7 +186,7 @@ export class Application {
     const lost = await lostTopics(this.#cluster, this.#topology.applicationId, expected);
     const stores = knownStores(this.#topology).filter(({ topic }) => lost.includes(topic));
     if (stores.length > 0) {
-      this.#refuse(
+      this.#throwUnlessAccepted(
         stores.map(({ name, topic }) =>
           `changelog "${topic}" is missing, so store "${name}" begins empty, without the records read so far`
         ).join("; "),
@@ -210,7 +218,7 @@ export class Application {
     const replaced = changelogs.filter(isReplaced).map((topic) =>
       `changelog "${topic}" was deleted and created again, so its store lacks the records read before`
     );
-    if (replaced.length > 0) this.#refuse(replaced.join("; "));
+    if (replaced.length > 0) this.#throwUnlessAccepted(replaced.join("; "));
     if (this.#hasRun) await this.#checkGroup(changelogs);
     // A running session reports a replaced source itself.
     for (const topic of this.#hasRun ? [] : sources.filter(isReplaced)) {
@@ -225,7 +233,7 @@ export class Application {
   async onRunning(): Promise<void> {
     this.#expected = [...internalTopics(this.#topology)];
     this.#hasRun = true;
-    if (this.#deployment !== null) this.#isAccepted = false;
+    if (this.#deployment !== null) this.#acceptsStateLoss = false;
     if (this.#next === null) return;
     const next = { ...this.#next, ids: Object.fromEntries(this.#ids), acceptedBy: this.#acceptedBy };
     if (JSON.stringify(next) !== this.#saved) await this.#write(next);
@@ -264,7 +272,7 @@ export class Application {
     const trimmed = await trimmedStarts(this.#cluster, changelogs);
     const losses = Object.entries(trimmed).filter(([place, start]) => start !== former?.trimmed[place]);
     if (losses.length > 0) {
-      this.#refuse(
+      this.#throwUnlessAccepted(
         `records were deleted from changelog ${
           losses.map(([place, start]) => `${place} before offset ${start}`).join(", ")
         }, so a store that is restored from it may lack rows`,
@@ -277,7 +285,7 @@ export class Application {
   async #checkGroup(changelogs: readonly string[]): Promise<void> {
     const { applicationId } = this.#topology;
     if (await hasLostGroup(this.#cluster, applicationId, changelogs)) {
-      this.#refuse(
+      this.#throwUnlessAccepted(
         `group "${applicationId}" was deleted or its offsets have expired, but the stores have state, ` +
           'so records may be counted twice; if you have exported the offsets, restore them with "sluice ' +
           'group import"',
@@ -285,12 +293,12 @@ export class Application {
     }
   }
 
-  #refuse(problem: string): void {
-    if (!this.#isAccepted) throw new UsageError(`${problem}. ${this.#waysOut}`);
+  #throwUnlessAccepted(problem: string): void {
+    if (!this.#acceptsStateLoss) throw new UsageError(`${problem}. ${this.#remedies}`);
     this.#cluster.options.logger.warn(problem);
   }
 
-  get #waysOut(): string {
+  get #remedies(): string {
     const how = this.#deployment === null ? "pass" : "deploy the application again with";
     return `To continue anyway, ${how} --accept-state-changes; results may then be wrong. To start again, run ` +
       `"sluice stream reset ${this.#topology.applicationId}", which deletes all state, so all results ` +
@@ -311,18 +319,18 @@ export class Application {
       kept: existing.filter((topic) => former.topics.includes(topic)),
       isUnread: (topic) => cluster.known(topic) !== undefined && isUnread(positions, topic),
     });
-    if (conflicts.length > 0 && !this.#isAccepted) {
+    if (conflicts.length > 0 && !this.#acceptsStateLoss) {
       throw new UsageError(
         `the stores of "${applicationId}" have changed: ${conflicts.join("; ")}. To keep the state of a ` +
           'store, give the store its previous name, as in count({ store: "NAME" }). ' +
-          this.#waysOut,
+          this.#remedies,
       );
     }
     const versions = { former, stores, positions, topology: this.#topology };
     const found = [await strandedRecords(cluster, versions), await movedKeys(cluster, versions)];
     // One refusal names all problems, because one flag accepts them all.
     const moves = found.flatMap((one) => one.conflicts);
-    if (moves.length > 0) this.#refuse(moves.join("; "));
+    if (moves.length > 0) this.#throwUnlessAccepted(moves.join("; "));
     for (const note of [...conflicts, ...notes, ...found.flatMap((one) => one.notes)]) {
       cluster.options.logger.warn(note);
     }

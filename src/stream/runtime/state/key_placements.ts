@@ -1,6 +1,7 @@
 /**
- * Remembers the schema with which each repartition topic places its keys. The hashed bytes of a key begin with the id
- * of that schema, so a newer version of the subject would send the key to another partition than its rows.
+ * Remembers the schema with which each repartition topic serializes keys to choose their partitions, in the
+ * application's own compacted topic. The hashed bytes of a key begin with the id of that schema, so a newer version of
+ * the subject would send the key to another partition than its rows.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -21,10 +22,11 @@ import { TaskError } from "../../task/task_error.ts";
 /** Each repartition topic has a record of its own, so that instances do not overwrite those of other topics. */
 const PREFIX = "keys of ";
 
+/** Returns a test for whether `topic` feeds a store directly, and so determines the partitions of its rows. */
 export const isPlacedBy = (topic: string) => ({ placements = [] }: KnownStore) =>
   placements.some((one) => one.topic === topic);
 
-/** The entry with the hash that has placed the rows of a store. Without one, that is Java's. */
+/** The key of the record that saves a store's partitioner. Without that record, it is Java's murmur2. */
 export const hashEntry = ({ name }: KnownStore) => `partitioner of ${name}`;
 
 export class KeyPlacements implements PlacingSchemas {
@@ -67,6 +69,7 @@ export class KeyPlacements implements PlacingSchemas {
     return chosen;
   }
 
+  /** Whether `topic` is a repartition topic that is not joined with a source topic, so that any schema will do. */
   #isOwn(topic: string): boolean {
     return this.#topology.schemas.repartitions?.get(topic)?.isOwn === true;
   }

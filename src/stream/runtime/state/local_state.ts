@@ -1,6 +1,7 @@
 /**
  * The stores of a task in this instance, and their positions in the changelogs. The disk holds only committed state.
- * Changes become permanent on disk at a checkpoint, and a checkpoint is written only right after a commit.
+ * Changes become permanent on disk at a checkpoint, and a checkpoint is written only right after a commit, or after
+ * committed changelog records were restored.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -26,7 +27,7 @@ const FORMAT = 1;
 const SUMMARY_TABLE = "summary";
 const SUMMARY_KEY = encodeUtf8("summary");
 
-/** The objects that all tasks and standby copies of this instance share to keep their state. */
+/** The objects that all tasks and standby replicas of this instance share to keep their state. */
 export interface StateParts {
   readonly cluster: Cluster;
   readonly topology: Topology;

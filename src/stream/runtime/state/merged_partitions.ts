@@ -1,4 +1,8 @@
-/** Reads the partitions of a topic up to given offsets, merged by time. Each partition keeps its own order. */
+/**
+ * Reads the partitions of a topic up to given offsets, merged by time. Each partition keeps its own order.
+ *
+ * Used for the initial load of global tables.
+ */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";

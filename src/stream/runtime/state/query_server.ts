@@ -1,4 +1,9 @@
-/** Responds to queries of the stores of an instance, with their committed rows. */
+/**
+ * Responds to queries of the stores of an instance, with their committed rows.
+ *
+ * Queries and responses travel through the application's query topic. Every instance reads each query, and responds for
+ * its own active tasks and global tables; the client combines the responses.
+ */
 
 import { Cluster } from "../../../client/cluster.ts";
 import {
@@ -89,8 +94,8 @@ export class QueryServer {
   }
 
   /**
-   * Responds to a query of this process without the query topic. Resolves with null if other instances may have rows for
-   * it, or if the stores cannot be read now.
+   * Responds to a query of this process without the query topic. Resolves with null if other instances may have rows
+   * for it, or if the stores cannot be read now.
    */
   async findHere(query: StoreQuery): Promise<PlacedRow[] | null> {
     const response = await this.#parts.readCommitted((tasks, globals) =>

@@ -11,7 +11,7 @@ import type { TaskState } from "../../task/task_state.ts";
 import type { StoreDescription } from "../../graph/topology.ts";
 import type { LocalState } from "./local_state.ts";
 
-const PIECE_BYTES = 1_048_576;
+const FETCH_BYTES = 1_048_576;
 /** The interval of fetches while a transaction in a topic is open, in milliseconds. */
 export const LOOK_AGAIN_MS = 20;
 
@@ -37,9 +37,9 @@ export async function restoreStores(
   return count;
 }
 
-/** Fetches the next committed records of a changelog partition, starting at `offset`. */
+/** Fetches the next committed records of a partition, starting at `offset`. */
 export function fetchPiece(cluster: Cluster, place: TopicPartition, offset: number): Promise<FetchedRecords> {
-  return fetchOnce(cluster, place, { offset, maxBytes: PIECE_BYTES, isolation: "read_committed" });
+  return fetchOnce(cluster, place, { offset, maxBytes: FETCH_BYTES, isolation: "read_committed" });
 }
 
 async function restoreStore(

@@ -1,4 +1,9 @@
-/** Finds the harm that a new version of a program would do by sending records another way than the version before. */
+/**
+ * Startup checks for a new version of an application that routes records differently. They find unprocessed records
+ * that would be stranded in repartition topics, and keys that would go to another partition than their state. A
+ * conflict prevents the start unless the user accepts it; a note is a warning. `positions` are the group's committed
+ * offsets.
+ */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
@@ -57,7 +62,7 @@ export async function strandedRecords(
   return isLastKnown ? { conflicts: problems, notes: [] } : { conflicts: [], notes: problems };
 }
 
-/** The number of records behind the group's positions, in words; null if there are none. */
+/** The number of records after the group's committed offsets, in words; null if there are none. */
 export async function unprocessedIn(
   cluster: Cluster,
   topic: string,
@@ -84,13 +89,15 @@ export async function unprocessedIn(
 
 /**
  * Describes the stores whose keys would go to other partitions than those that have their rows. If one source of a join
- * gets a repartition topic, notes for that topic the hash with which the producers have placed the rows.
+ * gets a repartition topic, also saves the producers' partitioner in the application's topic, so that the repartition
+ * topic uses it too.
  */
 export async function movedKeys(
   cluster: Cluster,
   { former, topology, stores, positions }: Versions,
 ): Promise<StoreChanges> {
-  const [conflicts, notes]: [string[], string[]] = [[], []];
+  const conflicts: string[] = [];
+  const notes: string[] = [];
   const { applicationId } = topology;
   const internal = internalTopics(topology);
   const movesRows = ({ from }: Move) => !isOfSource(from) || !isUnread(positions, from.topic);

@@ -1,5 +1,5 @@
 /**
- * Standby copies of stores whose tasks run in other instances. The copies follow the changelogs, so that a task can
+ * Standby replicas of stores whose tasks run in other instances. The replicas follow the changelogs, so that a task can
  * start quickly.
  */
 
@@ -22,9 +22,9 @@ import { ACCEPTABLE_LAG, type Lags, type StandbyPlan } from "../standby_assignor
 /** How often to fetch new records, in milliseconds. */
 const INTERVAL_MS = 500;
 /** How long to wait for the leader of a changelog, in milliseconds. */
-const LOOK_TIMEOUT_MS = 1_000;
+const LIST_OFFSETS_TIMEOUT_MS = 1_000;
 
-/** A changelog partition that a standby copy reads. */
+/** A changelog partition that a standby replica reads. */
 interface Changelog extends TopicPartition {
   readonly copy: Following;
   /** The store that is restored from this changelog. */
@@ -40,7 +40,7 @@ interface Following {
   readonly local: LocalState;
   readonly changelogs: Changelog[];
   /** Whether the end offsets of the copy's changelogs have been looked up. */
-  hasLooked: boolean;
+  hasEndOffsets: boolean;
   hasCaughtUp: boolean;
 }
 
@@ -49,21 +49,21 @@ const positionOf = ({ copy, topic }: Changelog) => copy.local.positions.get(topi
 
 interface StandbysParts extends StateParts {
   readonly committed: (places: readonly TopicPartition[]) => Promise<readonly CommittedOffset[]>;
-  /** Called when every task that will move to this instance has an up-to-date standby copy here. */
+  /** Called when every task that will move to this instance has an up-to-date standby replica here. */
   readonly onReady: () => void;
 }
 
 export class Standbys {
   readonly #parts: StandbysParts;
   readonly #cluster: Cluster;
-  /** The standby copies, by task name. */
+  /** The standby replicas, by task name. */
   readonly #copies = new Map<string, Following>();
   #plan: StandbyPlan = { copies: [], moving: [] };
   /**
-   * The tasks that get no new standby copy, because their earlier copy did not fit into memory or could not be read.
+   * The tasks that get no new standby replica, because their earlier copy did not fit into memory or could not be read.
    */
   readonly #refused = new Set<string>();
-  /** The tasks whose standby copies were reported to the group leader as up to date. */
+  /** The tasks whose standby replicas were reported to the group leader as up to date. */
   #reported: ReadonlySet<string> = new Set();
   #isRestoring = false;
   #isClosed = false;
@@ -73,11 +73,13 @@ export class Standbys {
     this.#parts = parts;
     // Uses a separate connection, so that large fetches do not delay commits.
     this.#cluster = new Cluster(parts.cluster.options);
-    parts.memory.onFull = () => this.#giveWay();
+    parts.memory.onFull = () => this.#freeMemory();
     this.#setTimer(0);
   }
 
-  /** Starts a standby copy for each new task in `plan`, and drops the copies of tasks that `plan` no longer lists. */
+  /**
+   * Starts a standby replica for each new task in `plan`, and drops the replicas of tasks that `plan` no longer lists.
+   */
   follow(plan: StandbyPlan): void {
     this.#plan = plan;
     const wanted = new Set(plan.copies);
@@ -85,10 +87,13 @@ export class Standbys {
     for (const name of wanted) {
       if (!this.#isClosed && !this.#copies.has(name) && !this.#refused.has(name)) this.#add(name);
     }
-    this.#tellReady();
+    this.#rebalanceIfReady();
   }
 
-  /** Returns the lag of each standby copy by task name. This instance reports these lags to the group leader. */
+  /**
+   * Returns the lag of each standby replica by task name. Call it only to report them to the group leader: it also
+   * records which replicas the leader now knows to be up to date.
+   */
   lags(): Lags {
     this.#reported = new Set([...this.#copies.keys()].filter((name) => this.#isReady(name)));
     return Object.fromEntries([...this.#copies.values()].map((copy) => [copy.name, lagOf(copy)]));
@@ -104,7 +109,7 @@ export class Standbys {
     return copy?.local ?? null;
   }
 
-  /** Turns the state of a task into a standby copy, after the task has stopped running on this instance. */
+  /** Turns the state of a task into a standby replica, after the task has stopped running on this instance. */
   keep(name: string, local: LocalState): void {
     if (this.#isClosed) local.close();
     else this.#add(name, local);
@@ -117,19 +122,19 @@ export class Standbys {
     this.#cluster.close();
   }
 
-  /** Adds a standby copy. If the task ran on this instance before, `left` is its state, which the copy reuses. */
+  /** Adds a standby replica. If the task ran on this instance before, `left` is its state, which the replica reuses. */
   #add(name: string, left: LocalState | null = null): void {
     const [id, partition] = name.split("_").map(Number) as [number, number];
     const subtopology = this.#parts.topology.subtopologies[id]!;
     const local = left ?? new LocalState(this.#parts, subtopology, partition);
-    const hasLooked = left !== null;
+    const hasEndOffsets = left !== null;
     const copy: Following = {
       name,
       subtopology,
       partition,
       local,
       changelogs: [],
-      hasLooked,
+      hasEndOffsets,
       hasCaughtUp: false,
     };
     for (const { name: store, changelog: { topic } } of subtopology.stores) {
@@ -155,7 +160,7 @@ export class Standbys {
     if (changelogs.length === 0) return false;
     const copies = new Set(changelogs.map(({ copy }) => copy));
     for (const copy of copies) await copy.local.open().catch((error) => this.#onError(copy, error));
-    await this.#look(changelogs.filter((one) => this.#isFollowed(one)));
+    await this.#refreshOffsets(changelogs.filter((one) => this.#isFollowed(one)));
     this.#noteCaughtUp();
     let hasMore = false;
     for (const changelog of changelogs) {
@@ -166,7 +171,7 @@ export class Standbys {
         hasMore = await this.#readPiece(changelog) || hasMore;
       }
     }
-    this.#tellReady();
+    this.#rebalanceIfReady();
     return hasMore;
   }
 
@@ -184,12 +189,12 @@ export class Standbys {
   }
 
   /** Looks up the start and end offsets of changelogs. */
-  async #look(changelogs: readonly Changelog[]): Promise<void> {
+  async #refreshOffsets(changelogs: readonly Changelog[]): Promise<void> {
     const find = (places: readonly Changelog[], timestamp: number) =>
       findOffsets(this.#cluster, places, {
         timestamp,
         isolation: "read_committed",
-        timeoutMs: LOOK_TIMEOUT_MS,
+        timeoutMs: LIST_OFFSETS_TIMEOUT_MS,
       });
     const begun = changelogs.filter((one) => positionOf(one) === undefined);
     const starts = await find(begun, EARLIEST);
@@ -199,14 +204,14 @@ export class Standbys {
     }
     for (const [index, one] of changelogs.entries()) {
       one.end = ends[index]!;
-      one.copy.hasLooked = true;
+      one.copy.hasEndOffsets = true;
     }
     await this.#followTime([...new Set(changelogs.map(({ copy }) => copy))]);
   }
 
   /**
-   * Gives each standby copy the same upper limit on stream time as its active task. Without the limit, rows could
-   * expire earlier in the copy than in the active task. The limit is read from the metadata of the active task's
+   * Gives each standby replica the same upper limit on stream time as its active task. Without the limit, rows could
+   * expire earlier in the replica than in the active task. The limit is read from the metadata of the active task's
    * committed offsets.
    */
   async #followTime(copies: readonly Following[]): Promise<void> {
@@ -219,7 +224,8 @@ export class Standbys {
   }
 
   /**
-   * Fetches once from a changelog and applies the records to its standby copy. Returns whether there is more to read.
+   * Fetches once from a changelog and applies the records to its standby replica. Returns whether there is more to
+   * read.
    */
   async #readPiece(changelog: Changelog): Promise<boolean> {
     const { copy, end, topic } = changelog;
@@ -232,7 +238,7 @@ export class Standbys {
       await copy.local.checkpoint();
       return !fetched.isEmpty && position < end;
     } catch (error) {
-      if (this.#isFollowed(changelog)) this.#refuse(copy, messageOf(error));
+      if (this.#isFollowed(changelog)) this.#dropForSession(copy, messageOf(error));
       return false;
     }
   }
@@ -249,11 +255,11 @@ export class Standbys {
   /** Drops a copy whose database has failed. After other errors, the next round retries. */
   #onError(copy: Following, error: unknown): void {
     if (!(error instanceof DatabaseError)) throw error;
-    if (this.#copies.get(copy.name) === copy) this.#refuse(copy, error.message);
+    if (this.#copies.get(copy.name) === copy) this.#dropForSession(copy, error.message);
   }
 
   /**
-   * Fetches the next records of a changelog. If the offset is out of range, recreates the standby copy and returns
+   * Fetches the next records of a changelog. If the offset is out of range, recreates the standby replica and returns
    * null.
    */
   async #fetch(changelog: Changelog): Promise<FetchedRecords | null> {
@@ -288,26 +294,26 @@ export class Standbys {
 
   /**
    * Requests a rebalance so that tasks can move to this instance. Every such task must first have an up-to-date standby
-   * copy here. Does nothing if the group leader already knows that the copies are up to date.
+   * replica here. Does nothing if the group leader already knows that the replicas are up to date.
    */
-  #tellReady(): void {
+  #rebalanceIfReady(): void {
     const moving = this.#plan.moving.filter((name) => !this.#refused.has(name));
     const isKnown = moving.every((name) => this.#reported.has(name));
     if (!isKnown && moving.every((name) => this.#isReady(name))) this.#parts.onReady();
   }
 
   /**
-   * Drops the most recently added standby copy to free memory for active tasks. Returns false if no copy can be
+   * Drops the most recently added standby replica to free memory for active tasks. Returns false if no replica can be
    * dropped.
    */
-  #giveWay(): boolean {
+  #freeMemory(): boolean {
     const last = [...this.#copies.values()].at(-1);
     if (this.#isRestoring || last === undefined) return false;
-    this.#refuse(last, "active tasks need its memory");
+    this.#dropForSession(last, "active tasks need its memory");
     return true;
   }
 
-  #refuse(copy: Following, reason: string): void {
+  #dropForSession(copy: Following, reason: string): void {
     this.#cluster.options.logger.warn("dropped the standby replica of a task's state", {
       task: copy.name,
       reason,
@@ -322,12 +328,12 @@ export class Standbys {
   }
 }
 
-/** Returns how many changelog records a standby copy has not applied yet; null while that is unknown. */
-function lagOf({ changelogs, hasLooked }: Following): number | null {
+/** Returns how many changelog records a standby replica has not applied yet; null while that is unknown. */
+function lagOf({ changelogs, hasEndOffsets }: Following): number | null {
   let lag = 0;
   for (const changelog of changelogs) {
     const position = positionOf(changelog);
-    if (position === undefined || !hasLooked) return null;
+    if (position === undefined || !hasEndOffsets) return null;
     lag += Math.max(0, changelog.end - position);
   }
   return lag;

@@ -20,8 +20,9 @@ interface Choice {
 }
 
 /**
- * Returns the first of: the configured partitioner, the stored one, that of the sources. The stored one is replaced only
- * while no state depends on it; a config that would separate keys from their state throws {@link UsageError}.
+ * Returns the configured partitioner if there is one. Otherwise returns the stored one (Java's by default), unless no
+ * state exists yet and only another one fits the sources. Saves a changed choice in the application's topic. Throws
+ * {@link UsageError} if the config would separate keys from their existing state.
  */
 export async function choosePartitioner(
   cluster: Cluster,
@@ -58,7 +59,8 @@ export async function choosePartitioner(
     return chosen;
   } catch (error) {
     if (!isDenied(error)) throw error;
-    // Without an entry, state must not follow a sample, which may differ at the next start.
+    // The choice cannot be saved. `fitting` comes from sampled keys and may differ at the next start, so stores must
+    // not depend on it.
     return configured ?? (stores.length > 0 ? "java" : fitting[0] ?? "java");
   }
 }

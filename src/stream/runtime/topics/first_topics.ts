@@ -1,4 +1,7 @@
-/** Finds the partitions for which `auto.offset.reset` counts: those that were there when the application began. */
+/**
+ * For an application with `auto.offset.reset=latest`, finds the partitions to which that setting applies: those that
+ * existed when it first started. Partitions added later, and internal topics, are read from their beginning.
+ */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import type { FirstTopics } from "../../../client/group/member/options.ts";
@@ -6,8 +9,11 @@ import { internalTopics, type Topology } from "../../graph/topology.ts";
 import { positionsOf } from "../state/state_checks.ts";
 
 /**
- * An application that begins at the end commits all its positions at once. So a partition beyond them was added while it
- * was stopped, and so was a topic without one that only a pattern names. `declared` lacks the topics of patterns.
+ * Maps each source topic to its original partitions, or to undefined if it has none.
+ *
+ * An application that starts at the end commits offsets for all partitions at once. So a higher partition was added
+ * later, and so was a topic without offsets that only a pattern matches. `declared` is `topology` without the topics of
+ * patterns.
  */
 export async function firstTopicsOf(
   cluster: Cluster,

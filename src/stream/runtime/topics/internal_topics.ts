@@ -1,4 +1,7 @@
-/** Creates the internal topics of an application: repartition topics and changelogs. */
+/**
+ * Creates the internal topics of an application: repartition topics and changelogs. For existing ones, checks the
+ * partition count and the replication factor, and removes an outdated retention setting.
+ */
 
 import { ErrorCode, errorInfo } from "../../../protocol/error_codes.ts";
 import { alterConfigs, ResourceType, topicConfigValues } from "../../../client/admin/configs.ts";

@@ -1,7 +1,10 @@
 /**
- * Brings equal keys to one task. An application fixes the partitioner of each repartition topic once, before its first
- * write. It refuses to start if its sources disagree, unless it has already processed them. If the sources leave the
- * partitioner open, the first record decides. After that, the application only counts the keys that do not match.
+ * Checks that topics whose equal keys must reach one task are co-partitioned, and chooses a matching partitioner
+ * ("hash") for the application's `own` repartition topics among them. The partitioner of a source topic comes from its
+ * config or from a sample of its keys. If several fit, the choice is repeated when the first record arrives.
+ *
+ * A mismatch prevents the start if the key schemas differ, or if the topics have not been processed together yet.
+ * Otherwise it is a warning. While the application runs, keys in unexpected partitions are only counted for a warning.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -44,7 +47,10 @@ interface RoutingOptions {
   readonly planned?: PartitionCounts;
 }
 
-/** Throws if the sources are missing or do not fit together. Call it first, so that a refused start creates no topic. */
+/**
+ * Throws if the sources are missing or do not fit together. Call it first, so that a refused start creates no topic.
+ * Compares the sources only if the application needs internal topics and none exists yet.
+ */
 export async function checkSources(
   cluster: Cluster,
   topology: Topology,
@@ -90,7 +96,10 @@ export class KeyRouting {
     for (const routing of this.#routings) await this.#choose(routing, { isStart: true });
   }
 
-  /** Call it before a task processes `fetched`. Counts the keys that are in unexpected partitions. */
+  /**
+   * Call it before a task processes `fetched`. Counts the keys that are in unexpected partitions. Also makes the final
+   * choice of a partitioner that was still open.
+   */
   async check(fetched: FetchedRecords, warnings: RecordWarnings): Promise<void> {
     const { topic, partition } = fetched;
     for (const routing of this.#routings) {
@@ -147,7 +156,7 @@ export class KeyRouting {
     this.#options.warn(problem.text);
   }
 
-  /** Explains why equal keys do not meet; null if they do. `isRefused` is set if no wrong result exists yet. */
+  /** Explains why equal keys do not meet; null if they do. `isRefused` is set if the problem must prevent the start. */
   async #problemOf(routing: Routing, placed: Placed) {
     const { sources, own, count, hash } = placed;
     const topics = [...routing.sources, ...own];
@@ -159,9 +168,9 @@ export class KeyRouting {
     const positions = await positionsOf(this.#cluster, topology.applicationId);
     const read = await Promise.all(routing.sources.map((topic) => this.#keysOf(topic, positions)));
     const fitting = sharedHashes(sources);
-    const isHeld = own.length > 0 && this.#options.partitioner === null && fitting.length > 0 &&
+    const isPinnedByState = own.length > 0 && this.#options.partitioner === null && fitting.length > 0 &&
       !fitting.includes(hash!);
-    const before = { ...placed, sources: read, hash: isHeld ? hash : sharedHashes(read)[0] ?? hash };
+    const before = { ...placed, sources: read, hash: isPinnedByState ? hash : sharedHashes(read)[0] ?? hash };
     const isNew = ({ topic, keys }: SourceKeys) =>
       joinedIn(topology).flat().includes(topic) && keys.length > 0 && isUnread(positions, topic);
     // State for each partition of one topic may be intended, and merged topics may have no key in common.
@@ -172,7 +181,7 @@ export class KeyRouting {
     const waiting = await Promise.all(own.map((topic) => unprocessedIn(this.#cluster, topic, positions)));
     const needsReset = losesRows || !isRefused || waiting.some(Boolean);
     const reset = `run "sluice stream reset ${topology.applicationId}"`;
-    const end = isHeld ? `, or only ${reset}` : needsReset ? `; then ${reset}` : "";
+    const end = isPinnedByState ? `, or only ${reset}` : needsReset ? `; then ${reset}` : "";
     const text = `equal keys of "${
       topics.join('" and "')
     }" are not co-partitioned: ${split.reason}; ${advice}${end}`;

@@ -1,4 +1,7 @@
-/** Says why the topics of a group have equal keys in different partitions, judging by samples of their keys. */
+/**
+ * Diagnoses why topics that must be co-partitioned have equal keys in different partitions (a "split"), from samples of
+ * their keys, and advises which sources to repartition. A "hash" is a known partitioner, such as Java's murmur2.
+ */
 
 import { type Partitioning, type PlacedKey, placementOf } from "../../../client/key_placement.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../client/partitioner.ts";
@@ -18,7 +21,9 @@ export interface SourceKeys extends Partitioning {
 
 export interface Placed {
   readonly sources: readonly SourceKeys[];
+  /** The application's repartition topics in the group. */
   readonly own: readonly string[];
+  /** The number of partitions. */
   readonly count: number;
   /** The hash of the group; null if its sources have none in common, and the program places no key. */
   readonly hash: PartitionerName | null;
@@ -31,11 +36,14 @@ export interface Split {
   readonly cause: "counts" | "schemas" | "bytes" | "hashes";
 }
 
+/** Returns the first cause of a split that the samples show; null if they show none. */
 export async function splitOf(topology: Topology, placed: Placed): Promise<Split | null> {
   return differingSchemas(placed) ?? differingHashes(placed) ?? await differingBytes(topology, placed);
 }
 
-/** Says which sources to repartition. `losesRows` is set if no choice keeps the rows of all that the program has `read`. */
+/**
+ * Says which sources to repartition. `losesRows` is set if no choice keeps the rows of all that the program has `read`.
+ */
 export function adviceOn(
   { cause }: Split,
   { sources, own, hash }: Placed,

@@ -1,4 +1,4 @@
-/** Finds the topics that have changed under a session, whose tasks and stores rely on them as they were at its start. */
+/** Detects topic changes that invalidate running tasks. The instance polls for them, and then restarts its session. */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { changelogsOf, topicsRead, type Topology } from "../../graph/topology.ts";

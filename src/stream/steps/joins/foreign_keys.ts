@@ -1,6 +1,7 @@
 /**
  * Joins a left table with a right table by foreign key (KIP-213). Each left row subscribes to the right row that it
- * references. The left row gets a response immediately, and again whenever the right row changes.
+ * references. The left row gets a response immediately, and again whenever the right row changes. An inner join omits
+ * the first response if the right row is missing and no earlier result needs removing.
  *
  * A response is stale if the left row has changed since it subscribed. Each response carries a hash of the left value,
  * so that stale responses can be detected.
@@ -40,7 +41,8 @@ const hashOf = (value: unknown, serde: AnySerde) => value === null ? "" : murmur
 export const subscribing =
   ({ foreignKeyOf, isLeft }: ForeignKeyJoin, { foreignKeySerde, valueSerde }: SubscribingSerdes): MakeStep =>
   (task, next) => {
-    const named = (value: unknown, key: unknown) => value === null ? null : foreignKeyOf(value, key) ?? null;
+    const foreignKeyOrNull = (value: unknown, key: unknown) =>
+      value === null ? null : foreignKeyOf(value, key) ?? null;
     return changeStep((key, change, timestamp, headers) => {
       if (change.isLate || (change.next === null && change.previous === null)) return;
       const hash = hashOf(change.next, valueSerde);
@@ -52,8 +54,8 @@ export const subscribing =
           timestamp,
           headers,
         );
-      const previous = madeBefore(() => named(change.previous, key));
-      const now = named(change.next, key);
+      const previous = madeBefore(() => foreignKeyOrNull(change.previous, key));
+      const now = foreignKeyOrNull(change.next, key);
       const isGone = previous !== null && (now === null || !isSameKey(previous, now, foreignKeySerde));
       const isMade = now !== null || isLeft;
       if (isGone) send(previous, { isMade: false, needsAnswer: !isMade });

@@ -1,4 +1,9 @@
-/** Joins two streams. Two records match if they have the same key and their timestamps are close enough. */
+/**
+ * Joins two streams. Two records match if they have the same key and their timestamps are close enough.
+ *
+ * Left and outer joins also store unmatched records, and emit them with null when stream time passes their window plus
+ * the grace period. A late record is reported, but is still joined with the records that the other side has kept.
+ */
 
 import type { MakeStep, Step } from "../../graph/node.ts";
 import { NULL_KEY } from "../../task/record_problems.ts";
@@ -66,7 +71,7 @@ function releasing(join: StreamJoin, task: TaskParts, next: Step) {
         released.push({ side, rows: rows!, key, row });
       }
     }
-    passAllOn(released, next);
+    emitAllUnmatched(released, next);
   };
 }
 
@@ -81,12 +86,12 @@ function closedOf(join: StreamJoin, task: TaskParts, key: unknown, nowMs: number
   });
 }
 
-function passAllOn(released: Unmatched[], next: Step): void {
+function emitAllUnmatched(released: Unmatched[], next: Step): void {
   const closingMs = ({ side, row }: Unmatched) => row.time + side.afterMs;
-  for (const one of released.sort((a, b) => closingMs(a) - closingMs(b))) passOn(one, next);
+  for (const one of released.sort((a, b) => closingMs(a) - closingMs(b))) emitUnmatched(one, next);
 }
 
-function passOn({ side, rows, key, row }: Unmatched, next: Step): void {
+function emitUnmatched({ side, rows, key, row }: Unmatched, next: Step): void {
   rows.put(key, { time: row.time, value: null, timestamp: row.time });
   for (const value of row.value) next(key, pairOf(side, value, null), row.time, []);
 }
@@ -135,7 +140,7 @@ export const joiningStreams = (join: StreamJoin, side: JoinSide): MakeStep => (t
     // Behind a repartition topic, stream time lags. A match must still follow the older results of its key, unless
     // these wait for a partner that an upstream task holds back.
     if (partners.length > 0 && timestamp > observed.ms && !task.getsDelayed) {
-      passAllOn(closedOf(join, task, key, timestamp), alone);
+      emitAllUnmatched(closedOf(join, task, key, timestamp), alone);
     }
     for (const partner of partners) {
       // The partner may have been emitted as unmatched.

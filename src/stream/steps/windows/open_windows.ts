@@ -14,7 +14,8 @@ export interface WindowState {
   readonly sendsPrevious: boolean;
   /**
    * The number of this input stream, if several streams are aggregated into the same windows. Each stream has its own
-   * stream time for deciding whether a record is late, unless the windows are emitted when they close, which is once.
+   * stream time for deciding whether a record is late, except with `emit: "onClose"`: the streams then share one time,
+   * so that each window is emitted once.
    */
   readonly member?: number;
 }

@@ -1,4 +1,8 @@
-/** Aggregates over sessions: a record begins a session, extends one, or merges the sessions around it. */
+/**
+ * Aggregates over sessions: a record begins a session, extends one, or merges the sessions around it.
+ *
+ * In a stored session, `time` is its end and `second` is its start.
+ */
 
 import type { SessionWindows } from "../../dsl/groups/windows.ts";
 import type { MakeStep } from "../../graph/node.ts";
@@ -47,7 +51,8 @@ export const aggregatingSessions = (
       end = Math.max(end, session.time);
     }
     if (end >= closedMs) {
-      // A closed session may be deleted already, so each record beyond the grace counts that no session surrounds.
+      // Warns if the record might have belonged to a closed session. That session may be deleted already, so any record
+      // older than the grace period is suspect, unless an open session begins at or before it.
       const maySplit = timestamp + graceMs < observed.ms && !merged.some(({ second }) => second <= timestamp);
       if (maySplit || rows.hasExpired(key, timestamp - gapMs, timestamp + gapMs)) task.warn(SPLIT_SESSION);
       // Removes the old sessions that were merged into the new session. If `start` equals `end`, an old session can

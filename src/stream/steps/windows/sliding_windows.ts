@@ -36,7 +36,8 @@ interface Writer {
   add(record: Incoming, start: number, former: Timed<unknown>): void;
 }
 
-function takeEarly({ rows, add, store }: Writer, record: Incoming): void {
+/** Handles a record whose timestamp is below the window length, so that its left window is the one that begins at 0. */
+function addEarlyRecord({ rows, add, store }: Writer, record: Incoming): void {
   const { key, timestamp } = record;
   const empty = { value: null, timestamp };
   const known = rows.fetch(key, 0, timestamp + 1);
@@ -54,7 +55,7 @@ function takeEarly({ rows, add, store }: Writer, record: Incoming): void {
   add(record, 0, shared ?? empty);
 }
 
-function take({ rows, differenceMs, add, store }: Writer, record: Incoming): void {
+function addRecord({ rows, differenceMs, add, store }: Writer, record: Incoming): void {
   const { key, timestamp } = record;
   const empty = { value: null, timestamp };
   const known = rows.fetch(key, Math.max(0, timestamp - 2 * differenceMs), timestamp + 1).reverse();
@@ -122,8 +123,8 @@ export const aggregatingSlidingWindows = (
     // The window that ends with the record has closed. Later windows that are still open get the record.
     if (Math.max(timestamp, differenceMs) < closedMs) late();
     const record = { key, value, timestamp, headers };
-    if (timestamp < differenceMs) return takeEarly(writer, record);
+    if (timestamp < differenceMs) return addEarlyRecord(writer, record);
     if (onClose) close(closedMs);
-    take(writer, record);
+    addRecord(writer, record);
   };
 };

@@ -33,7 +33,7 @@ export function heldBytes(held: Held | null): number {
   return held instanceof Uint8Array ? ARRAY_BYTES + held.length : 0;
 }
 
-/** The bytes of a value, behind `gap` zeros. */
+/** The bytes of a value, preceded by `gap` zero bytes. */
 export function bytesOfHeld(held: Held, gap = 0): Uint8Array {
   if (typeof held === "object") return gap === 0 ? held : smallCopyOf(held, gap);
   return typeof held === "number" ? bytesOfNumber(held, gap) : bytesOfText(held, gap);

@@ -83,8 +83,8 @@ export class KeyCodec<K> {
   /**
    * Returns the row id for the key of a changelog record.
    *
-   * Throws if the key has a window. This store has no windows, so such a key means that a different program wrote the
-   * changelog.
+   * Throws if the key looks like a windowed key and cannot be deserialized. This store has no windows, so such a key
+   * means that a different program wrote the changelog.
    */
   restoredId(bytes: Uint8Array): string {
     const { length } = bytes;

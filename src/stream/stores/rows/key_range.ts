@@ -1,4 +1,8 @@
-/** Turns a range of keys into a range of ids. Ids sort like bytes, in which 10 comes before 9, and -1 may come last. */
+/**
+ * Plans the scan for a range query of a store. Rows are sorted by id, which is the serialized key, so 10 may come
+ * before 9, and -1 may come last. For numbers, dates and JSON strings, the scan may therefore cover more ids, up to the
+ * whole store, and `has` filters the keys by value.
+ */
 
 import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
 import { Decimal } from "../../../schemas/decimal.ts";
@@ -68,7 +72,7 @@ function quotedRange<K>(from: string | null, to: string | null): KeyRange<K> {
   const idOf = (text: string) => idOfBytes(encodeUtf8(text));
   const low = idOf(from ?? "");
   const high = to === null ? null : idOf(to);
-  // All of them begin as both bounds do, and JSON writes these letters as they are.
+  // All of them begin as both bounds do, and JSON writes these characters as they are.
   let length = 0;
   while (low[length] === high?.[length] && /[ !#-[\]-~]/.test(low.charAt(length))) length++;
   const first = `"${low.slice(0, length)}`;

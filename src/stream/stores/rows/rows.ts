@@ -1,6 +1,7 @@
 /**
  * Rows sorted by id; all kinds of stores are built on them. The rows are in memory, or in a table on disk with a cache
- * in front. A row that changes several times between two commits is written to the changelog once.
+ * in front. A row that changes several times between two commits is written to the changelog once, unless the cache is
+ * evicted in between.
  */
 
 import type { Table } from "../../../platform/database.ts";
@@ -73,7 +74,7 @@ export class Rows {
   #table: Table | null = null;
   #entries = new Map<string, Entry>();
   /** Whether all rows are in memory. */
-  #isWhole = true;
+  #isFullyInMemory = true;
   /** The sorted ids of all rows. Built at the first scan, and only if the rows are in memory. */
   #sorted: SortedIds | null = null;
   #unlogged: Entry[] = [];
@@ -90,7 +91,7 @@ export class Rows {
    *
    * Null if the table has rows on disk that were never added to the filter. The table then cannot use the filter.
    */
-  #owner: number | null = null;
+  #bloomFilterId: number | null = null;
   usedBytes = 0;
 
   constructor(store: string, memory: StateMemory, logRow: LogRow, journal: Journal | null = null) {
@@ -108,9 +109,11 @@ export class Rows {
     this.#table = table;
     this.#memory.caches.add(this);
     const rows = table.scan(bytesOfId(""), null, PRELOADED_ROWS);
-    this.#isWhole = rows.length < PRELOADED_ROWS;
-    if (this.#isWhole) this.#owner = this.#memory.evicted.newOwner();
-    for (const [key, value] of this.#isWhole ? rows : []) this.#cache(idOfBytes(key), savedCell(value));
+    this.#isFullyInMemory = rows.length < PRELOADED_ROWS;
+    if (this.#isFullyInMemory) this.#bloomFilterId = this.#memory.evicted.newOwner();
+    for (const [key, value] of this.#isFullyInMemory ? rows : []) {
+      this.#cache(idOfBytes(key), savedCell(value));
+    }
     this.#memory.trimCaches();
   }
 
@@ -204,14 +207,14 @@ export class Rows {
     this.#unsaved = [];
   }
 
-  /** Empties the cache. */
+  /** Writes the pending changes to the changelog and the disk table, and then empties the cache. */
   evict(): void {
     this.log();
     this.save();
-    if (this.#owner !== null) {
-      for (const id of this.#entries.keys()) this.#memory.evicted.add(this.#owner, id);
+    if (this.#bloomFilterId !== null) {
+      for (const id of this.#entries.keys()) this.#memory.evicted.add(this.#bloomFilterId, id);
     }
-    this.#isWhole = false;
+    this.#isFullyInMemory = false;
     this.#clear();
   }
 
@@ -230,12 +233,12 @@ export class Rows {
 
   /** Whether an uncached row is known to be absent from the disk too. If so, the disk look-up can be skipped. */
   #isMissing(id: string): boolean {
-    return this.#isWhole || id === this.#missingId ||
-      (this.#owner !== null && !this.#memory.evicted.mayHave(this.#owner, id));
+    return this.#isFullyInMemory || id === this.#missingId ||
+      (this.#bloomFilterId !== null && !this.#memory.evicted.mayHave(this.#bloomFilterId, id));
   }
 
   #page(from: string, before: string | null, limit: number): { rows: [string, Cell][]; isLast: boolean } {
-    if (this.#isWhole) {
+    if (this.#isFullyInMemory) {
       this.#sorted ??= new SortedIds([...this.#entries.keys()].filter((id) => this.get(id) !== null));
       const ids = this.#sorted.from(from, limit);
       const rows: [string, Cell][] = [];
@@ -253,13 +256,15 @@ export class Rows {
   }
 
   #cache(id: string, cell: Cell): void {
-    this.#count(ENTRY_BYTES + id.length + heldBytes(cell.held));
+    this.#addUsedBytes(ENTRY_BYTES + id.length + heldBytes(cell.held));
     this.#entries.set(id, newEntry(id, cell, true));
   }
 
   #change(id: string, held: Held | null, timestamp: number): Entry {
     let entry = this.#entries.get(id);
-    this.#count(heldBytes(held) + (entry === undefined ? ENTRY_BYTES + id.length : -heldBytes(entry.held)));
+    this.#addUsedBytes(
+      heldBytes(held) + (entry === undefined ? ENTRY_BYTES + id.length : -heldBytes(entry.held)),
+    );
     if (entry === undefined) {
       this.#entries.set(id, entry = newEntry(id, { held: null, timestamp }, !this.#isMissing(id)));
     }
@@ -286,17 +291,17 @@ export class Rows {
   #dropIfDone({ id, held, isUnlogged, isUnsaved }: Entry): void {
     if (held !== null || isUnlogged || isUnsaved) return;
     this.#entries.delete(id);
-    this.#count(-ENTRY_BYTES - id.length);
+    this.#addUsedBytes(-ENTRY_BYTES - id.length);
   }
 
-  #count(bytes: number): void {
+  #addUsedBytes(bytes: number): void {
     if (this.#table === null) this.#memory.take(bytes, this.#store);
     else this.#memory.cachedBytes += bytes;
     this.usedBytes += bytes;
   }
 
   #clear(): void {
-    this.#count(-this.usedBytes);
+    this.#addUsedBytes(-this.usedBytes);
     this.#entries = new Map();
     this.#sorted = null;
   }
