@@ -12,7 +12,8 @@ const BOOTSTRAP_CHECKPOINT = "bootstrap.checkpoint";
 
 /**
  * Returns the first metadata records of a new cluster. They come from `bootstrap.checkpoint` if it exists; otherwise
- * they set the latest production feature levels. Throws `DecodeError` if that file is corrupt.
+ * they set the latest production feature levels. If they enable eligible leader replicas, a cluster-wide
+ * `min.insync.replicas` is added. Throws `DecodeError` if that file is corrupt.
  */
 export function bootstrapRecords(disk: Disk, directory: string, config: BrokerConfig): MetadataRecordDraft[] {
   const path = `${directory}/${BOOTSTRAP_CHECKPOINT}`;

@@ -1,6 +1,9 @@
 /**
- * The code that AlterConfigs and IncrementalAlterConfigs share: it checks that resources exist, validates settings, and
- * builds records for changed settings. Computing the new settings is left to each handler.
+ * The code that AlterConfigs and IncrementalAlterConfigs share: it authorizes the client, checks that resources exist,
+ * validates settings, and writes records for changed settings. Computing the new settings is left to each handler.
+ *
+ * It also builds the records that keep eligible leader replicas (ELR, KIP-966) consistent when `min.insync.replicas`
+ * changes, or when UpdateFeatures enables or disables ELR.
  */
 
 import {
@@ -68,7 +71,11 @@ export async function alterConfigsOf<R extends AlteredConfigs>(
       const changes = byKey.get(keyOf(resource))!.length > 1
         ? REPEATED
         : unauthorized(controller, context, resource) ??
-          changesOf(at, resource, checkingLetters(controller, { context, image: at.image }, alter));
+          changesOf(
+            at,
+            resource,
+            withDeadLetterAuthorization(controller, { context, image: at.image }, alter),
+          );
       if (!isRefusal(changes)) records.push(...changes);
       responses.push(answer(resource, changes));
       yield;
@@ -110,10 +117,10 @@ function unauthorized(
 }
 
 /**
- * Refuses a change that gives a group a dead-letter topic that the client may not write, or may not create. Brokers do
- * both later, with their own permissions.
+ * Wraps `alter` so that it rejects a change that gives a group a dead-letter topic that the client may not write, or
+ * may not create. Brokers do both later, with their own permissions.
  */
-function checkingLetters<R extends AlteredConfigs>(
+function withDeadLetterAuthorization<R extends AlteredConfigs>(
   { access, config }: ControllerContext,
   { context, image }: { readonly context: RequestContext; readonly image: MetadataImage },
   alter: Alter<R>,
@@ -229,7 +236,7 @@ function settingsProblem(
   const { before, after } = settings;
   const bound = (name: string) => view.groupBound(name);
   const isCluster = kind === "broker" && resource.resourceName === "";
-  const complaint = {
+  const validationError = {
     "topic": () => validateTopicSettings(after) ?? view.tieringProblem(after, before),
     "broker": () => validateBrokerSettings(after, isCluster ? "cluster" : "broker", bound),
     "group": () => validateGroupSettings(after, bound),
@@ -239,9 +246,9 @@ function settingsProblem(
   // validates such a config and returns INVALID_REQUEST before the request reaches the controller.
   const isInvalidRequest = kind === "broker" || (kind === "client-metrics" && isInvalidSubscription(after));
   const errorCode = isInvalidRequest ? ErrorCode.INVALID_REQUEST : ErrorCode.INVALID_CONFIG;
-  if (complaint !== null) return refuse(errorCode, complaint);
+  if (validationError !== null) return refuse(errorCode, validationError);
   if (kind !== "broker") return null;
-  const fixed = isCluster ? null : fixedListeners(view.image, resource, settings);
+  const fixed = isCluster ? null : controllerListenerProblem(view.image, resource, settings);
   return fixed ?? (view.isElrEnabled ? minIsrProblem(settings, isCluster) : null);
 }
 
@@ -249,7 +256,7 @@ function settingsProblem(
  * Rejects a listener change on a controller-only node, because the other nodes expect a controller's address to be
  * fixed.
  */
-function fixedListeners(
+function controllerListenerProblem(
   image: MetadataImage,
   { resourceName }: RequestedResource,
   { before, after }: Parameters<typeof settingsProblem>[2],
@@ -288,7 +295,10 @@ function minIsrProblem(
   return null;
 }
 
-/** Returns one ConfigRecord for each setting that differs between `before` and `after`. */
+/**
+ * Returns one ConfigRecord for each setting that differs between `before` and `after`. If ELR is enabled and
+ * `min.insync.replicas` changes, the result also has the records that clear the ELR of the affected partitions.
+ */
 export function settingRecords(
   resource: ConfigResource,
   before: ReadonlyMap<string, string>,
@@ -304,7 +314,7 @@ export function settingRecords(
   for (const [name, value] of after) if (before.get(name) !== value) change(name, value);
   for (const name of before.keys()) if (!after.has(name)) change(name, null);
   const isMinIsrChanged = view.isElrEnabled && before.get(MIN_ISR) !== after.get(MIN_ISR);
-  if (isMinIsrChanged) records.push(...forgetEligible(view, resource));
+  if (isMinIsrChanged) records.push(...clearElrRecords(view, resource));
   return records;
 }
 
@@ -326,7 +336,7 @@ export function eligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
   return [
     ...brokerConfigs(image).has(MIN_ISR) ? [] : [setMinIsr("", String(view.defaultMinIsr))],
     ...brokers.map(({ name }) => setMinIsr(name, null)),
-    ...view.isElrEnabled ? [] : forgetEligible(view, { type: ConfigResourceType.BROKER, name: "" }),
+    ...view.isElrEnabled ? [] : clearElrRecords(view, { type: ConfigResourceType.BROKER, name: "" }),
   ];
 }
 
@@ -354,7 +364,7 @@ export function ineligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
  * are the only candidates for leader. Kafka clears these partitions too (ClearElrRecord), and they then never get a
  * leader again.
  */
-function forgetEligible(
+function clearElrRecords(
   { image: { topics } }: ClusterView,
   { type, name }: ConfigResource,
 ): MetadataRecordDraft[] {

@@ -1,4 +1,7 @@
-/** The state and services that all request handlers of the controller share. */
+/**
+ * The state and services that the controller's request handlers and background tasks share. They change the metadata
+ * through {@link ControllerContext.write}, which runs one change at a time and waits for its commit.
+ */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { messageOf } from "../core/errors.ts";
@@ -63,7 +66,7 @@ interface ControllerParts
 }
 
 export class ControllerContext {
-  /** The brokers that this controller has fenced unasked, until it is time to warn of them. */
+  /** The brokers that this controller has fenced as failed. `SessionWatch` warns if they do not return soon. */
   readonly missedBrokers = new Map<NodeId, { readonly epoch: number; readonly sinceMs: number }>();
   readonly platform: ControllerParts["platform"];
   readonly logger: Logger;
@@ -82,7 +85,10 @@ export class ControllerContext {
   /** True if one of this node's data directories is on a disk that ignores case. */
   readonly ignoresCase: boolean;
   readonly loads = new PartitionLoads();
-  /** The defaults in each broker's last heartbeat. The metadata lacks those from a broker's file. */
+  /**
+   * The topic config defaults from each broker's last heartbeat, which the rebalancer checks before a reassignment. The
+   * metadata lacks the defaults from a broker's config file.
+   */
   readonly topicDefaults = new Map<number, BrokerHeartbeatRequest["topicDefaults"]>();
 
   constructor(parts: ControllerParts) {
@@ -112,6 +118,8 @@ export class ControllerContext {
    * promise resolves when these records and all earlier records are committed.
    *
    * Only one `plan` runs at a time, even if it yields to the event loop. It sees the records of all earlier plans.
+   *
+   * Failures are returned, not thrown. After a timeout or a loss of leadership, the records may still be committed.
    */
   async write<T>(
     plan: (at: PlanPoint) => Plan<T> | Refusal | PlainSteps<Plan<T> | Refusal>,

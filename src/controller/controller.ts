@@ -2,6 +2,9 @@
  * The controller of a node. It decides on changes to the cluster, writes them to the metadata log through the quorum,
  * and responds after the commit. Only the active controller (the quorum's leader) makes decisions. The other
  * controllers follow it and are ready to take over.
+ *
+ * This class connects the parts, and starts and stops failure detection and the background tasks as leadership changes.
+ * On the first activation in a new cluster, it writes the initial feature levels and users.
  */
 
 import type { NodeId, Uuid } from "../core/ids.ts";
@@ -42,8 +45,8 @@ export class Controller {
     this.#quorum = quorum;
     const { config, platform: { disk } } = options;
     const directories = [options.directory, ...config.get("log.dirs") ?? []];
-    const isFolded = directories.some((directory) => ignoresCase(disk, directory));
-    this.#context = new ControllerContext({ ...options, quorum, ignoresCase: isFolded });
+    const isCaseInsensitive = directories.some((directory) => ignoresCase(disk, directory));
+    this.#context = new ControllerContext({ ...options, quorum, ignoresCase: isCaseInsensitive });
     this.#sessions = new SessionWatch(this.#context);
     this.#vanished = new VanishedBrokers(this.#context);
     this.#upkeep = new Upkeep(this.#context);

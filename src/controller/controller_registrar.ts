@@ -1,4 +1,9 @@
-/** Registers this controller's endpoints and features in the metadata log (KIP-919). */
+/**
+ * Registers this controller's endpoints and features in the metadata log (KIP-919).
+ *
+ * The active controller writes its own registration. A standby sends ControllerRegistration to the leader. Both retry
+ * after a failure. `Controller` calls `check` when the leadership or a controller registration changes.
+ */
 
 import { SECURITY_PROTOCOLS } from "../config/changes/rules.ts";
 import { securityProtocolOf } from "../config/listeners/security_protocol.ts";

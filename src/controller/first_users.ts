@@ -1,6 +1,6 @@
 /**
- * Creates the initial users of a new cluster from the configs. Without these users, nobody could log in to create other
- * users.
+ * Creates the initial users of a new cluster from the configs. Without these users, nobody could authenticate to create
+ * other users.
  *
  * Only the cluster's first start creates users, so it is safe to leave the configs set. On an existing cluster without
  * users, the configs create nothing and a warning is logged.
@@ -51,7 +51,10 @@ export function firstUsers(config: BrokerConfig, disk: Platform["disk"]): FirstU
   ];
 }
 
-/** Returns the SCRAM credential records of the initial users. Throws the same errors as {@link firstUsers}. */
+/**
+ * Returns the SCRAM credential records of the initial users. Throws the same errors as {@link firstUsers}, and also if
+ * the users file is set but no user is configured.
+ */
 export function firstUserRecords(
   config: BrokerConfig,
   { disk, random }: Pick<Platform, "disk" | "random">,
@@ -75,7 +78,7 @@ export function firstUserRecords(
 
 /**
  * Logs a warning if initial users are configured for an existing cluster that has no users. Such users are not created,
- * so they cannot log in.
+ * so they cannot authenticate.
  */
 export function tellLateUsers(
   config: BrokerConfig,

@@ -1,4 +1,7 @@
-/** Updates the metadata about remote storage from the heartbeats of brokers. */
+/**
+ * Builds the records that update the tiered storage metadata, for the BrokerHeartbeat handler. A heartbeat's
+ * `storeTerms` is null if the broker does not use the cluster's object storage.
+ */
 
 import { isForgotten, isTerm, MAX_TERMS, withNewTerm } from "../core/store_terms.ts";
 import type { MetadataImage } from "../metadata/image.ts";
@@ -19,8 +22,8 @@ export function changesStoreUse(
   image: MetadataImage,
   report: Report,
 ): boolean {
-  const { isUserChanged, isTermDue } = compare(controller, image, report);
-  return isUserChanged || isTermDue;
+  const { isBrokerListChanged, isTermDue } = compare(controller, image, report);
+  return isBrokerListChanged || isTermDue;
 }
 
 /**
@@ -35,10 +38,15 @@ export function storeUseChanges(
   image: MetadataImage,
   report: Report,
 ): MetadataRecordDraft[] {
-  const { use: { terms, brokers }, lost, isUserChanged, isTermDue } = compare(controller, image, report);
+  const { use: { terms, brokers }, lost, isBrokerListChanged, isTermDue } = compare(
+    controller,
+    image,
+    report,
+  );
   const others = brokers.filter((id) => id !== report.brokerId);
   return storeUseRecords({
-    ...(isUserChanged && { brokers: report.storeTerms === null ? others : [...others, report.brokerId] }),
+    ...(isBrokerListChanged &&
+      { brokers: report.storeTerms === null ? others : [...others, report.brokerId] }),
     ...(isTermDue && {
       terms: withNewTerm([...terms, ...lost], (length) => controller.platform.random.bytes(length)),
       controllerEpoch: controller.quorum.leadership.leaderEpoch,
@@ -58,7 +66,7 @@ function compare({ quorum }: ControllerContext, image: MetadataImage, { brokerId
   return {
     use,
     lost,
-    isUserChanged: use.brokers.includes(brokerId) !== (storeTerms !== null),
+    isBrokerListChanged: use.brokers.includes(brokerId) !== (storeTerms !== null),
     isTermDue: lost.length > 0 || hasStore && use.controllerEpoch !== quorum.leadership.leaderEpoch,
   };
 }

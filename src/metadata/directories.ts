@@ -13,7 +13,7 @@ const MIGRATING_DIRECTORY = ZERO_UUID;
 
 /**
  * Returns true unless `directory` is known to be offline on `broker`. A broker of an old version reports no
- * directories, so its directories count as online.
+ * directories, so its directories count as online. `LOST_DIRECTORY` is always offline.
  */
 export function isDirectoryOnline(broker: BrokerImage, directory: Uuid): boolean {
   return isDirectoryIn(broker.logDirs, directory);

@@ -40,7 +40,7 @@ export interface BrokerImage {
   /** A fenced broker leads no partitions and is hidden from clients. */
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;
-  /** The ids of the broker's log directories, sorted (KIP-858). */
+  /** The ids of the broker's online log directories, sorted (KIP-858). */
   readonly logDirs: readonly Uuid[];
   /** Directories that get no new replicas (KIP-1066). */
   readonly cordonedLogDirs: readonly Uuid[];
@@ -90,7 +90,10 @@ export interface PartitionImage {
    * watermark.
    */
   readonly elr: readonly NodeId[];
-  /** The last known leader, recorded when no replica is eligible to lead (KIP-966). */
+  /**
+   * The last known leader, recorded when the ISR becomes empty; elected if no replica is eligible (KIP-966). If that
+   * leader has restarted with an older copy of its directory, the other replicas follow it in the list.
+   */
   readonly lastKnownElr: readonly NodeId[];
   /** The id of the leader; -1 if there is none. */
   readonly leader: NodeId;

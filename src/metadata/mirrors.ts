@@ -1,6 +1,9 @@
 /**
- * The mirrors of a cluster. The metadata log stores them as JSON in configs of the nonexistent broker -2. Kafka and
- * earlier releases ignore such configs, clients can neither read nor change them, and backups leave them out.
+ * Reads the mirrors of a cluster from a metadata image, and builds the records that change them. A mirror replicates
+ * topics from a source cluster into local topics, which are read-only until they are promoted.
+ *
+ * The metadata log stores mirrors as JSON in configs of the nonexistent broker -2. Kafka and earlier releases ignore
+ * such configs, clients can neither read nor change them, and backups leave them out.
  */
 
 import { brokerConfigs, ConfigResourceType, type MetadataImage } from "./image.ts";
@@ -58,7 +61,9 @@ interface Entries {
   readonly client: Readonly<Record<string, string>>;
   /** By topic name. */
   readonly topic: MirroredTopicImage;
-  /** By {@link partitionKey}. A partition that starts at 0 and has had no incident needs no entry. */
+  /**
+   * By {@link partitionKey}. A partition that starts at 0 and has neither stopped nor missed records needs no entry.
+   */
   readonly partition: MirroredPartitionImage;
   /** Under {@link PRODUCER_IDS}: the ids that this cluster never assigns, because sources use them. */
   readonly reserved: Range;
@@ -70,7 +75,7 @@ export const PRODUCER_IDS = "producer-ids";
 
 const parsed = new WeakMap<ReadonlyMap<string, string>, Mirrors>();
 
-/** Returns the same object for as long as no entry changes. */
+/** Parses all mirror entries of an image. Returns the same cached object for as long as no entry changes. */
 export function mirrorsOf(image: MetadataImage): Mirrors {
   const configs = brokerConfigs(image, RESOURCE);
   let mirrors = parsed.get(configs);

@@ -65,7 +65,10 @@ function popCount(bits: number): number {
   return Math.imul((rest + (rest >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
 }
 
-/** An immutable map. The order of iteration is unspecified, but the same for the same content. */
+/**
+ * An immutable map. The order of iteration is unspecified, but the same for the same content, except among keys with
+ * equal hashes.
+ */
 export class PersistentMap<K extends Key, V> {
   readonly #root: Branch<K, V>;
   readonly size: number;

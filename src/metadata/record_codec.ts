@@ -1,4 +1,7 @@
-/** The types of metadata records (KIP-631), and the version in which each type is written. */
+/**
+ * Encodes and decodes the records of the metadata log (KIP-631). The cluster's `metadata.version` limits the version in
+ * which each record type is written.
+ */
 
 import { assert } from "../core/assert.ts";
 import { ByteReader } from "../core/bytes/bytes.ts";
@@ -111,8 +114,8 @@ export function normalizeMetadataRecord(draft: MetadataRecordDraft, metadataVers
 }
 
 /**
- * Returns the version in which to write `record`: the newest that `metadataVersion` allows. Types that are not listed
- * in this function have only version 0.
+ * Returns the version in which to write `record`: normally the newest that `metadataVersion` allows. Types that are not
+ * listed in this function have only version 0.
  */
 function recordVersion(record: MetadataRecordDraft, metadataVersion: number): number {
   switch (record.type) {

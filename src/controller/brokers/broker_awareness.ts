@@ -9,7 +9,11 @@ import type { ControllerContext } from "../context.ts";
 const MAX_WAIT_MS = 2_000;
 const CHECK_INTERVAL_MS = 1;
 
-/** Resolves when the heartbeat of every unfenced broker shows the metadata up to `offset`, or after `MAX_WAIT_MS`. */
+/**
+ * Resolves when the heartbeats of the unfenced brokers show the metadata up to `offset`, after `MAX_WAIT_MS`, or when
+ * this controller is no longer active. It does not wait for brokers that confirm changes only at their regular
+ * heartbeat (Kafka, older releases), or that still lag after an earlier timeout.
+ */
 export async function untilBrokersKnow(controller: ControllerContext, offset: number): Promise<void> {
   const { heartbeats, logger, platform: { clock, timers } } = controller;
   const deadlineMs = clock.monotonicMs() + MAX_WAIT_MS;

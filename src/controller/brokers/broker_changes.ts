@@ -1,6 +1,7 @@
 /**
- * Builds the metadata records for a broker that registers, leaves or stops. They update its registration and all
- * affected partitions.
+ * Builds the metadata records for a broker that is fenced, is unfenced, shuts down, restarts or is unregistered, or
+ * whose disk fails, fills up or becomes slow. They update its registration and all affected partitions. The active
+ * controller writes them; nothing here changes state.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -222,10 +223,10 @@ export function isNeeded(view: ClusterView, id: NodeId): boolean {
 function partitionChanges(
   view: ClusterView,
   event: BrokerEvent,
-  isTouched: (partition: PartitionImage, topic: TopicImage) => boolean,
+  isAffected: (partition: PartitionImage, topic: TopicImage) => boolean,
 ): MetadataRecordDraft[] {
   return view.changes((partition, topic, partitionId) =>
-    isTouched(partition, topic) ? partitionChangeFor(view, event, topic, partitionId) : null
+    isAffected(partition, topic) ? partitionChangeFor(view, event, topic, partitionId) : null
   );
 }
 

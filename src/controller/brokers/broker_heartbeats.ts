@@ -1,6 +1,7 @@
 /**
  * Tracks which registered brokers are alive, as seen by the active controller (KIP-631). A newly active controller
- * starts with an empty state. Pure: the caller supplies monotonic times in milliseconds.
+ * starts a new session for each registered broker. A session also holds the broker's metadata offset, shutdown progress
+ * and slow disks, in memory only. The caller supplies monotonic times in milliseconds.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -11,7 +12,7 @@ interface Session {
   lastContactMs: number;
   /**
    * Whether the broker's registered process has sent a request to this controller. If true, no other process can
-   * register with the same broker id until the session times out.
+   * register with the same broker id until the session times out or the registered process is found to have exited.
    */
   isSeen: boolean;
   fenced: boolean;
@@ -76,6 +77,7 @@ export class BrokerHeartbeats {
     this.#sessions.delete(id);
   }
 
+  /** Records a heartbeat, which renews the broker's session. */
   touch(broker: Pick<BrokerImage, "id" | "epoch">, state: HeartbeatState, nowMs: number): void {
     let session = this.#sessions.get(broker.id);
     if (session === undefined || session.epoch !== broker.epoch) {
@@ -181,7 +183,10 @@ export class BrokerHeartbeats {
     return this.#others(id).every(({ metadataOffset }) => metadataOffset >= shutdownOffset);
   }
 
-  /** Returns the unfenced brokers that have not applied the metadata up to `offset`, and are worth waiting for. */
+  /**
+   * Returns the unfenced brokers that have not applied the metadata up to `offset`, except those that do not confirm
+   * changes at once or have not reached their `overdueOffset`.
+   */
   behind(offset: number): NodeId[] {
     const isBehind = ({ fenced, confirmsChanges, metadataOffset, overdueOffset }: Session) =>
       !fenced && confirmsChanges && metadataOffset < offset && metadataOffset >= overdueOffset;

@@ -5,6 +5,10 @@
  * as a connection is refused. Kafka instead waits for the session timeout, which is nine seconds by default (KIP-631).
  *
  * If the connection attempt has any other result, the session timeout still applies.
+ *
+ * The active controller probes a broker when its heartbeat connection closes or its heartbeat is late, and probes all
+ * unfenced brokers on activation. BrokerRegistration also uses this class to decide whether a new process may replace a
+ * registered one.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -22,6 +26,7 @@ const TIMEOUT_MS = 1_000;
  * process closes its sockets one by one, so its port may still accept connections for a moment.
  */
 const PROBE_PAUSES_MS = [0, 20, 80, 250, 1_000];
+/** The maximum number of concurrent connection attempts. */
 const MAX_PROBES = 16;
 
 /** A new process may take over a broker's id after the broker has been silent for this many heartbeat intervals. */
@@ -79,33 +84,33 @@ export class BrokerProbes {
   }
 
   /**
-   * Returns whether broker `id` has an open connection to this controller. Ignores `rival`, the connection of another
-   * process that is registering with the same id.
+   * Returns whether broker `id` has an open connection to this controller. Ignores `newConnection`, the connection of
+   * another process that is registering with the same id.
    */
-  isConnected(id: NodeId, rival: ConnectionInfo): boolean {
+  isConnected(id: NodeId, newConnection: ConnectionInfo): boolean {
     const watched = this.#watched.get(id);
-    return watched !== undefined && watched.connection !== rival;
+    return watched !== undefined && watched.connection !== newConnection;
   }
 
   /**
    * Decides whether a broker's new process may replace its old process, which still seems to be connected. Both
-   * processes have the same address and directories. `rival` is the connection of the new process.
+   * processes have the same address and directories. `newConnection` is the connection of the new process.
    *
    * Resolves to true if the old connection closes, or if the old process stops sending heartbeats. The heartbeats are
    * checked too, because a dead connection can look open after a network failure.
    */
-  async givesWay(broker: BrokerImage, rival: ConnectionInfo): Promise<boolean> {
+  async givesWay(broker: BrokerImage, newConnection: ConnectionInfo): Promise<boolean> {
     const { platform: { clock, timers }, heartbeats, config } = this.#controller;
     const connection = this.#watched.get(broker.id)?.connection;
     const sinceMs = clock.monotonicMs();
-    const patienceMs = config.get("broker.heartbeat.interval.ms") * MISSED_HEARTBEATS;
-    const endings: (() => void)[] = [];
+    const maxSilenceMs = config.get("broker.heartbeat.interval.ms") * MISSED_HEARTBEATS;
+    const cleanups: (() => void)[] = [];
     const isGone = await new Promise<boolean>((resolve) => {
-      const timer = timers.after(patienceMs, () => resolve(heartbeats.heardMs(broker) <= sinceMs));
-      endings.push(() => timer.cancel(), rival.onClose(() => resolve(false)));
-      if (connection !== undefined) endings.push(connection.onClose(() => resolve(true)));
+      const timer = timers.after(maxSilenceMs, () => resolve(heartbeats.heardMs(broker) <= sinceMs));
+      cleanups.push(() => timer.cancel(), newConnection.onClose(() => resolve(false)));
+      if (connection !== undefined) cleanups.push(connection.onClose(() => resolve(true)));
     });
-    for (const end of endings) end();
+    for (const end of cleanups) end();
     return isGone;
   }
 

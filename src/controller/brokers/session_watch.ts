@@ -1,4 +1,8 @@
-/** Fences brokers that have sent no heartbeat for `broker.session.timeout.ms` (KIP-631), and warns of those that stay away. */
+/**
+ * Fences brokers that have sent no heartbeat for `broker.session.timeout.ms` (KIP-631). The check runs periodically on
+ * the active controller. It also starts a connection probe for a broker whose heartbeat is late, and logs a warning
+ * about a fenced broker that has not returned.
+ */
 
 import type { Timer } from "../../platform/platform.ts";
 import type { ControllerContext } from "../context.ts";
@@ -7,7 +11,7 @@ import type { ControllerContext } from "../context.ts";
  * The number of checks per session timeout. Frequent checks let the controller notice when its own process was paused.
  */
 const CHECKS_PER_SESSION = 6;
-/** A fenced broker that returns within this time, in milliseconds, is worth no warning. */
+/** A fenced broker that returns within this time, in milliseconds, causes no warning. */
 const RETURN_MS = 10_000;
 
 export class SessionWatch {

@@ -21,7 +21,7 @@ export class VanishedBrokers {
   #unreachable: ReadonlySet<NodeId> = new Set();
   /** The time at which this controller became active; Infinity while it is not active. */
   #activeMs = Infinity;
-  /** The previous quorum leader, if the other voters replaced it because it was unreachable. */
+  /** The most recent quorum leader other than this node; null if none is known. */
   #formerLeader: NodeId | null = null;
   #timer: Timer | null = null;
 
@@ -79,7 +79,8 @@ export class VanishedBrokers {
     }
     if (heardMs >= 0) return heardMs + this.#silenceMs;
     // The broker has sent no request to this controller yet.
-    // - If the broker is the previous quorum leader and was replaced because it was unreachable, it is fenced at once.
+    // - If the broker is the previous quorum leader, and the other nodes report it as unreachable, it is fenced at
+    //   once.
     // - Any other broker gets twice the usual timeout, because it may still be trying to reach the previous leader.
     return broker.id === this.#formerLeader ? -Infinity : this.#activeMs + 2 * this.#silenceMs;
   }

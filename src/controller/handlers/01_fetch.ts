@@ -1,6 +1,9 @@
 /**
  * Fetch (1) on the controller listener, versions 4 to 18: replicates the metadata log to followers and observers
  * (KIP-595). It serves this one partition only, without sessions (KIP-227).
+ *
+ * Sluice extension: on request, the active controller's response also has the keys that sign gossip messages, with
+ * which nodes detect each other's failures.
  */
 
 import type { LeaderEpoch, Offset } from "../../core/ids.ts";
@@ -16,6 +19,7 @@ import { clusterProblem, keyOf, leaderOf, nodeEndpoints } from "../quorum_partit
 
 /** The first version with the follower's high watermark (KIP-1166). */
 const HAS_HIGH_WATERMARK = 18;
+/** Means that the request's version has no such field. */
 const NO_HIGH_WATERMARK = -2;
 /** The first version that names topics by id only. */
 const HAS_TOPIC_IDS = 13;

@@ -1,4 +1,7 @@
-/** AlterMirror (1011, Sluice's own): creates, changes, promotes or deletes a mirror. */
+/**
+ * AlterMirror (1011, Sluice's own): creates, changes, pauses, resumes, promotes or deletes a mirror. A mirror
+ * replicates topics from another cluster into read-only local topics; promotion makes them writable.
+ */
 
 import { alterMirror } from "../../protocol/own/mirrors.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";

@@ -1,4 +1,10 @@
-/** UpdateMirror (1012, Sluice's own): follows the source's topics, and records the incidents of mirrored partitions. */
+/**
+ * UpdateMirror (1012, Sluice's own): a broker that mirrors topics from another cluster reports what it found there. The
+ * controller creates or updates the local topics, and records which partitions have stopped or missed records.
+ *
+ * A rejected topic is listed in the response and does not affect the others. A rejected partition report fails the
+ * whole request.
+ */
 
 import { mirrorsOf } from "../../metadata/mirrors.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";

@@ -20,7 +20,7 @@ import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
 const STRICT_QUOTA_SINCE = 5;
 
 /** A topic to delete, identified either by its name or by a non-zero id. */
-interface Wanted {
+interface RequestedTopic {
   readonly name: string | null;
   readonly topicId: Uuid;
 }
@@ -28,7 +28,7 @@ interface Wanted {
 export function deleteTopicsHandler(controller: ControllerContext): Handler {
   return handler(deleteTopics, async (request, context) => {
     const wanted = wantedTopics(request);
-    const answer = (topic: Wanted, refusal: Refusal) => ({ ...topic, ...errorOf(refusal) });
+    const answer = (topic: RequestedTopic, refusal: Refusal) => ({ ...topic, ...errorOf(refusal) });
     if (!controller.config.get("delete.topic.enable")) {
       return { responses: wanted.map((topic) => answer(topic, disabled(context))) };
     }
@@ -41,8 +41,8 @@ export function deleteTopicsHandler(controller: ControllerContext): Handler {
       const distinct = new Map(wanted.map((topic) => [`${topic.name}/${topic.topicId}`, topic]));
       const responses = yield* mapSteps([...distinct.values()], (topic) => {
         const found = resolve(at.image, topic, byTarget);
-        const hidden = unauthorized(controller.access, context, topic, found);
-        if (hidden !== null) return hidden;
+        const authorizationError = unauthorized(controller.access, context, topic, found);
+        if (authorizationError !== null) return authorizationError;
         if (isRefusal(found)) return answer(topic, found);
         const exceeded = quota.take(at.image.topics.byId.get(found.topicId)!.partitions.length);
         if (exceeded !== null) return answer(topic, exceeded);
@@ -56,7 +56,7 @@ export function deleteTopicsHandler(controller: ControllerContext): Handler {
   });
 }
 
-function wantedTopics(request: DeleteTopicsRequest): Wanted[] {
+function wantedTopics(request: DeleteTopicsRequest): RequestedTopic[] {
   return [...request.topics, ...request.topicNames.map((name) => ({ name, topicId: ZERO_UUID }))];
 }
 
@@ -72,7 +72,7 @@ function disabled({ apiVersion }: RequestContext): Refusal {
  * Looks up a requested topic. For an unknown topic, returns a string key instead, so that duplicates can still be
  * detected.
  */
-function targetOf(image: MetadataImage, { name, topicId }: Wanted): TopicImage | string {
+function targetOf(image: MetadataImage, { name, topicId }: RequestedTopic): TopicImage | string {
   if (name !== null) return image.topics.byName.get(name) ?? `name ${name}`;
   return image.topics.byId.get(topicId) ?? `id ${topicId}`;
 }
@@ -86,26 +86,26 @@ function targetOf(image: MetadataImage, { name, topicId }: Wanted): TopicImage |
 function unauthorized(
   access: Access,
   context: RequestContext,
-  wanted: Wanted,
+  wanted: RequestedTopic,
   found: { readonly name: string; readonly topicId: Uuid } | Refusal,
 ) {
   const name = isRefusal(found) ? wanted.name : found.name;
-  const isAsked = !isRefusal(found) || found.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-  if (name === null || !isAsked || access.has(context, ClusterRight.DELETE)) return null;
-  const isShown = access.allows(context, TopicRight.DESCRIBE, name);
-  if (isShown && (isRefusal(found) || access.allows(context, TopicRight.DELETE, name))) return null;
+  const needsAuthorization = !isRefusal(found) || found.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  if (name === null || !needsAuthorization || access.has(context, ClusterRight.DELETE)) return null;
+  const mayDescribe = access.allows(context, TopicRight.DESCRIBE, name);
+  if (mayDescribe && (isRefusal(found) || access.allows(context, TopicRight.DELETE, name))) return null;
   const error = {
     errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
     errorMessage: "Topic authorization failed.",
   };
-  return { ...wanted, name: wanted.name ?? (isShown ? name : null), ...error };
+  return { ...wanted, name: wanted.name ?? (mayDescribe ? name : null), ...error };
 }
 
 /** Resolves a requested topic to its name and id, or returns the error for it. */
 function resolve(
   image: MetadataImage,
-  wanted: Wanted,
-  byTarget: ReadonlyMap<TopicImage | string, readonly Wanted[]>,
+  wanted: RequestedTopic,
+  byTarget: ReadonlyMap<TopicImage | string, readonly RequestedTopic[]>,
 ): { readonly name: string; readonly topicId: Uuid } | Refusal {
   const byName = wanted.name !== null;
   const byId = wanted.topicId !== ZERO_UUID;

@@ -23,7 +23,8 @@ import type { ControllerContext, Plan, PlanPoint } from "../context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
 
 export function createAclsHandler(controller: ControllerContext): Handler {
-  // The authorizer's index lacks the ACLs that are not committed yet.
+  // Duplicates are detected with a separate index, because the authorizer's index lacks the ACLs that are not committed
+  // yet.
   let index: AclIndex | null = null;
   const indexOf = (acls: AclMap) => index = AclIndex.of(acls, index);
   return handler(createAcls, async (request) => {

@@ -1,6 +1,7 @@
 /**
  * CreatePartitions (37), versions 0 to 3: adds partitions to topics, placed automatically or as the request says
- * (KIP-195). The response always has one result for each topic.
+ * (KIP-195). The response always has one result for each topic. A topic that is still mirrored from another cluster is
+ * rejected.
  */
 
 import type { NodeId } from "../../core/ids.ts";

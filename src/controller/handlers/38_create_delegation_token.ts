@@ -71,7 +71,7 @@ const nothing = {
   hmac: new Uint8Array(0),
 };
 
-function named(owner: Named, requester: Named) {
+function named(owner: PrincipalName, requester: PrincipalName) {
   return {
     principalType: owner.type,
     principalName: owner.name,
@@ -80,7 +80,7 @@ function named(owner: Named, requester: Named) {
   };
 }
 
-interface Named {
+interface PrincipalName {
   readonly type: string;
   readonly name: string;
 }

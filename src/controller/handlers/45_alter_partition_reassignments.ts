@@ -1,6 +1,7 @@
 /**
- * AlterPartitionReassignments (45), versions 0 and 1: starts or cancels moves of partitions to other brokers (KIP-455).
- * A move first adds the new replicas. When the new replicas are in sync, it removes the old replicas.
+ * AlterPartitionReassignments (45), versions 0 and 1: starts or cancels reassignments of partitions (KIP-455). A
+ * reassignment first adds the new replicas. When the new replicas are in sync, it removes the old replicas. The
+ * response does not wait for that. A null replica list cancels a reassignment.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -24,13 +25,13 @@ type PartitionRequest = AlterPartitionReassignmentsRequest["topics"][number]["pa
 
 export function alterPartitionReassignmentsHandler(controller: ControllerContext): Handler {
   return handler(alterPartitionReassignments, async (request, { apiVersion }) => {
-    const mayGrow = apiVersion === 0 || request.allowReplicationFactorChange;
+    const mayChangeFactor = apiVersion === 0 || request.allowReplicationFactorChange;
     const outcome = await controller.write(({ image, view }) => {
       const records: MetadataRecordDraft[] = [];
       const responses = request.topics.map(({ name, partitions }) => ({
         name,
         partitions: partitions.map((partition) => {
-          const target = reassign(view, image.topics.byName.get(name), partition, mayGrow);
+          const target = reassign(view, image.topics.byName.get(name), partition, mayChangeFactor);
           if (!isRefusal(target)) records.push(...target);
           return { partitionIndex: partition.partitionIndex, ...errorOf(target) };
         }),
@@ -45,7 +46,7 @@ function reassign(
   view: ClusterView,
   topic: TopicImage | undefined,
   { partitionIndex, replicas }: PartitionRequest,
-  mayGrow: boolean,
+  mayChangeFactor: boolean,
 ): MetadataRecordDraft[] | Refusal {
   const partition = topic?.partitions[partitionIndex];
   if (topic === undefined || partition === undefined) {
@@ -53,7 +54,7 @@ function reassign(
   }
   const target = replicas === null
     ? cancellation(partition, view.isUncleanElectionEnabled(topic.name))
-    : reassignment(view, partition, replicas as NodeId[], mayGrow);
+    : reassignment(view, partition, replicas as NodeId[], mayChangeFactor);
   if (isRefusal(target)) return target;
   const change = partitionChange(partition, target, view.partition(topic, partitionIndex));
   return change === null ? [] : [change];
@@ -75,12 +76,12 @@ function reassignment(
   view: ClusterView,
   partition: PartitionImage,
   replicas: readonly NodeId[],
-  mayGrow: boolean,
+  mayChangeFactor: boolean,
 ): PartitionTarget | Refusal {
   const problem = assignmentProblem(view, replicas, { current: partition.replicas });
   if (problem !== null) return problem;
   const before = isReassigning(partition) ? cancelReassignment(partition).replicas! : partition.replicas;
-  if (!mayGrow && replicas.length !== before.length) {
+  if (!mayChangeFactor && replicas.length !== before.length) {
     return refuse(
       ErrorCode.INVALID_REPLICATION_FACTOR,
       `The replication factor is changed from ${before.length} to ${replicas.length}`,

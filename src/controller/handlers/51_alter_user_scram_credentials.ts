@@ -1,7 +1,7 @@
 /**
  * AlterUserScramCredentials (51), version 0: creates, changes and deletes SCRAM credentials (KIP-554). Clients send the
- * salted password. The controller stores only keys that are derived from it. These keys are not enough to log in (RFC
- * 5802).
+ * salted password. The controller stores only keys that are derived from it. These keys are not enough to authenticate
+ * (RFC 5802).
  *
  * Unlike Kafka, deleting the last credential of a user also removes the delegation tokens that it owns or has created.
  */

@@ -21,8 +21,8 @@ export function describeQuorumHandler(controller: ControllerContext): Handler {
     const offsetMs = clock.wallMs() - clock.monotonicMs();
     // Converts raft's monotonic times to Unix time for clients.
     const wallTime = (ms: number) => ms < 0 ? -1 : Math.round(ms + offsetMs);
-    // Raft remembers an observer for minutes. A removed node is listed only while it fetches, and so still runs.
-    const hasEnded = ({ id, lastFetchMs }: ReplicaProgress) =>
+    // Raft remembers an observer for minutes. A decommissioned node is left out as soon as it stops fetching.
+    const isRemovedAndSilent = ({ id, lastFetchMs }: ReplicaProgress) =>
       isRemoved(quorum.image, id) &&
       clock.monotonicMs() - lastFetchMs > controller.config.get("controller.quorum.fetch.timeout.ms");
     const state = (replica: ReplicaProgress) => ({
@@ -46,7 +46,7 @@ export function describeQuorumHandler(controller: ControllerContext): Handler {
           leaderEpoch,
           highWatermark,
           currentVoters: voters.map(state),
-          observers: observers.filter((one) => !hasEnded(one)).map(state),
+          observers: observers.filter((one) => !isRemovedAndSilent(one)).map(state),
         }],
       }],
       nodes: quorum.voters.map(({ id, endpoints }) => ({ nodeId: id, listeners: endpoints })),

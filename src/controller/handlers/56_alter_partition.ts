@@ -2,6 +2,8 @@
  * AlterPartition (56), versions 2 and 3: the leader of a partition changes its ISR (KIP-497). From version 3, the
  * request includes each replica's broker epoch (KIP-903). Without the epoch, a restarted replica could join the ISR
  * based on the progress that it had before the restart.
+ *
+ * The request can also end leader recovery (KIP-704) and, as a Sluice extension, report the leader's log start offset.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -72,9 +74,9 @@ function alterOne(
     isrProblem(view, before, members, partition);
   if (errorCode !== null) return refused(errorCode);
   // A leader in controlled shutdown loses its leadership as soon as another replica can lead.
-  const hasHeir = isr.some((id) => id !== before.leader && view.isOnline(id, before));
+  const hasSuccessor = isr.some((id) => id !== before.leader && view.isOnline(id, before));
   const mayLead = (id: NodeId) =>
-    view.isOnline(id, before, view.isActive(id) || (id === before.leader && !hasHeir));
+    view.isOnline(id, before, view.isActive(id) || (id === before.leader && !hasSuccessor));
   const change = partitionChange(before, {
     isr,
     election: view.isUncleanElectionEnabled(topic.name) ? "unclean" : "online",
@@ -85,7 +87,8 @@ function alterOne(
   records.push(change);
   const record = normalizeMetadataRecord(change, view.metadataVersion);
   const after = record.type === "PartitionChangeRecord" ? changePartition(before, record.data) : before;
-  // The ISR change may have completed a reassignment, which may have changed the leader.
+  // The leader changes if the new ISR completes a reassignment, or lets a stopping leader hand over. The record is
+  // still written, although the response has an error code.
   if (after.leader !== before.leader) return refused(ErrorCode.NEW_LEADER_ELECTED);
   return described(partitionIndex, after);
 }

@@ -1,10 +1,12 @@
 /**
  * UpdateFeatures (57), versions 0 to 2: finalizes feature levels (KIP-584, KIP-778).
  *
- * - Either all levels of a request change, or none. A failed request gets a single error, as in Apache Kafka 4.
+ * - If any update of a request is invalid, no level changes. A failed request gets a single error, as in Apache Kafka
+ *   4.
  * - The Raft layer stores kraft.version separately (KIP-853). So the handler validates the whole request first, then
- *   upgrades kraft.version, and then writes the other levels.
- * - Unsafe downgrades are unsupported, as in Kafka.
+ *   upgrades kraft.version, and then writes the other levels. If that last write fails, kraft.version stays upgraded.
+ * - A downgrade of metadata.version that could lose metadata is rejected even if it is requested as unsafe, as in
+ *   Kafka.
  */
 
 import {
@@ -49,37 +51,37 @@ async function update(
   const { featureUpdates: updates, validateOnly, timeoutMs } = request;
   const kraft = updates.find(({ feature }) => feature === KRAFT_VERSION)?.maxVersionLevel;
   if (kraft === undefined || validateOnly || kraft === controller.quorum.kraftVersion) {
-    return await write(controller, request, { apiVersion, isTrial: validateOnly });
+    return await write(controller, request, { apiVersion, isDryRun: validateOnly });
   }
-  const problem = await write(controller, request, { apiVersion, isTrial: true });
+  const problem = await write(controller, request, { apiVersion, isDryRun: true });
   if (problem !== null) return problem;
   const refusal = await upgradeKRaftVersion(controller, kraft, timeoutMs);
-  if (refusal !== null) return ofAll(refusal);
-  return await write(controller, request, { apiVersion, isTrial: false });
+  if (refusal !== null) return asRequestError(refusal);
+  return await write(controller, request, { apiVersion, isDryRun: false });
 }
 
 async function write(
   controller: ControllerContext,
   { featureUpdates: updates, timeoutMs }: UpdateFeaturesRequest,
-  { apiVersion, isTrial }: { readonly apiVersion: number; readonly isTrial: boolean },
+  { apiVersion, isDryRun }: { readonly apiVersion: number; readonly isDryRun: boolean },
 ): Promise<Refusal | null> {
   const outcome = await controller.write(({ image, view }) => {
     const records: MetadataRecordDraft[] = [];
     for (const update of updates) {
       const planned = planUpdate(controller, image, { updates, update, apiVersion });
       if (planned === null) continue;
-      if (isRefusal(planned)) return ofAll(planned);
+      if (isRefusal(planned)) return asRequestError(planned);
       if (update.feature === ELIGIBLE_LEADER_REPLICAS_VERSION) {
         records.push(...(update.maxVersionLevel > 0 ? eligibilityRecords : ineligibilityRecords)(view));
       }
       records.push(planned);
     }
-    return { records: isTrial ? [] : records, result: null };
-  }, { timeoutMs, validateOnly: isTrial });
+    return { records: isDryRun ? [] : records, result: null };
+  }, { timeoutMs, validateOnly: isDryRun });
   return isRefusal(outcome) ? outcome : null;
 }
 
-function ofAll({ errorCode, message }: Refusal): Refusal {
+function asRequestError({ errorCode, message }: Refusal): Refusal {
   const text = `The update failed for all features since the following feature had an error: ${message}`;
   return refuse(errorCode, text);
 }

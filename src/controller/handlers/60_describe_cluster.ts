@@ -1,5 +1,5 @@
 /**
- * DescribeCluster (60) on the controller listener, versions 0 to 2: the controllers of the cluster (KIP-919). A
+ * DescribeCluster (60) on the controller listener, versions 0 to 2: the controllers that are quorum voters (KIP-919). A
  * request for brokers gets an error.
  */
 

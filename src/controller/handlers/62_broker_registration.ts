@@ -6,6 +6,9 @@
  * A second process with the same broker id is rejected while the first process is alive. Kafka assumes that the first
  * process is alive until its session times out. Sluice checks whether it is really alive, so a node can register again
  * right after kill -9.
+ *
+ * A restart also updates the broker's partitions, depending on whether the broker shut down cleanly and so still has
+ * all its records. A decommissioned node is rejected unless it was started with `--join`.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -58,13 +61,14 @@ export function brokerRegistrationHandler(controller: ControllerContext): Handle
 }
 
 /**
- * Returns the id under which the sender's address is registered, if the sender wants that id and has asked for another.
- * The sender has bound the address, so the registered process has ended.
+ * For a broker that has no stored id (`wantsFormerId`), returns the id that is already registered with its address, so
+ * that it can retry with that id. Returns undefined if there is none, or the request already has that id. The sender
+ * has bound the address, so the registered process has exited.
  */
 function formerIdOf(controller: ControllerContext, request: BrokerRegistrationRequest): NodeId | undefined {
   if (!request.wantsFormerId || !controller.isActive) return undefined;
   const ids = [...controller.quorum.image.brokers.values()]
-    .filter((broker) => inherited(controller, broker, request).hasAddress).map(({ id }) => id);
+    .filter((broker) => sharedWithPredecessor(controller, broker, request).hasAddress).map(({ id }) => id);
   return ids.some((id) => id === request.brokerId) ? undefined : ids[0];
 }
 
@@ -139,7 +143,8 @@ async function untilOthersAreKnown(
 
 /**
  * Returns whether a registration can proceed now. Returns false for a cleanly restarted broker while the controller
- * does not know which other brokers are alive. {@link untilOthersAreKnown} explains why.
+ * does not know which other brokers are alive. {@link untilOthersAreKnown} explains why. As a side effect, it marks
+ * such a broker as returning, so that brokers that restart together do not wait for each other.
  */
 function areOthersKnown(
   { quorum, heartbeats }: ControllerContext,
@@ -159,7 +164,11 @@ function areOthersKnown(
  * Returns whether a registering process has the same address as its predecessor, and whether they share a log
  * directory.
  */
-function inherited({ config }: ControllerContext, before: BrokerImage, request: BrokerRegistrationRequest) {
+function sharedWithPredecessor(
+  { config }: ControllerContext,
+  before: BrokerImage,
+  request: BrokerRegistrationRequest,
+) {
   const listener = config.get("inter.broker.listener.name");
   const [old, now] = [before, { endpoints: request.listeners }].map((one) => peerEndpoint(one, listener));
   const hasAddress = old !== undefined && old.host === now?.host && old.port === now.port;
@@ -168,10 +177,12 @@ function inherited({ config }: ControllerContext, before: BrokerImage, request: 
 }
 
 /**
- * Checks whether a broker's old (registered) process has ended, when a new process tries to register.
+ * Checks whether a broker's old (registered) process has ended, when a new process tries to register. Returns null if
+ * there is no old process, or this controller is not active.
  *
  * A running process locks its log directory and occupies its address. So the old process counts as ended in these
  * cases, even if its session is still valid:
+ * - It was in controlled shutdown.
  * - Its heartbeat connection is closed, and the new process has the same directory or the same address.
  * - Its heartbeats stop, and the new process has the same directory and the same address.
  * - Its address refuses connections, and the new process has a different address.
@@ -192,7 +203,7 @@ async function examinePredecessor(
   const { epoch, id } = before;
   const isHeard = heartbeats.hasValidSession(before, platform.clock.monotonicMs());
   if (!isHeard || before.inControlledShutdown) return { epoch, isGone: true };
-  const { hasAddress, hasDirectory } = inherited(controller, before, request);
+  const { hasAddress, hasDirectory } = sharedWithPredecessor(controller, before, request);
   if ((hasAddress || hasDirectory) && !probes.isConnected(id, connection)) return { epoch, isGone: true };
   if (hasAddress && hasDirectory) return { epoch, isGone: await probes.givesWay(before, connection) };
   return { epoch, isGone: !hasAddress && await probes.isGone(before) };
@@ -272,7 +283,10 @@ function registrationRecords(
   }];
 }
 
-/** Nothing shows how far the logs of a broker reached before a power cut or a restore, except another replica. */
+/**
+ * Warns about the single-replica partitions of a broker that did not shut down cleanly. Without another replica, the
+ * loss of their newest records cannot be detected.
+ */
 function warnOfOnlyReplicas({ logger }: ControllerContext, image: MetadataImage, id: NodeId): void {
   const names = [...image.topics.byId.values()].flatMap(({ name, partitions }) =>
     partitions.flatMap(({ replicas }, index) =>

@@ -2,8 +2,12 @@
  * BrokerHeartbeat (63), versions 0 to 2: keeps a broker's session alive (KIP-631).
  *
  * - The controller unfences a broker after the broker has applied its own registration record.
- * - The controller lets a broker stop when the broker no longer leads any partition.
+ * - The controller lets a broker stop when it leads no partition, no ISR needs it for min.insync.replicas, and the
+ *   other brokers have applied that change. A fenced broker, or the last active one, need not hand over first.
  * - A heartbeat also reports failed directories (KIP-858) and cordoned directories (KIP-1066).
+ * - Sluice extensions: it reports nearly full and slow disks, from which the controller moves leadership away. It also
+ *   carries the broker's use of tiered storage, its topic config defaults and, if the last response requested them
+ *   (`tellLoads`), its partition sizes and traffic.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -31,7 +35,7 @@ import { isRefusal } from "../outcome.ts";
 import { changesStoreUse, storeUseChanges } from "../store_use_changes.ts";
 
 /** The state of a broker before or after a heartbeat. */
-type Standing = "fenced" | "unfenced" | "stopping" | "may-stop";
+type BrokerState = "fenced" | "unfenced" | "stopping" | "may-stop";
 
 export function brokerHeartbeatHandler(controller: ControllerContext): Handler {
   return handler(brokerHeartbeat, async (request, { connection }) => {
@@ -45,7 +49,7 @@ export function brokerHeartbeatHandler(controller: ControllerContext): Handler {
     }
     const tellLoads = controller.loads.isAsked(id);
     const isStoreChanged = changesStoreUse(controller, controller.quorum.image, request);
-    const quick = isStoreChanged ? null : answerQuickly(controller, request);
+    const quick = isStoreChanged ? null : tryFastPath(controller, request);
     if (quick !== null) return { ...quick, tellLoads };
     const outcome = await controller.write((at) => {
       const problem = at.view.staleBroker(request.brokerId, request.brokerEpoch);
@@ -64,7 +68,7 @@ export function brokerHeartbeatHandler(controller: ControllerContext): Handler {
  * Fast path for heartbeats that change nothing; most heartbeats are of this kind. Responds from the committed metadata
  * without entering the controller's write queue. Returns null if the heartbeat needs the normal path.
  */
-function answerQuickly(
+function tryFastPath(
   { quorum, heartbeats, platform, isActive }: ControllerContext,
   request: BrokerHeartbeatRequest,
 ) {
@@ -85,12 +89,16 @@ function answerQuickly(
 function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHeartbeatRequest) {
   const { view, image, nowMs, baseOffset } = at;
   const broker = image.brokers.get(request.brokerId as NodeId)!;
-  const before: Standing = broker.fenced ? "fenced" : broker.inControlledShutdown ? "stopping" : "unfenced";
+  const before: BrokerState = broker.fenced
+    ? "fenced"
+    : broker.inControlledShutdown
+    ? "stopping"
+    : "unfenced";
   const failed = newlyOffline(broker, request);
   const mustWait = isTooEarlyToStop(controller, broker, request);
   // Postpones a change of the broker's state to a later heartbeat in two cases: this heartbeat reports a failed
   // directory, or it is too early for the broker to stop.
-  const after = failed.length > 0 || mustWait ? before : nextStanding(controller, at, broker, request);
+  const after = failed.length > 0 || mustWait ? before : nextState(controller, at, broker, request);
   const records: MetadataRecordDraft[] = failed.length > 0
     ? takeDirectoriesOffline(view, broker, failed)
     : [];
@@ -103,7 +111,7 @@ function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHea
   if (cordoned !== null) records.push(cordoned);
   // Handles nearly full disks only if this heartbeat has produced no other records. Otherwise the next heartbeat
   // handles them.
-  if (records.length === 0 && after === "unfenced") records.push(...fullChanges(at, broker, request));
+  if (records.length === 0 && after === "unfenced") records.push(...fullDiskChanges(at, broker, request));
   controller.heartbeats.noteSlow(broker.id, request.slowLogDirs);
   if (records.length === 0 && after === "unfenced") {
     const isSlow = (id: NodeId, partition: PartitionImage) =>
@@ -144,12 +152,12 @@ function isTooEarlyToStop(
   return wantShutDown && !wantFence && !broker.fenced && !heartbeats.hasHeardOthers(broker.id);
 }
 
-function nextStanding(
+function nextState(
   { heartbeats }: ControllerContext,
   { view }: PlanPoint,
   broker: BrokerImage,
   request: BrokerHeartbeatRequest,
-): Standing {
+): BrokerState {
   const { wantFence, wantShutDown, currentMetadataOffset } = request;
   if (broker.fenced) {
     if (wantShutDown) return "may-stop";
@@ -161,8 +169,10 @@ function nextStanding(
   }
   if (wantShutDown) {
     // A controlled shutdown is useful only if another active broker can take over the leaderships.
-    const hasHeirs = [...view.image.brokers.keys()].some((id) => id !== broker.id && view.isActive(id));
-    return !wantFence && hasHeirs && isNeeded(view, broker.id) ? "stopping" : "may-stop";
+    const hasOtherActiveBroker = [...view.image.brokers.keys()].some((id) =>
+      id !== broker.id && view.isActive(id)
+    );
+    return !wantFence && hasOtherActiveBroker && isNeeded(view, broker.id) ? "stopping" : "may-stop";
   }
   return wantFence ? "fenced" : "unfenced";
 }
@@ -178,7 +188,7 @@ function newlyOffline({ logDirs }: BrokerImage, { offlineLogDirs }: BrokerHeartb
  * Returns the records that update a broker's list of nearly full disks. Replicas on those disks leave the ISR if
  * another in-sync replica has space.
  */
-function fullChanges(
+function fullDiskChanges(
   { view }: PlanPoint,
   broker: BrokerImage,
   { fullLogDirs }: BrokerHeartbeatRequest,

@@ -1,7 +1,8 @@
 /**
  * UnregisterBroker (64), version 0: removes the registration of a broker; its replicas stay offline (KIP-631).
  *
- * Normally the broker may register again at its next start. The request field `staysOut` forbids this.
+ * Normally the broker may register again at its next start. The request field `staysOut`, a Sluice extension, forbids
+ * this by marking the node as decommissioned. That also works for a controller-only node.
  *
  * With `staysOut`, the request fails if the broker still has replicas, for example because a new one was assigned after
  * the broker was drained. Replicas of leaderless partitions do not count.

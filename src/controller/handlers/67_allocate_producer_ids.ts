@@ -10,9 +10,9 @@ import { isRefusal } from "../outcome.ts";
 /** The number of producer ids per block. It matches Kafka's, so that the metadata logs look the same. */
 const BLOCK_SIZE = 1000;
 /**
- * After an election, the controller skips a random number of blocks below this. It may have been restored from a backup,
- * and producers of the lost history may still use the next ids. Brokers would drop the batches of two producers with one
- * id as duplicates.
+ * At its first allocation after an election, the controller skips a random number of blocks, fewer than this. The
+ * metadata may have been restored from a backup, and producers of the lost history may still use the next ids. Brokers
+ * would drop the batches of two producers with one id as duplicates.
  */
 const MAX_SKIPPED_BLOCKS = 2 ** 20;
 

@@ -1,4 +1,7 @@
-/** ControllerRegistration (70), version 0: a controller registers its endpoints and features (KIP-919). */
+/**
+ * ControllerRegistration (70), version 0: a controller registers its endpoints and features (KIP-919). A decommissioned
+ * node that was started with `--join` is readmitted.
+ */
 
 import { MetadataVersion } from "../../metadata/features.ts";
 import { letIn } from "../../metadata/removed_nodes.ts";
@@ -18,8 +21,8 @@ export function controllerRegistrationHandler(controller: ControllerContext): Ha
         return refuse(ErrorCode.UNSUPPORTED_VERSION, message);
       }
       const data = { controllerId, incarnationId, zkMigrationReady: false, endPoints: listeners, features };
-      const welcome = joins ? letIn(image, controllerId) : [];
-      return { records: [...welcome, { type: "RegisterControllerRecord", data }], result: null };
+      const readmission = joins ? letIn(image, controllerId) : [];
+      return { records: [...readmission, { type: "RegisterControllerRecord", data }], result: null };
     });
     return errorOf(outcome);
   }, { needs: controller.access.onCluster(ClusterRight.CLUSTER_ACTION) });

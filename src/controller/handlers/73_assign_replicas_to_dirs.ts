@@ -2,8 +2,9 @@
  * AssignReplicasToDirs (73), version 0: a broker reports the log directory of each replica (KIP-858). When a directory
  * fails, the controller then knows which partitions need a new leader. Replicas in an offline directory leave the ISR.
  *
- * A replica whose log cannot be opened is offline even if it is the last one in the ISR. It stays eligible, and the
- * partition waits for it, unless it has never had a log: then nothing was committed, and any replica may lead.
+ * A broker reports an unusable replica under `LOST_DIRECTORY`. A replica whose log cannot be opened (`isUnopened`) is
+ * offline even if it is the last one in the ISR. It stays eligible, and the partition waits for it, unless it has never
+ * had a log: then nothing was committed, and any replica may lead.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -66,7 +67,7 @@ function plan({ view, image }: PlanPoint, request: AssignReplicasToDirsRequest) 
 
 /**
  * Builds the record that assigns a replica to a directory. Returns null if the replica is already there, and an error
- * code if the replica does not exist.
+ * code if the replica does not exist or the change is unsafe.
  */
 function assign(
   view: ClusterView,
@@ -83,7 +84,8 @@ function assign(
   if (at < 0) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
   const eligible = partition.isr.length > 0 ? partition.isr : partition.elr;
   const isLost = directory === LOST_DIRECTORY;
-  // The epoch shows that the request is not an old one, from before the replica created its log and led.
+  // Elects another replica if an eligible one has never had a log. `emptyInEpoch` is the leader epoch in which that was
+  // true, or -1. Comparing it excludes a delayed request from before the replica created its log and led.
   if (
     isLost && eligible.includes(broker.id) && partition.leader < 0 && emptyInEpoch === partition.leaderEpoch
   ) {
@@ -96,8 +98,10 @@ function assign(
   // The last in-sync replica may not be marked as lost while its log is open. It stays in the ISR and repairs its own
   // log. Without it, the partition would have no leader until an eligible leader replica (ELR) comes online, which may
   // take a long time.
-  const isNeeded = eligible.every((id) => id === broker.id);
-  if (isLost && isNeeded && !(isUnopened && eligible.length > 0)) return ErrorCode.INELIGIBLE_REPLICA;
+  const hasNoOtherEligible = eligible.every((id) => id === broker.id);
+  if (isLost && hasNoOtherEligible && !(isUnopened && eligible.length > 0)) {
+    return ErrorCode.INELIGIBLE_REPLICA;
+  }
   // Detects a replica that was recreated empty, because its former disk is lost or not mounted. Such a replica must not
   // become the leader of a leaderless partition.
   //
@@ -106,8 +110,9 @@ function assign(
   // when the broker registered without that disk.
   const isReplaced = !isDirectoryOnline(broker, partition.directories[at] ?? directory) &&
     !(view.isElrEnabled && [...partition.isr, ...partition.elr].includes(broker.id));
-  // A repaired replica comes back if it led last and nobody else is eligible, because the election waits for it. While
-  // an eligible replica cannot open its log, any of them comes back, because it may have to take that one's place.
+  // In a leaderless partition, a replica that was marked as lost may get a directory again in two cases:
+  // - No replica is eligible and this one is in the last known ELR, so the election waits for it.
+  // - An eligible replica cannot open its log, so this one may have to replace it.
   const isAwaited = partition.directories[at] === LOST_DIRECTORY &&
     (eligible.length === 0
       ? partition.lastKnownElr.includes(broker.id)
@@ -123,7 +128,7 @@ function assign(
       directories,
       isr: isOnline ? partition.isr : partition.isr.filter((id) => id !== broker.id),
       // A lost log cannot be recovered, so the replica also stops being an eligible leader.
-      ...(isLost && !isNeeded ? { uncleanShutdown: [broker.id] } : {}),
+      ...(isLost && !hasNoOtherEligible ? { uncleanShutdown: [broker.id] } : {}),
     },
     view.partition(topic, partitionIndex, mayLead),
   );

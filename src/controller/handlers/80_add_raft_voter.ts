@@ -1,4 +1,7 @@
-/** AddRaftVoter (80), versions 0 and 1: makes an observing controller a voter (KIP-853, KIP-1186). */
+/**
+ * AddRaftVoter (80), versions 0 and 1: makes an observing controller a voter (KIP-853, KIP-1186). An administrator's
+ * request also readmits a decommissioned node.
+ */
 
 import { isRemoved, letIn } from "../../metadata/removed_nodes.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";

@@ -1,4 +1,7 @@
-/** The request handlers of the controller listener, except ApiVersions, which the server adds. */
+/**
+ * The request handlers of the controller listener, except ApiVersions, which the server adds. Each is wrapped for the
+ * audit log. Envelope dispatches forwarded requests to the same wrapped handlers.
+ */
 
 import type { Handler } from "../../server/handlers.ts";
 import { AuditLog } from "../../server/access/audit_log.ts";

@@ -1,4 +1,10 @@
-/** Decides the metadata records for a user's change of a mirror. */
+/**
+ * Validates an AlterMirror request and builds its metadata records, which the handler writes.
+ *
+ * A mirror replicates topics from a source cluster into read-only local topics. Failover takes two actions: "seal"
+ * stops the replication of a topic (state "promoting"), and "promote" then makes it writable (state "promoted").
+ * Deleting a mirror requires that all its topics are promoted, and keeps these topics.
+ */
 
 import { fitsString, MAX_STRING_BYTES } from "../../core/bytes/bytes.ts";
 import { firstOf } from "../../core/text/amounts.ts";
@@ -101,7 +107,10 @@ function reserveProducerIds({ nextProducerId: from }: MetadataImage): MetadataRe
   ];
 }
 
-/** Moves topics one state forward. A topic that is already there stays, so that a request can be repeated. */
+/**
+ * Seals or promotes the listed topics; repeating a request is harmless. With `isFinal`, the mirror itself becomes
+ * "promoted" and adds no further topics.
+ */
 function advancePromotion(image: MetadataImage, mirror: MirrorImage, request: AlterMirrorRequest): Decision {
   const { name, action, isFinal } = request;
   const topics = topicsOfMirror(image, name);

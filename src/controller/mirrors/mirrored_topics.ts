@@ -1,4 +1,8 @@
-/** Decides the metadata records for what a broker has found at the source of a mirror. */
+/**
+ * Builds the metadata records for an UpdateMirror request, in which a broker reports on the source cluster of a mirror.
+ * The records create local topics, follow the source's partition counts and configs, and note partitions that have
+ * stopped or missed records.
+ */
 
 import { validateTopicSettings } from "../../config/changes/alter.ts";
 import type { Uuid } from "../../core/ids.ts";
@@ -23,7 +27,10 @@ import type { ClusterView } from "../partitions/cluster_view.ts";
 import type { TopicCreations } from "../partitions/topic_creation.ts";
 import { partitionRemovals } from "./mirror_changes.ts";
 
-/** Beyond this number, the last range of a partition grows to include the next one. */
+/**
+ * The maximum number of stored offset ranges that the source deleted before they were mirrored. Beyond it, the last
+ * range of a partition grows to include the next one.
+ */
 const MAX_MISSED_RANGES = 20;
 
 type SourceTopic = UpdateMirrorRequest["topics"][number];

@@ -1,5 +1,6 @@
 /**
- * A metadata image with the queries that the partition rules need: which brokers may lead, and the settings of topics.
+ * A metadata image with the queries that the controller needs to plan a change: which brokers may lead, whether a
+ * broker epoch is current, and the settings of topics.
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";

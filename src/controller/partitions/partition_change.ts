@@ -1,7 +1,8 @@
 /**
- * The rules for changes to a partition's leader, ISR and eligible leaders. The code has no side effects. Every change
- * of leader, ISR or replicas goes through {@link PartitionChange}, so that the rules always apply. See KIP-497 (ISR by
- * the controller), KIP-704 (leader recovery state), KIP-966 (eligible leader replicas) and KIP-455 (reassignment).
+ * The rules for changes to a partition's leader, ISR and eligible leaders. The code has no side effects. Every
+ * election, ISR update and reassignment goes through {@link PartitionChange}, so that the rules always apply. See
+ * KIP-497 (ISR by the controller), KIP-704 (leader recovery state), KIP-966 (eligible leader replicas) and KIP-455
+ * (reassignment).
  */
 
 import { NO_NODE, type NodeId, type Uuid } from "../../core/ids.ts";
@@ -193,8 +194,8 @@ class PartitionChange {
    * both empty and that broker may lead. With both sets empty, no replica is certain to have all records, and the last
    * leader is the best choice (KIP-966).
    *
-   * If the last leader came back as an old copy, the list names all replicas, and the election waits for all of them.
-   * The new leader then copies what the others have beyond its log.
+   * If the last leader restarted with an older copy of its directory, such as a backup, `lastKnownElr` names all
+   * replicas, and the election waits for all of them. The new leader then copies what the others have beyond its log.
    */
   #lastKnownLeader(): NodeId | undefined {
     const awaited = this.#before.lastKnownElr.filter((id) => this.#replicas.includes(id));
@@ -241,6 +242,8 @@ class PartitionChange {
    * The list is empty while the partition has a leader. When the ISR becomes empty, the list gets one entry:
    * - the previous leader, if the partition had a leader,
    * - otherwise the last in-sync replica.
+   *
+   * If that replica restarts with an older copy of its directory (`oldCopy`), all other replicas are appended.
    *
    * In the second case Kafka leaves the list empty. So after a power loss on all machines, Kafka needs an administrator
    * to bring the partition back.

@@ -1,6 +1,7 @@
 /**
- * The sizes and traffic of partitions, used to plan replica moves. Brokers add them to a heartbeat only on request,
- * because the data is large and rarely needed. The data is kept in memory only, and is lost on a controller failover.
+ * The sizes and traffic of partitions, and the sizes of disks, which the rebalancer uses to plan reassignments. Brokers
+ * add them to a heartbeat only on request, because the data is large and rarely needed. The data is kept in memory
+ * only, and is lost on a controller failover.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -31,7 +32,7 @@ export class PartitionLoads {
     return this.#asked.has(id);
   }
 
-  /** Stores the loads that a broker has sent. */
+  /** Stores the loads that a broker has sent. Ignores loads that were not requested. */
   take(id: NodeId, { loads, disks }: Pick<BrokerHeartbeatRequest, "loads" | "disks">): void {
     if (loads === null || !this.#asked.delete(id)) return;
     this.#disks.set(id, disks ?? []);

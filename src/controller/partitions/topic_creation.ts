@@ -1,4 +1,7 @@
-/** Plans the creation of one topic for CreateTopics: runs all checks, places the replicas and builds the records. */
+/**
+ * Plans the creation of the topics of one CreateTopics or UpdateMirror request: runs all checks, places the replicas
+ * and builds the records. The caller writes them.
+ */
 
 import { describeTopic } from "../../config/changes/describe.ts";
 import { validateTopicSettings } from "../../config/changes/alter.ts";
@@ -72,8 +75,8 @@ export class TopicCreations {
     if (problem !== null) return problem;
     const { view, randomBytes } = this.#context;
     const settings = new Map(topic.configs.map(({ name, value }) => [name, value]));
-    const complaint = validateTopicSettings(settings) ?? view.tieringProblem(settings, null);
-    if (complaint !== null) return refuse(ErrorCode.INVALID_CONFIG, complaint);
+    const configError = validateTopicSettings(settings) ?? view.tieringProblem(settings, null);
+    if (configError !== null) return refuse(ErrorCode.INVALID_CONFIG, configError);
     const replicas = this.#replicas(topic);
     if (isRefusal(replicas)) return replicas;
     const topicId = uuidFromRandom(randomBytes);
@@ -121,7 +124,7 @@ export class TopicCreations {
     if (byName.has(name) || this.#names.has(name)) {
       return refuse(ErrorCode.TOPIC_ALREADY_EXISTS, `Topic '${name}' already exists.`);
     }
-    const other = this.#mayCollide(name) ? this.#colliding().get(this.#keyOf(name)) : undefined;
+    const other = this.#mayCollide(name) ? this.#collisionIndex().get(this.#keyOf(name)) : undefined;
     if (other === undefined || other === name) return null;
     const reason = collisionKey(other) === collisionKey(name) ? "" : " (the disk of this node ignores case)";
     const message = `Topic '${name}' collides with existing topic: ${other}${reason}`;
@@ -136,7 +139,7 @@ export class TopicCreations {
     return collisionKey(this.#context.ignoresCase ? name.toLowerCase() : name);
   }
 
-  #colliding(): Map<string, string> {
+  #collisionIndex(): Map<string, string> {
     if (this.#byCollisionKey === null) {
       this.#byCollisionKey = new Map();
       const { view, ignoresCase } = this.#context;
@@ -157,7 +160,7 @@ export class TopicCreations {
   #replicas(topic: TopicRequest): Iterable<readonly NodeId[]> | Refusal {
     if (topic.assignments.length > 0) {
       const replicas = assignedReplicas(this.#context.view, topic);
-      return isRefusal(replicas) ? replicas : this.#excess(replicas.length) ?? replicas;
+      return isRefusal(replicas) ? replicas : this.#partitionLimitProblem(replicas.length) ?? replicas;
     }
     const { replicationFactor, numPartitions } = topic;
     if (replicationFactor < -1 || replicationFactor === 0) {
@@ -175,11 +178,11 @@ export class TopicCreations {
     const { config, view, random } = this.#context;
     const count = numPartitions === -1 ? config.get("num.partitions") : numPartitions;
     const factor = replicationFactor === -1 ? config.get("default.replication.factor") : replicationFactor;
-    return this.#excess(count) ?? place(view, { count, replicationFactor: factor }, random);
+    return this.#partitionLimitProblem(count) ?? place(view, { count, replicationFactor: factor }, random);
   }
 
   /** Returns an error if `count` more partitions would exceed the limit per request, otherwise null. */
-  #excess(count: number): Refusal | null {
+  #partitionLimitProblem(count: number): Refusal | null {
     if (this.#partitionCount + count <= MAX_PARTITIONS_PER_REQUEST) return null;
     return refuse(ErrorCode.POLICY_VIOLATION, "Excessively large number of partitions per request.");
   }

@@ -1,4 +1,7 @@
-/** Finds the automatic moves that delete records, because a topic may use only a share of its new broker's disk. */
+/**
+ * Checks the rebalancer's planned reassignments for data loss. A topic's retention may be limited to a percentage of
+ * the disk, so a broker with a smaller disk may delete records that the current broker keeps.
+ */
 
 import {
   addLog,
@@ -16,7 +19,7 @@ import { targetsOf } from "./move_loss.ts";
 
 type Reports = Pick<ControllerContext, "loads" | "topicDefaults">;
 
-/** The disks of the brokers as the moves of one plan fill them. */
+/** Simulates the disk usage of the brokers while the reassignments of one plan are added. */
 export class DiskLimits {
   readonly #image: MetadataImage;
   readonly #reports: Reports;
@@ -27,7 +30,10 @@ export class DiskLimits {
     this.#reports = reports;
   }
 
-  /** Returns a sentence for each loss of a move. A move without losses counts for the later ones. */
+  /**
+   * Returns the reasons why a reassignment would delete records. If there is none, adds the partition to the simulated
+   * usage of its new brokers, which later calls see.
+   */
   admit(move: PartitionMove): string[] {
     const { topic, index } = move;
     const topicId = this.#image.topics.byName.get(topic)!.id;

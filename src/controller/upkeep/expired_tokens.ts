@@ -1,4 +1,4 @@
-/** Removes expired delegation tokens (KIP-48). Logins with an expired token fail even before its removal. */
+/** Removes expired delegation tokens (KIP-48). Authentication with an expired token fails even before its removal. */
 
 import type { ControllerContext } from "../context.ts";
 import { isExpired } from "../delegation_tokens.ts";

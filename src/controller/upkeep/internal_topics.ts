@@ -4,6 +4,9 @@
  * An internal topic is created on first use, with at most as many replicas as there are brokers. So a cluster that
  * starts with one broker has a single replica of `__consumer_offsets`. Without more replicas, losing that broker would
  * lose all groups.
+ *
+ * The active controller runs this task shortly after its activation, after an internal topic is created, and after a
+ * broker is unfenced. It starts ordinary reassignments, up to the configured replication factor.
  */
 
 import { replicaPlaces } from "../../metadata/machines.ts";
@@ -46,11 +49,14 @@ export function internalTopics(controller: ControllerContext): UpkeepTask {
 
 function* plan({ config, logger }: ControllerContext, view: ClusterView): Generator<void, Plan<null>> {
   const { topics, brokers } = view.image;
-  const able = replicaPlaces([...brokers.values()].filter((one) => mayReceive(view, one)), config.values);
+  const maxFactor = replicaPlaces(
+    [...brokers.values()].filter((one) => mayReceive(view, one)),
+    config.values,
+  );
   const factors = new Map<string, number>();
   for (const [name, key] of Object.entries(REPLICATION_CONFIGS)) {
     const topic = topics.byName.get(name);
-    const factor = Math.min(config.get(key), able);
+    const factor = Math.min(config.get(key), maxFactor);
     if (topic?.partitions.some(({ replicas }) => replicas.length < factor)) factors.set(name, factor);
   }
   if (factors.size === 0) return NOTHING;

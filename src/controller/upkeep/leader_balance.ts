@@ -56,7 +56,7 @@ export function leaderBalance(controller: ControllerContext): UpkeepTask {
   };
 }
 
-/** Whether the preferred replica of a partition could lead but does not. */
+/** Whether the preferred replica of a partition could lead but does not. A replica on a slow disk does not count. */
 function canImprove(
   view: ClusterView,
   heartbeats: BrokerHeartbeats,

@@ -1,4 +1,7 @@
-/** Finds out whether an automatic move deletes records, because its topic inherits other defaults on a new broker. */
+/**
+ * Checks whether a reassignment that the rebalancer has planned would delete records. A topic inherits unset configs
+ * from each broker's defaults, so a new broker may have, for example, a shorter retention.
+ */
 
 import { lossesOf } from "../../config/changes/losses.ts";
 import { type MetadataImage, topicConfigs } from "../../metadata/image.ts";
@@ -6,8 +9,9 @@ import type { PartitionMove } from "../../placement/balance_plan.ts";
 import type { ControllerContext } from "../context.ts";
 
 /**
- * Compares each new replica and a new preferred leader with the broker that serves the partition now. Returns a
- * sentence for each loss, or null if there is none but a broker does not report its defaults, as with Apache Kafka.
+ * Compares each new replica and a new preferred leader with the broker that serves the partition now. Returns one
+ * message per cause of data loss, or an empty list if the reassignment is safe. Returns null for "unknown": no loss was
+ * found, but a broker does not report its defaults, as with Apache Kafka.
  */
 export function lossesOfMove(
   move: PartitionMove,

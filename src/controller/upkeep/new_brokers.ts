@@ -1,6 +1,7 @@
 /**
- * Tracks the brokers that have joined a cluster that already had partitions, and so are owed a share of them. A founding
- * broker is not one of them, and neither is a broker that restarts without replicas.
+ * Tracks the brokers that have joined a cluster that already had partitions, so that the rebalancer assigns replicas to
+ * them. A broker has joined when it is first unfenced. A broker that joined before any topic existed does not count,
+ * and neither does a broker that restarts without replicas.
  *
  * Standby controllers track them too, so that a controller failover does not lose a join.
  */

@@ -1,6 +1,7 @@
 /**
  * Balances replicas across brokers (`rebalance.mode`). Replicas move to a new broker, or away from an unregistered
- * broker.
+ * broker. The mode "join" plans only after such an event, and "always" also plans periodically. The plan is kept only
+ * in this controller's memory.
  *
  * The task waits until the set of brokers is stable. It then makes one plan with `balanceSteps`, as `sluice cluster
  * balance --plan` does, and runs a limited number of moves at a time.
@@ -33,15 +34,15 @@ const LOADS_TIMEOUT_MS = 3_000;
  * The maximum number of moves that one metadata write starts. This matters for moves that only reorder a partition's
  * replicas: they copy no data, so `rebalance.max.concurrent.moves` does not apply to them.
  */
-const MAX_REORDERED = 1_000;
+const MAX_MOVES_PER_WRITE = 1_000;
 
 export class Rebalancer implements UpkeepTask {
   readonly #controller: ControllerContext;
   readonly #newBrokers: NewBrokers;
   /** Whether a new plan is needed. */
-  #isWanted = false;
+  #needsPlan = false;
   /** Whether the brokers were already asked to report partition sizes and traffic for the next plan. */
-  #hasAsked = false;
+  #hasRequestedLoads = false;
   /** The remaining moves of the plan; null when there is no plan. */
   #plan: PartitionMove[] | null = null;
   /** The warnings about the current plan, so that each is logged once and not for every partition. */
@@ -65,13 +66,13 @@ export class Rebalancer implements UpkeepTask {
     if (this.#mode(image) === "off") return null;
     for (const id of change.brokers) {
       const hasLeft = before.brokers.has(id) && !image.brokers.has(id);
-      if (hasLeft || this.#newBrokers.justJoined.has(id)) this.#isWanted = true;
+      if (hasLeft || this.#newBrokers.justJoined.has(id)) this.#needsPlan = true;
     }
-    if (change.brokers.size > 0 && (this.#isWanted || this.#plan !== null)) {
+    if (change.brokers.size > 0 && (this.#needsPlan || this.#plan !== null)) {
       // Discards the current plan, because the brokers have changed since it was made.
-      if (this.#plan !== null) this.#isWanted = true;
+      if (this.#plan !== null) this.#needsPlan = true;
       this.#plan = null;
-      this.#askLoads(image);
+      this.#requestLoads(image);
       return this.firstMs;
     }
     return this.#plan !== null && hasFinishedMove(change) ? PAUSE_MS : null;
@@ -80,9 +81,11 @@ export class Rebalancer implements UpkeepTask {
   async run(): Promise<number | null> {
     const mode = this.#mode(this.#controller.quorum.image);
     if (mode === "off") this.#plan = null;
-    if (mode === "off" || (mode === "join" && this.#plan === null && !this.#hasReason())) return null;
-    if (this.#plan === null && !this.#hasAsked) {
-      this.#askLoads(this.#controller.quorum.image);
+    if (mode === "off" || (mode === "join" && this.#plan === null && !this.#hasMembershipChanged())) {
+      return null;
+    }
+    if (this.#plan === null && !this.#hasRequestedLoads) {
+      this.#requestLoads(this.#controller.quorum.image);
       return LOADS_TIMEOUT_MS;
     }
     if (this.#plan === null) {
@@ -90,7 +93,7 @@ export class Rebalancer implements UpkeepTask {
       await this.#controller.write((at) => this.#planSteps(at), { what: "rebalancer" });
     }
     const plan = this.#plan;
-    // There is no plan if this controller is no longer active, or if the set of brokers changed during planning. A
+    // There is no plan if this controller is no longer active, or if the set of brokers has changed since planning. A
     // change of the brokers schedules a new run by itself.
     if (plan === null) return null;
     if (plan.length > 0) {
@@ -113,8 +116,8 @@ export class Rebalancer implements UpkeepTask {
       yield;
     }
     loads.clear();
-    this.#hasAsked = false;
-    this.#isWanted = false;
+    this.#hasRequestedLoads = false;
+    this.#needsPlan = false;
     this.#plan = plan;
     const copies = plan.flatMap(addedReplicas).length;
     if (plan.length > 0) {
@@ -127,8 +130,8 @@ export class Rebalancer implements UpkeepTask {
    * Asks all unfenced brokers to report partition sizes and traffic. Reports that arrive too late are not used in the
    * plan.
    */
-  #askLoads({ brokers }: MetadataImage): void {
-    this.#hasAsked = true;
+  #requestLoads({ brokers }: MetadataImage): void {
+    this.#hasRequestedLoads = true;
     this.#controller.loads.ask([...brokers.values()].filter(({ fenced }) => !fenced).map(({ id }) => id));
   }
 
@@ -146,7 +149,7 @@ export class Rebalancer implements UpkeepTask {
     const later: PartitionMove[] = [];
     for (const move of plan.splice(0)) {
       const copies = addedReplicas(move).length > 0;
-      if ((copies && free <= 0) || records.length >= MAX_REORDERED) {
+      if ((copies && free <= 0) || records.length >= MAX_MOVES_PER_WRITE) {
         later.push(move);
         continue;
       }
@@ -191,14 +194,14 @@ export class Rebalancer implements UpkeepTask {
    * - A new broker has no replicas yet.
    * - An unregistered broker that still has replicas has left.
    */
-  #hasReason(): boolean {
-    if (this.#isWanted) return true;
+  #hasMembershipChanged(): boolean {
+    if (this.#needsPlan) return true;
     const { image } = this.#controller.quorum;
     const view = new ClusterView(image, this.#controller.config);
     const used = new Set(partitionsOf(image).flatMap(({ replicas }) => replicas));
     if ([...used].some((id) => !image.brokers.has(id))) return true;
-    const able = [...image.brokers.values()].filter((broker) => mayReceive(view, broker));
-    return able.some(({ id }) => !used.has(id) && this.#newBrokers.awaitingShare.has(id));
+    const receivers = [...image.brokers.values()].filter((broker) => mayReceive(view, broker));
+    return receivers.some(({ id }) => !used.has(id) && this.#newBrokers.awaitingShare.has(id));
   }
 
   #mode(image: MetadataImage): string {

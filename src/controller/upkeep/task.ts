@@ -21,7 +21,10 @@ export interface UpkeepTask {
    * change restarts the delay.
    */
   onChange?(change: MetadataChange, image: MetadataImage, before: MetadataImage): number | null;
-  /** Runs the task. Resolves with the delay after which the task must run again, or with null if it is done. */
+  /**
+   * Runs the task. Resolves with the delay after which the task must run again, or with null to wait for the regular
+   * interval or the next change.
+   */
   run(): Promise<number | null>;
 }
 
@@ -38,7 +41,7 @@ export class TaskRunner {
   #timer: Timer | null = null;
   #dueMs = Infinity;
   /** The time of the first change since the last run; null when there was none. */
-  #wantedMs: number | null = null;
+  #firstChangeMs: number | null = null;
   #isActive = false;
   #isRunning = false;
 
@@ -61,8 +64,8 @@ export class TaskRunner {
     const delayMs = this.#task.onChange?.(change, image, before) ?? null;
     if (delayMs === null) return;
     const nowMs = this.#controller.platform.clock.monotonicMs();
-    this.#wantedMs ??= nowMs;
-    const latestMs = this.#wantedMs + delayMs * MAX_DELAYS;
+    this.#firstChangeMs ??= nowMs;
+    const latestMs = this.#firstChangeMs + delayMs * MAX_DELAYS;
     this.#arm(Math.max(0, Math.min(delayMs, latestMs - nowMs)));
   }
 
@@ -77,7 +80,7 @@ export class TaskRunner {
   async #run(): Promise<void> {
     if (this.#isRunning || !this.#isActive) return;
     this.#isRunning = true;
-    this.#wantedMs = null;
+    this.#firstChangeMs = null;
     this.#dueMs = Infinity;
     const againMs = await this.#task.run();
     this.#isRunning = false;

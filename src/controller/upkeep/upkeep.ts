@@ -1,4 +1,7 @@
-/** All background tasks of the active controller. */
+/**
+ * Starts and stops the background tasks of the active controller, and passes committed metadata changes to them. A
+ * standby controller runs no task, but still tracks which brokers are new.
+ */
 
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { MetadataChange } from "../../metadata/change.ts";

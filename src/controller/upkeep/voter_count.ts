@@ -1,6 +1,7 @@
 /**
  * Replaces a quorum voter that has not fetched for `controller.seat.timeout.ms`. A spare controller becomes a voter in
  * its place, so that the quorum can tolerate another failure. If the replaced voter comes back, it is an observer.
+ * Without a spare controller, the voter stays. If the number of voters is even, it is removed without a replacement.
  *
  * Voters are replaced only in clusters where controllers become voters automatically. A voter list from the
  * configuration never changes.
@@ -33,8 +34,8 @@ export class VoterCount implements UpkeepTask {
     const { config } = this.#controller;
     const join = "controller.quorum.auto.join.enable";
     const isListed = config.get("controller.quorum.voters").length > 0;
-    const isByItself = !isListed && (config.get(join) || !config.statics.has(join));
-    return isByItself && config.get("controller.seat.timeout.ms") || Infinity;
+    const isAutoJoin = !isListed && (config.get(join) || !config.statics.has(join));
+    return isAutoJoin && config.get("controller.seat.timeout.ms") || Infinity;
   }
 
   intervalMs(): number {
@@ -51,9 +52,9 @@ export class VoterCount implements UpkeepTask {
     if (silent === undefined) return null;
     // If the number of voters is even, the unresponsive voter is removed without a replacement. Fault tolerance stays
     // the same: for example, four voters and three voters both tolerate one failure.
-    const isSpare = voters.length % 2 === 0;
-    const heir = isSpare ? undefined : observers.find((one) => this.#mayVote(one, nowMs));
-    if (!isSpare && (heir === undefined || !await this.#seat(heir))) return null;
+    const isEvenCount = voters.length % 2 === 0;
+    const heir = isEvenCount ? undefined : observers.find((one) => this.#mayVote(one, nowMs));
+    if (!isEvenCount && (heir === undefined || !await this.#addVoter(heir))) return null;
     await this.#remove(silent);
     return null;
   }
@@ -75,7 +76,7 @@ export class VoterCount implements UpkeepTask {
       nowMs - lastFetchMs < MAX_SUCCESSOR_SILENCE_MS;
   }
 
-  async #seat({ id, directoryId }: ReplicaProgress): Promise<boolean> {
+  async #addVoter({ id, directoryId }: ReplicaProgress): Promise<boolean> {
     const { endpoints } = this.#controller.quorum.image.controllers.get(id)!;
     const voter = { id, directoryId, endpoints, ...SUPPORTED_KRAFT_VERSIONS };
     return await this.#ask(id, "replaced an unreachable voter with another node", {

@@ -10,7 +10,10 @@ export interface AssignedPartitions {
   readonly partitions: Iterable<number>;
 }
 
-/** Yields the partitions of each member. Share groups and groups of other protocols than "consumer" have none. */
+/**
+ * Yields the partitions of each member; for a streams group with members, all partitions of its input topics. Yields
+ * nothing for share groups, or for classic groups whose protocol type is not "consumer".
+ */
 export function* assignedPartitions(group: Group, topics: TopicsImage | null): Generator<AssignedPartitions> {
   if (isOfType(group, "classic") && group.protocolType === "consumer") {
     for (const { assignment } of group.members.values()) {

@@ -31,7 +31,7 @@ interface Entry<T> {
 }
 
 /** Outdated entries are removed only when the heap has more than this many entries. */
-const MIN_TIDY_ENTRIES = 1024;
+const MIN_COMPACT_ENTRIES = 1024;
 
 export class Deadlines<T> {
   #heap = newHeap<T>();
@@ -42,7 +42,7 @@ export class Deadlines<T> {
     return this.#armed;
   }
 
-  /** The number of heap entries; slightly more than the number of armed deadlines. */
+  /** The number of heap entries, including outdated ones. */
   get queued(): number {
     return this.#heap.size;
   }
@@ -54,7 +54,7 @@ export class Deadlines<T> {
     if (dueMs >= deadline.queuedMs) return;
     deadline.queuedMs = dueMs;
     this.#heap.push({ atMs: dueMs, order: this.#order++, deadline });
-    if (this.#heap.size > MIN_TIDY_ENTRIES && this.#heap.size > 3 * this.#armed) this.#tidy();
+    if (this.#heap.size > MIN_COMPACT_ENTRIES && this.#heap.size > 3 * this.#armed) this.#compact();
   }
 
   /** Cancels `deadline`; does nothing when it is not armed. */
@@ -105,7 +105,7 @@ export class Deadlines<T> {
   }
 
   /** Removes outdated heap entries, so that the entries of former members do not accumulate. */
-  #tidy(): void {
+  #compact(): void {
     const kept = newHeap<T>();
     for (let entry = this.#heap.pop(); entry !== undefined; entry = this.#heap.pop()) {
       if (isCurrent(entry)) kept.push(entry);

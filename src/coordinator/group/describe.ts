@@ -1,4 +1,7 @@
-/** ListGroups (KIP-518 states, KIP-848 types) and DescribeGroups (KIP-1043): the groups and their members. */
+/**
+ * ListGroups (KIP-518 states, KIP-848 types) and DescribeGroups (KIP-1043) for one `__consumer_offsets` partition.
+ * ListGroups covers all group types, and DescribeGroups only classic groups.
+ */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { type ClassicGroup, NO_BYTES } from "./classic/classic_group.ts";

@@ -6,8 +6,8 @@
  * The caller must do the following.
  *
  * 1. Loading
- * - Create a GroupShard when this broker becomes the partition's leader. While the shard loads, heartbeats get NONE and
- *   other requests get COORDINATOR_LOAD_IN_PROGRESS.
+ * - Create a GroupShard when this broker becomes the partition's leader. While the shard loads, classic heartbeats get
+ *   NONE and other requests get COORDINATOR_LOAD_IN_PROGRESS.
  * - Read the log in order, up to the high watermark. Pass each decoded record to {@link GroupShard.replay}, and each
  *   transaction marker to {@link GroupShard.replayMarker}. Then send the event "loaded".
  * - Skip records of unknown types. Pass a LegacyOffsetCommit record as an offsetCommit record without a leader epoch.
@@ -42,7 +42,7 @@
  * 5. When topics are deleted, send "topicsDeleted" to every shard that this broker leads.
  *
  * 6. When another broker becomes the leader, send "unload", send the replies and discard the shard. Do not report the
- * results of its remaining appends.
+ *    results of its remaining appends.
  *
  * The responses match those of Kafka 4.4's group coordinator, with these differences:
  * - A waiting request gets a response even if its client has retried or left. Kafka never responds, which blocks the

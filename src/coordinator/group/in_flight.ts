@@ -1,8 +1,8 @@
 /**
  * Tracks the log appends that are not yet committed or rejected, and the responses that wait for them.
  *
- * After `offsets.commit.timeout.ms`, a waiting response gets an error. Its append is not cancelled: the records may
- * still be committed later, and then take effect as usual.
+ * The group coordinator and the share coordinator both use this queue. After the append's timeout, a waiting response
+ * gets an error. Its append is not cancelled: the records may still be committed later, and then take effect as usual.
  */
 
 import { assert } from "../../core/assert.ts";

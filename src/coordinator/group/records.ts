@@ -1,4 +1,7 @@
-/** Builds the records of `__consumer_offsets` in the versions that Kafka 4.4 writes. */
+/**
+ * Builds the `__consumer_offsets` records of classic groups and committed offsets, in the versions that Kafka 4.4
+ * writes.
+ */
 
 import type { ClassicGroup } from "./classic/classic_group.ts";
 import type { GroupRecord } from "./types.ts";

@@ -133,7 +133,8 @@ export function applyMarker(
 
 /**
  * Called after the whole log has been replayed. Creates a group for each group id that has only offsets, and starts the
- * session timers of all members.
+ * session timers of all members and the offset retention timer. A classic group that is too large or has no leader
+ * rebalances.
  */
 export function finishLoading(shard: GroupShardState): void {
   for (const groupId of [...shard.offsets.groupIds(), ...shard.pendingOffsets.groupIds()]) {

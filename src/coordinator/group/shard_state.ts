@@ -1,6 +1,10 @@
 /**
  * The state of the group coordinator for one `__consumer_offsets` partition (a shard). It also collects the output of
  * the event being handled, such as responses and appends. The event handlers are separate functions.
+ *
+ * There are two ways to write. `append` lets the group serve further requests, and is used for offsets and classic
+ * groups. `write` marks the group as busy until the log commits or rejects the records; `defer` queues its requests
+ * meanwhile.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -186,7 +190,7 @@ export class GroupShardState {
     if (groupId !== undefined) this.#unblock(groupId);
   }
 
-  /** Only one request at a time may change a group, so its other requests must wait again. Returns their queue. */
+  /** Marks a group as busy, so that its other requests wait. Returns their queue. */
   #block(groupId: string): Deque<GroupRequest> {
     assert(!this.isWriting(groupId), "a group takes one step at a time");
     const waiting = this.#ready.get(groupId) ?? new Deque();
@@ -201,6 +205,7 @@ export class GroupShardState {
     if (waiting !== undefined && waiting.size > 0) this.#ready.set(groupId, waiting);
   }
 
+  /** Whether a {@link write} is in flight or a request is paused. A plain {@link append} does not count. */
   isWriting(groupId: string): boolean {
     return this.#writing.has(groupId);
   }
@@ -279,6 +284,7 @@ export class GroupShardState {
     return isOfType(group, "classic") ? group.appendsInFlight > 0 : group !== undefined;
   }
 
+  /** Adds an empty classic group, in memory only. */
   createGroup(groupId: string): ClassicGroup {
     const group = new ClassicGroup(groupId, this.now.wallMs);
     this.groups.set(groupId, group);

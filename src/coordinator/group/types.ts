@@ -1,6 +1,7 @@
 /**
- * The input and output of a group shard. Requests and responses are messages of the protocol; records are the keys
- * and values of `__consumer_offsets` before encoding.
+ * The input and output of a group shard, which is the group coordinator for one `__consumer_offsets` partition.
+ * Requests and responses are messages of the protocol; records are the keys and values of `__consumer_offsets` before
+ * encoding.
  */
 
 import type { Uuid } from "../../core/ids.ts";

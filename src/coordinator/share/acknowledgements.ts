@@ -1,4 +1,9 @@
-/** Validates the acknowledgements of a request for one partition (KIP-932, KIP-1222). The errors have Kafka's messages. */
+/**
+ * Validates the acknowledgements of a request for one partition (KIP-932, KIP-1222). The errors have Kafka's messages.
+ *
+ * Nothing is changed here; `SharePartition` applies valid acknowledgements. A `Window` holds the partition's unfinished
+ * records as runs, which are offset ranges in one state.
+ */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { type Refusal, refuse } from "../refusal.ts";
@@ -20,13 +25,13 @@ export interface AcknowledgementBatch {
   readonly reason?: string | null;
   /** For a release, the pause that the worker has chosen instead of the group's back-off; -1 for none. */
   readonly retryAfterMs?: number;
-  /** For a release, true if the worker has not run the records, so that the delivery does not count. */
+  /** For a release, true if the worker has not processed the records, so that the delivery does not count. */
   readonly isUnused?: boolean;
 }
 
 /**
  * Returns whether the batches are in ascending order and use only known acknowledge types, either one per batch or one
- * per offset.
+ * per offset. RENEW is allowed only with `isRenewAck`. A batch may begin at the last offset of the previous one.
  */
 export function isWellFormed(batches: readonly AcknowledgementBatch[], isRenewAck: boolean): boolean {
   const maxType = isRenewAck ? AcknowledgeType.RENEW : AcknowledgeType.REJECT;

@@ -1,6 +1,11 @@
 /**
  * Acquires the records of one partition for one ShareFetch (KIP-932, KIP-1206). The caller reads the log at
  * {@link Acquisition.nextOffset} and passes each batch to `offer`, until there is no next offset.
+ *
+ * Acquiring locks a record for the member and increments its delivery count, in memory only. The `Window` holds the
+ * partition's unfinished records as runs (offset ranges in one state), and `Admission` adds newly read records to it. A
+ * unit is a set of records that were first delivered together. Aborted and compacted offsets are finished without a
+ * delivery.
  */
 
 import { partitionPoint } from "../../core/collections/lists.ts";
@@ -63,11 +68,11 @@ export class Acquisition {
   /** The offset from which this fetch continues to look for records to acquire. */
   #position = 0;
   /**
-   * The `Unit` (a set of records that are delivered together) from which this fetch last acquired records. `#ofUnit`
-   * counts the records that this fetch has acquired from that `Unit`.
+   * The `Unit` (a set of records that are delivered together) from which this fetch last acquired records.
+   * `#acquiredFromUnit` counts the records that this fetch has acquired from that `Unit`.
    */
   #unit: Unit | null = null;
-  #ofUnit = 0;
+  #acquiredFromUnit = 0;
   /**
    * The maximum number of records that this fetch may acquire from `#unit`. Normally Infinity. Records whose delivery
    * has failed repeatedly get a lower limit.
@@ -95,7 +100,7 @@ export class Acquisition {
     return this.#admission.missing;
   }
 
-  /** Where to read next; null when nothing more can be acquired. */
+  /** Advances to the next offset to read and returns it; null when nothing more can be acquired. */
   nextOffset(): number | null {
     if (this.#isOver) return null;
     this.checkRoom();
@@ -195,9 +200,10 @@ export class Acquisition {
       before.lastOffset = run.last;
     } else this.ranges.push({ firstOffset: first, lastOffset: run.last, deliveryCount });
     this.count += most;
-    this.#ofUnit = (isSameUnit ? this.#ofUnit : 0) + most;
+    this.#acquiredFromUnit = (isSameUnit ? this.#acquiredFromUnit : 0) + most;
     this.#unit = run.unit;
-    this.#isOver = this.#ofUnit >= this.#throttle || (this.#demand.isStrict && this.count >= this.#budget);
+    this.#isOver = this.#acquiredFromUnit >= this.#throttle ||
+      (this.#demand.isStrict && this.count >= this.#budget);
     this.#window.join(run);
     return most;
   }
@@ -219,7 +225,7 @@ export class Acquisition {
       this.#throttle = Math.max(1, unit!.size >> (count - throttledFrom + 1));
     }
     const left = this.#demand.isStrict ? this.#budget - this.count : Infinity;
-    return Math.min(left, this.#throttle - (isSameUnit ? this.#ofUnit : 0));
+    return Math.min(left, this.#throttle - (isSameUnit ? this.#acquiredFromUnit : 0));
   }
 }
 

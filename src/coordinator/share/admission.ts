@@ -1,6 +1,10 @@
 /**
- * Lets records into the window of a share partition: from the log, and from the heap of delayed records. Nothing else
- * makes the window grow, so all of its limits are here.
+ * Adds records to the window of a share partition, and enforces the window's size limits. The window is the leader's
+ * in-memory set of unfinished records, kept as runs (offset ranges in one state). Records come from the log during a
+ * ShareFetch, or from the heap of delayed records when they are due.
+ *
+ * A record becomes ready for delivery, delayed until its due time, or blocked behind an unfinished record with the same
+ * key. A run without a `unit` (the set of records that are delivered together) has not been read from the log yet.
  *
  * The stored state of a share partition must fit into one log record of 1 MB, and a range takes 20 bytes. Each record
  * of a run may become a range of its own, so the limits count records.
@@ -19,7 +23,10 @@ export interface OfferedBatch {
   readonly isAborted: boolean;
   /** Whether compaction may have removed records from the batch. */
   readonly mayHaveGaps: boolean;
-  /** The batch's records, by offset. Called only if it may have gaps, or the group uses delays or ordering by key. */
+  /**
+   * The batch's records, by offset. Called only if it may have gaps, a checkpoint is being restored, or the group uses
+   * delays or ordering by key.
+   */
   records(): readonly OfferedRecord[];
 }
 
@@ -36,7 +43,10 @@ const MAX_TRACKED = 45_000;
 const MAX_BLOCKED_RANGES = 40_000;
 /** The maximum number of delayed and blocked records. That many delayed records use about 250 MB of memory. */
 const MAX_WAITING = 20_000_000;
-/** No record is admitted while the window has this many runs, because each request visits all of them. */
+/**
+ * In a group whose records can wait, no record is admitted while the window has this many runs, because each request
+ * visits all of them.
+ */
 const MAX_RUNS = 10_000;
 /** Under the lock limit, a read admits at least this many records, so that small batches stay whole. */
 const MIN_ADMITTED = 1_000;
@@ -80,8 +90,9 @@ export function roomOf(window: Window, settings: ShareSettings, known?: ReturnTy
 }
 
 /**
- * Whether a new leader has yet to read records that were delivered before. It reads them first, so that they keep their
- * keys. Otherwise an older record that has become due meanwhile would run between two deliveries of such a record.
+ * Whether a new leader has yet to read records that were delivered before. It reads them first, so that they stay first
+ * in the order of their keys. Otherwise an older record that has become due meanwhile would run between two deliveries
+ * of such a record.
  */
 export function hasUnreadRetries({ runs }: Window, { delays, ordersKeys }: ShareSettings): boolean {
   return delays && ordersKeys && runs.some((run) => run.count > 0 && isUnread(run));
@@ -161,7 +172,7 @@ export class Admission {
       if (this.#onlyRetries && run.count === 0) return [run];
       return delays || ordersKeys || run.checkpoint !== null
         ? this.#sort(run, batch, { wallMs, isNew })
-        : this.#takeWhole(run);
+        : this.#admitUninspected(run);
     };
     const before = window.within(firstOffset, lastOffset);
     const after = before.some(isUnread) ? before.flatMap((run) => admitted(run, false)) : before;
@@ -177,7 +188,7 @@ export class Admission {
   }
 
   /** Makes the records of `run` ready without looking at them. */
-  #takeWhole(run: Run): Run[] {
+  #admitUninspected(run: Run): Run[] {
     const count = Math.min(sizeOf(run), this.#left);
     const rest = count < sizeOf(run) ? [this.#stopAt(run, run.first + count)] : [];
     if (count === 0) return rest;

@@ -1,7 +1,7 @@
 /**
- * The records that wait for their due time, ordered by due time and then by offset. There may be millions, so they are
- * stored as a binary heap in typed arrays. Each entry takes twelve bytes: 48 bits for the time and 48 for the offset.
- * With ordering by key, the hash of the key takes four more.
+ * The records of a share partition that wait for their due time, ordered by due time and then by offset. There may be
+ * millions, so they are stored as a binary heap in typed arrays. Each entry takes twelve bytes: 48 bits for the time
+ * and 48 for the offset. With ordering by key, the hash of the key takes four more.
  */
 
 import { OffsetSet } from "./offset_set.ts";
@@ -34,7 +34,10 @@ export class DelayedRecords {
   readonly #keyChunks: (Int32Array | undefined)[] = [];
   #length = 0;
 
-  /** The due time of the first record, on the wall clock; Infinity when there is none. */
+  /**
+   * The due time of the first record, on the wall clock; Infinity when there is none. That record may already be
+   * deleted from `offsets`.
+   */
   get nextDueMs(): number {
     return this.#length === 0 ? Infinity : this.#dueAt(0);
   }

@@ -1,4 +1,8 @@
-/** Takes the locks out of the window of a leader that hands over, and puts them into that of its successor. */
+/**
+ * Transfers the acquisition locks of a share partition at a leader handover, so that records in progress are not
+ * redelivered. The share coordinator does not store locks. The old leader lists them from its window (its in-memory
+ * ranges of unfinished records), and the new leader applies them to the window that it has restored.
+ */
 
 import { RecordState } from "./types.ts";
 import { newRun, NO_CHANGE, type Run, sizeOf, type Window } from "./window.ts";
@@ -12,8 +16,8 @@ export function heldLocks({ runs }: Window): HeldLock[] {
 }
 
 /**
- * Locks records in a window that was just restored. A record stays as it is if the stored state knows the end of that
- * delivery.
+ * Locks records in a window that was just restored. Skips a record if the stored state already has the outcome of that
+ * delivery, or if another unfinished record has its key.
  */
 export function inheritLock(window: Window, { first, last, count, member, key, dueMs }: HeldLock): void {
   if (last >= window.endOffset) {

@@ -1,4 +1,11 @@
-/** What an operator can see of the unfinished records of a share partition, and how to cancel one or run it now. */
+/**
+ * Lets an operator list the jobs (unfinished records) of a share partition, cancel one, or end its delay. Serves
+ * Sluice's ShareJobs request on the partition leader.
+ *
+ * A change only sets the pending state (`next`) of the record's run, which is its offset range in the in-memory window.
+ * It takes effect after the share coordinator has stored it. A record that is changed before it became deliverable is
+ * tracked in `window.early`.
+ */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { JobState } from "../../protocol/own/share_jobs.ts";
@@ -9,7 +16,7 @@ import { isFinishedBy, type OfferedRecord } from "./admission.ts";
 import { isFinal, RecordState, type ShareSettings } from "./types.ts";
 import { newRun, NO_CHANGE, type Run, type Window } from "./window.ts";
 
-/** The maximum number of records that are out of their turn. Each takes up to two ranges of the stored state. */
+/** The maximum number of records in `window.early`. Each takes up to two ranges of the stored state. */
 const MAX_EARLY = 2_000;
 
 export interface JobFacts {
@@ -34,7 +41,10 @@ export class Jobs {
     this.#now = now;
   }
 
-  /** The first offset at or after `from` that may be unfinished. With `wasDelivered`, Infinity if there is none. */
+  /**
+   * The first offset at or after `from` that may be unfinished. With `wasDelivered`, only records that were delivered
+   * before count, and the result is Infinity if there is none.
+   */
   nextOffset(from: number, { wasDelivered }: { readonly wasDelivered: boolean }): number {
     const { runs, delayed, keys, endOffset } = this.#window;
     const run = runs.find(({ last, count }) => last >= from && (count > 0 || !wasDelivered));
@@ -47,15 +57,15 @@ export class Jobs {
     const { offset, dueMs } = record;
     const window = this.#window;
     const { wallMs, monotonicMs } = this.#now;
-    const unused = { deliveryCount: 0, member: "", dueMs: -1, reason: null };
+    const undelivered = { deliveryCount: 0, member: "", dueMs: -1, reason: null };
     const waiting = this.#settings.delays && dueMs > wallMs && !window.early.has(offset)
-      ? { ...unused, state: "delayed", dueMs } as const
-      : { ...unused, state: "ready" } as const;
-    if (window.keys.offsets.has(offset)) return { ...unused, state: "blocked" };
+      ? { ...undelivered, state: "delayed", dueMs } as const
+      : { ...undelivered, state: "ready" } as const;
+    if (window.keys.offsets.has(offset)) return { ...undelivered, state: "blocked" };
     if (offset >= window.endOffset || window.delayed.offsets.has(offset)) return waiting;
     const run = window.runAt(offset);
     if (run === undefined || isFinal(run.next) || isFinishedBy(run, record)) return null;
-    const facts = { ...unused, deliveryCount: run.count, member: run.member, reason: run.reason };
+    const facts = { ...undelivered, deliveryCount: run.count, member: run.member, reason: run.reason };
     if (run.state === RecordState.ACQUIRED) return { ...facts, state: "running", reason: null };
     if (run.state === RecordState.ARCHIVING) return { ...facts, state: "failed" };
     if (run.dueMs <= monotonicMs) return run.count === 0 ? waiting : { ...facts, state: "ready" };
@@ -68,7 +78,7 @@ export class Jobs {
   cancel(record: OfferedRecord): Refusal | null {
     const state = this.describe(record)?.state;
     if (state === undefined || state === "running") return wrongState(record, state);
-    const run = this.#takeOut(record);
+    const run = this.#isolate(record);
     if ("errorCode" in run) return run;
     run.next = RecordState.ARCHIVED;
     return null;
@@ -82,14 +92,16 @@ export class Jobs {
       return null;
     }
     if (state !== "ready" && state !== "delayed" && state !== "retrying") return wrongState(record, state);
-    const run = this.#takeOut(record);
+    const run = this.#isolate(record);
     if ("errorCode" in run) return run;
     run.retryAtMs = 0;
     run.next = RecordState.AVAILABLE;
     return null;
   }
 
-  /** Returns the refusal that a change of this record would get, because too many are out of their turn. */
+  /**
+   * Returns an error if changing this record would exceed `MAX_EARLY`. First drops outdated entries of `window.early`.
+   */
   limitRefusal({ offset }: OfferedRecord): Refusal | null {
     const window = this.#window;
     if (isAdmitted(window.runAt(offset))) return null;
@@ -101,8 +113,8 @@ export class Jobs {
     return refuse(ErrorCode.POLICY_VIOLATION, message);
   }
 
-  /** Returns a run that has only this record, wherever the record has waited. */
-  #takeOut(record: OfferedRecord): Run | Refusal {
+  /** Gives the record a run of its own, and removes it from the delayed or blocked records. */
+  #isolate(record: OfferedRecord): Run | Refusal {
     const { offset, dueMs } = record;
     const window = this.#window;
     const known = window.runAt(offset);

@@ -1,4 +1,7 @@
-/** Implements ordering by key: tracks the records that wait behind an unfinished record with the same key. */
+/**
+ * Implements ordering by key for a share partition: tracks the records that wait behind an unfinished record with the
+ * same key. Keys are 32-bit hashes, so two keys that collide are ordered as one.
+ */
 
 import { Deque } from "../../core/collections/deque.ts";
 import { OffsetSet } from "./offset_set.ts";

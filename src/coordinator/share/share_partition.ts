@@ -1,21 +1,24 @@
 /**
  * Tracks the record locks and delivery counts of one share group in one partition, on the partition's leader (KIP-932).
  *
- * This is the way of one record:
- * 1. Ready. A fetch reads it, and admission.ts lets it in. It may first wait for its due time or for its key.
+ * The lifecycle of a record:
+ * 1. Ready. A fetch reads it, and admission.ts adds it to the window, which holds the unfinished records as runs
+ *    (offset ranges in one state). It may first wait for its due time or for its key.
  * 2. Locked. {@link SharePartition.acquire} gives it to one member, and counts the delivery.
  * 3. Settled. {@link SharePartition.acknowledge} notes its next state; so do a lost session and an expired lock.
- * 4. Stored. {@link SharePartition.onWritten} makes that state true. The record is then finished, or ready again after
- *    its back-off, or given up. In a group with dead letters it is finished only when its letter is written.
+ * 4. Stored. {@link SharePartition.onWritten} applies that state. The record is then finished, or ready again after its
+ *    back-off, or given up (rejected, or at the delivery limit). If the group has a dead-letter topic, a record that is
+ *    given up is finished only after its dead-letter record is written or abandoned.
  *
  * The class uses no promises, timers or clocks. After each call, the caller must:
  * - send the result of {@link SharePartition.takeWrite} to the share coordinator,
  * - write {@link SharePartition.deadLetters} to the dead-letter topic,
  * - set a timer for {@link SharePartition.nextDeadlineMs}.
  *
- * Locks are kept only in memory. Every other change takes effect only after the share coordinator has stored it. Until
- * then, the affected records cannot be delivered or acknowledged again. Only one write is in flight at a time, and the
- * next write contains all changes made meanwhile.
+ * Acquiring, renewing and releasing an unprocessed record (`isUnused`) change only memory. Any other outcome of a
+ * delivery takes effect only after the share coordinator has stored it. Until then, the affected records cannot be
+ * delivered or acknowledged again. Only one write is in flight at a time, and the next write contains all changes made
+ * meanwhile.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -73,8 +76,8 @@ export class SharePartition {
    * A local copy of the offset ranges that the share coordinator stores. It shows when there are so many ranges that a
    * compact checkpoint should replace them.
    *
-   * The copy is maintained only for groups that use delays, back-off or ordering by key, because other groups never
-   * have many ranges.
+   * The copy is maintained only for groups that use delays, back-off, ordering by key or complete dead-letter records,
+   * because other groups never have many ranges.
    */
   #stored: StateBatches;
   #checkpointAt = CHECKPOINT_RANGES;
@@ -97,7 +100,7 @@ export class SharePartition {
     }
   }
 
-  /** Takes over why records have failed from the state that this one replaces, because that is not stored. */
+  /** Copies the failure reasons from the instance that this one replaces, because they are not stored. */
   keepReasons(former: SharePartition): void {
     for (const { first, last, reason, isRejected } of former.#window.runs) {
       if (reason === null) continue;
@@ -320,7 +323,8 @@ export class SharePartition {
       if (isStored && isFinal(run.next)) continue;
       run.isSent = false;
       if (isStored) this.#apply(run, now);
-      // No member can repeat this change: the records have their dead letter, or an operator has changed them.
+      // Retries the write, because no member can repeat this change: the records were dead-lettered, or an operator has
+      // changed them.
       else if (run.state !== RecordState.ACQUIRED) this.#mustWrite = true;
       else {
         run.next = NO_CHANGE;

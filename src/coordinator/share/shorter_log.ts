@@ -1,9 +1,10 @@
 /**
- * Cuts a stored share state back when its partition has lost records, as after a power cut or an unclean election. New
+ * Truncates a stored share state when its partition has lost records, as after a power cut or an unclean election. New
  * records reuse the lost offsets, and would count as finished.
  *
- * A state keeps the leader epochs of the last log that was compared with it, and only that log's leader has changed it
- * since. An offset and its epoch identify a record (KIP-101). A state from Kafka knows only the epoch of its last leader.
+ * The share coordinator calls {@link cutToLog} when a partition leader reads the state and describes its log. The state
+ * stores the leader epochs from the previous such read, which are compared with the current ones. An offset and its
+ * epoch identify a record (KIP-101). A state from Kafka knows only the epoch of its last leader.
  */
 
 import { sum } from "../../core/collections/lists.ts";
@@ -45,7 +46,10 @@ export function cutToLog(
   };
 }
 
-/** The first offset at which the log may have another record than the state means; Infinity if there is none. */
+/**
+ * The first offset at which the log may hold a different record than the one that the state refers to; Infinity if
+ * there is none.
+ */
 function firstLostOffset(
   { leaderEpoch, epochs, stateBatches, checkpoint }: KnownState,
   log: LeaderLog,

@@ -1,6 +1,7 @@
 /**
  * The stored delivery state of a share partition, as offset ranges. The ranges are sorted and do not overlap. Adjacent
- * ranges with the same state and delivery count are merged.
+ * ranges with the same state, delivery count and retry time are merged. Where ranges overlap, the higher delivery count
+ * wins, and then the higher state.
  */
 
 import { partitionPoint, replaceRange } from "../../core/collections/lists.ts";

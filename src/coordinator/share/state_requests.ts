@@ -25,7 +25,7 @@ export interface EpochStart {
   readonly startOffset: number;
 }
 
-/** What a partition leader says about its log when it reads a state. */
+/** A partition leader's description of its log, sent with a read so that the coordinator can detect lost records. */
 export interface LeaderLog {
   readonly endOffset: number;
   /** The latest leader epochs, in ascending order. */
@@ -88,7 +88,8 @@ export function checkStateRequest(
   if (leaderEpoch < 0) return invalid("The leader epoch cannot be a negative number.");
   if (stateEpoch < 0) return invalid("The state epoch cannot be a negative number.");
   const isKnown = topics.byId.get(topicId)?.partitions[partition] !== undefined;
-  // Kafka calls a deleted topic uninitialized too, which its consumers get as an error that they cannot retry.
+  // A deleted topic gets UNKNOWN_TOPIC_OR_PARTITION below. Kafka reports it as uninitialized, which consumers cannot
+  // retry.
   if (isKnown && state === undefined && (type === "read" || type === "write")) {
     return invalid(
       `${type === "read" ? "Read" : "Write"} operation on uninitialized share partition not allowed.`,

@@ -8,6 +8,9 @@
  *
  * The log is not compacted. Instead, the caller deletes all records before the oldest snapshot that is still needed.
  * Idle share partitions get new snapshots from time to time, so that their old snapshots can be deleted.
+ *
+ * A read can write too: it stores a new leader epoch, which fences the previous leader, and truncates the state if the
+ * leader's log has lost records.
  */
 
 import type { Uuid } from "../../core/ids.ts";
@@ -48,7 +51,7 @@ export interface StateSources {
 export interface StateEffects extends ShardEffects<StateRecord, StateResponse> {
   /** If it is time to prune the log, the offset below which records may be deleted. Otherwise null. */
   readonly neededFrom: number | null;
-  /** Set if a state spoke of offsets that the log has lost, and has forgotten all from `offset` on. */
+  /** Set if a state was truncated at `offset`, because its topic partition has lost the records from there on. */
   readonly cut: { readonly key: ShareKey; readonly offset: number } | null;
 }
 
@@ -61,7 +64,7 @@ interface State {
   deliveryCompleteCount: number;
   batches: StateBatches;
   checkpoint: Checkpoint | null;
-  /** The latest leader epochs of the log that the state speaks of; empty if they are unknown. */
+  /** The latest leader epochs of the topic partition's log; empty if they are unknown. */
   readonly epochs: EpochStart[];
   createTimestamp: number;
   writeTimestamp: number;

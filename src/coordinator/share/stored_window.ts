@@ -7,12 +7,16 @@ import { StateBatches } from "./state_batches.ts";
 import { isFinal, RecordState, type StateBatch, type StoredState } from "./types.ts";
 import { newRun, NO_CHANGE, type Run, Window } from "./window.ts";
 
-/** The delivery count that marks a finished record as one of {@link Window.early}. Nothing reads its real count. */
+/**
+ * The delivery count that marks a finished record as one of {@link Window.early}: cancelled or delivered ahead of its
+ * due time. Nothing reads its real count.
+ */
 const EARLY_COUNT = 0x7fff;
 
 /**
  * Rebuilds the in-memory state of a share partition on a new leader. All records start without a lock. Offsets outside
- * the stored ranges count as not yet delivered.
+ * the stored ranges count as not yet delivered, unless they are below a checkpoint's end offset. Those are finished or
+ * delayed; if the checkpoint has delayed records, they are read again to find out which.
  */
 export function restoreWindow({ startOffset, stateBatches, checkpoint }: StoredState): Window {
   const window = new Window(startOffset);
@@ -43,7 +47,8 @@ export function restoreWindow({ startOffset, stateBatches, checkpoint }: StoredS
 }
 
 /**
- * Converts a range of records to its stored form. Locks are not stored, so acquired records are stored as available.
+ * Converts a range of records to its stored form. Locks are not stored, so acquired records are stored as available,
+ * without counting the current delivery. A pending state (`next`) is stored in place of the current one.
  */
 export function batchOf({ first, last, state, count, next, retryAtMs }: Run, { early }: Window): StateBatch {
   const isLocked = next === NO_CHANGE && state === RecordState.ACQUIRED;
@@ -60,8 +65,9 @@ export function batchOf({ first, last, state, count, next, retryAtMs }: Run, { e
 }
 
 /**
- * Converts the whole window (the unfinished records of a share partition) to a checkpoint. Must not be called while the
- * window is still being restored from an earlier checkpoint.
+ * Converts the whole window (the unfinished records of a share partition) to a checkpoint. This compact form omits
+ * ordinary finished and delayed records, and keeps only the earliest due time. Must not be called while the window is
+ * still being restored from an earlier checkpoint.
  */
 export function checkpointOf(window: Window): StoredState {
   const { startOffset, endOffset, runs, delayed, keys, early } = window;

@@ -1,6 +1,6 @@
 /**
- * Tracks the unfinished records of a share partition. Each unfinished offset below `endOffset` is kept in one of three
- * places:
+ * Tracks the unfinished records of a share partition, in the memory of its leader. A record is finished when it is
+ * acknowledged or archived. Each unfinished offset below `endOffset` is kept in one of three places:
  * - a `Run`, which is a range of records in the same state
  * - the set of delayed records
  * - the set of records that wait for an earlier record with the same key
@@ -114,11 +114,12 @@ export class Window {
   readonly delayed = new DelayedRecords();
   readonly keys = new KeyOrder();
   /**
-   * The records that were cancelled or delivered before their turn, with their due times. A checkpoint must list them,
-   * because it would otherwise count them among the waiting records. Each is alone in its run.
+   * The records that were cancelled or delivered ahead of the normal order: offset to due time, or to Infinity if that
+   * is unknown or the record was blocked. A checkpoint must list them, because it would otherwise count them among the
+   * waiting records. Each is alone in its run.
    */
   readonly early = new Map<number, number>();
-  /** The first offset that has not yet been read from the log for this share group. */
+  /** The end of the tracked offsets. All records from here on are unread; runs below it may be unread too. */
   endOffset: number;
 
   constructor(endOffset: number) {
@@ -144,7 +145,10 @@ export class Window {
     return this.runs.some(({ checkpoint }) => checkpoint !== null);
   }
 
-  /** Forgets the early records whose turn has passed. */
+  /**
+   * Forgets the early records that are below the start offset, or whose due time has passed and precedes that of every
+   * delayed record.
+   */
   forgetEarly(wallMs: number): void {
     if (this.early.size === 0) return;
     const { startOffset, early } = this;
@@ -209,7 +213,7 @@ export class Window {
   join(run: Run): void {
     const index = this.indexAt(run.first);
     const before = this.runs[index - 1];
-    if (before === undefined || !continues(before, run)) return;
+    if (before === undefined || !canMerge(before, run)) return;
     before.last = run.last;
     this.runs.splice(index, 1);
   }
@@ -222,7 +226,7 @@ export class Window {
       const before = kept.at(-1);
       if (test(run)) {
         if (run.key !== null) keys.push(run.key);
-      } else if (before !== undefined && continues(before, run)) before.last = run.last;
+      } else if (before !== undefined && canMerge(before, run)) before.last = run.last;
       else kept.push(run);
     }
     this.runs = kept;
@@ -235,7 +239,7 @@ export class Window {
   }
 }
 
-function continues(one: Run, next: Run): boolean {
+function canMerge(one: Run, next: Run): boolean {
   return one.last + 1 === next.first && one.unit === next.unit && one.unit !== null &&
     one.state === next.state &&
     one.count === next.count && one.member === next.member && one.dueMs === next.dueMs &&

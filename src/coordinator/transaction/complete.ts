@@ -1,4 +1,7 @@
-/** Completes a decided transaction: writes markers to its partitions, and then its final state. */
+/**
+ * Completes a decided transaction: has the broker send commit or abort markers to its partitions, and appends
+ * CompleteCommit or CompleteAbort once all markers are reported as written.
+ */
 
 import { assert } from "../../core/assert.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";

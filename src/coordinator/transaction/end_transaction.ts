@@ -23,10 +23,10 @@ export function stepEndTransaction(state: TransactionShardState, request: EndTra
   if (transaction === undefined) return state.refuse(request, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
   const current = settledState(transaction);
   if (current === null) return state.wait(transaction, request);
-  const isNew = hasOwnEpoch(request.transactionVersion);
-  const verdict = isNew ? judgeWithEpochs(current, request) : judge(current, request);
+  const bumpsEpoch = hasOwnEpoch(request.transactionVersion);
+  const verdict = bumpsEpoch ? validateWithEpochs(current, request) : validate(current, request);
   if (verdict === ErrorCode.NONE) {
-    const { producerId, producerEpoch } = isNew ? current : { producerId: -1, producerEpoch: -1 };
+    const { producerId, producerEpoch } = bumpsEpoch ? current : { producerId: -1, producerEpoch: -1 };
     return state.reply(request, { errorCode: verdict, producerId, producerEpoch });
   }
   if (verdict !== "end") return state.refuse(request, verdict);
@@ -37,7 +37,7 @@ export function stepEndTransaction(state: TransactionShardState, request: EndTra
  * Validates an EndTxn request of the protocol before KIP-890. In that protocol, all transactions of a producer have the
  * same epoch.
  */
-function judge(current: TransactionState, request: EndTransactionRequest): Verdict {
+function validate(current: TransactionState, request: EndTransactionRequest): Verdict {
   const problem = checkProducer(current, request);
   if (problem !== ErrorCode.NONE) return problem;
   if (current.status === "Ongoing") return "end";
@@ -49,7 +49,7 @@ function judge(current: TransactionState, request: EndTransactionRequest): Verdi
  * Validates an EndTxn request under transaction version 2 (KIP-890). Each transaction has its own producer epoch, so
  * the epoch shows whether the request is a retry for the previous transaction.
  */
-function judgeWithEpochs(current: TransactionState, request: EndTransactionRequest): Verdict {
+function validateWithEpochs(current: TransactionState, request: EndTransactionRequest): Verdict {
   const { producerId, producerEpoch, isCommit } = request;
   // Detects a retried EndTxn whose first attempt used up the last producer epoch. That attempt ended the transaction
   // and assigned a new producer id, but the client did not get the response.

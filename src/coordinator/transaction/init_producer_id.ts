@@ -4,6 +4,9 @@
  *
  * A client that recovers from an error sends its previous producer id and epoch (KIP-360). Its request succeeds only if
  * no other producer has taken over the transactional id in the meantime.
+ *
+ * If a transaction is open, the request waits for the abort and is then processed again. If that takes too long, the
+ * client gets CONCURRENT_TRANSACTIONS and retries.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";

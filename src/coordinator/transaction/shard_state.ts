@@ -1,6 +1,6 @@
 /**
- * The state of a transaction shard, and the effects collected by the current step. The steps themselves are separate
- * functions.
+ * The state of a transaction shard (the coordinator for one `__transaction_state` partition), and the effects collected
+ * by the current step. The steps themselves are separate functions.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -48,7 +48,10 @@ export interface Waiting {
   readonly dueMs: number;
 }
 
-/** Receives the result of a log append, exactly once: NONE, the log's error, or REQUEST_TIMED_OUT. */
+/**
+ * Receives the result of a log append, exactly once: NONE, the log's error, REQUEST_TIMED_OUT, or NOT_COORDINATOR if
+ * the shard is unloaded.
+ */
 export type OnSettled = (errorCode: number) => void;
 
 interface InFlight {
@@ -71,7 +74,10 @@ export class TransactionShardState {
   now: Moment = { monotonicMs: 0, wallMs: 0 };
   /** The transactions whose completion record could not be written, each with the time of its next retry. */
   readonly incomplete = new Map<Transaction, number>();
-  /** The ids that were loaded from a log that may lack later changes. They serve no request until they are forgotten. */
+  /**
+   * The ids that were loaded from a log that may lack later changes, after an unclean election. Their requests get a
+   * retriable error until a sweep has removed the ids.
+   */
   readonly stale = new Set<Transaction>();
   nextForgetMs = Infinity;
   nextAbortMs = Infinity;

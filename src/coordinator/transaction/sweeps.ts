@@ -1,4 +1,8 @@
-/** Background work: aborts transactions that exceed their timeout, and removes unused and stale ids. */
+/**
+ * The periodic work of the transaction coordinator: aborts transactions that exceed their timeout, and removes unused
+ * and stale transactional ids. An id is stale if an unclean election of its `__transaction_state` partition may have
+ * lost its latest records. Each function is called at every tick, and checks its own interval.
+ */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { abort } from "./end_transaction.ts";

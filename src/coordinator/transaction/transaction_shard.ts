@@ -47,7 +47,7 @@ import type {
   TransactionState,
 } from "./types.ts";
 
-/** A human-readable summary of a transactional id. */
+/** The committed state of a transactional id, for listing and describing transactions. */
 export interface TransactionSummary {
   readonly transactionalId: string;
   readonly state: TransactionState;
@@ -71,7 +71,10 @@ export class TransactionShard {
     this.#state.adopt(this.#state.open(transactionalId), state);
   }
 
-  /** Notes that the log may lack committed records at this point of the replay. All ids so far must be forgotten. */
+  /**
+   * Notes that the log may lack committed records at this point of the replay. Called for an unclean election. After
+   * loading, the open transactions of all ids so far are aborted, and the ids are removed.
+   */
   replayGap(): void {
     assert(this.#state.phase === "loading", "records are replayed before a shard is loaded");
     for (const transaction of this.#state.transactions.values()) this.#state.stale.add(transaction);

@@ -1,6 +1,8 @@
 /**
  * The state transitions of a transactional id: KIP-98, KIP-360 and KIP-890. With KIP-890 every transaction has its own
  * epoch, so that a late record cannot enter the next transaction.
+ *
+ * The functions only compute the next state; the coordinator writes it to `__transaction_state`.
  */
 
 import { assert } from "../../core/assert.ts";

@@ -1,4 +1,4 @@
-/** The input and output of a transaction shard. */
+/** The input and output of a transaction shard, which is the coordinator for one `__transaction_state` partition. */
 
 import type { Moment, ShardAppend, ShardEffects, ShardNotice, ShardReply, Token } from "../shard.ts";
 import type { PartitionSet, TopicPartition, TopicPartitions } from "./partition_set.ts";
@@ -62,7 +62,7 @@ export interface TransactionState {
   readonly lastProducerEpoch: number;
   readonly timeoutMs: number;
   readonly partitions: PartitionSet;
-  /** The start time of the transaction, in milliseconds since 1970; -1 if there has been no transaction yet. */
+  /** The start time of the transaction, in milliseconds since 1970; -1 if there has been none since InitProducerId. */
   readonly startMs: number;
   readonly updatedMs: number;
   /** The `transaction.version` that the client used in the last transaction. */

@@ -1,4 +1,7 @@
-/** Applies records about topics and partitions. */
+/**
+ * Applies records about topics and partitions, for `MetadataDelta`. Changes are collected in copies of the affected
+ * topics, so the base image stays unchanged. A record that contradicts the image throws.
+ */
 
 import { assert } from "../../core/assert.ts";
 import type { LeaderEpoch, NodeId, Uuid } from "../../core/ids.ts";

@@ -1,4 +1,4 @@
-/** Checks whether a member of a consumer or streams group may commit offsets or fetch its starting offsets. */
+/** Checks whether a member of a consumer or streams group may commit offsets or fetch committed offsets. */
 
 import type { Uuid } from "../../../core/ids.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
@@ -24,7 +24,8 @@ interface Committing {
 /**
  * Validates an offset commit, and returns an error code or NONE.
  *
- * An outdated member epoch is accepted if the member already owned the request's partitions in that epoch.
+ * An outdated member epoch is accepted if the member already owned the request's partitions in that epoch. A commit
+ * without a member is accepted if the group is empty or the commit is transactional.
  */
 export function checkCommit(group: AssignedGroup, { type, request, context }: {
   readonly type: "offsetCommit" | "txnOffsetCommit";

@@ -4,6 +4,9 @@
  * - The member revokes the partitions that other members need.
  * - It gets the target partitions that have no owner.
  * - It gets the other target partitions, once their owners have revoked them.
+ *
+ * The coordinator calls {@link reconcile} for a member's heartbeat and stores the result. The member keeps its epoch
+ * until it has confirmed the revocation. A `Key` is a topic id, or in a streams group a task role with a subtopology.
  */
 
 import type { PlainSteps } from "../../../core/work/steps.ts";
@@ -47,9 +50,9 @@ export function* reconcile<Key, Member extends AssignedMember<Key>>(
   member: Member,
   goal: Goal<Key>,
 ): PlainSteps<Member> {
-  const mayGoOn = member.state !== MemberState.UNREVOKED || !holdsAny(goal.held, member.revoking);
+  const hasRevoked = member.state !== MemberState.UNREVOKED || !holdsAny(goal.held, member.revoking);
   const isBehind = member.state !== MemberState.STABLE || member.epoch !== goal.epoch;
-  if (mayGoOn && isBehind) return yield* advance(member, goal);
+  if (hasRevoked && isBehind) return yield* advance(member, goal);
   return goal.isNewSubscription ? dropUnsubscribed(member, goal) : member;
 }
 

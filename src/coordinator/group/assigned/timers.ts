@@ -10,7 +10,10 @@ type Member = AssignedMember<string>;
 /** The retry interval for a deadline that expires while its group has a write in flight. */
 export const RETRY_MS = 50;
 
-/** Handles an expired deadline of a member. Returns the members of its group that must be removed now. */
+/**
+ * Handles an expired deadline of a member. Returns the members of its group that the caller must remove now; none while
+ * the group has a write in flight.
+ */
 export function takeOverdue(shard: GroupShardState, { kind, group, memberId }: MemberTimer): string[] {
   const { groupId, members, overdue } = group;
   if (shard.groups.get(groupId) as unknown !== group || !members.has(memberId)) return [];
@@ -39,21 +42,24 @@ function sessionTimeoutMs(
   return classic?.sessionTimeoutMs ?? shard.config[type].sessionTimeoutMs(groupId);
 }
 
-/** Waits for a member of the classic protocol to rejoin. The time limit is the member's rebalance timeout. */
+/**
+ * Starts the deadline by which a member of the classic protocol must rejoin, unless it is already running. The time
+ * limit is the member's rebalance timeout.
+ */
 export function awaitRejoin(shard: GroupShardState, group: AssignedGroup, member: Member): void {
   if (!group.revocations.has(member.memberId)) armRevocation(shard, group, member);
 }
 
 /**
- * Updates two timers of a member: its session timeout, and its deadline for giving up revoked partitions. Called after
- * a change to the member is committed. `hasMoved` is true if that change wrote the member's current assignment, which
- * restarts the deadline.
+ * Starts or cancels two timers of a member: its session timeout, and its deadline for giving up revoked partitions. A
+ * running session is not extended. Called after loading, and after a change to the member is committed.
+ * `isAssignmentWritten` is true if that change wrote the member's current assignment, which restarts the deadline.
  */
 export function watchMember(
   shard: GroupShardState,
   group: AssignedGroup,
   memberId: string,
-  hasMoved = false,
+  isAssignmentWritten = false,
 ): void {
   const member = group.members.get(memberId);
   if (member === undefined) {
@@ -66,7 +72,7 @@ export function watchMember(
     shard.armIn(session, sessionTimeoutMs(shard, group, member));
   }
   if (member.state !== MemberState.UNREVOKED) return disarm(shard, group.revocations, memberId);
-  if (!hasMoved && group.revocations.has(memberId)) return;
+  if (!isAssignmentWritten && group.revocations.has(memberId)) return;
   disarm(shard, group.revocations, memberId);
   armRevocation(shard, group, member);
 }

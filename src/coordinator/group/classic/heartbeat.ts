@@ -1,6 +1,6 @@
 /**
  * Handles Heartbeat: keeps a member's session alive, and tells the member whether it must rejoin. Supports static
- * members (KIP-345).
+ * members (KIP-345). A heartbeat for a consumer group (KIP-848) is passed on to that group's code.
  */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";

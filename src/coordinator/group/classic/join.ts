@@ -3,6 +3,9 @@
  *
  * Implements the rebalance timeout (KIP-62), the initial delay (KIP-134), static members (KIP-345), group.max.size
  * (KIP-389), required member ids (KIP-394) and skipAssignment (KIP-814).
+ *
+ * The response usually waits until the join phase ends (rebalance.ts). A join of a non-empty consumer group (KIP-848)
+ * is passed on to that group's code.
  */
 
 import { isSameList } from "../../../core/collections/lists.ts";
@@ -124,7 +127,7 @@ function refuse(
 
 /**
  * Whether the group has room for this member. Checks both `group.max.size` and the size limit of the group's log
- * record.
+ * record. May evict new members to make room for an existing one.
  */
 function makeRoom(shard: GroupShardState, group: ClassicGroup, { request, protocols }: Join): boolean {
   // Also looks the member up by its instance id. A restarted static member has no member id, but does not make the

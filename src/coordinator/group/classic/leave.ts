@@ -1,4 +1,8 @@
-/** LeaveGroup: one member leaves, or (from version 3) many at once. KIP-345 (batched), KIP-800 (reasons). */
+/**
+ * LeaveGroup: one member leaves, or (from version 3) many at once. KIP-345 (batched), KIP-800 (reasons).
+ *
+ * It serves classic groups and consumer groups (KIP-848). The remaining members of a classic group rebalance.
+ */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { LeaveGroupResponse } from "../../../protocol/messages/13_leave_group.ts";
@@ -17,7 +21,7 @@ interface Leaving extends MemberIdentity {
   readonly reason: string | null;
 }
 
-interface Left extends MemberIdentity {
+interface LeaveResult extends MemberIdentity {
   readonly errorCode: number;
 }
 
@@ -35,7 +39,7 @@ export function stepLeaveGroup(shard: GroupShardState, event: RequestOf<"leaveGr
   if (request.groupId === "") return shard.reply(token, leaveError(ErrorCode.INVALID_GROUP_ID));
   if (group?.state === "Dead") return shard.reply(token, leaveError(ErrorCode.COORDINATOR_NOT_AVAILABLE));
   if (group === undefined) {
-    const results = members.map((member) => leftAs(member, ErrorCode.UNKNOWN_MEMBER_ID));
+    const results = members.map((member) => leaveResult(member, ErrorCode.UNKNOWN_MEMBER_ID));
     return shard.reply(token, leaveResponse(context, results));
   }
   leave(shard, group, { token, context, members });
@@ -58,10 +62,12 @@ function leaveConsumerGroup(
   const results = members.map((leaving) => {
     const { memberId, groupInstanceId } = leaving;
     const member = groupInstanceId === null ? group.members.get(memberId) : group.ofInstance(groupInstanceId);
-    if (member === undefined) return leftAs(leaving, ErrorCode.UNKNOWN_MEMBER_ID);
-    if (memberId !== "" && member.memberId !== memberId) return leftAs(leaving, ErrorCode.FENCED_INSTANCE_ID);
+    if (member === undefined) return leaveResult(leaving, ErrorCode.UNKNOWN_MEMBER_ID);
+    if (memberId !== "" && member.memberId !== memberId) {
+      return leaveResult(leaving, ErrorCode.FENCED_INSTANCE_ID);
+    }
     gone.add(member.memberId);
-    return leftAs(leaving, ErrorCode.NONE);
+    return leaveResult(leaving, ErrorCode.NONE);
   });
   const response = leaveResponse(context, results);
   if (gone.size === 0) return shard.reply(token, response);
@@ -84,19 +90,19 @@ function leave(shard: GroupShardState, group: ClassicGroup, request: LeaveReques
   shard.afterInFlight(shard.replyWhenSettled(request.token, response, leaveError));
 }
 
-function leaveOne(shard: GroupShardState, group: ClassicGroup, leaving: Leaving): Left {
+function leaveOne(shard: GroupShardState, group: ClassicGroup, leaving: Leaving): LeaveResult {
   const pending = group.pendingJoin.get(leaving.memberId);
   if (pending !== undefined) {
     shard.deadlines.disarm(pending);
     group.pendingJoin.delete(leaving.memberId);
-    return leftAs(leaving, ErrorCode.NONE);
+    return leaveResult(leaving, ErrorCode.NONE);
   }
   const identity = resolve(group, leaving);
   const errorCode = validateMember(group, identity);
   const member = group.members.get(identity.memberId);
-  if (errorCode !== ErrorCode.NONE || member === undefined) return leftAs(leaving, errorCode);
+  if (errorCode !== ErrorCode.NONE || member === undefined) return leaveResult(leaving, errorCode);
   dropMember(shard, group, member, ErrorCode.UNKNOWN_MEMBER_ID);
-  return leftAs(leaving, ErrorCode.NONE);
+  return leaveResult(leaving, ErrorCode.NONE);
 }
 
 /** An administrator removes a static member by its group.instance.id alone. */
@@ -106,7 +112,7 @@ function resolve(group: ClassicGroup, leaving: Leaving): MemberIdentity {
   return { memberId, groupInstanceId: leaving.groupInstanceId };
 }
 
-function leftAs({ memberId, groupInstanceId }: Leaving, errorCode: number): Left {
+function leaveResult({ memberId, groupInstanceId }: Leaving, errorCode: number): LeaveResult {
   return { memberId, groupInstanceId, errorCode };
 }
 
@@ -115,7 +121,7 @@ export function leaveError(errorCode: number): LeaveGroupResponse {
   return { errorCode, members: [] };
 }
 
-function leaveResponse(context: GroupRequestContext, results: readonly Left[]): LeaveGroupResponse {
+function leaveResponse(context: GroupRequestContext, results: readonly LeaveResult[]): LeaveGroupResponse {
   if (context.apiVersion >= BATCHED_FROM) return { errorCode: ErrorCode.NONE, members: results };
   return { errorCode: results[0]?.errorCode ?? ErrorCode.NONE, members: [] };
 }

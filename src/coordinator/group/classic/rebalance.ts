@@ -183,7 +183,7 @@ export function onJoinDeadline(shard: GroupShardState, group: ClassicGroup): voi
   completeJoin(shard, group);
 }
 
-/** Ends the join phase: missing members are removed, the others get the next generation. */
+/** Ends the join phase: dynamic members that have not rejoined are removed, and the others get the next generation. */
 function completeJoin(shard: GroupShardState, group: ClassicGroup): void {
   shard.deadlines.disarm(group.joinDeadline);
   for (const member of group.members.values()) {

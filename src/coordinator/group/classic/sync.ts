@@ -1,4 +1,9 @@
-/** SyncGroup: the leader submits the assignments, and every member receives its own. KIP-345, KIP-559. */
+/**
+ * SyncGroup: the leader submits the assignments, and every member receives its own. KIP-345, KIP-559.
+ *
+ * The responses wait until the assignments are committed to `__consumer_offsets`. If that write fails, the group
+ * rebalances. A request for a consumer group (KIP-848) is passed on to that group's code.
+ */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { SyncGroupRequest } from "../../../protocol/messages/14_sync_group.ts";

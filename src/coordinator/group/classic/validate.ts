@@ -34,6 +34,10 @@ export function validateGeneration(
   return generationId === group.generationId ? ErrorCode.NONE : ErrorCode.ILLEGAL_GENERATION;
 }
 
+/**
+ * Returns the error code for an offset commit, or NONE. A client that is not a member may commit only to an empty
+ * group, or in a transaction.
+ */
 export function validateClassicCommit(group: ClassicGroup, { type, request }: Commit): number {
   const isTransactional = type === "txnOffsetCommit";
   if (group.state === "Dead") return ErrorCode.COORDINATOR_NOT_AVAILABLE;

@@ -1,6 +1,7 @@
 /**
  * A group of the consumer protocol (KIP-848): the coordinator assigns the partitions, and each member learns its
- * assignment through its heartbeats. All of this state is built from committed records of `__consumer_offsets`.
+ * assignment through its heartbeats. Apart from timers and caches, this state is built from committed records of
+ * `__consumer_offsets`.
  */
 
 import type { Uuid } from "../../../core/ids.ts";

@@ -62,7 +62,10 @@ export class Draft {
     this.#targets.set(memberId, target);
   }
 
-  /** Updates the list of matching topics for each member's pattern. Returns whether any list has changed. */
+  /**
+   * Updates the list of matching topics for each member's pattern, and removes unused patterns. Returns whether any
+   * list has changed.
+   */
   match(matches: ReadonlyMap<string, readonly string[]>): boolean {
     const { groupId } = this.group;
     const used = new Set([...this.members.values()].map(({ pattern }) => pattern));
@@ -143,8 +146,8 @@ export class Draft {
   }
 
   /**
-   * The assignor that most members prefer. Falls back to the first configured assignor when no member has a preference
-   * or the preferred one no longer exists.
+   * The assignor that most members prefer. Falls back to the first configured assignor when no member has a preference,
+   * and to `uniform` when the name is unknown.
    */
   #assignor(): Assignor {
     const { assignors: names } = this.#shard.config.consumer;

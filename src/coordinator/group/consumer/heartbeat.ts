@@ -29,15 +29,16 @@ export function stepConsumerHeartbeat(shard: GroupShardState, event: ConsumerHea
   const { topicPartitions: held } = request;
   const { records, member } = planStep(shard, admitted, { updated, held, topics, matches: event.matches });
   const { groupId } = request;
-  const isFull = request.rebalanceTimeoutMs !== -1 && request.topicPartitions !== null &&
+  const isFullRequest = request.rebalanceTimeoutMs !== -1 && request.topicPartitions !== null &&
     (request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null);
-  const isTold = request.memberEpoch === 0 || isFull || !sameOwned(admitted.member.assigned, member.assigned);
+  const sendsAssignment = request.memberEpoch === 0 || isFullRequest ||
+    !sameOwned(admitted.member.assigned, member.assigned);
   const response: ConsumerGroupHeartbeatResponse = {
     errorCode: ErrorCode.NONE,
     memberId: member.memberId,
     memberEpoch: member.epoch,
     heartbeatIntervalMs: shard.config.consumer.heartbeatIntervalMs(groupId),
-    assignment: isTold ? { topicPartitions: namedPartitions(member.assigned) } : null,
+    assignment: sendsAssignment ? { topicPartitions: namedPartitions(member.assigned) } : null,
   };
   const answer = () => {
     const group = shard.groupOf(groupId, "consumer")!;
@@ -78,6 +79,7 @@ function updatedFrom({ group, member }: Admitted, event: ConsumerHeartbeat): Con
   });
 }
 
+/** Removes the member. A static member that leaves temporarily (epoch -2) stays and keeps its partitions. */
 function leave(shard: GroupShardState, event: ConsumerHeartbeat): void {
   const { token, request } = event;
   const { groupId, memberEpoch } = request;

@@ -46,8 +46,8 @@ export function findLeaving(
 }
 
 /**
- * Returns the group for a joining member, creating it if needed. An existing classic group is converted to a consumer
- * group.
+ * Returns the group for a joining member. A new group, or one converted from a classic group, exists in the shard only
+ * after the caller's records are committed.
  */
 function groupToJoin(shard: GroupShardState, groupId: string): FoundGroup | Refusal {
   if (!shard.groups.has(groupId)) return { group: new ConsumerGroup(groupId), begins: [] };

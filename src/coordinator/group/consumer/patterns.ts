@@ -4,11 +4,15 @@ import type { ConsumerGroupHeartbeatRequest } from "../../../protocol/messages/6
 import type { GroupShardState } from "../shard_state.ts";
 
 /**
- * The delay before patterns are matched again after topics or permissions change. Matching is expensive, because it
- * scans every topic.
+ * The minimum time between two matches of a pattern, if topics or permissions have changed. Matching is expensive,
+ * because it scans every topic.
  */
 const MIN_REFRESH_MS = 10_000;
 
+/**
+ * Returns the regular expressions that the broker must evaluate before it passes this heartbeat to the shard: the
+ * sender's new one, and those with an old result. `topicsVersion` changes with the set of topics and with permissions.
+ */
 export function patternsToMatch(
   shard: GroupShardState,
   { groupId, memberId, subscribedTopicRegex }: ConsumerGroupHeartbeatRequest,

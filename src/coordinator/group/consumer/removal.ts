@@ -1,4 +1,4 @@
-/** Removes members that leave, time out, or do not give up revoked partitions. */
+/** Removes the members of a consumer group (KIP-848) that leave, time out, or do not give up revoked partitions. */
 
 import type { GroupShardState } from "../shard_state.ts";
 import type { GroupRecord } from "../types.ts";
@@ -8,7 +8,10 @@ import { Draft } from "./draft.ts";
 import { groupRecord, targetsRecord } from "./records/records.ts";
 import { memberTombstones } from "./records/tombstones.ts";
 
-/** Removes members. Their partitions are reassigned at the next heartbeat of a remaining member. */
+/**
+ * Removes members. Their partitions are reassigned at the next heartbeat of a remaining member. If only classic members
+ * remain, the group is converted to a classic group where possible.
+ */
 export function removeMembers(
   shard: GroupShardState,
   group: ConsumerGroup,
@@ -26,8 +29,7 @@ function removalRecords(
 ): GroupRecord[] {
   const { groupId, members } = group;
   const records: GroupRecord[] = memberIds.flatMap((memberId) => memberTombstones(groupId, memberId));
-  // A new coordinator has no topic metadata until its first request. Without the metadata it cannot compute an
-  // assignment, so it only bumps the group epoch.
+  // Without topic metadata, the metadata hash cannot be recomputed, so only the group epoch is bumped.
   if (shard.topics === null) records.push(groupRecord(groupId, group.epoch + 1, group.metadataHash));
   else {
     const draft = new Draft(shard, group, shard.topics, records);

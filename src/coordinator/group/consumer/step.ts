@@ -1,4 +1,8 @@
-/** Computes the next state of a member from the committed state and the member's heartbeat. */
+/**
+ * Computes the next state of a consumer group member (KIP-848) from the committed state and the member's heartbeat.
+ * This may also bump the group epoch and compute new target assignments for all members. The group itself is not
+ * changed: the caller writes the returned records.
+ */
 
 import { finish } from "../../../core/work/steps.ts";
 import { isSameList } from "../../../core/collections/lists.ts";
@@ -31,9 +35,9 @@ export function planStep(
   { updated, held, topics, matches }: MemberUpdate,
 ): { readonly records: readonly GroupRecord[]; readonly member: ConsumerMember } {
   const { groupId } = group;
-  const isQuiet = updated === before && !isNew && matches.size === 0 && group.seenTopics === topics &&
+  const isUnchanged = updated === before && !isNew && matches.size === 0 && group.seenTopics === topics &&
     group.assignmentEpoch >= group.epoch;
-  if (isQuiet && updated.state === MemberState.STABLE && updated.epoch === group.assignmentEpoch) {
+  if (isUnchanged && updated.state === MemberState.STABLE && updated.epoch === group.assignmentEpoch) {
     return { records: [], member: updated };
   }
   const records = [...begins];
@@ -48,11 +52,11 @@ export function planStep(
     records.push(targetRecord(groupId, updated.memberId, draft.targetOf(updated.memberId)));
   }
 
-  const isMatched = draft.match(matches);
+  const hasNewMatches = draft.match(matches);
   const isNewSubscription = updated.topicNames !== before.topicNames || updated.pattern !== before.pattern;
   const isNewAssignor =
     preferredAssignor(group.members.values()) !== preferredAssignor(draft.members.values());
-  draft.advance(isNewSubscription || isMatched || isNewAssignor);
+  draft.advance(isNewSubscription || hasNewMatches || isNewAssignor);
   draft.assign();
   const member = finish(reconcile(updated, {
     epoch: draft.assignmentEpoch,

@@ -2,12 +2,13 @@
  * Handles OffsetCommit and TxnOffsetCommit (KIP-98, KIP-345, KIP-447).
  *
  * OffsetCommit:
- * - A member must send the current generation. Its commit also counts as a heartbeat.
+ * - A member of a classic group must send the current generation, and its commit also counts as a heartbeat. Other
+ *   group types check the member epoch.
  * - Admin clients and consumers with manual assignment send no member id. They may commit only if the group has no
- *   members.
+ *   members. Their commit creates a missing group.
  *
  * TxnOffsetCommit:
- * - The offsets take effect when the transaction commits.
+ * - The offsets take effect when the transaction commits. {@link stepEndTransaction} appends that marker.
  * - Producers from before KIP-447 send no member id.
  * - A producer that sends a member id may commit during a rebalance. That is safe, because the partition's next owner
  *   gets the offset only after the transaction has ended.

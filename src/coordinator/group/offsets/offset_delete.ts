@@ -1,7 +1,7 @@
 /**
  * Removes committed offsets in three cases:
- * - on request (OffsetDelete, KIP-496)
- * - when their group is deleted (DeleteGroups, KIP-229)
+ * - on request (OffsetDelete, KIP-496), except for topics that the group subscribes to
+ * - together with their empty group, when it is deleted (DeleteGroups, KIP-229) or expires
  * - when their topic is deleted
  *
  * Offsets whose commit is still in flight are removed too.
@@ -88,18 +88,18 @@ function deleteGroup(shard: GroupShardState, groupId: string, onDone: OnDeleted)
   if (isOfType(group, "share") && group.stateTopics(shard.topics).length > 0) {
     return onDone(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   }
-  buryGroup(shard, group, { reason: "deleted", onSettled: onDone });
+  deleteEmptyGroup(shard, group, { reason: "deleted", onSettled: onDone });
 }
 
-interface Burial {
+interface DeletionOptions {
   readonly reason: string;
   readonly onSettled?: (errorCode: number) => void;
 }
 
 /** Removes an empty group and all its offsets. */
-export function buryGroup(shard: GroupShardState, group: Group, options: Burial): void {
+export function deleteEmptyGroup(shard: GroupShardState, group: Group, options: DeletionOptions): void {
   const records = offsetTombstones(shard, group.groupId).concat(group.tombstones());
-  if (isOfType(group, "classic")) buryClassicGroup(shard, group, { ...options, records });
+  if (isOfType(group, "classic")) deleteClassicGroup(shard, group, { ...options, records });
   else shard.write(group.groupId, records, options.onSettled ?? (() => {}));
 }
 
@@ -107,10 +107,10 @@ export function buryGroup(shard: GroupShardState, group: Group, options: Burial)
  * Deletes a classic group. Until the tombstones are committed, the group is Dead and its requests get a retriable
  * error. If the append fails, the group is restored.
  */
-function buryClassicGroup(
+function deleteClassicGroup(
   shard: GroupShardState,
   group: ClassicGroup,
-  { records, ...options }: Burial & { readonly records: readonly GroupRecord[] },
+  { records, ...options }: DeletionOptions & { readonly records: readonly GroupRecord[] },
 ): void {
   const { state, stateTimestampMs } = group;
   shard.transition(group, "Dead", options.reason);

@@ -47,8 +47,8 @@ function fetchOffsets(
   { group, requireStable }: RequestOf<"offsetFetch">,
 ): OffsetFetchGroupResult {
   const { groupId } = group;
-  const isThere = (shard.groups.get(groupId)?.state ?? "Dead") !== "Dead";
-  const offsets = isThere ? shard.offsets.group(groupId) : NO_OFFSETS;
+  const groupExists = (shard.groups.get(groupId)?.state ?? "Dead") !== "Dead";
+  const offsets = groupExists ? shard.offsets.group(groupId) : NO_OFFSETS;
   const answer = (topic: string, index: number, value: OffsetCommitValue | undefined) =>
     requireStable && shard.pendingOffsets.has(groupId, topic, index)
       ? fetchedPartition(index, undefined, ErrorCode.UNSTABLE_OFFSET_COMMIT)

@@ -2,14 +2,18 @@
  * Expires committed offsets (`offsets.retention.minutes`, KIP-211).
  *
  * The start of the retention period depends on the group:
- * - In an empty group, it starts when the last member leaves. The group is deleted together with its last offset.
- * - In a group that only stores offsets, it starts when the offset is committed.
- * - In a stable consumer group, it also starts at the commit, but the offsets of subscribed topics never expire.
+ * - In an empty classic group, it starts when the last member leaves.
+ * - In a group that only stores offsets, a stable classic group of consumers, a consumer group (KIP-848) or a streams
+ *   group, it starts at the commit.
+ * - In any other group, nothing expires.
+ *
+ * An offset is kept while its topic is subscribed, or an open transaction has an offset for its partition. An empty
+ * group is deleted together with its last offset.
  */
 
 import type { OffsetCommitValue } from "../../../protocol/records/groups/offsets.ts";
 import { type Group, isOfType, type RetentionStart } from "../group.ts";
-import { buryGroup } from "./offset_delete.ts";
+import { deleteEmptyGroup } from "./offset_delete.ts";
 import { offsetTombstone } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { GroupRecord } from "../types.ts";
@@ -59,7 +63,7 @@ function expireOffsets(shard: GroupShardState, group: Group): number {
   const classic = isOfType(group, "classic") ? group : null;
   const isJoining = classic !== null && classic.pendingJoin.size > 0;
   const gone = kept === 0 && !isPending && !isJoining && group.state === "Empty";
-  if (gone) buryGroup(shard, group, { reason: "expired" });
+  if (gone) deleteEmptyGroup(shard, group, { reason: "expired" });
   else if (tombstones.length > 0) shard.append({ group: classic, records: tombstones });
   return seen;
 }

@@ -23,7 +23,7 @@ interface Slot {
   holders: number;
 }
 
-interface Share {
+interface MemberAssignment {
   readonly member: Subscriber;
   readonly slots: Set<Slot>;
   quota: number;
@@ -50,15 +50,15 @@ export function assignShares(
 function spread(
   members: readonly Subscriber[],
   topics: readonly (readonly [Uuid, readonly number[]])[],
-): Share[] {
+): MemberAssignment[] {
   const byTopic = new Map(topics.map(([topicId, partitions]) => [
     topicId,
     new Map(partitions.map((partition): [number, Slot] => [partition, { topicId, partition, holders: 0 }])),
   ]));
   const slots = [...byTopic.values()].flatMap((ofTopic) => [...ofTopic.values()]);
   if (slots.length === 0) return [];
-  const sharing = Math.ceil(members.length / slots.length);
-  const total = sharing * slots.length;
+  const membersPerPartition = Math.ceil(members.length / slots.length);
+  const total = membersPerPartition * slots.length;
   const owned = members.map((member) => ({
     member,
     had: [...member.before].flatMap(([topicId, partitions]) =>
@@ -71,13 +71,15 @@ function spread(
     ({ member, had }, index) => {
       const quota = Math.floor(total / members.length) + (index < total % members.length ? 1 : 0);
       const share = { member, slots: new Set<Slot>(), quota };
-      for (const slot of had) if (share.slots.size < quota && slot.holders < sharing) give(share, slot);
+      for (const slot of had) {
+        if (share.slots.size < quota && slot.holders < membersPerPartition) give(share, slot);
+      }
       return share;
     },
   );
   let open = shares.filter(hasRoom);
   for (const slot of slots) {
-    while (slot.holders < sharing) {
+    while (slot.holders < membersPerPartition) {
       const taker = open.find((share) => !share.slots.has(slot));
       if (taker === undefined) swap(shares, open[0]!, slot);
       else give(taker, slot);
@@ -87,11 +89,11 @@ function spread(
   return shares;
 }
 
-function hasRoom({ slots, quota }: Share): boolean {
+function hasRoom({ slots, quota }: MemberAssignment): boolean {
   return slots.size < quota;
 }
 
-function give(share: Share, slot: Slot): void {
+function give(share: MemberAssignment, slot: Slot): void {
   share.slots.add(slot);
   slot.holders++;
 }
@@ -103,7 +105,7 @@ function give(share: Share, slot: Slot): void {
  * Picks a full member that lacks `slot`, and moves one of that member's partitions to `open`. The full member then has
  * room for `slot`.
  */
-function swap(shares: readonly Share[], open: Share, slot: Slot): void {
+function swap(shares: readonly MemberAssignment[], open: MemberAssignment, slot: Slot): void {
   const full = shares.find(({ slots }) => !slots.has(slot))!;
   const passed = [...full.slots].find((other) => !open.slots.has(other))!;
   full.slots.delete(passed);

@@ -2,6 +2,9 @@
  * ShareGroupHeartbeat (KIP-932). A member uses this request to join, to send its subscription, to receive its
  * assignment, and to leave. Each step reads the committed state and produces records. The response and the group's next
  * step wait until these records are committed. The errors have Kafka's messages.
+ *
+ * A partition is assigned only after the share coordinator has initialized its state. The response's `initialize` field
+ * tells the broker for which partitions to request that. This file also removes members whose session expires.
  */
 
 import type { Uuid } from "../../../core/ids.ts";
@@ -91,8 +94,8 @@ function stay(shard: GroupShardState, group: ShareGroup, before: ShareMember, ev
     const value = { rackId, clientId, clientHost, subscribedTopicNames: [...topicNames] };
     records.push({ type: "shareMember", key, value });
   }
-  const isQuiet = member === before && group.settledTopics === shard.topics;
-  const plan: Plan = isQuiet ? group : planGroup(shard, group, member, records);
+  const isUnchanged = member === before && group.settledTopics === shard.topics;
+  const plan: Plan = isUnchanged ? group : planGroup(shard, group, member, records);
   const topicIds = topicIdsOf(member, shard.topics!);
   const assigned = new Map(
     [...plan.targets.get(memberId) ?? []].filter(([topicId]) => topicIds.has(topicId)),
@@ -106,13 +109,14 @@ function stay(shard: GroupShardState, group: ShareGroup, before: ShareMember, ev
   }
   // Also sends the assignment if the member's epoch is outdated, which means that the previous response was lost. Kafka
   // does not resend the assignment in this case, and the member keeps its old partitions.
-  const isTold = isChanged || request.memberEpoch !== before.epoch || request.subscribedTopicNames !== null;
+  const sendsAssignment = isChanged || request.memberEpoch !== before.epoch ||
+    request.subscribedTopicNames !== null;
   const response: ShareHeartbeatResponse = {
     errorCode: ErrorCode.NONE,
     memberId,
     memberEpoch,
     heartbeatIntervalMs: shard.config.share.heartbeatIntervalMs(groupId),
-    assignment: isTold ? { topicPartitions: listOf(assigned) } : null,
+    assignment: sendsAssignment ? { topicPartitions: listOf(assigned) } : null,
     ...plan.initialize && { initialize: plan.initialize },
   };
   const session = group.sessions.get(memberId);

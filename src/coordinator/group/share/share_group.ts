@@ -1,7 +1,7 @@
 /**
  * A share group (KIP-932): its members, their assignments, and the partitions for which the share coordinator has a
- * state. Several members may share a partition, so no member waits for another member to revoke a partition. All of
- * this state is built from committed records of `__consumer_offsets`.
+ * state. Several members may share a partition, so no member waits for another member to revoke a partition. Apart from
+ * timers and caches, this state is built from committed records of `__consumer_offsets`.
  */
 
 import type { Uuid } from "../../../core/ids.ts";

@@ -1,4 +1,10 @@
-/** Maintains a share group's list of partitions that have state in the share coordinator (see {@link StateChange}). */
+/**
+ * Maintains a share group's list of partitions that have state in the share coordinator (see {@link StateChange}).
+ *
+ * A change has three steps. This code records the partitions as initializing or deleting, the broker sends the request
+ * to the share coordinator, and its result comes back here as "initialized" or "deleted". Offsets can be altered or
+ * deleted only while the group has no members.
+ */
 
 import type { Uuid } from "../../../core/ids.ts";
 import { addTo } from "../../../core/collections/lists.ts";
@@ -130,8 +136,8 @@ function plan(
 /**
  * Returns the partitions that have no share state yet, for the topics in `names`.
  *
- * If a topic already has state for other partitions, the missing partition must be newly added. It then starts at
- * offset 0.
+ * If a topic already has state for other partitions, the missing partition is assumed to be newly added, and starts at
+ * offset 0. Otherwise its start offset is -1, which means that `share.auto.offset.reset` applies.
  */
 export function missingPartitions(
   { partitions }: ShareGroup,

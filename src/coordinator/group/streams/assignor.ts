@@ -5,6 +5,9 @@
  * - Within that limit, a task stays where it is, or goes to a member that has its state.
  * - A task with state gets its standbys in other processes, as far as there are any. If the group has rack-aware tags,
  *   these processes differ in as many tags as possible.
+ *
+ * A member is one stream thread, and a process is one application instance. A zone is a set of processes with equal tag
+ * values.
  */
 
 import { Heap } from "../../../core/collections/heap.ts";
@@ -127,7 +130,7 @@ function give(task: Task, role: Role, thread: Thread): void {
 }
 
 /** The members with a copy of a task's state: the most recent copy first, and then the least loaded member. */
-function bestCopies({ copies }: Task): Thread[] {
+function threadsWithState({ copies }: Task): Thread[] {
   return [...copies].sort(([one, at], [other, otherAt]) => otherAt - at || one.size - other.size).map((
     [one],
   ) => one);
@@ -152,7 +155,7 @@ function* assignActive(tasks: readonly Task[], processes: readonly Process[]): P
   }
   for (const task of byPartition) {
     yield;
-    if (task.holders.length === 0) activate(task, bestCopies(task).find(hasRoom));
+    if (task.holders.length === 0) activate(task, threadsWithState(task).find(hasRoom));
   }
   const queue = new LoadQueue(processes);
   for (const task of tasks) {
@@ -186,7 +189,7 @@ function* assignStandbys(
   };
   for (const task of tasks) {
     yield;
-    for (const thread of [...task.owner ? [task.owner] : [], ...bestCopies(task)]) {
+    for (const thread of [...task.owner ? [task.owner] : [], ...threadsWithState(task)]) {
       const isFree = task.holders.length <= replicas && thread.size < share &&
         !task.holders.includes(thread.process);
       if (isFree && overlap(task, thread.process) === bestZones(task).least) {
@@ -201,7 +204,7 @@ function* assignStandbys(
       const open = bestZones(task).zones.map((zone) => queues.get(zone)!);
       for (const queue of open) queue.skip(task.holders);
       const best = open.reduce((one, other) =>
-        isLighter(other.first!.process, one.first!.process) ? other : one
+        isLessLoaded(other.first!.process, one.first!.process) ? other : one
       );
       best.update(() => give(task, "standbyTasks", best.first!));
       for (const queue of open) queue.restore();
@@ -209,14 +212,14 @@ function* assignStandbys(
   }
 }
 
-function isLighter(one: Process, other: Process): boolean {
+function isLessLoaded(one: Process, other: Process): boolean {
   return (one.size * other.threads.length - other.size * one.threads.length || one.order - other.order) < 0;
 }
 
 /** Finds the least loaded member of the least loaded process. Loads may change only inside {@link update}. */
 class LoadQueue {
   readonly #heap = new Heap<Heap<Thread>>((one, other) =>
-    isLighter(one.peek()!.process, other.peek()!.process)
+    isLessLoaded(one.peek()!.process, other.peek()!.process)
   );
   #skipped: Heap<Thread>[] = [];
 

@@ -66,7 +66,10 @@ function describe(group: StreamsGroup, topics: TopicsImage | null): DescribedStr
   };
 }
 
-/** The reasons why the application cannot run. A group without members has them too: Kafka Streams soon gives up. */
+/**
+ * The reasons why the application cannot run. They are also reported for an empty group, because Kafka Streams shuts
+ * down soon after such a problem.
+ */
 function problemsOf({ members, shutdownBy }: StreamsGroup, layout: Layout | Refusal | null) {
   const problems: string[] = [];
   let missingTopics: readonly InternalTopic[] = [];
@@ -85,7 +88,7 @@ function problemsOf({ members, shutdownBy }: StreamsGroup, layout: Layout | Refu
   return { problems, missingTopics };
 }
 
-/** The internal topics have their derived partition counts once all of them exist. */
+/** Describes the topology. Its internal topics show their derived partition counts once all of them exist. */
 function describeTopology(topology: Topology, layout: Layout | Refusal | null) {
   const isReady = layout !== null && !isRefusal(layout) && layout.status === null;
   const byName = (some: readonly InternalTopic[]) =>

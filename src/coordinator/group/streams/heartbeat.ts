@@ -45,7 +45,7 @@ export function* stepStreamsHeartbeat(shard: GroupShardState, event: StreamsHear
 
   const isFirst = group.members.size === 0;
   const answer = () => {
-    // The records of a new group have created another object than the one that they were planned with.
+    // Looks the group up again: for a new group, applying the records has created a different object.
     const group = shard.groupOf(groupId, "streams")!;
     if (isFirst) group.delayedUntilMs = shard.now.monotonicMs + heartbeat.settings.initialRebalanceDelayMs;
     if (request.shutdownApplication) group.requestShutdown(request.memberId);
@@ -54,8 +54,8 @@ export function* stepStreamsHeartbeat(shard: GroupShardState, event: StreamsHear
     shard.reply(token, responseTo(shard, event, { ...heartbeat, group, plan, topics }));
   };
   if (plan.records.length === 0) return answer();
-  const begins = shard.groupOf(groupId, "classic")?.persisted ? [groupTombstone(groupId)] : [];
-  shard.write(groupId, [...begins, ...plan.records], (errorCode) => {
+  const classicTombstones = shard.groupOf(groupId, "classic")?.persisted ? [groupTombstone(groupId)] : [];
+  shard.write(groupId, [...classicTombstones, ...plan.records], (errorCode) => {
     if (errorCode === ErrorCode.NONE) answer();
     else shard.reply(token, streamsHeartbeatError(appendErrorToResponse(errorCode)));
   });
@@ -166,7 +166,7 @@ function responseTo(
   };
 }
 
-/** Clients of version 0 treat this status as a fatal error. */
+/** The first version that gets the status MISSING_CLIENT_TAGS. Clients of version 0 treat it as a fatal error. */
 const MISSING_TAGS_FROM = 1;
 
 function statusesOf(

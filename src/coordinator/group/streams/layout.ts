@@ -1,6 +1,9 @@
 /**
  * Fits a topology to the topics of the cluster (KIP-1071). It derives the partition counts of the internal topics and
  * the number of tasks, and checks that joined topics are co-partitioned. The messages are Kafka's.
+ *
+ * Missing or wrongly partitioned topics give a layout with a `status`, which can resolve later. An invalid topology
+ * gives an error. Missing internal topics are only listed here; the broker creates them.
  */
 
 import type { Long } from "../../../core/bytes/long.ts";
@@ -20,10 +23,13 @@ import {
 } from "./topology.ts";
 import type { TaskIds } from "./tasks.ts";
 
-/** So many tasks still fit into the record of one member, at the default `max.message.bytes`. */
+/**
+ * The maximum number of tasks in a topology. This many fit into the record of one member, at the default
+ * `max.message.bytes`.
+ */
 const MAX_TASKS = 100_000;
 
-/** So many names still fit into the string of a status. */
+/** The maximum number of topics in a co-partitioning error, so that it fits into a protocol string. */
 const LISTED_TOPICS = 100;
 
 /** A subtopology whose internal topics have their partition counts. */

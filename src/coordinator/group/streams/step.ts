@@ -1,4 +1,9 @@
-/** Computes the next state of a streams group and of one member, from the committed state and the member's heartbeat. */
+/**
+ * Computes the next state of a streams group and of one member, from the committed state and the member's heartbeat.
+ *
+ * The group itself is not changed: the heartbeat handler writes the returned records. They may store the topology, bump
+ * the group epoch, set new target assignments for all members, and move the sender toward its target (KIP-1071).
+ */
 
 import type { PlainSteps } from "../../../core/work/steps.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
@@ -85,7 +90,8 @@ export function* planStep(shard: GroupShardState, heartbeat: AdmittedHeartbeat):
         }
       }
       records.push(targetsRecord(groupId, epoch, wallMs));
-      [assignmentEpoch, target] = [epoch, targets.get(memberId)!];
+      assignmentEpoch = epoch;
+      target = targets.get(memberId)!;
     } else delay = "assignment interval";
   }
   // A static member that returns takes the place of its old entry, whose tasks it must not wait for.
@@ -105,14 +111,20 @@ export function* planStep(shard: GroupShardState, heartbeat: AdmittedHeartbeat):
   return { records, member, layout, delay };
 }
 
-/** A member that waits for a task is reconciled at each heartbeat, and mostly stays as it is. */
+/**
+ * Whether reconciliation has changed the member. A member that waits for a task gets a new but equal object at each
+ * heartbeat, which needs no record.
+ */
 function hasProgressed(before: StreamsMember, after: StreamsMember): boolean {
   return before.epoch !== after.epoch || before.previousEpoch !== after.previousEpoch ||
     before.state !== after.state ||
     !sameOwned(before.assigned, after.assigned) || !sameOwned(before.revoking, after.revoking);
 }
 
-/** The first topology stays. A member with an older one may join, and is told that it is behind. */
+/**
+ * Returns the group's topology, which is the first one that a member has sent. A member with a lower topology epoch may
+ * join; any other difference is an error.
+ */
 function topologyAfter({ topology: stored }: StreamsGroup, sent: Topology | null): Topology | Refusal {
   if (stored === null) return sent ?? refuse(ErrorCode.UNKNOWN_MEMBER_ID, "The group has no topology.");
   if (sent === null || sent.epoch < stored.epoch || sameTopology(sent, stored)) return stored;
@@ -146,12 +158,12 @@ function nextEpochRecord(
     ...tags === "" ? [] : [{ key: "rack.aware.assignment.tags", value: tags }],
   ];
   // A static member may return from another host without a rebalance.
-  const isOtherMember = updated.instanceId === null
+  const isMemberChanged = updated.instanceId === null
     ? updated !== member
     : (["topologyEpoch", "rackId", "clientTags", "processId"] as const).some((key) =>
       updated[key] !== member[key]
     );
-  const isChanged = isOtherMember || hash !== group.metadataHash ||
+  const isChanged = isMemberChanged || hash !== group.metadataHash ||
     validatedTopologyEpoch !== metadata.validatedTopologyEpoch ||
     !samePairs(lastAssignmentConfigs, metadata.lastAssignmentConfigs ?? []);
   if (!isChanged) return null;

@@ -1,6 +1,7 @@
 /**
- * A streams group (KIP-1071): the coordinator assigns the tasks of a Kafka Streams application to its threads. Fields
- * that do not come from committed records say so.
+ * A streams group (KIP-1071): the coordinator assigns the tasks of a Kafka Streams application to its threads. The
+ * state is built from committed records of `__consumer_offsets`, except for the fields marked "Not stored", which a
+ * coordinator failover resets.
  */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";
@@ -15,7 +16,7 @@ import { memberTombstones, readCurrent, type StreamsGroupRecord, type StreamsMem
 import { fromLists, partsOf, ROLES, type TaskKey, taskKey, withoutEpochs } from "./tasks.ts";
 import { inputsOf, type Topology } from "./topology.ts";
 
-/** For each task, the sum of its changelog offsets: the ones that a member has reached, and the last ones. */
+/** For each task, the sum of its changelog offsets: the ones that a member has reached, and the end offsets. */
 export type TaskOffsets = Record<
   "taskOffsets" | "taskEndOffsets",
   NonNullable<StreamsGroupHeartbeatRequest["taskOffsets"]>
@@ -42,7 +43,7 @@ export class StreamsGroup extends AssignedGroup<TaskKey, StreamsMember> implemen
   delayedUntilMs = -Infinity;
   /** The member that asked all members to shut down. The request ends when the group is empty. Not stored. */
   shutdownBy: string | null = null;
-  /** The last reports of the members. Not stored. */
+  /** The changelog offsets that each member has last reported. Not stored. */
   readonly taskOffsets = new Map<string, TaskOffsets>();
   /** The key of the active tasks that process a topic, by the topic's name. */
   #readers = new Map<string, TaskKey>();
@@ -88,7 +89,7 @@ export class StreamsGroup extends AssignedGroup<TaskKey, StreamsMember> implemen
     return Object.entries(counts);
   }
 
-  /** The id goes into a status for all members, so a long one is cut. */
+  /** Records the first member that requests a shutdown. Its id is truncated, because every member receives it. */
   requestShutdown(memberId: string): void {
     this.shutdownBy ??= memberId.slice(0, SHOWN_ID_LENGTH).toWellFormed();
   }

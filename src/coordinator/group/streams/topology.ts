@@ -70,7 +70,7 @@ export function sizeProblem(topology: Topology): string | null {
     ),
   );
   if (count > MAX_TOPICS) return `The topology names topics ${count} times; expected at most ${MAX_TOPICS}.`;
-  const { length } = textOf(topology);
+  const { length } = canonicalText(topology);
   return length > MAX_CHARACTERS
     ? `The topology has ${length} characters; expected at most ${MAX_CHARACTERS}.`
     : null;
@@ -106,19 +106,25 @@ export function topologyProblem({ subtopologies }: Topology): string | null {
 
 /** Whether two topologies are equal. The order of subtopologies, and of the configs of a topic, does not matter. */
 export function sameTopology(one: Topology, other: Topology): boolean {
-  return textOf(one) === textOf(other);
+  return canonicalText(one) === canonicalText(other);
 }
 
-function textOf({ epoch, subtopologies }: Topology): string {
+function canonicalText({ epoch, subtopologies }: Topology): string {
   const topic = ({ name, partitions, replicationFactor, topicConfigs }: InternalTopic) => [
-    ...[name, partitions, replicationFactor],
+    name,
+    partitions,
+    replicationFactor,
     topicConfigs.map(({ key, value }) => `${key}=${value}`).sort(),
   ];
   return JSON.stringify([
     epoch,
     inOrder(subtopologies).map((one) => [
-      ...[one.subtopologyId, one.sourceTopics, one.sourceTopicRegex, one.repartitionSinkTopics],
-      ...[one.repartitionSourceTopics.map(topic), one.stateChangelogTopics.map(topic)],
+      one.subtopologyId,
+      one.sourceTopics,
+      one.sourceTopicRegex,
+      one.repartitionSinkTopics,
+      one.repartitionSourceTopics.map(topic),
+      one.stateChangelogTopics.map(topic),
       one.copartitionGroups.map((group) => [group.sourceTopics, group.repartitionSourceTopics]),
     ]),
   ]);

@@ -1,4 +1,4 @@
-/** The requests and responses of streams groups (KIP-1071), as a shard takes and gives them. */
+/** The requests and responses of streams groups (KIP-1071), as the broker exchanges them with the group coordinator. */
 
 import type {
   StreamsGroupHeartbeatRequest,
@@ -29,7 +29,7 @@ export type StreamsRequest =
   | { readonly type: "describeStreamsGroup"; readonly token: Token; readonly groupId: string };
 
 export interface StreamsHeartbeatResponse extends StreamsGroupHeartbeatResponse {
-  /** The internal topics that the caller must create, with the rights of the member. */
+  /** The internal topics that the caller must create, with the permissions of the member. */
   readonly missingTopics?: readonly InternalTopic[];
 }
 

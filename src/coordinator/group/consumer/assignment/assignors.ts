@@ -22,8 +22,8 @@ export type Assignor = (
 
 /** Balances the number of partitions, and moves as few of them as possible. */
 const uniform: Assignor = (subscribers, countOf) => {
-  const shares = subscribers.map((subscriber) => new Share(subscriber));
-  const sharesOf = new Map<Uuid, readonly Share[]>();
+  const shares = subscribers.map((subscriber) => new MemberAssignment(subscriber));
+  const sharesOf = new Map<Uuid, readonly MemberAssignment[]>();
   // Subscribers to the same topics share one `topicIds` object, so it can serve as the grouping key.
   for (const [topicIds, alike] of Map.groupBy(shares, ({ subscriber }) => subscriber.topicIds)) {
     for (const topicId of topicIds) {
@@ -31,8 +31,8 @@ const uniform: Assignor = (subscribers, countOf) => {
       sharesOf.set(topicId, others === undefined ? alike : [...others, ...alike]);
     }
   }
-  const sharings = new Map<readonly Share[], Sharing<Share>>();
-  const byTopic = new Map<Uuid, Sharing<Share>>();
+  const sharings = new Map<readonly MemberAssignment[], Sharing<MemberAssignment>>();
+  const byTopic = new Map<Uuid, Sharing<MemberAssignment>>();
   for (const [topicId, sharing] of sharesOf) {
     const known = sharings.get(sharing) ?? new Sharing(sharing);
     sharings.set(sharing, known);
@@ -45,7 +45,7 @@ const uniform: Assignor = (subscribers, countOf) => {
       if (!taken.has(`${topicId}${partition}`)) sharing.smallest().add({ topicId, partition });
     }
   }
-  level(shares, byTopic);
+  balance(shares, byTopic);
   return new Map(shares.map((share) => [share.subscriber.memberId, share.assignment()]));
 };
 
@@ -55,7 +55,7 @@ interface TopicIdPartition {
 }
 
 /** The new assignment of one subscriber. */
-class Share {
+class MemberAssignment {
   readonly subscriber: Subscriber;
   readonly #places: TopicIdPartition[] = [];
 
@@ -89,7 +89,7 @@ class Share {
    * Moves one partition to another subscriber of the partition's topic. The receiver must have at least two fewer
    * partitions than the giver. Returns false if no such move exists.
    */
-  giveOne(byTopic: ReadonlyMap<Uuid, Sharing<Share>>): boolean {
+  giveOne(byTopic: ReadonlyMap<Uuid, Sharing<MemberAssignment>>): boolean {
     const asked = new Set<Uuid>();
     for (let index = this.#places.length - 1; index >= 0; index--) {
       const place = this.#places[index]!;
@@ -116,16 +116,19 @@ class Share {
  * Moves partitions until the assignment is balanced. It is balanced when no member can give a partition to another
  * member that has at least two fewer partitions.
  */
-function level(shares: readonly Share[], byTopic: ReadonlyMap<Uuid, Sharing<Share>>): void {
+function balance(
+  shares: readonly MemberAssignment[],
+  byTopic: ReadonlyMap<Uuid, Sharing<MemberAssignment>>,
+): void {
   const sharings = new Set(byTopic.values());
-  for (let isLevel = false; !isLevel;) {
-    isLevel = true;
+  for (let isBalanced = false; !isBalanced;) {
+    isBalanced = true;
     // The partition count of the least loaded member. It need not be recomputed after each move, because a move never
     // leaves a member with fewer partitions than this.
     const least = shares.reduce((size, share) => Math.min(size, share.size), Infinity);
     for (const share of shares.toSorted((one, other) => other.size - one.size)) {
       while (share.size >= least + 2 && share.giveOne(byTopic)) {
-        isLevel = false;
+        isBalanced = false;
         // Each topic caches which of its subscribers have the fewest partitions. These caches are cleared, because the
         // member that gave up a partition may now be the least loaded subscriber of another topic.
         if (sharings.size > 1) { for (const sharing of sharings) sharing.forget(); }
@@ -134,7 +137,10 @@ function level(shares: readonly Share[], byTopic: ReadonlyMap<Uuid, Sharing<Shar
   }
 }
 
-/** Gives a member the same range of partitions of every topic, in the order of the member ids. */
+/**
+ * Splits each topic into consecutive ranges, one per subscriber. Topics with the same partition count and subscribers
+ * are split alike. The previous assignment is ignored.
+ */
 const range: Assignor = (subscribers, countOf) => {
   const result = new Map<string, Map<Uuid, number[]>>();
   const byTopic = new Map<Uuid, string[]>();

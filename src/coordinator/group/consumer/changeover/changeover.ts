@@ -5,6 +5,8 @@
  * - A classic group is converted when the first member joins with the consumer protocol. The classic members keep
  *   working.
  * - The group is converted back when the last member with the consumer protocol leaves.
+ *
+ * `group.consumer.migration.policy` can forbid either direction.
  */
 
 import { sum } from "../../../../core/collections/lists.ts";
@@ -35,7 +37,10 @@ export interface FoundGroup {
   readonly begins: readonly GroupRecord[];
 }
 
-/** Converts a non-empty classic group to a consumer group, for the first member that uses the consumer protocol. */
+/**
+ * Plans the conversion of a non-empty classic group, for the first member that uses the consumer protocol. Nothing
+ * changes until the caller has written the returned records.
+ */
 export function upgraded(shard: GroupShardState, classic: ClassicGroup): FoundGroup | Refusal {
   const { groupId, members, generationId } = classic;
   const { consumer } = shard.config;
@@ -88,7 +93,7 @@ export function upgraded(shard: GroupShardState, classic: ClassicGroup): FoundGr
     );
     reports.set(member.memberId, withIds(subscription.ownedPartitions ?? [], shard.topics));
   }
-  for (const [memberId, held] of reports) awaitRevocation(group, group.members.get(memberId)!, held);
+  for (const [memberId, held] of reports) markPendingRevocation(group, group.members.get(memberId)!, held);
   return { group, begins: [groupTombstone(groupId), ...groupRecords(group)] };
 }
 
@@ -99,7 +104,7 @@ export function upgraded(shard: GroupShardState, classic: ClassicGroup): FoundGr
  * A cooperative member (KIP-429) may still be reading these partitions. Other members can get them only after this
  * member has rejoined and no longer reports them as owned.
  */
-function awaitRevocation(group: ConsumerGroup, member: ConsumerMember, held: NamedPartitions): void {
+function markPendingRevocation(group: ConsumerGroup, member: ConsumerMember, held: NamedPartitions): void {
   const unassigned = held.map(({ topicId, partitions }) => ({
     topicId,
     partitions: partitions.filter((partition) => group.ownerOf(topicId, partition) === undefined),
@@ -132,7 +137,8 @@ function groupRecords({ groupId, members, targets, epoch, metadataHash }: Consum
 
 /**
  * Converts a consumer group back to a classic group, if all remaining members use the classic protocol. The members in
- * `leaving` are not counted. Returns false if the group is not converted.
+ * `leaving` are not counted. Returns true if the write of the conversion has started. Returns false, without calling
+ * `onSettled`, if the group cannot be converted.
  */
 export function downgrade(
   shard: GroupShardState,
@@ -152,7 +158,7 @@ export function downgrade(
   );
   // A classic group stores all its members in one record, so the downgrade is skipped if that record would be too
   // large. (A consumer group has separate records for each member.)
-  if (sum(Array.from(classic.members.values(), mostBytesOf)) > shard.config.maxRecordBytes) return false;
+  if (sum(Array.from(classic.members.values(), maxBytesOf)) > shard.config.maxRecordBytes) return false;
   // The converted group must rebalance, because its assignments may omit partitions. The record names no group leader
   // on purpose: a coordinator that loads such a record after a failover starts a rebalance.
   const records = [...group.tombstones(), groupMetadataRecord(classic, assignments, null)];
@@ -167,7 +173,7 @@ export function downgrade(
 }
 
 /** Returns the maximum number of bytes that a member can take in the group's metadata record. */
-function mostBytesOf(member: Member): number {
+function maxBytesOf(member: Member): number {
   const { memberId, clientId, clientHost, groupInstanceId, protocols, assignment } = member;
   const texts = `${memberId}${clientId}${clientHost}${groupInstanceId ?? ""}`;
   const metadataBytes = Math.max(...protocols.map(({ metadata }) => metadata.length));

@@ -130,9 +130,9 @@ export function syncConsumerGroup(
   const member = findMember(group, request);
   if (typeof member === "number") return answer(member);
   const { protocols } = member.classic!;
-  const isOther = (request.protocolType ?? CONSUMER_PROTOCOL_TYPE) !== CONSUMER_PROTOCOL_TYPE ||
+  const isOtherProtocol = (request.protocolType ?? CONSUMER_PROTOCOL_TYPE) !== CONSUMER_PROTOCOL_TYPE ||
     (request.protocolName ?? protocols[0]!.name) !== protocols[0]!.name;
-  if (isOther) return answer(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+  if (isOtherProtocol) return answer(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
   if (group.assignmentEpoch > member.epoch && member.state !== MemberState.UNREVOKED) {
     awaitRejoin(shard, group, member);
     return answer(ErrorCode.REBALANCE_IN_PROGRESS);
@@ -153,17 +153,17 @@ export function beatInConsumerGroup(
   const member = findMember(group, request);
   if (typeof member === "number") return member;
   keepAlive(shard, group, member);
-  const isAlone = group.classicMembers.length === group.members.size;
+  const isAllClassic = group.classicMembers.length === group.members.size;
   // Converts the group back to a classic group if all members use the classic protocol. This can happen when a static
   // member restarts and switches from the consumer protocol (KIP-848) to the classic protocol.
-  if (isAlone && !shard.isWriting(group.groupId) && downgrade(shard, group, [])) {
+  if (isAllClassic && !shard.isWriting(group.groupId) && downgrade(shard, group, [])) {
     return ErrorCode.REBALANCE_IN_PROGRESS;
   }
   const isBehind = member.epoch < group.assignmentEpoch || member.state === MemberState.UNREVOKED ||
     (member.state === MemberState.UNRELEASED && !isWaiting(group, member)) ||
     // If a new assignment is due and all members are classic, the member must rejoin too. A new assignment is normally
     // triggered by a consumer-protocol heartbeat, and this group receives none.
-    (isAlone && group.epoch > group.assignmentEpoch);
+    (isAllClassic && group.epoch > group.assignmentEpoch);
   if (!isBehind) return ErrorCode.NONE;
   awaitRejoin(shard, group, member);
   return ErrorCode.REBALANCE_IN_PROGRESS;
