@@ -9,17 +9,18 @@
  * 4. Only the suspect itself can refute the suspicion, by sending a higher incarnation number.
  * 5. If it does not, and enough other nodes also fail to reach it, it counts as dead until it comes back.
  *
- * The Lifeguard additions (Dadgar, Phillips, Currey 2017) handle the case that the pinging node is slow itself. If
- * the suspect is the slow one, its {@link Gossip.signsOfLife} refute the suspicion for it.
+ * The Lifeguard additions (Dadgar, Phillips, Currey 2017) handle the case that the pinging node is slow itself. If the
+ * suspect's event loop is blocked, another thread refutes for it with prepared messages ("signs of life").
  *
- * The code is a pure step function: it takes an event and the time, and returns effects.
+ * The class is a state machine without I/O: `step` takes an event and the time, and returns effects, which
+ * node/gossip_part.ts carries out.
  */
 
 import { assert } from "../core/assert.ts";
 import type { NodeId } from "../core/ids.ts";
 import { GossipState } from "./gossip_state.ts";
 import type { GossipMessage } from "./messages.ts";
-import { greet, handleMessage, pingNext, pingSuspects, pursue } from "./probing.ts";
+import { greet, handleMessage, handleProbeTimeouts, pingNext, pingSuspects } from "./probing.ts";
 import { deathMs, declareDead, heardOf, learn } from "./suspicion.ts";
 import type { GossipConfig, GossipEffects, GossipEvent, Standing } from "./types.ts";
 
@@ -29,7 +30,7 @@ import type { GossipConfig, GossipEffects, GossipEvent, Standing } from "./types
 const MAX_STEP_DELAY_MS = 30;
 /** The limit on pings in flight. At this limit, this node ignores requests to ping on behalf of other nodes. */
 const MAX_PROBES = 64;
-/** So many signs of life cover a stall of about three seconds. A node that is stalled for longer has failed. */
+/** This many signs of life cover a stall of about three seconds. A node that is stalled for longer has failed. */
 const SIGNS_OF_LIFE = 15;
 
 export class Gossip {
@@ -46,11 +47,11 @@ export class Gossip {
     assert(nowMs >= state.nowMs, () => `time never moves back: ${nowMs} after ${state.nowMs}`);
     state.nowMs = nowMs;
     state.effects = [];
-    this.#forgive(nowMs - this.#deadlineMs);
+    this.#extendTimeoutsAfterPause(nowMs - this.#deadlineMs);
     if (event.type === "members") this.#setMembers(event.ids, event.deciders);
     else if (event.type === "message") this.#receive(event.message);
     else if (event.type === "stalled") state.incarnation += SIGNS_OF_LIFE + 1;
-    pursue(state);
+    handleProbeTimeouts(state);
     for (const member of state.members) if (nowMs >= deathMs(state, member)) declareDead(state, member);
     pingSuspects(state);
     greet(state);
@@ -76,7 +77,7 @@ export class Gossip {
     );
   }
 
-  /** The state of a node; null if it is not a member, or has never responded to this node. */
+  /** The state of a node; null if it is not a member, or has never responded and is not reported as failing. */
   standingOf(id: NodeId): Standing | null {
     const member = this.#state.members.get(id);
     return member === undefined || (!member.hasAnswered && member.standing === "alive")
@@ -84,7 +85,7 @@ export class Gossip {
       : member.standing;
   }
 
-  /** The number of members in each state. `unheard` counts the members that have never responded to this node. */
+  /** The number of members in each state. `unheard` counts the members for which {@link standingOf} is null. */
   get counts() {
     const counts = { alive: 0, suspect: 0, dead: 0, unheard: 0 };
     for (const { id } of this.#state.members) counts[this.standingOf(id) ?? "unheard"]++;
@@ -92,10 +93,10 @@ export class Gossip {
   }
 
   /**
-   * Called after this process was paused. Extends all timeouts by the length of the pause, because no responses could
-   * be received during it.
+   * If a step is so late that this process must have been paused, extends all timeouts by the length of the pause,
+   * because no responses could be received during it.
    */
-  #forgive(lateMs: number): void {
+  #extendTimeoutsAfterPause(lateMs: number): void {
     if (lateMs < MAX_STEP_DELAY_MS) return;
     const { probes, members } = this.#state;
     for (const probe of probes.values()) probe.deadlineMs += lateMs;
@@ -127,7 +128,7 @@ export class Gossip {
     handleMessage(state, message);
     // If the sender has never answered a ping from this node, schedules a new first ping. The sender is clearly
     // running, so the earlier ping may have been lost.
-    if (!sender.hasAnswered) sender.isGreeted = false;
+    if (!sender.hasAnswered) sender.hasFirstPing = false;
   }
 
   #nextDeadlineMs(): number {

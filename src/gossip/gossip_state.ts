@@ -7,7 +7,7 @@ import type { Probe } from "./probing.ts";
 import { Rumours } from "./rumours.ts";
 import type { GossipConfig, GossipEffect } from "./types.ts";
 
-/** The maximum factor by which a slow node extends its timeouts. */
+/** The maximum local health score. At this score, a node's timeouts are five times as long. */
 const MAX_SLOWNESS = 8;
 
 export class GossipState {
@@ -30,7 +30,8 @@ export class GossipState {
    * How slow this node itself seems to be (the "local health score" of the Lifeguard paper). The higher the score, the
    * longer this node waits before it suspects other nodes.
    *
-   * The score rises when this node's pings get no response, or when other nodes suspect this node.
+   * The score rises when no helper responds to a request for an indirect ping, when this process was paused, or when
+   * other nodes suspect this node. It falls with each successful ping.
    */
   #slowness = 0;
 
@@ -49,7 +50,7 @@ export class GossipState {
     this.#slowness = Math.min(MAX_SLOWNESS, this.#slowness + 1);
   }
 
-  onPrompt(): void {
+  onPingSucceeded(): void {
     this.#slowness = Math.max(0, this.#slowness - 1);
   }
 

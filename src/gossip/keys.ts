@@ -20,7 +20,7 @@ export class GossipKeys {
   /** The first key is used for signing; all keys are accepted for verification. */
   #keys: readonly Uint8Array[] = [];
   /** The previous signing key. It is still accepted, because some nodes may not have the new key yet. */
-  #former: Uint8Array | null = null;
+  #previousKey: Uint8Array | null = null;
   /** The time at which this node, as quorum leader, created or inherited the signing key; Infinity on other nodes. */
   #sinceMs = Infinity;
 
@@ -34,7 +34,7 @@ export class GossipKeys {
   }
 
   get accepted(): readonly Uint8Array[] {
-    return this.#former === null ? this.#keys : [...this.#keys, this.#former];
+    return this.#previousKey === null ? this.#keys : [...this.#keys, this.#previousKey];
   }
 
   /**
@@ -50,7 +50,7 @@ export class GossipKeys {
       if (next === undefined) this.#keys = [signing, this.#random(KEY_BYTES)];
       else if (ageMs >= LIFETIME_MS + DISTRIBUTION_MS) {
         this.#keys = [next];
-        this.#former = signing;
+        this.#previousKey = signing;
         this.#sinceMs = nowMs;
       }
     }
@@ -65,7 +65,7 @@ export class GossipKeys {
     if (isSame || keys.length === 0 || keys.length > MAX_KEYS) return;
     if (keys.some((key) => key.length !== KEY_BYTES)) return;
     const signing = this.signing;
-    if (signing !== null && !isSameList(signing, keys[0]!)) this.#former = signing;
+    if (signing !== null && !isSameList(signing, keys[0]!)) this.#previousKey = signing;
     this.#keys = keys.map((key) => key.slice());
   }
 }

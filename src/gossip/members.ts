@@ -18,8 +18,8 @@ export interface Member {
    * Whether this node has pinged the member at least once. The first ping does not wait for the member's turn in the
    * round-robin order.
    */
-  isGreeted: boolean;
-  /** The time at which the suspicion began. */
+  hasFirstPing: boolean;
+  /** The time at which the suspicion began; Infinity unless the member is suspected. */
   suspectedMs: number;
   /** The nodes that have failed to reach this member since it became suspected. */
   readonly witnesses: Set<NodeId>;
@@ -67,7 +67,7 @@ export class Members {
         incarnation: -1,
         standing: "alive",
         hasAnswered: false,
-        isGreeted: false,
+        hasFirstPing: false,
         suspectedMs: Infinity,
         witnesses: new Set(),
       };
@@ -89,19 +89,19 @@ export class Members {
 
   /** Picks up to `count` random live members to ping `target` on behalf of this node. */
   helpers(target: NodeId, count: number): Member[] {
-    const able = this.#order.filter((one) =>
+    const candidates = this.#order.filter((one) =>
       one.id !== target && one.hasAnswered && one.standing === "alive"
     );
     const chosen: Member[] = [];
-    while (chosen.length < count && able.length > 0) {
-      chosen.push(...able.splice(this.#random(able.length), 1));
+    while (chosen.length < count && candidates.length > 0) {
+      chosen.push(...candidates.splice(this.#random(candidates.length), 1));
     }
     return chosen;
   }
 
   /**
    * Returns how many nodes must fail to reach `target` before `target` is declared dead. The number is a majority of
-   * the other nodes, but at most three.
+   * this node and the other members that have ever responded and are not dead, but at most three.
    *
    * Suspected nodes count toward the total. Otherwise an isolated node, which suspects all others, would form a
    * majority alone.

@@ -66,9 +66,9 @@ function isPinged(state: GossipState, id: NodeId): boolean {
  */
 export function greet(state: GossipState): void {
   for (const member of state.members) {
-    if (member.isGreeted) continue;
+    if (member.hasFirstPing) continue;
     if (state.probes.size >= MAX_FIRST_PINGS) return;
-    member.isGreeted = true;
+    member.hasFirstPing = true;
     if (!isPinged(state, member.id)) ping(state, member.id, null);
   }
 }
@@ -83,7 +83,7 @@ export function pingNext(state: GossipState): void {
 }
 
 /** Handles the timeouts of pings. */
-export function pursue(state: GossipState): void {
+export function handleProbeTimeouts(state: GossipState): void {
   for (const [number, probe] of state.probes) {
     if (state.nowMs < probe.deadlineMs) continue;
     if (probe.asker !== null) {
@@ -93,7 +93,7 @@ export function pursue(state: GossipState): void {
       state.send("silence", probe.asker.id, probe.target, probe.asker.number);
     } else if (probe.isIndirect) {
       state.probes.delete(number);
-      conclude(state, probe);
+      onProbeFailed(state, probe);
     } else askHelpers(state, number, probe);
   }
 }
@@ -111,7 +111,7 @@ function askHelpers(state: GossipState, number: number, probe: Probe): void {
 }
 
 /** Marks a node as suspected after neither this node nor its helpers got a response from it. */
-function conclude(state: GossipState, { target, helperCount, witnesses }: Probe): void {
+function onProbeFailed(state: GossipState, { target, helperCount, witnesses }: Probe): void {
   const member = state.members.get(target);
   if (member === undefined || !member.hasAnswered || member.standing === "dead") return;
   // Other nodes were asked to ping the target, and they must respond even if their ping fails. If none has responded,
@@ -127,11 +127,11 @@ function conclude(state: GossipState, { target, helperCount, witnesses }: Probe)
 export function pingSuspects(state: GossipState): void {
   const { config: { localId }, deciders } = state;
   const isDecider = deciders.includes(localId);
-  let pursued = 0;
+  let pingedCount = 0;
   for (const member of state.members) {
     const { standing, hasAnswered, witnesses } = member;
     if (standing !== "suspect" || !hasAnswered || !(isDecider || witnesses.has(localId))) continue;
-    if (++pursued > MAX_PINGED_SUSPECTS) return;
+    if (++pingedCount > MAX_PINGED_SUSPECTS) return;
     if (!isPinged(state, member.id)) ping(state, member.id, null);
   }
 }
@@ -162,5 +162,5 @@ function handleAnswer(state: GossipState, from: NodeId, about: NodeId, number: n
   state.probes.delete(number);
   if (from === about) state.members.get(from)!.hasAnswered = true;
   if (probe.asker !== null) state.send("answer", probe.asker.id, about, probe.asker.number);
-  else state.onPrompt();
+  else state.onPingSucceeded();
 }

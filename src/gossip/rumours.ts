@@ -12,7 +12,7 @@ const REPEATS_FACTOR = 3;
 
 interface Rumour {
   readonly news: News;
-  toldCount: number;
+  sendCount: number;
 }
 
 export class Rumours {
@@ -20,24 +20,27 @@ export class Rumours {
 
   /** Adds a membership update about a node. It replaces any older update about that node. */
   add(news: News): void {
-    this.#rumours.set(news.id, { news, toldCount: 0 });
+    this.#rumours.set(news.id, { news, sendCount: 0 });
   }
 
   forget(id: NodeId): void {
     this.#rumours.delete(id);
   }
 
-  /** Returns the updates to attach to the next message, starting with `first` if it is given. */
+  /**
+   * Returns the updates to attach to the next message, starting with `first` if it is given. Counts them as sent, and
+   * drops those that have been sent often enough.
+   */
   take(memberCount: number, first: News | null): News[] {
     if (this.#rumours.size === 0) return first === null ? [] : [first];
-    const enough = REPEATS_FACTOR * Math.ceil(Math.log2(memberCount + 2));
-    const told = [...this.#rumours.values()]
+    const maxSends = REPEATS_FACTOR * Math.ceil(Math.log2(memberCount + 2));
+    const selected = [...this.#rumours.values()]
       .filter(({ news }) => news.id !== first?.id)
-      .sort((one, other) => one.toldCount - other.toldCount)
+      .sort((one, other) => one.sendCount - other.sendCount)
       .slice(0, MAX_NEWS - 1);
-    for (const rumour of told) {
-      if (++rumour.toldCount >= enough) this.#rumours.delete(rumour.news.id);
+    for (const rumour of selected) {
+      if (++rumour.sendCount >= maxSends) this.#rumours.delete(rumour.news.id);
     }
-    return [...(first === null ? [] : [first]), ...told.map(({ news }) => news)];
+    return [...(first === null ? [] : [first]), ...selected.map(({ news }) => news)];
   }
 }

@@ -9,7 +9,7 @@ import { type Member, newsOf } from "./members.ts";
 import { MAX_WITNESSES } from "./messages.ts";
 import type { News, Standing } from "./types.ts";
 
-function become(state: GossipState, member: Member, standing: Standing): void {
+function setStanding(state: GossipState, member: Member, standing: Standing): void {
   const isNew = member.standing !== standing;
   member.standing = standing;
   if (standing === "suspect") {
@@ -30,7 +30,7 @@ export function suspect(state: GossipState, member: Member, witnesses: Iterable<
   if (member.standing === "dead") return;
   const isNew = addWitnesses(member, witnesses) || member.standing === "alive";
   if (!isNew) return;
-  become(state, member, "suspect");
+  setStanding(state, member, "suspect");
   state.tellDeciders(member.id);
 }
 
@@ -50,7 +50,7 @@ export function heardOf(state: GossipState, id: NodeId, incarnation: number): vo
   const member = state.members.get(id);
   if (member === undefined || incarnation <= member.incarnation) return;
   member.incarnation = incarnation;
-  become(state, member, "alive");
+  setStanding(state, member, "alive");
 }
 
 /** Applies a membership update from another node (SWIM section 4.2). */
@@ -65,9 +65,9 @@ export function learn(state: GossipState, news: News): void {
     // The member has refuted the suspicion that this node knew, so this is a new one.
     if (member.standing === "suspect") member.suspectedMs = state.nowMs;
   } else if (member.standing === "dead") return;
-  if (news.standing === "dead") return become(state, member, "dead");
+  if (news.standing === "dead") return setStanding(state, member, "dead");
   const hasMore = addWitnesses(member, news.witnesses);
-  if (hasMore || member.standing !== "suspect") become(state, member, "suspect");
+  if (hasMore || member.standing !== "suspect") setStanding(state, member, "suspect");
 }
 
 /**
@@ -97,6 +97,6 @@ export function deathMs(state: GossipState, member: Member): number {
 }
 
 export function declareDead(state: GossipState, member: Member): void {
-  become(state, member, "dead");
+  setStanding(state, member, "dead");
   state.tellDeciders(member.id);
 }

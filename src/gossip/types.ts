@@ -49,7 +49,7 @@ export type GossipEvent =
    */
   | { readonly type: "members"; readonly ids: readonly NodeId[]; readonly deciders: readonly NodeId[] }
   | { readonly type: "message"; readonly message: GossipMessage }
-  /** Some of this node's signs of life have been sent. */
+  /** This node's event loop was blocked, and another thread has sent refutations with higher incarnation numbers. */
   | { readonly type: "stalled" }
   /** A timer event. It is harmless if it comes too early. */
   | { readonly type: "tick" };

@@ -1,4 +1,9 @@
-/** The state and services that all parts of one running mirror share. */
+/**
+ * The state and services that all parts of one running mirror share.
+ *
+ * A mirror continuously copies topics from another cluster, the source, into this one. Promotion ends the copying and
+ * makes the topics writable.
+ */
 
 import type { RegistryApi } from "../admin/schemas/registry_api.ts";
 import type { MirrorBroker } from "../broker/mirror_host.ts";
@@ -51,6 +56,9 @@ export class MirrorContext {
     return new Map(topics.filter(([, { state }]) => state === "mirroring"));
   }
 
+  /**
+   * Returns the source client for `purpose`, creating it on first use. After {@link close}, the client is closed too.
+   */
   async source(purpose: Purpose): Promise<Cluster> {
     if (!this.#sources.has(purpose)) {
       const opened = await openSource(this.settings, this.broker);
@@ -89,7 +97,7 @@ export class MirrorContext {
   }
 }
 
-/** Whether the source's topic is another one of the same name. Sources without topic ids cannot tell. */
+/** Whether the source's topic was deleted and created again. Always false if the source has no topic ids. */
 export function isRecreated({ sourceTopicId }: MirroredTopicImage, currentId: string): boolean {
   return sourceTopicId !== ZERO_UUID && currentId !== ZERO_UUID && currentId !== sourceTopicId;
 }

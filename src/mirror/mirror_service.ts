@@ -1,4 +1,7 @@
-/** Runs all mirrors of a cluster on one broker. README.md explains the design. */
+/**
+ * Runs one broker's part of all mirrors. A mirror continuously copies topics from another cluster, its source. The
+ * service starts and stops mirrors as the metadata changes, and serves the broker's mirror APIs and metrics.
+ */
 
 import type { MirrorBroker, Mirroring, MirrorSample, SourceProbe } from "../broker/mirror_host.ts";
 import { mirroredTopic, mirrorsOf } from "../metadata/mirrors.ts";
@@ -38,6 +41,7 @@ export class MirrorService implements Mirroring {
     if (!this.#isStopped) this.#alarm.set(0);
   }
 
+  /** Tests a source and its schema registry before the settings are stored, and lists the topics to be mirrored. */
   async probe({ name, source: address, clientConfigs, topics }: AlterMirrorRequest): Promise<SourceProbe> {
     const broker = this.#broker;
     const settings = {

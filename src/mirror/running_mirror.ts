@@ -1,4 +1,7 @@
-/** One mirror on one broker. */
+/**
+ * One broker's part of one mirror, which copies topics from another cluster, the source. Each broker copies the records
+ * of the partitions that it leads. One broker, the coordinator, also copies topics, committed offsets and schemas.
+ */
 
 import type { MirrorSample } from "../broker/mirror_host.ts";
 import { fetchOnce } from "../client/consumer/fetch_once.ts";
@@ -46,6 +49,10 @@ export class RunningMirror {
     }
   }
 
+  /**
+   * Reports settings and progress. With a positive `sourceTimeoutMs`, first reads the source's end offsets. With
+   * `synchronize`, the coordinator first copies all metadata. Partitions that are being promoted also advance.
+   */
   async describe({ sourceTimeoutMs, synchronize }: DescribeMirrorsRequest): Promise<MirrorDescription> {
     const inTime = <T>(task: Promise<T>) =>
       within(this.context.broker.platform.timers, sourceTimeoutMs, task);
@@ -55,7 +62,7 @@ export class RunningMirror {
     ]);
     const { image, settings } = this.context;
     const partitions = this.#partitions.describe({ isCurrent: isCurrent === true });
-    const silence = `the source has not responded within ${sourceTimeoutMs} ms`;
+    const timeoutMessage = `the source has not responded within ${sourceTimeoutMs} ms`;
     return {
       name: settings.name,
       state: settings.state,
@@ -75,11 +82,12 @@ export class RunningMirror {
         ...one,
         sourceEndOffset: -1,
         lag: -1,
-        problem: one.problem ?? silence,
+        problem: one.problem ?? timeoutMessage,
       })),
     };
   }
 
+  /** Reads committed batches from the source for verification. A negative `offset` requests only the offset range. */
   async fetchSource({ offset, ...place }: FetchMirrorSourceRequest): Promise<FetchMirrorSourceResponse> {
     const isolation = "read_committed";
     try {

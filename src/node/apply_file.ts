@@ -17,10 +17,8 @@ import { carryOut, mustBeDone } from "../admin/plan.ts";
 
 export { type FileAccess, readClusterFile } from "../admin/cluster_file/cluster_file.ts";
 
-/**
- * If the cluster file needs more brokers than the cluster has, a node waits this many milliseconds for them to join.
- */
-const WAIT_MS = 60_000;
+/** How long temporary errors are retried, for example while the brokers that the file needs are still joining. */
+const RETRY_TIMEOUT_MS = 60_000;
 
 /**
  * Makes the changes that are needed for the cluster to match the cluster file, and logs them. It uses the node's own
@@ -42,7 +40,7 @@ export async function applyAtStart(
     hasPassword: (user, password, mechanism) => node.hasPassword(user, password, mechanism),
     note: (text) => logger.warn(text),
   };
-  const retries = new Retries(cluster.options, { timeoutMs: WAIT_MS, backoffMs: 500 });
+  const retries = new Retries(cluster.options, { timeoutMs: RETRY_TIMEOUT_MS, backoffMs: 500 });
   try {
     while (true) {
       try {
@@ -62,7 +60,7 @@ export async function applyAtStart(
         mustBeDone(results);
         return;
       } catch (error) {
-        if (!mayPass(error, config) || !await retries.next()) throw error;
+        if (!mayBeTemporary(error, config) || !await retries.next()) throw error;
         logger.info("failed to apply the cluster file; retrying", { reason: messageOf(error) });
       }
     }
@@ -75,7 +73,7 @@ export async function applyAtStart(
  * Returns true if `error` may be temporary and is worth a retry. Other nodes may still be starting, or may be applying
  * the same file.
  */
-function mayPass(error: unknown, { isSingleNode }: BrokerConfig): boolean {
+function mayBeTemporary(error: unknown, { isSingleNode }: BrokerConfig): boolean {
   const cause = (error instanceof Error ? error.cause : undefined) ?? error;
   // In a cluster of several nodes, a schema registry error may be temporary. Another node may be registering the same
   // subject right now, and may not have stored all its settings and versions yet.

@@ -1,4 +1,6 @@
-/** The broker of a node, with its listeners for clients and its partition logs. */
+/**
+ * Opens, starts and stops the broker of a node, with its partition logs, client listeners and optional remote storage.
+ */
 
 import { Broker } from "../broker/broker.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
@@ -29,7 +31,10 @@ export interface BrokerPlace {
   readonly joins: boolean;
 }
 
-/** Loads the remote storage code lazily, only on a node that uses it. */
+/**
+ * Loads the remote storage code lazily, only on a node that uses it. Returns null without `remote.storage.url`, but
+ * throws if the node has used remote storage before.
+ */
 async function remoteStorageOf(
   { platform, logger, options }: NodeContext,
   { config, directories }: BrokerPlace,
@@ -145,7 +150,7 @@ export class BrokerPart {
     const { incarnationId, endpoints, rack } = listeners;
     const logDirs = metas.logs.map((one) => one.directoryId);
     await this.broker.start({ incarnationId, endpoints, rack, logDirs, joins });
-    this.#warnOfIdleAcls();
+    this.#warnOfUnenforcedAcls();
     startCleaning(this.logs, config);
     const { platform, logger } = this.#context;
     const { nodeId, clusterId } = metas.metadata;
@@ -153,7 +158,7 @@ export class BrokerPart {
     await listeners.serve(config, this.apis, (endpoints) => this.broker.move(endpoints));
   }
 
-  #warnOfIdleAcls(): void {
+  #warnOfUnenforcedAcls(): void {
     const { acls } = this.broker.image;
     if (acls.size === 0 || this.#place.config.get("authorizer.class.name") !== "") return;
     this.#context.logger.warn(

@@ -1,5 +1,6 @@
 /**
- * Runs the gossip protocol of a node over UDP. The other nodes and their addresses come from the metadata.
+ * Runs the gossip protocol of a node over UDP. The other nodes and their addresses come from the metadata. Nodes that
+ * gossip declares dead are reported to the quorum and the controller, for faster failover.
  *
  * The UDP port has the same number as the inter-broker listener, or as the controller listener on a controller-only
  * node.
@@ -29,7 +30,7 @@ import type { QuorumMember } from "./quorum_member.ts";
 import type { PeerListener, QuorumPart } from "./quorum_part.ts";
 
 /** The length in bytes to which the HMAC-SHA-256 is truncated. Half of the hash is sufficient (RFC 2104 section 5). */
-const CODE_BYTES = 16;
+const HMAC_BYTES = 16;
 
 /**
  * How long a node counts as unreachable after gossip declares it dead, in milliseconds. After this time, only the
@@ -91,7 +92,7 @@ export class GossipPart {
   #isOpening = false;
   #isStopped = false;
   #timer: Timer | null = null;
-  /** What the socket's signs of life were made with; null if it needs new ones. */
+  /** The incarnation and key of the datagrams from `#prepareForStall`; null if new ones are needed. */
   #prepared: { readonly incarnation: number; readonly signing: Uint8Array } | null = null;
   #unreachable: ReadonlySet<NodeId> = new Set();
   readonly #traffic = { received: 0, receivedBytes: 0, sent: 0, sentBytes: 0, dropped: 0 };
@@ -181,11 +182,11 @@ export class GossipPart {
 
   /** Verifies the HMAC of a datagram and decodes it. Returns null if it is not from this cluster. */
   #verified(bytes: Uint8Array): GossipMessage | null {
-    const end = bytes.length - CODE_BYTES;
+    const end = bytes.length - HMAC_BYTES;
     if (end <= 0) return null;
     const content = bytes.subarray(0, end);
     const code = bytes.subarray(end);
-    const isKnown = this.#place.keys.accepted.some((key) => timingSafeEqual(codeOf(content, key), code));
+    const isKnown = this.#place.keys.accepted.some((key) => timingSafeEqual(hmacOf(content, key), code));
     return isKnown ? decodeMessage(content) : null;
   }
 
@@ -200,12 +201,15 @@ export class GossipPart {
         this.#context.logger.debug("gossip about a node", { node: effect.id, standing: effect.standing });
       }
     }
-    this.#arm(nextDeadlineMs);
-    this.#tell();
+    this.#scheduleTick(nextDeadlineMs);
+    this.#reportUnreachable();
     this.#prepareForStall();
   }
 
-  /** Only the voters act on a failure, so only they need signs of life. */
+  /**
+   * Gives the socket signed "I am alive" datagrams, which another thread sends while the event loop is blocked. They go
+   * only to the voters, because only voters act on a failure.
+   */
   #prepareForStall(): void {
     const { incarnation } = this.#gossip;
     const { keys: { signing }, member: { quorum } } = this.#place;
@@ -221,7 +225,7 @@ export class GossipPart {
     this.#socket.sendInStalls(series, () => this.#isStopped || this.#step({ type: "stalled" }));
   }
 
-  #arm(deadlineMs: number): void {
+  #scheduleTick(deadlineMs: number): void {
     const { clock, timers } = this.#context.platform;
     this.#timer?.cancel();
     this.#timer = deadlineMs === Infinity || this.#isStopped
@@ -240,7 +244,7 @@ export class GossipPart {
   }
 
   /** Notifies the quorum and the controller when the set of unreachable nodes changes. */
-  #tell(): void {
+  #reportUnreachable(): void {
     if (this.#deadMs.size === 0 && this.#unreachable.size === 0) return;
     const sinceMs = this.#context.platform.clock.monotonicMs() - DEATH_VALID_MS;
     const ids = new Set([...this.#deadMs].filter(([, deadMs]) => deadMs > sinceMs).map(([id]) => id));
@@ -254,14 +258,14 @@ export class GossipPart {
 
 function signed(message: GossipMessage, key: Uint8Array): Uint8Array {
   const content = encodeMessage(message);
-  const bytes = new Uint8Array(content.length + CODE_BYTES);
+  const bytes = new Uint8Array(content.length + HMAC_BYTES);
   bytes.set(content);
-  bytes.set(codeOf(content, key), content.length);
+  bytes.set(hmacOf(content, key), content.length);
   return bytes;
 }
 
-function codeOf(content: Uint8Array, key: Uint8Array): Uint8Array {
-  return createHmac("sha256", key).update(content).digest().subarray(0, CODE_BYTES);
+function hmacOf(content: Uint8Array, key: Uint8Array): Uint8Array {
+  return createHmac("sha256", key).update(content).digest().subarray(0, HMAC_BYTES);
 }
 
 function isSame(one: Peer, other: Peer): boolean {

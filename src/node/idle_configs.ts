@@ -1,4 +1,4 @@
-/** Logs configs that are set but have no effect in Sluice. */
+/** Logs configs that are set but have no effect in Sluice, and configs that name an unknown listener or directory. */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
 import type { Definition } from "../config/definition.ts";
@@ -10,8 +10,8 @@ import type { Logger } from "../core/logger.ts";
 import { configuredListeners } from "./listeners/listeners.ts";
 
 /** Returns the names of the configs in `settings` that are set to a non-default value but have no effect. */
-function idleIn(config: BrokerConfig, settings: ReadonlyMap<string, string>): string[] {
-  const isIdle = ([name, text]: [string, string]) => {
+function ineffectiveIn(config: BrokerConfig, settings: ReadonlyMap<string, string>): string[] {
+  const isIneffective = ([name, text]: [string, string]) => {
     const definition: Definition | undefined = definitionIn(brokerTable, baseName(name));
     if (definition === undefined) return false;
     // A listener prefix has no effect on a config that cannot be set per listener.
@@ -20,16 +20,16 @@ function idleIn(config: BrokerConfig, settings: ReadonlyMap<string, string>): st
     const fallback = formatValue(definition.type, config.defaultOf(baseName(name) as BrokerConfigName));
     return text !== (fallback ?? "");
   };
-  return [...settings].filter(isIdle).map(([name]) => name);
+  return [...settings].filter(isIneffective).map(([name]) => name);
 }
 
 /** Logs the configs that are set but have no effect. Each is logged once: at startup, or when it is set at runtime. */
-export function tellIdleConfigs(config: BrokerConfig, logger: Logger): void {
-  const told = new Set<string>();
+export function logIneffectiveConfigs(config: BrokerConfig, logger: Logger): void {
+  const logged = new Set<string>();
   const tell = (settings: ReadonlyMap<string, string>) => {
-    const names = idleIn(config, settings).filter((name) => !told.has(name));
+    const names = ineffectiveIn(config, settings).filter((name) => !logged.has(name));
     if (names.length === 0) return;
-    for (const name of names) told.add(name);
+    for (const name of names) logged.add(name);
     logger.info("these configs are set but have no effect in Sluice", { names: names.join(", ") });
   };
   tell(new Map([...config.statics].map(([name, { text }]) => [name, text])));
@@ -37,7 +37,7 @@ export function tellIdleConfigs(config: BrokerConfig, logger: Logger): void {
 }
 
 /** Logs a warning for each config that refers to an unknown listener or directory. */
-export function tellLostNames(config: BrokerConfig, logger: Logger): void {
+export function warnOfUnknownNames(config: BrokerConfig, logger: Logger): void {
   const listeners = configuredListeners(config, "broker").map(({ name }) => name);
   const directories = [...config.get("log.dirs") ?? config.get("log.dir"), "*"];
   const named = [

@@ -1,4 +1,4 @@
-/** Creates the topics of KAFKA_CREATE_TOPICS, as the image wurstmeister/kafka does. */
+/** Creates the topics in the variable KAFKA_CREATE_TOPICS at startup, as the Docker image wurstmeister/kafka does. */
 
 import { createMissingTopics, type NewTopic } from "../client/admin/topics.ts";
 import { messageOf, UsageError } from "../core/errors.ts";
@@ -6,8 +6,8 @@ import type { Logger } from "../core/logger.ts";
 import type { Node } from "./node.ts";
 
 /**
- * `list` has entries that commas or spaces separate. An entry that fails does not stop the node, because files for
- * images that ignore the variable often have it too.
+ * `list` has entries that commas or spaces separate. An entry that fails does not stop the node, because Compose files
+ * for images that ignore the variable often have it too.
  */
 export async function createImageTopics(list: string, node: Node, logger: Logger): Promise<void> {
   const cluster = node.openClient("sluice-image");

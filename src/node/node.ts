@@ -35,7 +35,7 @@ import {
 import { DiskBallast } from "../data_dir/disk_ballast.ts";
 import { type GossipPart, startGossip } from "./gossip_part.ts";
 import { NodeHttp } from "./http/node_http.ts";
-import { tellIdleConfigs, tellLostNames } from "./idle_configs.ts";
+import { logIneffectiveConfigs, warnOfUnknownNames } from "./idle_configs.ts";
 import { NodeContext, type NodeOptions, type Undo } from "./node_context.ts";
 import { PeerListener, QuorumPart } from "./quorum_part.ts";
 import { writeNotes } from "../data_dir/node_notes.ts";
@@ -50,7 +50,7 @@ import type { NodeSchemaRegistry } from "./schema_registry.ts";
 
 export type { NodeOptions, WatchedParts } from "./node_context.ts";
 
-/** The components of a running node, in shutdown order. */
+/** The components of a running node. */
 interface NodeParts {
   /** Null on a node that is only a controller. */
   readonly broker: BrokerPart | null;
@@ -102,9 +102,9 @@ export class Node {
   }
 
   /**
-   * Starts a node. Resolves when clients can produce and consume, or when a controller-only node has joined the quorum.
-   * On failure, stops everything that it started and throws `UsageError`, `UnreachableError`, `DiskError` or
-   * `NetworkError`, each with the cause.
+   * Starts a node. Resolves when clients can produce and consume, or when a controller-only node has started its Raft
+   * replica (a leader need not exist yet). On failure, stops everything that it started and throws `UsageError`,
+   * `UnreachableError`, `DiskError` or `NetworkError`, each with the cause.
    */
   static async start(options: NodeOptions): Promise<Node> {
     const undo: Undo[] = [];
@@ -164,8 +164,8 @@ export class Node {
       membership,
     );
     context.tls.follow(config);
-    tellIdleConfigs(config, logger);
-    if (isBroker) tellLostNames(config, logger);
+    logIneffectiveConfigs(config, logger);
+    if (isBroker) warnOfUnknownNames(config, logger);
     const directory = directories.metadata;
     const isLocal = await keepsControllerLocal(membership, { config, directory, platform, logger });
     const peers = new PeerListener(context, config, { ...membership, isLocal });

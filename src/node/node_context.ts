@@ -1,4 +1,7 @@
-/** The state that the components of a node share during startup. */
+/**
+ * The options of a node, and the services that its components share: networks, TLS, authentication, internal clients,
+ * the schema registry and server limits.
+ */
 
 import type { Broker, NodeLogins } from "../broker/broker.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";

@@ -1,7 +1,7 @@
 /**
  * Creates the Kafka clients that a node uses internally, for example for HTTP and the schema registry. They reach the
- * node's own broker in memory, and other brokers over the network. On a node without a broker, they bootstrap from any
- * live broker.
+ * node's own broker in memory, and other brokers over the network. On a node without a broker, they bootstrap from the
+ * brokers that are live when the client is created.
  */
 
 import { Cluster, type ClusterOptions } from "../client/cluster.ts";

@@ -49,15 +49,15 @@ export class RemoteStorage {
     return new Tiering({ ...broker, times, store, rights: store, isInTouch: () => cluster.isInTouch });
   }
 
-  /** Backs up metadata and group offsets from now on. */
+  /** Backs up metadata and group offsets from now on. Does nothing on a read-only node. */
   startBackup(parts: Omit<StoreBackupParts, "store" | "rights">): void {
     const store = this.#cluster?.store;
     if (store !== undefined) this.#backup = new StoreBackup({ ...parts, store, rights: store });
   }
 
   /**
-   * Stops using remote storage and gives up the write access, so that another writer can take over. Call it before the
-   * broker leaves its cluster.
+   * Stops backups and periodic lease renewals. The last live broker also releases the cluster's write lease, so that
+   * another writer can take over. Call it before the broker leaves its cluster.
    */
   async leave(): Promise<void> {
     this.stop();

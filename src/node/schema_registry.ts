@@ -56,6 +56,7 @@ export class NodeSchemaRegistry {
     return registeredSchemas(registry);
   }
 
+  /** The metrics of the sandbox helpers that process schemas; all zero until the registry is loaded. */
   get helpers(): SchemaHelperSample {
     return this.#registry?.helpers ??
       { helpers: 0, waiting: 0, jobs: 0, atLimit: 0, atDeadline: 0, failed: 0 };

@@ -1,5 +1,6 @@
 /**
- * Deletes local segments that have exceeded the local retention.
+ * Deletes local segments that are also in remote storage. The partition leader runs it when they exceed the local
+ * retention, or when they are corrupt on the local disk.
  *
  * Before a segment is deleted, its remote copy is read back and its size and checksums are verified. The copy may have
  * disappeared or changed since its upload, and the local segment would then be the only good one.

@@ -1,6 +1,10 @@
 /**
- * The leader's view of a partition's closed segments in remote storage. README.md in this folder explains the order of
- * durable writes, and why a new leader finds all segments.
+ * Manages one partition's segments in remote storage ("the store") while this broker is its leader.
+ *
+ * The broker calls `work` periodically. It lists the store, reconciles it with the local log, applies retention,
+ * repairs incomplete segments and uploads closed ones. The class also serves reads and timestamp lookups below the
+ * local log start offset, and tells the log which segments it may delete locally (`log.copiedTo`). On a read-only node
+ * it only lists and reads. README.md explains the order of durable writes.
  */
 
 import type { NodeId } from "../core/ids.ts";
@@ -16,7 +20,7 @@ import type { Platform } from "../platform/platform.ts";
 import { BatchCursor } from "../records/batch.ts";
 import { DiskRelease } from "./disk_release.ts";
 import { fieldsOfId } from "./history/history.ts";
-import { continueBehindStore, discardDiverging } from "./history/reconcile.ts";
+import { discardDiverging, restartAtRemoteEnd } from "./history/reconcile.ts";
 import { NotWriterError, type StoreRights } from "./history/store_rights.ts";
 import { ListingSchedule } from "./catalogue/listing_schedule.ts";
 import { LOG, type TieredPartition } from "./catalogue/object_keys.ts";
@@ -64,7 +68,7 @@ export interface TierContext {
   readonly memory: ReadMemory;
   readonly brokerId: NodeId;
   /** Throttles uploads: resolves when `bytes` more bytes may be uploaded. */
-  readonly copyTurn: (bytes: number) => Promise<void>;
+  readonly throttleUpload: (bytes: number) => Promise<void>;
 }
 
 /** The partition's log and callbacks, as `PartitionTier` needs them. */
@@ -85,7 +89,7 @@ export interface TierOwner {
    */
   readonly mayBeLost: boolean;
   /** Called when a read from remote storage has finished or failed. */
-  readonly onCome: () => void;
+  readonly onReadFinished: () => void;
   /**
    * Called when the known state of the store turns out to be outdated. The next {@link PartitionTier.work} lists the
    * store again.
@@ -111,12 +115,12 @@ export class PartitionTier {
    * The log end offset when this broker became the leader. It changes to Infinity after {@link #reconcile} has compared
    * the log with remote storage.
    */
-  #ledFrom: number;
+  #endAtElection: number;
   /**
    * Stored records below this offset are ignored. They are left over from before remote storage was turned off and on
    * again.
    */
-  readonly #givenUpTo: number;
+  readonly #ignoredBelow: number;
   /**
    * The stored segments that serve reads, each with the offset range that it serves. Segments before the start offset
    * are excluded.
@@ -138,8 +142,8 @@ export class PartitionTier {
     this.#context = context;
     this.#partition = partition;
     this.#owner = owner;
-    this.#ledFrom = owner.log.logEndOffset;
-    this.#givenUpTo = owner.isNew ? owner.log.logStartOffset : 0;
+    this.#endAtElection = owner.log.logEndOffset;
+    this.#ignoredBelow = owner.isNew ? owner.log.logStartOffset : 0;
     this.#isEndUnknown = owner.mayBeLost && !owner.isNew && !context.isFollowing;
     const { times, platform: { clock, random }, memory, logger } = context;
     const stored = this.#stored = new StoredSegments({ ...context, clock, random }, partition);
@@ -172,7 +176,7 @@ export class PartitionTier {
       memory,
       clock,
       endOffset: () => owner.log.logStartOffset,
-      onCome: () => owner.onCome(),
+      onReadFinished: () => owner.onReadFinished(),
       onFailed: (error) => {
         const fields = { partition: this.#name, reason: error.message };
         if (!error.isLocal) readWarnings.warn("could not read from remote storage", fields);
@@ -186,7 +190,7 @@ export class PartitionTier {
     const isDamaged = error instanceof DamagedObjectError;
     if (isDamaged && part === LOG) {
       if (!this.#damage.onFault(key, error)) return;
-      this.#use();
+      this.#updateSegments();
     } else if (isDamaged) this.#stored.suspects.add(key + part);
     // Lists the store again, because another leader may have removed the object or stored another copy.
     this.#onMissed();
@@ -265,7 +269,7 @@ export class PartitionTier {
 
   /** Records below this offset were deleted on purpose, so they do not count as lost. */
   get #start(): number {
-    return Math.max(this.#stored.start, this.#givenUpTo);
+    return Math.max(this.#stored.start, this.#ignoredBelow);
   }
 
   /**
@@ -284,8 +288,8 @@ export class PartitionTier {
     const [first] = this.#inForce;
     // If Apache Kafka uploaded the first segment, earlier offsets do not count as lost. Kafka does not record deletions
     // in remote storage, so deleted records cannot be told apart from lost records.
-    const isOfKafka = first !== undefined && fieldsOfId(first.segment.id) === null;
-    if (!this.#isLoaded || isOfKafka || this.#context.isFollowing) return this.#gaps;
+    const isUploadedByKafka = first !== undefined && fieldsOfId(first.segment.id) === null;
+    if (!this.#isLoaded || isUploadedByKafka || this.#context.isFollowing) return this.#gaps;
     return gapsIn(this.#inForce, { from: this.#start, to: this.#owner.log.logStartOffset });
   }
 
@@ -371,17 +375,17 @@ export class PartitionTier {
       await this.#stored.list(isFull ? 0 : isFollowing ? Infinity : this.#owner.log.logStartOffset);
     });
     if (this.#isClosed) return;
-    if (this.#isEndUnknown) await this.#findEnd();
+    if (this.#isEndUnknown) await this.#recoverEndOffset();
     this.#isReconciled = isFollowing;
     this.#loader.indexes.clear();
-    this.#use();
+    this.#updateSegments();
     if (!this.#isLoaded) this.#requireWhole();
     this.reads.clear();
     this.#isLoaded = true;
-    if (isFollowing) return this.#beginLog(this.#start);
+    if (isFollowing) return this.#raiseLocalStart(this.#start);
     // Ignores store errors, so that reads still work when this node cannot write to the store. The node's next task
     // reports the write failure.
-    if (this.#owner.isLeader()) await this.#whenReconciled().catch(exceptOfStore);
+    if (this.#owner.isLeader()) await this.#whenReconciled().catch(ignoreStoreError);
   }
 
   /**
@@ -399,9 +403,9 @@ export class PartitionTier {
     };
   }
 
-  async #findEnd(): Promise<void> {
-    await continueBehindStore(this.#parts);
-    this.#ledFrom = this.#owner.log.logEndOffset;
+  async #recoverEndOffset(): Promise<void> {
+    await restartAtRemoteEnd(this.#parts);
+    this.#endAtElection = this.#owner.log.logEndOffset;
     this.#isEndUnknown = false;
   }
 
@@ -418,7 +422,7 @@ export class PartitionTier {
         // compare the store with its log once more.
         this.#isReconciled = false;
         this.#schedule.onInterrupted();
-        this.#use();
+        this.#updateSegments();
       }
       throw error;
     }
@@ -433,12 +437,12 @@ export class PartitionTier {
     await discardDiverging(this.#parts);
     // Lowers the start offset in remote storage if it is beyond this leader's log end, which can happen after an
     // unclean election. Otherwise new records would lie below the start offset and count as deleted.
-    if (this.#stored.start > this.#ledFrom) await this.#stored.lowerStart(this.#ledFrom);
-    this.#ledFrom = Infinity;
-    await this.#stored.raiseStart(this.#givenUpTo);
+    if (this.#stored.start > this.#endAtElection) await this.#stored.lowerStart(this.#endAtElection);
+    this.#endAtElection = Infinity;
+    await this.#stored.raiseStart(this.#ignoredBelow);
     this.#isReconciled = true;
-    this.#beginLog(this.#stored.start);
-    this.#use();
+    this.#raiseLocalStart(this.#stored.start);
+    this.#updateSegments();
   }
 
   /**
@@ -459,7 +463,7 @@ export class PartitionTier {
     const state = (): TierState => ({ log: this.#owner.log, inForce: this.#inForce, missing: this.missing });
     while (this.#stored.incomplete.size > 0 && !this.#isClosed && await this.#damage.repairNext(state())) {
       this.#loader.indexes.clear();
-      this.#use();
+      this.#updateSegments();
     }
   }
 
@@ -483,13 +487,13 @@ export class PartitionTier {
     if (!this.#isReconciled) return false;
     // Recomputes which offsets are already uploaded. The previous result may be stale, because the log may have moved
     // to another directory, or its start offset may have advanced.
-    this.#use();
+    this.#updateSegments();
     const copied = await copyNextSegment(log, this.#parts);
     if (copied === null || this.#isClosed) return false;
     this.#copies.copies++;
     this.#copies.copiedBytes += copied.sizeBytes;
     this.#stored.add(copied);
-    this.#use();
+    this.#updateSegments();
     // The upload must have advanced `copiedTo`. If it has not, this method throws, so that the same segment is not
     // uploaded again and again.
     if (log.copiedTo >= copied.endOffset || log.isBusy || !this.#isReconciled) return true;
@@ -501,11 +505,11 @@ export class PartitionTier {
 
   /** Applies the topic's retention, and removes expired segments. Throws StoreError. */
   async expire(): Promise<void> {
-    this.#use();
+    this.#updateSegments();
     if (!this.#isReconciled) return;
     const offset = await retainedFrom(this.#owner.log, this.#inForce, this.#context.retentionClock);
     if (offset > this.startOffset) await this.raiseStart(offset);
-    this.#beginLog(offset);
+    this.#raiseLocalStart(offset);
     await this.#stored.removeExpired();
   }
 
@@ -513,7 +517,7 @@ export class PartitionTier {
    * Raises the local log start offset to `offset`. Does nothing if this broker is no longer the leader: its log may
    * then have unreplicated records below `offset`, and the new start offset would make them look replicated.
    */
-  #beginLog(offset: number): void {
+  #raiseLocalStart(offset: number): void {
     const { log, isLeader } = this.#owner;
     if (offset > log.logStartOffset && isLeader()) log.expireTo(offset, log.config.fileDeleteDelayMs);
   }
@@ -525,7 +529,7 @@ export class PartitionTier {
   async raiseStart(offset: number): Promise<void> {
     await this.#whenReconciled();
     await this.#stored.raiseStart(offset);
-    this.#use();
+    this.#updateSegments();
   }
 
   /**
@@ -544,7 +548,7 @@ export class PartitionTier {
         );
       }
       await recordLoss(this.#parts, range, this.#inForce);
-      this.#use();
+      this.#updateSegments();
       this.#context.logger.warn("an operator has accepted the loss of records in remote storage", {
         partition: this.#name,
         ...range,
@@ -586,7 +590,7 @@ export class PartitionTier {
     return null;
   }
 
-  /** Stops this tier's work. Called when the broker is no longer the partition's leader. */
+  /** Stops this tier's work. Called when the broker stops or is no longer the leader, or remote storage is disabled. */
   close(): void {
     this.#isClosed = true;
     this.#owner.log.giveUpCopied = null;
@@ -598,7 +602,8 @@ export class PartitionTier {
     return `${this.#partition.topic}-${this.#partition.index}`;
   }
 
-  #use(): void {
+  /** Recomputes which remote segments serve reads, and tells the log up to which offset it is uploaded. */
+  #updateSegments(): void {
     // After `close`, this object must not update the log's `copiedTo`, because a newer `PartitionTier` may manage the
     // log now.
     if (this.#isClosed) return;
@@ -618,6 +623,6 @@ export class PartitionTier {
   }
 }
 
-function exceptOfStore(error: unknown): void {
+function ignoreStoreError(error: unknown): void {
   if (!(error instanceof StoreError)) throw error;
 }

@@ -1,4 +1,4 @@
-/** Chooses the next closed segment of a leader's log, and copies it when it is due. */
+/** Chooses the next closed segment of a leader's log, and uploads it to remote storage when it is due. */
 
 import type { NodeId } from "../core/ids.ts";
 import { sum } from "../core/collections/lists.ts";
@@ -18,20 +18,20 @@ export interface CopierParts extends RemovalParts {
   readonly brokerId: NodeId;
   readonly isEncoding: boolean;
   /** Throttles uploads: resolves when `bytes` more bytes may be uploaded. */
-  readonly copyTurn: (bytes: number) => Promise<void>;
+  readonly throttleUpload: (bytes: number) => Promise<void>;
   /** Whether this broker still leads the partition. */
   readonly isLeader: () => boolean;
 }
 
-/** Returns the closed segments that have not been uploaded yet. */
+/** Returns the closed segments that have not been uploaded yet; none if the topic has disabled uploads. */
 export function uncopiedSegments(log: PartitionLog): Segment[] {
   if (log.config.tier?.isCopyDisabled === true) return [];
   return log.segments.list.filter((one) => one !== log.active && log.endOf(one) > log.copiedTo);
 }
 
 /**
- * Uploads the next closed segment that ends below the last stable offset. Returns null if no segment is due. Throws
- * StoreError and DiskError.
+ * Uploads the next closed segment that ends below the last stable offset. Returns null if no segment is due, if the
+ * segment turns out to be corrupt, or if the upload is abandoned. Throws StoreError and DiskError.
  */
 export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Promise<TieredSegment | null> {
   const { store, partition, stored, brokerId, clock, rights } = parts;
@@ -40,7 +40,7 @@ export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Pr
   const segment = log.segments.list[log.segments.indexOf(log.copiedTo)]!;
   if (log.isBusy || segment === log.active || log.endOf(segment) > log.lastStableOffset) return null;
   if (!await isDue(log, segment, parts)) return null;
-  await parts.copyTurn(segment.sizeBytes);
+  await parts.throttleUpload(segment.sizeBytes);
   if (!parts.isLeader() || log.truncations !== truncations) return null;
   if (log.repair.damage !== null) {
     throw new StoreError(

@@ -43,8 +43,8 @@ export interface SegmentCopy {
 
 /**
  * Uploads a segment, and resolves when the segment and its manifest are durable. Resolves with null if the upload is no
- * longer wanted. The objects of a failed upload are removed at once if possible, or else by a later cleanup. Throws
- * StoreError if the store fails, and DiskError if the local log fails.
+ * longer wanted, or if the local segment is corrupt. The objects of a failed upload are removed at once if possible, or
+ * else by a later cleanup. Throws StoreError if the store fails, and DiskError if the local log fails.
  */
 export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promise<TieredSegment | null> {
   const { partition, segment, log, log: { truncations } } = copy;
@@ -52,32 +52,34 @@ export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promis
   // Abandons the upload if the log is truncated during the upload, or if the segment's records are deleted meanwhile.
   const isWanted = () => log.truncations === truncations && log.logStartOffset < endOffset && copy.isWanted();
   // Does not store a segment that is corrupt on this disk, because another replica may have an intact copy.
-  const { fault, lastCrc } = await scanned(copy);
+  const { fault, lastCrc } = await verifyLocalSegment(copy);
   if (fault !== null) {
     log.repair.noteDamage(fault, segment.baseOffset);
     return null;
   }
   const id = copy.newId(lastCrc);
   const key = segmentKey(partition, segment.baseOffset, id);
-  let mayCount = false;
+  let mayHaveManifest = false;
   try {
     const described = await segment.withFile((file) => copyFiles(store, { ...copy, id }, { key, file }));
     if (isWanted()) {
-      mayCount = true;
+      mayHaveManifest = true;
       await store.put(key + MANIFEST, contentOf(encodeManifest(partition, described)));
       return described;
     }
   } catch (error) {
     // Removes the uploaded objects only if the upload of the manifest has not begun. A manifest upload can succeed even
     // though it reports an error, and another leader may then already rely on the segment.
-    if (!mayCount) await copy.remove(key, "its copy failed").catch(() => {});
+    if (!mayHaveManifest) await copy.remove(key, "its copy failed").catch(() => {});
     throw error;
   }
   await copy.remove(key, "its records were truncated or deleted during the upload, or the leader changed");
   return null;
 }
 
-async function scanned({ log, segment }: SegmentCopy): Promise<{ fault: string | null; lastCrc: number }> {
+async function verifyLocalSegment(
+  { log, segment }: SegmentCopy,
+): Promise<{ fault: string | null; lastCrc: number }> {
   const work = { loop: log.context, what: "log: copy to a store", background: log.context };
   const found = await runSteps(checkSegment(log, segment), work);
   const damage = firstDamage(found);

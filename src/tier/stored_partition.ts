@@ -16,7 +16,7 @@ import {
   type TieredPartition,
 } from "./catalogue/object_keys.ts";
 import type { ObjectStore, StoredObject } from "./store/object_store.ts";
-import { type PartitionObjects, sortObjects } from "./catalogue/partition_objects.ts";
+import { classifyObjects, type PartitionObjects } from "./catalogue/partition_objects.ts";
 import { type Manifests, readManifests } from "./catalogue/read_manifests.ts";
 import type { SegmentEntry, TieredSegment } from "./catalogue/segment_manifest.ts";
 import { isLedByKafka, readSummary } from "./catalogue/segment_summary.ts";
@@ -67,7 +67,7 @@ async function readPartition(
   { folder, index, history }: { readonly folder: string; readonly index: number; readonly history: History },
   listed: readonly StoredObject[],
 ): Promise<StoredPartition> {
-  const objects = sortObjects(listed, history);
+  const objects = classifyObjects(listed, history);
   const { segments, faults } = await readManifests(
     store,
     [...objects.segments.values()].flatMap((one) => one[MANIFEST] ?? []),

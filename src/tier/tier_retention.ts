@@ -1,4 +1,7 @@
-/** Applies retention to a partition with remote storage, counting remote and local segments together. */
+/**
+ * Computes the retention limit of a partition with remote storage, counting remote and local segments together. The
+ * caller deletes the records. `log.copiedTo` is the offset up to which the local log has been uploaded.
+ */
 
 import { sum } from "../core/collections/lists.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
@@ -14,31 +17,36 @@ export async function retainedFrom(
 ): Promise<number> {
   const { retentionMs, retentionBytes } = log.config.tier ?? { retentionMs: -1, retentionBytes: -1 };
   const limitMs = retentionMs < 0 ? -Infinity : clock.limitMs(retentionMs);
-  const pieces = [...piecesOf(log, stored)];
+  const pieces = [...segmentsOf(log, stored)];
   let surplusBytes = retentionBytes < 0 ? -1 : sum(pieces.map((one) => one.sizeBytes)) - retentionBytes;
   let offset = 0;
-  for (const { to, sizeBytes, newestMs, mayGo } of pieces) {
+  for (const { to, sizeBytes, newestMs, isDeletable } of pieces) {
     surplusBytes -= sizeBytes;
-    if (!mayGo || (surplusBytes < 0 && await newestMs() >= limitMs)) break;
+    if (!isDeletable || (surplusBytes < 0 && await newestMs() >= limitMs)) break;
     offset = to;
   }
   return offset;
 }
 
 /** The partition's segments: those in the store, then those that are only on the disk. */
-function* piecesOf(log: PartitionLog, stored: readonly SegmentInForce[]) {
+function* segmentsOf(log: PartitionLog, stored: readonly SegmentInForce[]) {
   for (const part of stored) {
     // Skips a remote segment that lies after a gap in remote storage. The gap begins at `copiedTo`. All records after
     // that offset are still on the local disk, and the next loop counts them.
     if (part.from > log.copiedTo) continue;
     const newest = part.segment.maxTimestampMs;
-    yield { to: part.to, sizeBytes: sizeOf(part), mayGo: true, newestMs: () => Promise.resolve(newest) };
+    yield {
+      to: part.to,
+      sizeBytes: sizeOf(part),
+      isDeletable: true,
+      newestMs: () => Promise.resolve(newest),
+    };
   }
   for (const segment of log.segments.list) {
     const to = log.endOf(segment);
     if (to <= log.copiedTo || segment.sizeBytes === 0) continue;
     const { sizeBytes } = segment;
-    yield { to, sizeBytes, mayGo: to <= log.highWatermark, newestMs: () => newestMs(log, segment) };
+    yield { to, sizeBytes, isDeletable: to <= log.highWatermark, newestMs: () => newestMs(log, segment) };
   }
 }
 

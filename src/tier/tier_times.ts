@@ -4,7 +4,7 @@
  */
 
 export interface TierTimes {
-  /** The timeout of a segment upload. */
+  /** The time limit of a segment upload. A slower upload is not interrupted, but is discarded when it ends. */
   readonly copyMs: number;
   /**
    * The interval at which a leader searches remote storage for objects that belong to no segment. It removes an object

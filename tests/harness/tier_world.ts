@@ -80,7 +80,7 @@ export function tierOn(
       logger: silentLogger,
       memory,
       brokerId: 1 as NodeId,
-      copyTurn: () => Promise.resolve(),
+      throttleUpload: () => Promise.resolve(),
       ...context,
     },
     partition,
@@ -89,7 +89,7 @@ export function tierOn(
       isLeader,
       isNew: false,
       mayBeLost: log.logEndOffset === 0 && log.epochs.latestEpoch > 0,
-      onCome() {},
+      onReadFinished() {},
       onStale() {},
     },
   );

@@ -105,12 +105,12 @@ class StoreWorld {
         ...{
           memory: new ReadMemory(platform, limits),
           brokerId: 1 as NodeId,
-          copyTurn: () => Promise.resolve(),
+          throttleUpload: () => Promise.resolve(),
           retentionClock: new RetentionClock(clock),
         },
       },
       partition,
-      { log, isLeader, isNew: false, mayBeLost: false, onCome() {}, onStale() {} },
+      { log, isLeader, isNew: false, mayBeLost: false, onReadFinished() {}, onStale() {} },
     );
   }
 

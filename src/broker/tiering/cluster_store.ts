@@ -1,9 +1,12 @@
 /**
- * Controls a broker's access to remote storage. The broker uses the storage only while its cluster may write there.
+ * Controls a broker's access to remote storage. A read-only node does not use this class.
  *
  * A marker object in the storage holds the id of the cluster that owns the storage. But a restored copy of a cluster
  * has the same id as the original. To tell the two apart, each new active controller adds a random id, called a term,
  * to the metadata (see core/store_terms.ts).
+ *
+ * In the background, the class regularly saves the terms on this node's disk, and renews or acquires the cluster's
+ * write lease. Reads need only the marker; writes and removals also need the lease.
  */
 
 import { isAlive } from "../../metadata/image.ts";
@@ -30,7 +33,7 @@ export interface ClusterStoreParts extends TieringServices {
 
 const MIN_RENEWAL_MS = 1_000;
 /** How often to check whether the broker has joined its cluster. */
-const START_MS = 50;
+const JOIN_POLL_MS = 50;
 /** How long a stopping broker waits for its lease on remote storage to be released. */
 const RELEASE_TIMEOUT_MS = 1_000;
 
@@ -39,7 +42,7 @@ export class ClusterStore {
   readonly #parts: ClusterStoreParts;
   readonly #marked: MarkedStore;
   readonly #beganMs: number;
-  #known: { readonly use: StoreUse; readonly history: History } | null = null;
+  #cachedHistory: { readonly use: StoreUse; readonly history: History } | null = null;
   readonly #warning: StoreWarning;
   #timer: Timer;
   #isStopped = false;
@@ -69,7 +72,7 @@ export class ClusterStore {
       isHeld: (takeoverMs) =>
         takeoverMs > replicas.retentionClock.limitMs(config.get("remote.storage.takeover.hold.ms")),
     });
-    this.#timer = this.#checkAfter(START_MS);
+    this.#timer = this.#checkAfter(JOIN_POLL_MS);
   }
 
   /**
@@ -122,8 +125,8 @@ export class ClusterStore {
 
   get #history(): History {
     const use = storeUseOf(this.#parts.metadata.image);
-    if (this.#known?.use !== use) this.#known = { use, history: new History(use.terms) };
-    return this.#known.history;
+    if (this.#cachedHistory?.use !== use) this.#cachedHistory = { use, history: new History(use.terms) };
+    return this.#cachedHistory.history;
   }
 
   get #renewalMs(): number {
@@ -136,17 +139,18 @@ export class ClusterStore {
    * which cluster the remote storage belongs to.
    *
    * The live broker with the lowest id writes the marker, and the others wait for it. Otherwise nodes with different
-   * `remote.storage.url` values could each write a marker in their own location.
+   * `remote.storage.url` values could each write a marker in their own location. The wait ends `listingMs` after this
+   * node's start. No node writes a marker once another broker has reported finding one.
    */
   #whyNotMark(): ReturnType<MarkedStoreParts["whyNotMark"]> {
     const { metadata: { image }, nodeId, platform, times = TIER_TIMES } = this.#parts;
     if (!this.isInTouch) return { message: "this node has not joined its cluster yet", isLocal: true };
-    const user = storeUseOf(image).brokers.find((id) =>
+    const otherBroker = storeUseOf(image).brokers.find((id) =>
       id !== nodeId && image.brokers.has(id as typeof nodeId)
     );
-    if (user !== undefined) {
+    if (otherBroker !== undefined) {
       const message =
-        `this is not the storage that node ${user} uses; mount the same disk, or set the same ` +
+        `this is not the storage that node ${otherBroker} uses; mount the same disk, or set the same ` +
         "remote.storage.url as on that node";
       return { message, isLocal: false };
     }
@@ -160,7 +164,7 @@ export class ClusterStore {
     return this.#parts.platform.timers.after(delayMs, () => {
       const isStarting = !this.isInTouch;
       void (isStarting ? Promise.resolve() : this.#check()).finally(() => {
-        if (!this.#isStopped) this.#timer = this.#checkAfter(isStarting ? START_MS : this.#renewalMs);
+        if (!this.#isStopped) this.#timer = this.#checkAfter(isStarting ? JOIN_POLL_MS : this.#renewalMs);
       });
     });
   }

@@ -47,7 +47,7 @@ export class StoreFollower implements StoreRights {
   /**
    * A counter that increases each time a different cluster, such as a restored copy, becomes the writer of the store.
    */
-  #writer = 0;
+  #writerChanges = 0;
   #readMs = -Infinity;
   #reading: Promise<void> | null = null;
   readonly #followed = new WeakMap<PartitionTier, Followed>();
@@ -79,7 +79,7 @@ export class StoreFollower implements StoreRights {
     // change has an unknown term.
     const versionOf = await readChanges(store, clusterId);
     const history = await readHistory(store, clusterId);
-    if (!history.continues(this.history)) this.#writer++;
+    if (!history.continues(this.history)) this.#writerChanges++;
     this.history = history;
     this.#versionOf = this.history === History.ANY ? null : versionOf;
     this.#readMs = beganMs;
@@ -93,14 +93,14 @@ export class StoreFollower implements StoreRights {
     await this.confirm();
     const nowMs = this.#parts.platform.clock.monotonicMs();
     const version = this.#versionOf &&
-      `${this.#writer} ${this.#versionOf(partition.topicId, partition.index)}`;
+      `${this.#writerChanges} ${this.#versionOf(partition.topicId, partition.index)}`;
     const before = this.#followed.get(tier);
     const isSame = version !== null && version === before?.version;
     if (isSame && nowMs < before.dueMs && !tier.isStale) return;
     await tier.refresh();
     if (partition.tier !== tier) return;
-    if (await mustRestart(partition, tier, { store, lastId: before?.lastId })) {
-      await this.#restart(partition, tier);
+    if (await mustResetLog(partition, tier, { store, lastId: before?.lastId })) {
+      await this.#resetLog(partition, tier);
     }
     await append(partition, tier, store);
     // If the partition has changed, the next listing of its segments is scheduled early. New objects may appear in
@@ -115,7 +115,7 @@ export class StoreFollower implements StoreRights {
    * Empties the local log and restarts it at the end of remote storage. Consumers then read all earlier records from
    * remote storage.
    */
-  async #restart(partition: Partition, tier: PartitionTier): Promise<void> {
+  async #resetLog(partition: Partition, tier: PartitionTier): Promise<void> {
     const { log, log: { logEndOffset } } = partition;
     const offset = tier.inForce.at(-1)?.to ?? 0;
     await log.truncateFullyAndStartAt(offset);
@@ -138,7 +138,7 @@ export class StoreFollower implements StoreRights {
  * - The records after the local log end were deleted from remote storage.
  * - The other cluster has replaced the last records of the local log, after an unclean election or a restore.
  */
-async function mustRestart(
+async function mustResetLog(
   partition: Partition,
   { inForce, hasDiscards }: PartitionTier,
   { store, lastId }: { readonly store: ObjectStore; readonly lastId: string | undefined },

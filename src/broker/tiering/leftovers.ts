@@ -2,7 +2,7 @@
  * Removes the objects of deleted topics from remote storage.
  *
  * Normally a partition's leader removes the objects immediately, and retries if remote storage fails. Objects are left
- * over if the leader stops first. So the broker with the lowest id also searches for leftovers:
+ * over if the leader stops first. So the live broker with the lowest id also searches for leftovers:
  * - It removes a topic's folder if two consecutive searches find no such topic in the metadata.
  * - It skips locations that another cluster also uses.
  */
@@ -39,7 +39,7 @@ export class Leftovers {
    * The folders in remote storage whose topic did not exist in the metadata during the previous search for leftover
    * objects.
    */
-  #unknown: ReadonlySet<string> = new Set();
+  #unknownFolders: ReadonlySet<string> = new Set();
   /** The key prefixes that wait for the permission to remove objects or for a retry, each with the reason to log. */
   readonly #waiting = new Map<string, string>();
   #waitTimer: Timer | null = null;
@@ -59,8 +59,8 @@ export class Leftovers {
   }
 
   onGone(partition: Partition): void {
-    const isOurs = partition.state.leader === this.#parts.nodeId;
-    if (isOurs && (partition.log.config.tier ?? null) !== null) this.#gone.push(partition);
+    const wasLeader = partition.state.leader === this.#parts.nodeId;
+    if (wasLeader && (partition.log.config.tier ?? null) !== null) this.#gone.push(partition);
   }
 
   onMetadata({ topics }: MetadataChange): void {
@@ -113,11 +113,11 @@ export class Leftovers {
   async #search(): Promise<void> {
     const { store, rights, metadata } = this.#parts;
     try {
-      if (!this.#isSearcher || !await this.#isAlone()) return;
+      if (!this.#isSearcher || !await this.#isOnlyCluster()) return;
       const isKnown = (id: Uuid | null) => id === null || metadata.topicById(id) !== undefined;
       const unknown = (await store.folders()).filter((name) => !isKnown(topicIdOfFolder(name)));
-      const before = this.#unknown;
-      this.#unknown = new Set(unknown);
+      const before = this.#unknownFolders;
+      this.#unknownFolders = new Set(unknown);
       for (const name of unknown) {
         if (!before.has(name) || !rights.mayRemove(`${name}/`)) continue;
         this.#waiting.set(`${name}/`, "the cluster has no topic with this id");
@@ -141,7 +141,7 @@ export class Leftovers {
   }
 
   /** Whether only this cluster uses the store. In a shared store, an unknown topic may belong to another cluster. */
-  async #isAlone(): Promise<boolean> {
+  async #isOnlyCluster(): Promise<boolean> {
     const { store, metadata, logger } = this.#parts;
     const other = (await clustersIn(store)).find((id) => id !== metadata.image.clusterId);
     if (other === undefined) return true;

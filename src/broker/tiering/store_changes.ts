@@ -23,7 +23,7 @@ function folderOf(clusterId: string): string {
 
 export class ChangesWriter {
   readonly #parts: TieringParts;
-  #stored = "";
+  #lastUploaded = "";
   readonly #warning: StoreWarning;
   #timer: Timer | null = null;
   #isDue = false;
@@ -63,10 +63,10 @@ export class ChangesWriter {
       .flatMap(({ tier, topicId, index }) =>
         tier?.isLoaded === true ? `${topicId} ${index} ${tier.version}` : []
       );
-    if (lines.join() === this.#stored) return;
+    if (lines.join() === this.#lastUploaded) return;
     try {
       await store.put(folderOf(metadata.image.clusterId) + nodeId, contentOf(encodeCheckpoint(lines)));
-      this.#stored = lines.join();
+      this.#lastUploaded = lines.join();
       this.#warning.onSuccess();
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;

@@ -33,7 +33,7 @@ export class StoreLimits {
       INDEXES_FILE,
       () => config.get("remote.log.index.file.cache.total.size.bytes"),
     );
-    // A store in a local folder needs no cache here, because the operating system caches it.
+    // Batches in a local directory need no disk cache, because the page cache holds them.
     const isFolder = config.get("remote.storage.url")?.startsWith("file:") === true;
     const batches = isFolder
       ? null

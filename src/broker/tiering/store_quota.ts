@@ -33,7 +33,9 @@ export class StoreQuota {
     this.#rate.record(bytes, this.#platform.clock.monotonicMs());
   }
 
-  /** Resolves when the quota allows these bytes, and counts them. */
+  /**
+   * Waits until the rate is within the limit, then counts `bytes` in advance. Their size delays only later transfers.
+   */
   async take(bytes: number): Promise<void> {
     for (let { waitMs } = this; waitMs > 0; { waitMs } = this) {
       await this.#platform.timers.sleep(Math.min(waitMs, LONGEST_WAIT_MS));

@@ -42,7 +42,8 @@ export class StoredRemoval {
 
   /**
    * Removes all of the partition's segments from remote storage. A segment whose upload finishes afterwards is removed
-   * by a later call. Throws StoreError.
+   * by a later call. The leader calls this periodically; most calls do nothing, because a completed removal is repeated
+   * only after `listingMs`, and then every `sweepMs`. Throws StoreError.
    */
   work(): Promise<void> {
     const { clock, times } = this.#parts;

@@ -1,7 +1,11 @@
 /**
- * Moves closed segments to remote storage, and reads them back for consumers (KIP-405). This applies to the partitions
- * that this broker leads. Each partition is processed every `remote.log.manager.task.interval.ms`. Failed work is
- * retried automatically with a growing back-off. A segment stays on the local disk until it has been uploaded.
+ * Schedules a broker's tiered storage work (KIP-405). A partition that this broker leads gets one of these tasks:
+ * - With remote storage enabled, a `PartitionTier` uploads closed segments, applies retention and serves reads.
+ * - On a read-only node, a `StoreFollower` instead appends another cluster's uploads to the local log.
+ * - After remote storage was disabled with deletion, a `StoredRemoval` deletes the partition's remote segments.
+ *
+ * Each task runs every `remote.log.manager.task.interval.ms`, or after a growing backoff if it has failed. The class
+ * also owns the read memory, the quotas, the cleanup of deleted topics and the change list for read-only nodes.
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
@@ -73,12 +77,12 @@ export class Tiering {
    * Maps a partition to the leader epoch in which its remote storage was last seen to be disabled. Only partitions that
    * this broker leads are recorded. The map shows whether remote storage was enabled during the current leader epoch.
    */
-  readonly #plain = new WeakMap<Partition, number>();
+  readonly #untieredEpochs = new WeakMap<Partition, number>();
   /**
    * Partitions that appear to have remote storage disabled while a metadata update is being applied. A config change in
    * the same update may enable remote storage, so these partitions are checked again after the config changes.
    */
-  readonly #maybePlain = new Set<Partition>();
+  readonly #maybeUntiered = new Set<Partition>();
   /**
    * For each partition that this broker leads, the job that removes its data from remote storage. The job may be
    * running or finished.
@@ -103,7 +107,7 @@ export class Tiering {
       isThrottled: () => this.#limits.reads.waitMs > 0,
     });
     const limits = this.#limits = new StoreLimits(parts, memory.buffers);
-    const copyTurn = (bytes: number) => limits.copies.take(bytes);
+    const throttleUpload = (bytes: number) => limits.copies.take(bytes);
     const { retentionClock } = parts.replicas;
     this.#context = {
       store,
@@ -114,14 +118,14 @@ export class Tiering {
       logger,
       memory,
       brokerId: nodeId,
-      copyTurn,
+      throttleUpload,
       cachedStore: limits.store,
       isFollowing: rights instanceof StoreFollower,
       isEncoding: config.get("rsm.config.compression.enabled") || config.get("rsm.config.encryption.enabled"),
     };
     this.#leftovers = new Leftovers(parts);
     this.#changes = new ChangesWriter(parts);
-    this.#timer = this.#lookLater();
+    this.#timer = this.#scheduleUpdate();
   }
 
   /**
@@ -133,20 +137,20 @@ export class Tiering {
     const { config } = partition.log;
     const isTiered = partition.isLeader && (config.tier ?? null) !== null;
     const isRemoving = task?.tier instanceof StoredRemoval;
-    const isRemoved = partition.isLeader && !isTiered && (isRemoving || config.deletesStored === true);
-    if (partition.isLeader && !isTiered) this.#maybePlain.add(partition);
+    const needsRemoval = partition.isLeader && !isTiered && (isRemoving || config.deletesStored === true);
+    if (partition.isLeader && !isTiered) this.#maybeUntiered.add(partition);
     if (this.#isStopped) return;
-    const isRight = isRemoving ? isRemoved : isTiered;
-    if (task !== undefined && !isRight) this.#end(task);
-    if (this.#tasks.has(partition) || !(isTiered || isRemoved)) return;
+    const isTaskWanted = isRemoving ? needsRemoval : isTiered;
+    if (task !== undefined && !isTaskWanted) this.#stopTask(task);
+    if (this.#tasks.has(partition) || !(isTiered || needsRemoval)) return;
     const tier = isTiered ? partition.tier = this.#tierOf(partition) : this.#removalOf(partition);
     const warning = storeWarning(
       this.#parts,
       "remote storage is failing: segments stay on the local disk until they are uploaded",
     );
-    const begun: Task = { partition, tier, warning, failures: 0, reason: null, timer: null };
-    this.#tasks.set(partition, begun);
-    this.#queue(begun);
+    const newTask: Task = { partition, tier, warning, failures: 0, reason: null, timer: null };
+    this.#tasks.set(partition, newTask);
+    this.#queue(newTask);
   }
 
   #removalOf(partition: Partition): StoredRemoval {
@@ -159,8 +163,8 @@ export class Tiering {
   }
 
   #tierOf(partition: Partition): PartitionTier {
-    const isNew = this.#plain.get(partition) === partition.leaderEpoch;
-    this.#plain.delete(partition);
+    const isNew = this.#untieredEpochs.get(partition) === partition.leaderEpoch;
+    this.#untieredEpochs.delete(partition);
     return new PartitionTier(this.#context, partition, {
       get log() {
         return partition.log;
@@ -168,7 +172,7 @@ export class Tiering {
       isLeader: () => partition.isLeader && this.#parts.isInTouch(),
       isNew,
       mayBeLost: hasNoRecords(partition.log) && partition.leaderEpoch > 0,
-      onCome: () => partition.fetches.onStored(),
+      onReadFinished: () => partition.fetches.onStored(),
       onStale: () => this.#runSoon(partition),
     });
   }
@@ -177,16 +181,18 @@ export class Tiering {
   onGone(partition: Partition): void {
     this.#leftovers.onGone(partition);
     const task = this.#tasks.get(partition);
-    if (task !== undefined) this.#end(task);
+    if (task !== undefined) this.#stopTask(task);
   }
 
   onMetadata(change: MetadataChange): void {
     this.#leftovers.onMetadata(change);
-    if (change.configs.length > 0) this.#look();
-    for (const partition of this.#maybePlain) {
-      if (partition.isLeader && partition.tier === null) this.#plain.set(partition, partition.leaderEpoch);
+    if (change.configs.length > 0) this.#updateTasks();
+    for (const partition of this.#maybeUntiered) {
+      if (partition.isLeader && partition.tier === null) {
+        this.#untieredEpochs.set(partition, partition.leaderEpoch);
+      }
     }
-    this.#maybePlain.clear();
+    this.#maybeUntiered.clear();
   }
 
   stop(): void {
@@ -204,7 +210,7 @@ export class Tiering {
     this.#changes.stop();
   }
 
-  #end({ partition, tier, timer }: Task): void {
+  #stopTask({ partition, tier, timer }: Task): void {
     timer?.cancel();
     tier.close();
     partition.tier = null;
@@ -223,17 +229,17 @@ export class Tiering {
   }
 
   /** Re-evaluates which task each partition needs, because the configs of a topic may have changed. */
-  #look(): void {
+  #updateTasks(): void {
     for (const partition of this.#parts.replicas.partitions()) this.onRole(partition);
   }
 
   /** Schedules the next periodic check of all partitions, which picks up changes of broker configs. */
-  #lookLater(): Timer {
+  #scheduleUpdate(): Timer {
     const { config, platform: { timers } } = this.#parts;
     return timers.after(config.get("remote.log.manager.task.interval.ms"), () => {
-      this.#look();
+      this.#updateTasks();
       this.#limits.fit();
-      this.#timer = this.#lookLater();
+      this.#timer = this.#scheduleUpdate();
     });
   }
 
@@ -243,10 +249,10 @@ export class Tiering {
       return void this.#endLookups.run(() => this.#run(task));
     }
     this.#waiting.push(task);
-    this.#next();
+    this.#startWaiting();
   }
 
-  #next(): void {
+  #startWaiting(): void {
     const limit = this.#parts.config.get("remote.log.manager.copier.thread.pool.size");
     while (this.#running < limit && this.#waiting.length > 0) void this.#run(this.#waiting.shift()!);
   }
@@ -264,7 +270,7 @@ export class Tiering {
     if (task.failures === 0 && !this.#context.isFollowing) this.#changes.onWorked();
     this.#running--;
     if (this.#isCurrent(task)) this.#queueLater(task);
-    this.#next();
+    this.#startWaiting();
   }
 
   #work({ partition, tier }: Task): Promise<void> {

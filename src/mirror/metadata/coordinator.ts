@@ -1,6 +1,9 @@
 /**
- * Copies everything except records: topics, committed offsets and schemas. One broker does this for a mirror. Each task
- * compares both sides, so another broker can take over at any time.
+ * Periodically copies a mirror's topics, committed offsets and schemas (but no records) from the source cluster. It
+ * runs on the live broker with the lowest id. Each task compares both sides, so another broker can take over at any
+ * time.
+ *
+ * A task reports problems as notices. Some block the promotion, which ends mirroring and makes the topics writable.
  */
 
 import type { Cluster } from "../../client/cluster.ts";

@@ -1,4 +1,10 @@
-/** Copies the committed offsets of consumer groups, and the start offsets of share groups. */
+/**
+ * Copies the committed offsets of consumer groups, and the start offsets of share groups, from a mirror's source
+ * cluster. Mirrored records keep their offsets, so an offset is only clamped to the local log's range.
+ *
+ * The mirror's coordinator runs this periodically, and with additional checks before a promotion (the cutover to this
+ * cluster). Problems with single groups are returned as notices.
+ */
 
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError, mustSucceed } from "../../client/errors.ts";
@@ -20,12 +26,12 @@ import { lazily } from "../../core/work/lazily.ts";
 const GROUPS_AT_ONCE = 16;
 const HAS_MEMBERS: readonly number[] = [ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.NON_EMPTY_GROUP];
 /** A user who may describe the cluster sees all groups in the list, also those whose offsets it may not read. */
-const NOT_FOR_MIRROR: number = ErrorCode.GROUP_AUTHORIZATION_FAILED;
+const GROUP_NOT_AUTHORIZED: number = ErrorCode.GROUP_AUTHORIZATION_FAILED;
 
 /** One pass over all groups. */
 interface Pass {
   readonly source: Cluster;
-  /** The local offsets of each partition whose commits are copied; null if its leader did not respond. */
+  /** The local start and end offset of each partition whose commits are copied; null if its leader did not respond. */
   readonly ranges: ReadonlyMap<string, Range | null>;
   /** Whether a promotion waits for this pass. */
   readonly isFinal: boolean;
@@ -55,7 +61,7 @@ export class OffsetSync {
     const runs = new LimitedRuns(GROUPS_AT_ONCE);
     await Promise.all(groups.map((group) =>
       runs.run(() => this.#copyGroup(group, pass)).catch((error) => {
-        const blocksPromotion = !(error instanceof BrokerError && error.code === NOT_FOR_MIRROR);
+        const blocksPromotion = !(error instanceof BrokerError && error.code === GROUP_NOT_AUTHORIZED);
         notify({ name: group.groupId, topic: null, reason: messageOf(error), blocksPromotion });
       })
     ));

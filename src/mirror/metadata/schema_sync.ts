@@ -1,4 +1,9 @@
-/** Copies the schemas of the source's registry with their ids, as `sluice schema export` and `import` do. */
+/**
+ * Copies the schemas of the source's registry with their ids, as `sluice schema export` and `import` do.
+ *
+ * The mirror's coordinator calls `run` periodically, and with `isFinal` before a promotion (the cutover to this
+ * cluster). Failures are thrown, so the returned list of notices is always empty.
+ */
 
 import { carryOut, mustBeDone } from "../../admin/plan.ts";
 import { exportSchemas, versionsOf } from "../../admin/schemas/export.ts";

@@ -18,7 +18,10 @@ import { isRecreated } from "../context.ts";
 const LOCAL_CONFIG =
   /^(min\.insync\.replicas|unclean\.leader\.election\.enable|retention\.disk\.percent|(remote|local)\..*|.*\.throttled\.replicas)$/;
 
-/** These configs decide which records a topic keeps or accepts, so the source's defaults are copied too. */
+/**
+ * These configs decide which records a topic keeps or accepts, so the source's defaults are copied too if they differ
+ * from this cluster's.
+ */
 const INHERITED_CONFIGS: ReadonlySet<string> = new Set([
   "cleanup.policy",
   "retention.ms",
@@ -48,7 +51,10 @@ function isSelected(topic: string, patterns: readonly string[]): boolean {
   );
 }
 
-/** `names` are all topics of the source, whose metadata `source` must have cached. */
+/**
+ * Returns the topics that are being mirrored or newly match the patterns, and notices about skipped topics and configs.
+ * `names` are all topics of the source, whose metadata `source` must have cached.
+ */
 export async function findTopics(
   source: Cluster,
   { name: mirror, topics: patterns }: { readonly name: string; readonly topics: readonly string[] },

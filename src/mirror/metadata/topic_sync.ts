@@ -1,4 +1,7 @@
-/** Has the controller create the source's new topics and partitions, and apply its changed configs. */
+/**
+ * Compares a mirror's source cluster with the local metadata, and asks the controller to create new topics and
+ * partitions and to apply changed configs. It never deletes topics. The mirror's coordinator runs it periodically.
+ */
 
 import type { Cluster } from "../../client/cluster.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
@@ -40,7 +43,10 @@ function isChanged({ name, partitions, configs }: SourceTopic, { image }: Mirror
     Object.keys({ ...configs, ...entry.configs }).some((config) => configs[config] !== entry.configs[config]);
 }
 
-/** The first offset to copy from each partition whose leader responds. */
+/**
+ * The first offset to copy from each partition whose leader responds: the earliest if `fromMs` is negative, otherwise
+ * the first at or after that time, or the end if there is none. -1 means unknown.
+ */
 async function startOffsetsOf(
   source: Cluster,
   topics: readonly SourceTopic[],

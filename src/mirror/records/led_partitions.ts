@@ -1,4 +1,9 @@
-/** Tracks the partitions of one mirror that this broker leads: starts them, and checks their source regularly. */
+/**
+ * Tracks the partitions of one mirror that this broker leads: starts them, and checks their source regularly.
+ *
+ * A mirror copies topics from another cluster, the source. `RecordCopier` fetches the records. The checks here read the
+ * source's end offsets for the lag, stop the partitions of recreated topics, and warn about stalled partitions.
+ */
 
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
@@ -30,7 +35,7 @@ export class LedPartitions {
   readonly #startAlarm: Alarm;
   readonly #checkTimer: Timer;
   #partitions = new Map<string, MirroredPartition>();
-  /** This broker's fraction of the mirror's partitions. */
+  /** This broker's fraction of the mirror's partitions, and so of its rate limit. */
   #share = 1;
 
   constructor(mirror: MirrorContext) {
@@ -95,13 +100,13 @@ export class LedPartitions {
   }
 
   async #startIdle(): Promise<void> {
-    await this.#locate(
+    await this.#lookUpAndStart(
       [...this.#partitions.values()].filter((one) => one.phase === "idle" && one.isMirroring),
     );
   }
 
   /** Looks partitions up at the source, starts the idle ones, and returns those that the source has. */
-  async #locate(partitions: readonly MirroredPartition[]): Promise<MirroredPartition[]> {
+  async #lookUpAndStart(partitions: readonly MirroredPartition[]): Promise<MirroredPartition[]> {
     if (partitions.length === 0) return [];
     try {
       const names = [...new Set(partitions.map(({ topic }) => topic))];
@@ -139,7 +144,7 @@ export class LedPartitions {
   }
 
   async #readSourceEnds(): Promise<void> {
-    const partitions = await this.#locate([...this.#partitions.values()]);
+    const partitions = await this.#lookUpAndStart([...this.#partitions.values()]);
     if (partitions.length === 0) return;
     const askedMs = this.#mirror.broker.platform.clock.wallMs();
     const endsBefore = partitions.map(({ log }) => log.endOffset);
@@ -164,7 +169,7 @@ export class LedPartitions {
   async #monitor(): Promise<void> {
     if (!this.#mirror.isRunning) return;
     await this.checkSource();
-    await this.#probeWaiting();
+    await this.#probeStalled();
     const stalled = this.describe().filter(({ state, problem }) => state === "mirroring" && problem !== null);
     if (stalled.length === 0) return this.#warnings.clear();
     const fields = { partitions: stalled.length, first: keyOf(stalled[0]!), reason: stalled[0]!.problem! };
@@ -172,7 +177,7 @@ export class LedPartitions {
   }
 
   /** Probes some of the partitions that have got nothing since the last check, although the source had more. */
-  async #probeWaiting(): Promise<void> {
+  async #probeStalled(): Promise<void> {
     const waiting = [...this.#partitions.values()].filter((partition) => partition.hasWaited());
     for (const partition of waiting.sort((a, b) => a.probedMs - b.probedMs).slice(0, PROBES_PER_CHECK)) {
       partition.probedMs = this.#mirror.broker.platform.clock.monotonicMs();

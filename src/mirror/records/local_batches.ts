@@ -1,4 +1,9 @@
-/** Builds the only batches that a mirror writes itself: transaction markers, and empty batches for missing offsets. */
+/**
+ * Builds the only batches that a mirror writes itself: transaction markers, and empty batches for missing offsets.
+ *
+ * A mirror copies another cluster's batches with their offsets and producer ids. It needs these batches when the source
+ * has deleted or compacted records, and when a topic is promoted to accept local producers.
+ */
 
 import { concatenate } from "../../core/bytes/bytes.ts";
 import type { ProducerEntry } from "../../log/producers/producer_entry.ts";
@@ -22,9 +27,9 @@ export function abortsOf(producers: Iterable<ProducerEntry>): Abort[] {
 }
 
 /**
- * The markers that clear the state of each mirrored producer whose id a local producer may have too. A marker with a
- * different epoch makes every replica drop the producer's sequences, and epoch 0 fences nobody. Kafka replays such
- * markers in the same way. Once they are appended, the result is empty.
+ * The markers that clear the state of each mirrored producer whose id a local producer may have too, which is any id
+ * outside `reserved`. A marker with a different epoch makes every replica drop the producer's sequences, and epoch 0
+ * fences nobody. Kafka replays such markers in the same way. Once they are appended, the result is empty.
  */
 export function resetsOf(producers: Iterable<ProducerEntry>, reserved: Range | undefined): Abort[] {
   return [...producers].flatMap(({ producerId, producerEpoch, coordinatorEpoch, batches }) => {

@@ -1,4 +1,9 @@
-/** Writes to the log of one mirrored partition, for as long as this broker leads it in one leader epoch. */
+/**
+ * Writes to the log of one mirrored partition, for as long as this broker leads it in one leader epoch.
+ *
+ * Records keep the offsets that they have in the source cluster. The class also detects a diverged source, skips
+ * offsets that the source no longer has, and prepares the log for promotion, after which local producers may write.
+ */
 
 import type { Partition } from "../../broker/replica/partition.ts";
 import { runSteps } from "../../core/work/runner.ts";
@@ -20,7 +25,10 @@ export class DivergenceError extends Error {}
 export class MirroredLog {
   readonly replica: Partition;
   readonly leaderEpoch: number;
-  /** The source has been read up to this offset. It is below the log end offset until the last batch is compared. */
+  /**
+   * The source has been read up to this offset. It is below the log end offset until the last batch is compared, and -1
+   * until {@link rewind} has finished.
+   */
   position = -1;
   /** The timestamp of the last copied batch; -1 if it is unknown. */
   lastTimestampMs = -1;
@@ -43,7 +51,10 @@ export class MirroredLog {
     return this.replica.log.logEndOffset;
   }
 
-  /** Sets {@link position} to the last local batch, so that the source must show that it still has the same one. */
+  /**
+   * Sets {@link position} to the last local batch, so that the source must show that it still has the same one. A new
+   * log is first moved to the mirror's start offset.
+   */
   async rewind(): Promise<void> {
     this.position = -1;
     await this.#moveToStart();
@@ -132,7 +143,10 @@ export class MirroredLog {
     this.#mirror.logger.warn("a mirrored partition has stopped, and keeps its records", fields);
   }
 
-  /** Prepares the log for local producers. Returns true once all in-sync replicas have the result. */
+  /**
+   * Prepares the log for local producers: aborts open transactions and resets producer state. Call it until it returns
+   * true, which means that the log is flushed and on all in-sync replicas.
+   */
   seal(): boolean {
     const { log } = this.replica;
     const reserved = mirrorsOf(this.#mirror.image).reserved.get(PRODUCER_IDS);

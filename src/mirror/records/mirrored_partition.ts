@@ -1,4 +1,9 @@
-/** The progress of one mirrored partition that this broker leads. */
+/**
+ * The progress of one partition that this broker leads and copies from another cluster, the source.
+ *
+ * `describe` also advances a promotion (the cutover to local producers): it seals the log, which appends abort markers
+ * for the source's producers and flushes them.
+ */
 
 import type { Partition } from "../../broker/replica/partition.ts";
 import { messageOf } from "../../core/errors.ts";
@@ -65,10 +70,13 @@ export class MirroredPartition {
     }
   }
 
-  /** `isCurrent` says whether the source has just been checked. */
+  /**
+   * Reports the progress, with -1 for unknown values, and seals a promoting partition. `isCurrent` says whether the
+   * source has just been checked.
+   */
   describe({ nowMs, isCurrent }: { readonly nowMs: number; readonly isCurrent: boolean }): PartitionProgress {
     const { replica, position, lastTimestampMs, entry: { startOffset, stopReason, missed = [] } } = this.log;
-    const state = this.#state();
+    const state = this.#advanceState();
     const endOffset = Math.max(replica.highWatermark, startOffset);
     const sourceEndOffset = this.sourceProblem === null ? this.#sourceEndOffset : -1;
     const lag = sourceEndOffset < 0 ? -1 : Math.max(0, sourceEndOffset - endOffset);
@@ -91,7 +99,7 @@ export class MirroredPartition {
     };
   }
 
-  #state(): string {
+  #advanceState(): string {
     if (this.log.replica.settings.mirror?.state !== "promoting") {
       return this.isMirroring ? "mirroring" : "stopped";
     }

@@ -71,7 +71,8 @@ export class RecordCopier {
 
   /**
    * Finds out why a partition gets no records, because the fetcher retries errors silently. Older Kafka versions may
-   * also compact away the last batches of a log, and then respond with nothing.
+   * also compact away the last batches of a log, and then respond with nothing. The partition then skips to the
+   * source's high watermark.
    */
   async probe(partition: MirroredPartition, source: Cluster): Promise<void> {
     if (this.#quota.isExceeded) return;
@@ -157,7 +158,10 @@ export class RecordCopier {
     }
   }
 
-  /** Returns the partition that a result of the fetcher is for, unless the result comes from a recreated topic. */
+  /**
+   * Returns the partition that a result of the fetcher is for, unless the result comes from a recreated topic. In that
+   * case, stops fetching the partition.
+   */
   #find(place: TopicPartition): MirroredPartition | undefined {
     const partition = this.#fetching.get(keyOf(place));
     const entry = partition?.log.replica.settings.mirror;
@@ -167,7 +171,10 @@ export class RecordCopier {
     return undefined;
   }
 
-  /** Called when the source does not have the requested offset. */
+  /**
+   * Called when the source does not have the requested offset `from`. Skips deleted records if the fetcher has reset
+   * forward, and stops the partition if the source now ends before the local log.
+   */
   #onReset(place: TopicPartition, { from, to }: { from: number; to: number }, source: Cluster): void {
     const partition = this.#find(place);
     if (partition === undefined) return;
@@ -186,7 +193,10 @@ export class RecordCopier {
     });
   }
 
-  /** Runs a task while the partition is not fetched. The partition is idle afterwards, unless the task has resumed it. */
+  /**
+   * Runs a task while the partition is not fetched. The partition is idle afterwards, unless the task has resumed it. A
+   * `DivergenceError` stops the partition permanently; other failures are recorded and retried.
+   */
   async #runTask(partition: MirroredPartition, task: () => Promise<void>): Promise<void> {
     this.remove(partition);
     partition.phase = "busy";

@@ -1,4 +1,7 @@
-/** Compares the source's batches with the end of the local log, and prepares them for the append. */
+/**
+ * Compares the batches that a mirror has fetched from its source cluster with the end of the local log, and prepares
+ * them for the append.
+ */
 
 import { isUncleanMark } from "../../broker/replica/unclean_election.ts";
 import type { Work } from "../../core/work/runner.ts";
@@ -43,8 +46,9 @@ export function* firstDifference(
 }
 
 /**
- * Returns the records from `endOffset` on, as byte ranges that can each be appended with one write. Two kinds of batches
- * are rebuilt: one that begins before `endOffset`, and one from before Kafka 0.11, which has no field for a leader epoch.
+ * Returns the records from `endOffset` on, as byte ranges that can each be appended with one write. Two kinds of
+ * batches are rebuilt: one that begins before `endOffset`, and one from before Kafka 0.11, which has no field for a
+ * leader epoch.
  */
 export function* appendableRanges(
   fetched: readonly BatchView[],

@@ -12,9 +12,7 @@ export interface Host {
   readonly platform: Platform;
 }
 
-/**
- * Returns how many brokers to run on this machine according to `broker.cores`. The value "all" means one per processor.
- */
+/** Returns how many brokers to run on this machine according to `broker.cores`. The value "all" means one per CPU. */
 export function wantedCores(config: BrokerConfig, { process }: Pick<Host, "process">): number {
   const count = config.get("broker.cores");
   return count === "all" ? process.processors() : Number(count);
@@ -25,7 +23,8 @@ export function wantedCores(config: BrokerConfig, { process }: Pick<Host, "proce
  * - `broker.cores` is above 1.
  * - The data directories still hold the data of several brokers from an earlier run.
  *
- * Throws {@link UsageError} in the second case if `broker.cores` is not set.
+ * Throws {@link UsageError} in the second case if `broker.cores` is not set, and if the node is read-only or
+ * controller-only and several brokers are requested (see below).
  */
 export function needsSeveral(config: BrokerConfig, host: Host): boolean {
   if (!config.get("process.roles").includes("broker")) {

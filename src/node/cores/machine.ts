@@ -3,6 +3,8 @@
  *
  * The first broker has the configured ports, the HTTP server and, if configured, the controller. The other brokers join
  * its cluster. Clients discover them through Metadata requests.
+ *
+ * This code runs in the parent process. A `Member` is one broker process, and `core` is its number, starting at 1.
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
@@ -37,7 +39,7 @@ export class Machine {
   readonly #key: string;
   readonly #members = new Map<number, Member>();
   /** The message that each broker printed when it became ready, by the broker's number on this machine. */
-  readonly #facts = new Map<number, Ready>();
+  readonly #readyMessages = new Map<number, Ready>();
   /**
    * The local routes to each broker, by the broker's number on this machine. A route maps an advertised address to a
    * local address.
@@ -67,8 +69,9 @@ export class Machine {
     this.#planRoutes();
     const first = this.#add(1);
     await first.start();
-    await this.#grow();
-    // Also without a cluster file: the response shows that the first broker has read the addresses of the others.
+    await this.#startMissing();
+    // Applies the cluster file (declared topics and other resources). This is requested even without one, because the
+    // response shows that the first broker has read the addresses of the others.
     await first.apply();
     this.#isStarted = true;
   }
@@ -87,14 +90,14 @@ export class Machine {
   /**
    * Chooses the ports of all brokers before any broker starts. Throws `UsageError` if that fails.
    *
-   * Deployed stream programs need the ports this early. A program receives the brokers' addresses only at its start,
-   * and the first broker may start it before the other brokers are running.
+   * Deployed stream applications need the ports this early. An application receives the brokers' addresses only at its
+   * start, and the first broker may start it before the other brokers are running.
    */
   #planRoutes(): void {
     const hostName = this.#host.process.hostName();
     for (let core = 2; core <= wantedCores(this.#config, this.#host); core++) {
       const own = withSettings(this.#config, listenerSettings(this.#config, core, this.#ports));
-      this.#route(core, routesTo(own, { ready: undefined, hostName }));
+      this.#updateRoutes(core, routesTo(own, { ready: undefined, hostName }));
     }
   }
 
@@ -102,7 +105,7 @@ export class Machine {
    * Starts the brokers that are not running yet. This includes brokers beyond `broker.cores` that still have data on
    * disk, because that data must be moved away before they are removed.
    */
-  async #grow(): Promise<void> {
+  async #startMissing(): Promise<void> {
     if (this.#isStopping) return;
     const wanted = Array.from({ length: wantedCores(this.#config, this.#host) }, (_, index) => index + 1);
     const all = new Set([...wanted, ...otherCores(this.#config, this.#host.platform.disk)]);
@@ -110,7 +113,10 @@ export class Machine {
     await Promise.allSettled(missing.map((core) => this.#add(core).start()));
   }
 
-  /** Removes the brokers beyond `broker.cores` from the cluster, the highest number first, and deletes their data. */
+  /**
+   * Removes the brokers beyond `broker.cores` from the cluster, the highest number first, and deletes their data. Then
+   * starts any brokers that are missing.
+   */
   async shrink(): Promise<void> {
     const { logger } = this.#run;
     for (const [core, member] of [...this.#members].reverse()) {
@@ -118,9 +124,9 @@ export class Machine {
       if (core <= wantedCores(this.#config, this.#host)) continue;
       await member.leave();
       if (!this.#members.delete(core)) continue;
-      this.#facts.delete(core);
+      this.#readyMessages.delete(core);
       this.#routes.delete(core);
-      this.#introduce();
+      this.#sendHttpAddresses();
       try {
         const kept = await removeData(this.#config, core, this.#host.platform.disk);
         logger.info("a broker has left the cluster permanently", { core });
@@ -140,7 +146,7 @@ export class Machine {
         return logger.error("failed to delete the data of a removed broker", { core, reason });
       }
     }
-    await this.#grow();
+    await this.#startMissing();
   }
 
   /** Reloads the configuration and restarts the brokers one at a time. The first broker restarts last. */
@@ -158,7 +164,7 @@ export class Machine {
         // A broker that is not serving is already starting, so it needs no restart.
         if (member.isServing && !this.#isStopping) await member.restart();
       }
-      await this.#grow();
+      await this.#startMissing();
       logger.info("restarted all brokers");
       void this.shrink();
     } catch (error) {
@@ -184,8 +190,8 @@ export class Machine {
 
   /** Returns one ready message for the whole machine: the first broker's message, plus the node ids of all brokers. */
   ready(startupMs: number): Ready {
-    const nodes = [...this.#members.keys()].flatMap((core) => this.#facts.get(core)?.nodeId ?? []);
-    return { ...this.#facts.get(1)!, startupMs, nodes };
+    const nodes = [...this.#members.keys()].flatMap((core) => this.#readyMessages.get(core)?.nodeId ?? []);
+    return { ...this.#readyMessages.get(1)!, startupMs, nodes };
   }
 
   #add(core: number): Member {
@@ -206,13 +212,13 @@ export class Machine {
           ? firstSettings(this.#config, this.#ports)
           : otherSettings(this.#config, core, { ports: this.#ports, first: this.#firstAddress() });
         own = withSettings(this.#config, settings);
-        this.#route(core, routesTo(own, { ready: undefined, hostName }));
+        this.#updateRoutes(core, routesTo(own, { ready: undefined, hostName }));
         return { settings, routes: [...this.#routes.values()].flat() };
       },
       onReady: (facts) => {
-        this.#facts.set(core, facts);
-        this.#route(core, routesTo(own, { ready: facts, hostName }));
-        this.#introduce();
+        this.#readyMessages.set(core, facts);
+        this.#updateRoutes(core, routesTo(own, { ready: facts, hostName }));
+        this.#sendHttpAddresses();
         this.#keepPorts(core, facts);
         logger.info("a broker is ready", { core, node: facts.nodeId, address: shownAddresses(facts) });
       },
@@ -237,7 +243,7 @@ export class Machine {
    * A route maps an advertised address to a local address. The broker's old routes are kept, unless a new route has the
    * same advertised address.
    */
-  #route(core: number, routes: readonly LocalRoute[]): void {
+  #updateRoutes(core: number, routes: readonly LocalRoute[]): void {
     const isReplaced = (old: LocalRoute) =>
       routes.some((one) => isSameAddress(one.advertised, old.advertised));
     this.#routes.set(core, [...routes, ...(this.#routes.get(core) ?? []).filter((old) => !isReplaced(old))]);
@@ -245,8 +251,8 @@ export class Machine {
   }
 
   /** Sends the HTTP addresses of the other brokers to the first broker. */
-  #introduce(): void {
-    const neighbours = [...this.#facts].flatMap(([core, { nodeId, http }]) =>
+  #sendHttpAddresses(): void {
+    const neighbours = [...this.#readyMessages].flatMap(([core, { nodeId, http }]) =>
       core === 1 || http === null ? [] : [[nodeId, http] as const]
     );
     this.#members.get(1)?.say({ neighbours });
@@ -256,6 +262,6 @@ export class Machine {
   #firstAddress(): Address {
     const name = interBrokerListener(this.#config);
     const listener = configuredListeners(this.#config, "broker").find((one) => one.name === name)!;
-    return endpointOf(listener, this.#facts.get(1)!.listeners[name]!, this.#host.process.hostName());
+    return endpointOf(listener, this.#readyMessages.get(1)!.listeners[name]!, this.#host.process.hostName());
   }
 }

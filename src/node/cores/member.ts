@@ -1,4 +1,9 @@
-/** Represents, in the parent process, one of the broker processes that run on this machine. */
+/**
+ * Represents, in the parent process, one of the broker processes that run on this machine.
+ *
+ * It restarts the process when it exits, sends commands to its standard input, and reads status lines from its standard
+ * output. `core` is the broker's number on this machine, starting at 1.
+ */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { messageOf } from "../../core/errors.ts";
@@ -63,7 +68,7 @@ export class Member {
    */
   #applied: PromiseWithResolvers<string | null> | null = null;
   /** Resolves the next time that the broker becomes ready. Rejects if its first start fails. */
-  #next = Promise.withResolvers<void>();
+  #nextReady = Promise.withResolvers<void>();
 
   constructor(core: number, parts: MemberParts) {
     this.core = core;
@@ -93,7 +98,7 @@ export class Member {
       onEnded: (end) => this.#onEnded(end),
       onKill: () => logger.error("killing a broker that did not stop in time", { core: this.core }),
     });
-    await this.#next.promise;
+    await this.#nextReady.promise;
   }
 
   /**
@@ -101,9 +106,9 @@ export class Member {
    * meantime.
    */
   async restart(): Promise<void> {
-    this.#next = Promise.withResolvers();
+    this.#nextReady = Promise.withResolvers();
     this.#supervisor?.restart();
-    await this.#next.promise;
+    await this.#nextReady.promise;
   }
 
   /**
@@ -129,15 +134,15 @@ export class Member {
   }
 
   /** Sends a message to the broker's process, if it is running. */
-  say(word: SupervisorCommand): void {
-    void this.#child?.write(encodeUtf8(`${JSON.stringify(word)}\n`));
+  say(command: SupervisorCommand): void {
+    void this.#child?.write(encodeUtf8(`${JSON.stringify(command)}\n`));
   }
 
-  /** Disables automatic restarts at once. Then waits for the promise `turn`, and stops the broker gracefully. */
-  async stop(turn?: Promise<unknown>): Promise<void> {
+  /** Disables automatic restarts at once. Then waits for the promise `after`, and stops the broker gracefully. */
+  async stop(after?: Promise<unknown>): Promise<void> {
     this.#supervisor?.retire();
-    if (turn !== undefined) await turn;
-    this.#next.resolve();
+    if (after !== undefined) await after;
+    this.#nextReady.resolve();
     await this.#supervisor?.stop();
   }
 
@@ -175,7 +180,7 @@ export class Member {
     if (facts === null) return;
     this.#isServing = this.#hasServed = true;
     this.#parts.onReady(facts);
-    this.#next.resolve();
+    this.#nextReady.resolve();
     if (this.#left !== null) this.say("leave");
     if (this.#applied !== null) this.say("apply");
   }
@@ -188,7 +193,7 @@ export class Member {
       logger.error("a broker cannot start with its current configs", { core, reason: messageOf(error) });
     }
     if (!this.#hasServed) {
-      this.#next.reject(new MemberError(`broker ${core} of this machine did not start`, code));
+      this.#nextReady.reject(new MemberError(`broker ${core} of this machine did not start`, code));
       if (core === 1) return "never";
     }
     if (this.#hasLeft) {

@@ -57,7 +57,7 @@ export function logsIn(directories: readonly string[], disk: Disk): string[] {
 
 /**
  * Removes the data of a broker that has left its cluster. A directory that still has records is renamed instead of
- * deleted.
+ * deleted. Returns the new paths of those directories.
  */
 export async function removeData(config: BrokerConfig, core: number, disk: Disk): Promise<readonly string[]> {
   const metadata = config.get("metadata.log.dir");

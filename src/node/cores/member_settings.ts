@@ -85,8 +85,8 @@ export function listenerSettings(config: BrokerConfig, core: number, ports: Port
 }
 
 /**
- * Returns the overrides of an additional broker: its own id, ports and directories. It joins the first broker at the
- * address `first`.
+ * Returns the overrides of an additional broker: its own ports and directories, and no configured id. It joins the
+ * first broker at the address `first`.
  */
 export function otherSettings(
   config: BrokerConfig,

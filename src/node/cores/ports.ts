@@ -1,7 +1,7 @@
 /**
  * Chooses the ports of the brokers that run on one machine. The first broker uses the configured ports, so clients can
  * always bootstrap there. The other brokers use the next free higher ports. All brokers keep their ports when they
- * restart.
+ * restart, for as long as the parent process runs. `core` is a broker's number, starting at 1.
  */
 
 import { UsageError } from "../../core/errors.ts";

@@ -64,7 +64,7 @@ export class SupervisedBroker {
     this.leaving = this.#leaving.promise;
     this.neighbours = { key: place.key, addresses: place.core === 1 ? this.#addresses : null };
     // Stops the broker when its standard input ends, which happens when the parent process exits for any reason.
-    void this.#follow().catch(() => {}).finally(() => supervised.stop());
+    void this.#readCommands().catch(() => {}).finally(() => supervised.stop());
   }
 
   /** Returns the shared config, overridden by this broker's own settings. */
@@ -81,15 +81,15 @@ export class SupervisedBroker {
     this.process.stdout.writeNow(encodeUtf8(`${APPLIED}${JSON.stringify(failure)}\n`));
   }
 
-  async #follow(): Promise<void> {
+  async #readCommands(): Promise<void> {
     for await (const line of linesOf(this.process.stdin)) {
-      const word = JSON.parse(line) as SupervisorCommand;
-      if (word === "leave") this.#leaving.resolve();
-      else if (word === "apply") this.#applying.resolve();
-      else if ("routes" in word) this.routes = word.routes;
+      const command = JSON.parse(line) as SupervisorCommand;
+      if (command === "leave") this.#leaving.resolve();
+      else if (command === "apply") this.#applying.resolve();
+      else if ("routes" in command) this.routes = command.routes;
       else {
         this.#addresses.clear();
-        for (const [id, address] of word.neighbours) this.#addresses.set(id, address);
+        for (const [id, address] of command.neighbours) this.#addresses.set(id, address);
       }
     }
   }

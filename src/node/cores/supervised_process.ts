@@ -1,8 +1,9 @@
 /**
  * Adapts `Process` for a child process that another Sluice process supervises. The child:
- * - ignores Ctrl-C and a closed terminal;
- * - stops when its parent exits;
- * - takes no configs from the parent's environment variables.
+ * - ignores SIGINT and SIGHUP, because its parent handles them;
+ * - runs its SIGTERM handlers once, on that signal or when `stop` is called (callers do so when the parent exits);
+ * - does not list the variable with the parent's settings in `environment()`;
+ * - does not report its readiness to a service manager.
  */
 
 import type { Process, Signal } from "../../platform/process.ts";
@@ -11,7 +12,7 @@ export class SupervisedProcess {
   /** The wrapped `Process` that the child's code uses. Its only signal is the request to stop. */
   readonly process: Process;
   readonly #handlers = new Set<() => void>();
-  #isAsked = false;
+  #isStopRequested = false;
 
   /** `variable` names the environment variable in which the parent process passes the settings for this process. */
   constructor(process: Process, variable: string) {
@@ -29,14 +30,14 @@ export class SupervisedProcess {
    * effect.
    */
   stop(): void {
-    if (this.#isAsked) return;
-    this.#isAsked = true;
+    if (this.#isStopRequested) return;
+    this.#isStopRequested = true;
     for (const handler of this.#handlers) handler();
   }
 
   #add(handler: () => void): () => void {
     this.#handlers.add(handler);
-    if (this.#isAsked) queueMicrotask(handler);
+    if (this.#isStopRequested) queueMicrotask(handler);
     return () => void this.#handlers.delete(handler);
   }
 }

@@ -11,24 +11,24 @@ import { isCrowded } from "../open_files.ts";
  * The number of HTTP requests between two counts of the open files, as a fraction of the open-file limit. The interval
  * is measured in requests because each request may have opened a connection.
  */
-const SHARE_PER_LOOK = 1 / 16;
+const CHECK_INTERVAL_FRACTION = 1 / 16;
 
 export class ConnectionRoom {
   readonly #disk: Disk;
   readonly #closeIdle: () => boolean;
-  readonly #forget: (() => void) | undefined;
+  readonly #unsubscribe: (() => void) | undefined;
   #isCrowded = false;
-  readonly #requestsPerLook: number;
+  readonly #requestsPerCheck: number;
   #requests = 0;
 
   constructor(disk: Disk, closeIdle: () => boolean) {
     this.#disk = disk;
     this.#closeIdle = closeIdle;
-    this.#requestsPerLook = Math.ceil((disk.openFilesLimit || Infinity) * SHARE_PER_LOOK);
-    this.#forget = disk.onScarceFiles?.(closeIdle);
+    this.#requestsPerCheck = Math.ceil((disk.openFilesLimit || Infinity) * CHECK_INTERVAL_FRACTION);
+    this.#unsubscribe = disk.onScarceFiles?.(closeIdle);
   }
 
-  /** Checks how many files are in use; must be called about every second. */
+  /** Counts the open files, and closes idle connections if descriptors are scarce. Call it about every second. */
   look(): void {
     this.#requests = 0;
     this.#isCrowded = isCrowded(this.#disk);
@@ -37,17 +37,21 @@ export class ConnectionRoom {
 
   /** Passes a request to `handler`. If file descriptors are scarce, closes the connection after the response. */
   answer(handler: HttpHandler, request: Request, info: HttpRequestInfo): Response | Promise<Response> {
-    if (++this.#requests >= this.#requestsPerLook) this.look();
-    return this.#isCrowded ? lastAnswer(handler, request, info) : handler(request, info);
+    if (++this.#requests >= this.#requestsPerCheck) this.look();
+    return this.#isCrowded ? respondAndClose(handler, request, info) : handler(request, info);
   }
 
   close(): void {
-    this.#forget?.();
+    this.#unsubscribe?.();
   }
 }
 
 /** Responds to a request and then closes its connection. */
-async function lastAnswer(handler: HttpHandler, request: Request, info: HttpRequestInfo): Promise<Response> {
+async function respondAndClose(
+  handler: HttpHandler,
+  request: Request,
+  info: HttpRequestInfo,
+): Promise<Response> {
   const response = await handler(request, info);
   response.headers.set("connection", "close");
   return response;

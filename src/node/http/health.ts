@@ -1,4 +1,7 @@
-/** The health checks of a node, run on request. */
+/**
+ * The health checks of a node, run for each HTTP health request. A check that is down makes the node unready only if it
+ * has `isNeededForReady`. `serving` is the node's broker, or null on a controller-only node.
+ */
 
 import { reportedMissing } from "../../broker/repair/damaged_replicas.ts";
 import type { HealthCheck, HealthSource, TopicFilter } from "../../http/health/source.ts";
@@ -14,7 +17,7 @@ const ROUTINE_DELAY_MS = 5_000;
 
 type CheckedBroker = Pick<ShownBroker, "broker">;
 
-/** Names a partition for the user who has requested the checks. */
+/** Names a partition, or hides the name if the requesting user may not see the topic. */
 type NameOf = (partition: Pick<Partition, "topic" | "index">) => string;
 
 interface CheckedNode extends Pick<ShownNode, "id" | "config" | "quorum" | "controller"> {
@@ -105,8 +108,8 @@ export class NodeHealth implements HealthSource {
   }
 
   /**
-   * Checks that the metadata quorum has a leader. Without a leader the node stays ready, because only metadata
-   * changes need one.
+   * Checks that the metadata quorum has a leader. Without a leader the node stays ready, because only metadata changes
+   * need one. The check also fails on a configured voter that is still an observer.
    */
   #quorum(): HealthCheck {
     const { id, config, controller, quorum } = this.#node;
@@ -115,7 +118,7 @@ export class NodeHealth implements HealthSource {
     if (leaderId >= 0 && isListed && controller !== null && quorum.role === "observer") {
       const detail =
         "This controller is not a voter yet, so the failure of another controller may stop the quorum.";
-      // A rolling restart waits for the vote, unless only an operator can give it back.
+      // A rolling restart waits until this node is a voter, unless auto-join is explicitly disabled.
       const join = "controller.quorum.auto.join.enable";
       const isNeededForReady = config.get(join) || !config.statics.has(join);
       return { ...check("quorum", false, detail), isNeededForReady };
@@ -194,7 +197,9 @@ function records({ broker }: CheckedBroker, nameOf: NameOf): HealthCheck {
   return listCheck("records", [...unopened, ...ranges], "No damage was found.");
 }
 
-/** Checks that the partitions of this broker accept writes. The node stays ready, because the cause may be elsewhere. */
+/**
+ * Checks that the partitions of this broker accept writes. The node stays ready, because the cause may be elsewhere.
+ */
 function partitions({ broker }: CheckedBroker, nameOf: NameOf): HealthCheck {
   const problems = [...broker.partitions()].flatMap((partition) => {
     const problem = writeProblem(partition);

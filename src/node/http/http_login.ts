@@ -18,7 +18,8 @@ const LISTENER = "HTTP";
 
 /**
  * Wraps `handler` with authentication and authorization. A login is required if `http.login` is set; otherwise every
- * client is `User:ANONYMOUS`. Permissions are checked if an authorizer is configured.
+ * client is `User:ANONYMOUS`. Permissions are checked if an authorizer is configured. If HTTP has neither but all Kafka
+ * listeners use SASL, logs a warning and refuses requests that change access control.
  */
 export async function withLogin(
   handler: SentHandler,

@@ -1,4 +1,7 @@
-/** Collects all metrics of a node on request. */
+/**
+ * Collects all metrics of a node on request, and counts elections as they happen. `serving` is the node's broker; on a
+ * controller-only node it is null, and the broker metrics are empty.
+ */
 
 import { brokerMetrics, viewOf } from "../../broker/metrics/catalog.ts";
 import { groupMetrics, partitionMetrics } from "../../broker/metrics/partition_catalog.ts";

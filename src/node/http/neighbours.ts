@@ -1,7 +1,7 @@
 /**
  * Lets several brokers on one machine share one HTTP port. The first broker listens on that port, and forwards a
- * request with `?node=N` to broker N. Forwarded requests carry a secret key that only these brokers know. The other
- * brokers reject HTTP requests without that key.
+ * metrics, live statistics or health request with `?node=N` to broker N. Forwarded requests carry a secret key that
+ * only these brokers know. The other brokers reject HTTP requests without that key.
  */
 
 import { pathOf } from "../../http/origin/url.ts";
@@ -26,7 +26,7 @@ const KEY_HEADER = "x-sluice-neighbour";
 /** The user who has logged in at the first broker, which alone knows the sessions of the login page. */
 const USER_HEADER = "x-sluice-user";
 /** The paths whose response differs between nodes. Only requests for these paths are forwarded. */
-const OWN_PATHS = /^\/(metrics|live|health(\/.*)?)$/;
+const PER_NODE_PATHS = /^\/(metrics|live|health(\/.*)?)$/;
 /** The request headers that are forwarded to another broker of this machine. */
 const PASSED_HEADERS = ["accept"];
 /** The response headers of another broker that are passed back to the client. */
@@ -59,14 +59,19 @@ export function withNeighbours(
   { ownId, http }: { readonly ownId: number; readonly http: Pick<Http, "fetchDirect"> },
 ): SentHandler {
   return async (request, info) => {
-    const asked = nodeIn(request.url);
-    if (asked === null || asked === String(ownId) || addresses === null) return await handler(request, info);
+    const requestedId = nodeIn(request.url);
+    if (requestedId === null || requestedId === String(ownId) || addresses === null) {
+      return await handler(request, info);
+    }
     const path = pathOf(request.url);
-    const address = addresses.get(Number(asked));
+    const address = addresses.get(Number(requestedId));
     if (address === undefined) {
       const ids = [ownId, ...addresses.keys()].join(", ");
       return problemResponse(
-        new Problem(404, `node "${asked}" is not on this machine; the nodes on this machine are ${ids}`),
+        new Problem(
+          404,
+          `node "${requestedId}" is not on this machine; the nodes on this machine are ${ids}`,
+        ),
         path,
       );
     }
@@ -76,11 +81,11 @@ export function withNeighbours(
     if (user !== undefined) headers.set(USER_HEADER, encodeURIComponent(user));
     try {
       const url = `http://${formatAddress(address)}${path}`;
-      const { body, status, headers: answered } = await http.fetchDirect(
+      const { body, status, headers: responseHeaders } = await http.fetchDirect(
         new Request(url, { method: request.method, headers }),
       );
       const kept = new Headers();
-      copyHeaders(KEPT_HEADERS, answered, kept);
+      copyHeaders(KEPT_HEADERS, responseHeaders, kept);
       return new Response(body, { status, headers: kept });
     } catch (error) {
       return problemResponse(problemOf(error), path);
@@ -94,7 +99,9 @@ export function withNeighbours(
  */
 function nodeIn(url: string): string | null {
   const from = url.indexOf("?");
-  return from < 0 || !OWN_PATHS.test(pathOf(url)) ? null : new URLSearchParams(url.slice(from)).get("node");
+  return from < 0 || !PER_NODE_PATHS.test(pathOf(url))
+    ? null
+    : new URLSearchParams(url.slice(from)).get("node");
 }
 
 function copyHeaders(names: readonly string[], from: Headers, to: Headers): void {

@@ -1,6 +1,7 @@
 /**
- * Reads the timestamps of the records at which lagging groups stand, so that metrics give the lag in time as commands
- * do. Sampling never waits for a disk: it notes the timestamps that it lacks, and a later sample has them.
+ * Caches the timestamp of the next record that each lagging consumer group will read, for the time lag in metrics.
+ * `find` never waits: it registers a missing timestamp, which `look` reads in the background, or `readMissing` reads
+ * for a metrics scrape.
  */
 
 import { type NextTimestamp, nextTimestamp } from "../../admin/groups/next_timestamp.ts";
@@ -23,11 +24,13 @@ interface PartitionOffset {
 interface Entry {
   place: PartitionOffset;
   askedMs: number;
-  /** The last answer, with the end that the partition had when it was asked for. */
+  /** The last result, with the partition's end offset at the time of the read. */
   read?: NextTimestamp & { readonly endOffset: number };
 }
 
-/** Both a new record and the marker of a transaction move the end. */
+/**
+ * Whether to read: there is no result yet, or it is provisional and a record or transaction marker has arrived since.
+ */
 function isDue({ place, read }: Entry): boolean {
   return read === undefined || (!read.isFinal && place.endOffset > read.endOffset);
 }
@@ -41,7 +44,10 @@ export class NextTimestamps {
     this.#parts = parts;
   }
 
-  /** Returns the timestamp if it has been read, and otherwise has it read. The id tells a topic from a deleted one. */
+  /**
+   * Returns the timestamp if it has been read, and otherwise returns null and schedules the read. Infinity means that
+   * there is no record to read. `topicId` distinguishes a recreated topic from its predecessor.
+   */
   find(place: PartitionOffset, topicId: Uuid | undefined): number | null {
     const key = `${topicId ?? place.topic}/${place.partition}/${place.offset}`;
     const entry = this.#entries.get(key) ?? { place, askedMs: 0 };
@@ -67,7 +73,7 @@ export class NextTimestamps {
     return this.#reading?.then(read) ?? read();
   }
 
-  /** The newest come first, because a group that reads on has left the older offsets. */
+  /** The newest come first, because a group that keeps consuming has passed the older offsets. */
   #missing(sinceMs: number): Entry[] {
     return [...this.#entries.values()].filter((one) => one.askedMs >= sinceMs && isDue(one))
       .sort((a, b) => b.askedMs - a.askedMs);

@@ -1,5 +1,6 @@
 /**
- * The HTTP server of a node. Its routes are loaded on the first request.
+ * The HTTP server of a node. It serves health checks, metrics, REST, the schema registry and the dashboard, and samples
+ * metrics every second. Its routes are loaded on the first request.
  *
  * The server starts before the rest of the node, for two reasons:
  * - An "address in use" error appears at once.
@@ -37,7 +38,7 @@ import type { ShownNode } from "./parts.ts";
 import { NextTimestamps } from "./next_timestamps.ts";
 import { RemoteEnds } from "./remote_ends.ts";
 
-const LOOK_INTERVAL_MS = 1_000;
+const SAMPLE_INTERVAL_MS = 1_000;
 /**
  * The maximum number of HTTP requests that start in one iteration of the event loop. This many take 1 to 2 ms.
  *
@@ -113,7 +114,7 @@ export class NodeHttp {
     context.onFailure(() => http.stop());
     const isChosen = (config.statics.get("http.listen")?.origin ?? "node") !== "node";
     const gate = new TurnGate(REQUESTS_PER_TURN, () => platform.timers.yield());
-    const inTurn = (handlerNow: () => HttpHandler): HttpHandler => {
+    const throttled = (handlerNow: () => HttpHandler): HttpHandler => {
       const answer: HttpHandler = (request, info) => http.#room.answer(handlerNow(), request, info);
       return (request, info) => {
         const turn = gate.pass();
@@ -122,11 +123,11 @@ export class NodeHttp {
     };
     if (address !== null) {
       const at = { address, isChosen, tls: context.tls.http };
-      http.#server = await listenHttp(platform.http, at, inTurn(() => http.#handler), logger);
+      http.#server = await listenHttp(platform.http, at, throttled(() => http.#handler), logger);
     }
     for (const { address, isSecure } of registries) {
       const at = { address, isChosen: true, tls: isSecure ? context.tls.http : undefined };
-      const handler = inTurn(() => http.#registryHandler);
+      const handler = throttled(() => http.#registryHandler);
       http.#registries.push(await listenHttp(platform.http, at, handler, logger));
     }
     return http;
@@ -141,7 +142,7 @@ export class NodeHttp {
    * True if this broker is not the first on its machine. Its HTTP port then accepts only requests that the first broker
    * forwards.
    */
-  get #isHidden(): boolean {
+  get #isInternalOnly(): boolean {
     return this.#context.options.neighbours?.addresses === null;
   }
 
@@ -152,7 +153,7 @@ export class NodeHttp {
   settled(config: BrokerConfig): BrokerConfig {
     const wanted = httpAddress(config);
     const port = this.address?.port ?? wanted?.port;
-    if (wanted === null || port === undefined || port === wanted.port || this.#isHidden) return config;
+    if (wanted === null || port === undefined || port === wanted.port || this.#isInternalOnly) return config;
     const text = formatAddress({ host: wanted.host, port });
     return new BrokerConfig(new Map(config.statics).set("http.listen", { text, origin: "node" }));
   }
@@ -162,7 +163,7 @@ export class NodeHttp {
     return this.#registries.map(({ address }) => address);
   }
 
-  /** Starts to serve the pages of a node. */
+  /** Replaces the startup handler with the real routes, behind origin checks and authentication. */
   async serve(node: ShownNode): Promise<void> {
     const { platform: { clock, timers }, logger } = this.#context;
     const loopDelay = new LoopDelay({ clock, timers });
@@ -199,13 +200,13 @@ export class NodeHttp {
     const answer = neighbours === undefined || http === undefined
       ? handler
       : withNeighbours(handler, neighbours, { ownId: node.id, http });
-    const entered = await withLogin(answer, this.#context, this.#users);
-    const isHidden = neighbours !== undefined && this.#isHidden;
+    const authenticated = await withLogin(answer, this.#context, this.#users);
+    const isHidden = neighbours !== undefined && this.#isInternalOnly;
     this.#handler = isHidden
-      ? onlyFromNeighbours(originCheck.before(entered), neighbours)
-      : originCheck.before(entered);
-    this.#registryHandler = originCheck.before(registryOnly(entered));
-    this.#look();
+      ? onlyFromNeighbours(originCheck.before(authenticated), neighbours)
+      : originCheck.before(authenticated);
+    this.#registryHandler = originCheck.before(registryOnly(authenticated));
+    this.#samplePeriodically();
     if (this.#server === null) return;
     this.#historyTimer = this.#context.platform.timers.after(HISTORY_AFTER_MS, () => void whole());
   }
@@ -227,12 +228,12 @@ export class NodeHttp {
     this.#serving?.cluster?.close();
   }
 
-  #look(): void {
+  #samplePeriodically(): void {
     this.#room.look();
     this.#serving?.metrics.look();
     this.#serving?.remoteEnds.look();
     this.#serving?.timestamps.look();
-    this.#timer = this.#context.platform.timers.after(LOOK_INTERVAL_MS, () => this.#look());
+    this.#timer = this.#context.platform.timers.after(SAMPLE_INTERVAL_MS, () => this.#samplePeriodically());
   }
 
   #contextOf(node: ShownNode, serving: Serving, load: HttpLoad): NodePart {

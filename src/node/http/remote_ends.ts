@@ -21,14 +21,14 @@ const INTERVAL_MS = 5_000;
 /** A partition's end offset is no longer refreshed if nobody has viewed its lag for this many milliseconds. */
 const UNUSED_MS = 120_000;
 
-class Wanted implements Followed, RemoteEnd {
+class TrackedPartition implements Followed, RemoteEnd {
   readonly topic: string;
   readonly partition: number;
   /** -1 while not known. */
   highWatermark = -1;
   startOffset = 0;
-  lookedMs = 0;
-  wasAsked = false;
+  usedMs = 0;
+  wasQueried = false;
   readonly #history: EndOffsetHistory;
 
   constructor(topic: string, partition: number, history: EndOffsetHistory) {
@@ -48,10 +48,10 @@ class Wanted implements Followed, RemoteEnd {
 
 export class RemoteEnds {
   readonly #parts: RemoteEndsParts;
-  readonly #wanted = new Map<string, Wanted>();
+  readonly #wanted = new Map<string, TrackedPartition>();
   readonly #history: EndOffsetHistory;
-  #askedMs = -Infinity;
-  #asking: Promise<void> | null = null;
+  #refreshedMs = -Infinity;
+  #refreshing: Promise<void> | null = null;
 
   constructor(parts: RemoteEndsParts) {
     this.#parts = parts;
@@ -66,35 +66,37 @@ export class RemoteEnds {
     const key = `${topic}/${partition}`;
     let wanted = this.#wanted.get(key);
     if (wanted === undefined) {
-      wanted = new Wanted(topic, partition, this.#history);
+      wanted = new TrackedPartition(topic, partition, this.#history);
       this.#wanted.set(key, wanted);
-      this.#askedMs = -Infinity;
+      this.#refreshedMs = -Infinity;
     }
-    wanted.lookedMs = this.#parts.clock.monotonicMs();
+    wanted.usedMs = this.#parts.clock.monotonicMs();
     return wanted.highWatermark < 0 ? undefined : wanted;
   }
 
   /** Refreshes the end offsets if the refresh interval has passed. Call this method about once a second. */
   look(): void {
     const nowMs = this.#parts.clock.monotonicMs();
-    if (this.#asking !== null || this.#wanted.size === 0 || nowMs - this.#askedMs < INTERVAL_MS) return;
-    for (const [key, { lookedMs }] of this.#wanted) {
-      if (nowMs - lookedMs > UNUSED_MS) this.#wanted.delete(key);
+    if (this.#refreshing !== null || this.#wanted.size === 0 || nowMs - this.#refreshedMs < INTERVAL_MS) {
+      return;
     }
-    this.#askedMs = nowMs;
-    this.#asking = this.#askAll().finally(() => this.#asking = null);
+    for (const [key, { usedMs }] of this.#wanted) {
+      if (nowMs - usedMs > UNUSED_MS) this.#wanted.delete(key);
+    }
+    this.#refreshedMs = nowMs;
+    this.#refreshing = this.#refreshAll().finally(() => this.#refreshing = null);
   }
 
   /** Queries the partitions that have never been queried; null if there are none. */
   readMissing(): Promise<void> | null {
-    if ([...this.#wanted.values()].every(({ wasAsked }) => wasAsked)) return null;
-    return Promise.resolve(this.#asking).then(async () => {
+    if ([...this.#wanted.values()].every(({ wasQueried }) => wasQueried)) return null;
+    return Promise.resolve(this.#refreshing).then(async () => {
       this.look();
-      await this.#asking;
+      await this.#refreshing;
     });
   }
 
-  async #askAll(): Promise<void> {
+  async #refreshAll(): Promise<void> {
     const wanted = [...this.#wanted.values()];
     const boundsAt = await boundsOf(this.#parts.cluster(), wanted).catch((error) => {
       this.#parts.logger.debug("failed to list the end offsets of partitions", { reason: messageOf(error) });
@@ -104,7 +106,7 @@ export class RemoteEnds {
       const { start = 0, end = -1 } = boundsAt(one) ?? {};
       one.startOffset = start;
       one.highWatermark = end;
-      one.wasAsked = true;
+      one.wasQueried = true;
     }
     const known = wanted.filter((one) => one.highWatermark >= 0);
     this.#history.look(known, this.#parts.clock.wallMs());

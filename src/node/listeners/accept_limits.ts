@@ -17,8 +17,8 @@ export function acceptRate(config: () => BrokerConfig): AcceptRate {
   };
   return new AcceptRate(windows, (listener) => {
     const now = config();
-    // A separate inter-broker listener is exempt from the broker-wide connection rate limit. Otherwise clients could
-    // use up the limit and lock out other brokers.
+    // If `listeners` has several entries, the inter-broker listener is exempt from the broker-wide connection rate
+    // limit. Otherwise clients could use up the limit and lock out other brokers.
     const isProtected = now.get("listeners").length > 1 &&
       listener.toUpperCase() === interBrokerListener(now).toUpperCase();
     return {

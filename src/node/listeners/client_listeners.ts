@@ -48,12 +48,12 @@ export class ClientListeners {
   readonly #context: NodeContext;
   readonly #open = new Map<string, ConfiguredListener>();
   /** The name of the inter-broker listener. */
-  readonly #among: string;
+  readonly #interBrokerName: string;
   /** The request handlers of the listeners; undefined until they start serving. */
   #apis: HandlerTable | undefined;
-  #unfollow: () => void = () => {};
+  #unsubscribe: () => void = () => {};
   /** A promise chain that applies listener changes one after the other. */
-  #settled: Promise<void> = Promise.resolve();
+  #updates: Promise<void> = Promise.resolve();
   #isAccepting = false;
   #isStopped = false;
 
@@ -61,7 +61,7 @@ export class ClientListeners {
   constructor(context: NodeContext, config: BrokerConfig, isBroker: boolean) {
     this.#context = context;
     this.server = context.newServer();
-    this.#among = interBrokerListener(config);
+    this.#interBrokerName = interBrokerListener(config);
     const listeners = isBroker ? configuredListeners(config, "broker") : [];
     if (isBroker && listeners.length === 0) {
       throw new UsageError(
@@ -96,17 +96,17 @@ export class ClientListeners {
     onMoved: (endpoints: readonly EndpointImage[]) => void,
   ): Promise<void> {
     this.#isAccepting = true;
-    const settle = () => {
-      this.#settled = this.#settled.then(async () => {
-        if (await this.#settle(config)) onMoved(this.endpoints);
+    const queueUpdate = () => {
+      this.#updates = this.#updates.then(async () => {
+        if (await this.#applyConfig(config)) onMoved(this.endpoints);
       });
-      return this.#settled;
+      return this.#updates;
     };
-    await settle();
+    await queueUpdate();
     this.#apis = apis;
-    for (const name of this.#open.keys()) this.#answer(name, config);
-    this.#unfollow = config.onChange((changed) => {
-      if (changed.some((name) => SETTINGS.includes(name))) void settle();
+    for (const name of this.#open.keys()) this.#serveListener(name, config);
+    this.#unsubscribe = config.onChange((changed) => {
+      if (changed.some((name) => SETTINGS.includes(name))) void queueUpdate();
     });
   }
 
@@ -120,36 +120,41 @@ export class ClientListeners {
   /** Stops applying changes of the listener configs. */
   stop(): void {
     this.#isStopped = true;
-    this.#unfollow();
+    this.#unsubscribe();
   }
 
-  /** Validates new listener settings; returns the error message, or null. */
+  /**
+   * Validates proposed dynamic listener, SASL and TLS configs without applying them; returns the error message, or
+   * null.
+   */
   async check(config: BrokerConfig, settings: Overrides): Promise<string | null> {
-    const trial = config.withOverrides(settings);
-    const changesListeners = SETTINGS.some((name) => String(trial.get(name)) !== String(config.get(name)));
+    const proposed = config.withOverrides(settings);
+    const changesListeners = SETTINGS.some((name) => String(proposed.get(name)) !== String(config.get(name)));
     // A reset alone is not checked, so that invalid values can be removed one by one.
     const setsSasl = [...settings].some(([name, text]) =>
       isSaslConfig(name) && text !== config.overrides.get(name)
     );
     try {
       if (changesListeners) {
-        refuseFixed(config, trial, this.#among);
-        this.#refuseUnusable(configuredListeners(trial, "broker"), trial);
+        refuseFixed(config, proposed, this.#interBrokerName);
+        this.#refuseUnusable(configuredListeners(proposed, "broker"), proposed);
       }
       if (changesListeners || setsSasl) {
-        const names = configuredListeners(trial, "broker").map(({ name }) => name);
-        if (trial.get("process.roles").includes("controller")) names.push(controllerListener(trial, 0).name);
-        for (const name of names) checkListenerLogin(trial, name, this.#context);
+        const names = configuredListeners(proposed, "broker").map(({ name }) => name);
+        if (proposed.get("process.roles").includes("controller")) {
+          names.push(controllerListener(proposed, 0).name);
+        }
+        for (const name of names) checkListenerLogin(proposed, name, this.#context);
       }
     } catch (error) {
       return messageOf(error);
     }
-    return await this.#context.tls.check(trial);
+    return await this.#context.tls.check(proposed);
   }
 
   /** Throws when a listener cannot be opened with these configs. */
-  #refuseUnusable(wanted: readonly ConfiguredListener[], trial: BrokerConfig): void {
-    const stays = (one: ConfiguredListener) => wanted.some((other) => isAtSamePlace(one, other));
+  #refuseUnusable(wanted: readonly ConfiguredListener[], proposed: BrokerConfig): void {
+    const stays = (one: ConfiguredListener) => wanted.some((other) => hasSameAddress(one, other));
     const freed = this.listeners.filter((one) => !stays(one)).map(({ address }) => address.port);
     for (const { name, address, protocol } of wanted) {
       const before = this.#open.get(name);
@@ -159,19 +164,19 @@ export class ClientListeners {
             `${before.protocol}; use a new listener name for another protocol`,
         );
       }
-      const isMapped = mappedProtocol(trial, name) ?? securityProtocolNamed(name);
+      const isMapped = mappedProtocol(proposed, name) ?? securityProtocolNamed(name);
       if (before === undefined && isMapped === undefined) {
         throw new UsageError(
           `listeners: "${name}" has no security protocol; add it to listener.security.protocol.map`,
         );
       }
-      const isOpen = before !== undefined && isAtSamePlace(before, { name, address });
+      const isOpen = before !== undefined && hasSameAddress(before, { name, address });
       if (!isOpen && !freed.includes(address.port)) this.#context.network.listen(address).close();
     }
   }
 
   /** Opens, moves and closes listeners to match the configs; returns whether any changed. */
-  async #settle(config: BrokerConfig): Promise<boolean> {
+  async #applyConfig(config: BrokerConfig): Promise<boolean> {
     const { logger } = this.#context;
     let wanted: Map<string, ConfiguredListener>;
     try {
@@ -182,8 +187,8 @@ export class ClientListeners {
       });
       return false;
     }
-    const fixed = this.#open.get(this.#among);
-    if (fixed !== undefined) wanted.set(this.#among, fixed);
+    const fixed = this.#open.get(this.#interBrokerName);
+    if (fixed !== undefined) wanted.set(this.#interBrokerName, fixed);
     let hasChanged = false;
     for (const [name, address] of [...this.addresses]) {
       if (wanted.has(name)) continue;
@@ -192,28 +197,31 @@ export class ClientListeners {
       logger.info("closed a listener", { listener: name, address: formatAddress(address) });
     }
     const others = [...wanted.values()].filter((one) => !isSame(this.#open.get(one.name), one));
-    const moved = others.filter((one) => !isAtSamePlace(this.#open.get(one.name), one));
+    const moved = others.filter((one) => !hasSameAddress(this.#open.get(one.name), one));
     // Releases the old ports of all moving listeners before it binds any new port, because one listener may move to the
     // old port of another. Existing connections stay open.
     for (const { name } of moved) if (this.#open.has(name)) this.server.unbind(name, { ends: false });
     for (const listener of others) {
       if (this.#isStopped) break;
-      if (!moved.includes(listener)) this.#note(listener);
+      if (!moved.includes(listener)) this.#register(listener);
       else if (!await this.#move(listener, config)) continue;
       hasChanged = true;
     }
     return hasChanged;
   }
 
-  /** Opens a listener, or moves it to another address; returns whether that succeeded. */
+  /**
+   * Opens a listener, or moves it to another address; on failure, tries to reopen it at its old address. Returns
+   * whether the endpoints changed, which is also the case if the listener ends up closed.
+   */
   async #move(listener: ConfiguredListener, config: BrokerConfig): Promise<boolean> {
     const { tls, logger } = this.#context;
     const { name, protocol } = listener;
     const before = this.#open.get(name);
     try {
       await tls.secure(name);
-      await this.#bindSoon(listener);
-      this.#answer(name, config);
+      await this.#bindWithRetries(listener);
+      this.#serveListener(name, config);
       const address = formatAddress(this.addresses.get(name)!);
       logger.info("opened a listener", { listener: name, address, protocol });
       warnOfOpenListeners([listener], this.#context.options);
@@ -221,12 +229,15 @@ export class ClientListeners {
     } catch (error) {
       logger.error("could not open a listener", { listener: name, reason: messageOf(error) });
       if (before === undefined) return false;
-      await this.#bindSoon(before).then(() => this.#answer(name, config), () => this.#close(name));
+      await this.#bindWithRetries(before).then(
+        () => this.#serveListener(name, config),
+        () => this.#close(name),
+      );
       return !this.#open.has(name);
     }
   }
 
-  async #bindSoon(listener: ConfiguredListener): Promise<void> {
+  async #bindWithRetries(listener: ConfiguredListener): Promise<void> {
     for (let attempt = 1;; attempt++) {
       try {
         return this.#bind(listener);
@@ -241,10 +252,10 @@ export class ClientListeners {
   #bind(listener: ConfiguredListener): void {
     const { name, address } = listener;
     this.addresses.set(name, this.server.bind(name, address, this.#context.tls.listenOptions(name)));
-    this.#note(listener);
+    this.#register(listener);
   }
 
-  #note(listener: ConfiguredListener): void {
+  #register(listener: ConfiguredListener): void {
     const { name, advertised, protocol } = listener;
     const endpoint = endpointOf(listener, this.addresses.get(name)!, this.#context.hostName);
     this.#open.set(name, listener);
@@ -257,7 +268,7 @@ export class ClientListeners {
     else this.advertised.delete(name);
   }
 
-  #answer(name: string, config: BrokerConfig): void {
+  #serveListener(name: string, config: BrokerConfig): void {
     if (this.#apis === undefined) return;
     const login = this.#context.loginOf(config, name);
     this.server.serve(name, this.#apis, { login, name: this.#context.tls.namesOf(name) });
@@ -276,7 +287,7 @@ function isSame(one: ConfiguredListener | undefined, other: ConfiguredListener):
   return JSON.stringify(one) === JSON.stringify(other);
 }
 
-function isAtSamePlace(
+function hasSameAddress(
   one: Pick<ConfiguredListener, "name" | "address"> | undefined,
   other: Pick<ConfiguredListener, "name" | "address">,
 ): boolean {
@@ -284,19 +295,19 @@ function isAtSamePlace(
 }
 
 /** Throws if the change would affect the inter-broker listener or the controller listeners. */
-function refuseFixed(config: BrokerConfig, trial: BrokerConfig, among: string): void {
+function refuseFixed(config: BrokerConfig, proposed: BrokerConfig, interBrokerName: string): void {
   const fixedIn = (one: BrokerConfig) => {
     const controllers = configuredListeners(one, "controller");
-    const brokers = configuredListeners(one, "broker").filter(({ name }) => name === among);
+    const brokers = configuredListeners(one, "broker").filter(({ name }) => name === interBrokerName);
     return new Map([...controllers, ...brokers].map((listener) => [listener.name, listener]));
   };
   const before = fixedIn(config);
-  const after = fixedIn(trial);
+  const after = fixedIn(proposed);
   for (const name of new Set([...before.keys(), ...after.keys()])) {
     const old = before.get(name);
     const now = after.get(name);
     if (old !== undefined && now !== undefined && isSame(old, now)) continue;
-    const role = name === among ? "the inter-broker listener" : "a controller listener";
+    const role = name === interBrokerName ? "the inter-broker listener" : "a controller listener";
     const advice = old === undefined ? "leave it out" : `keep ${name}://${formatAddress(old.address)}`;
     throw new UsageError(
       `listeners: cannot add, change or remove the listener ${name} while the node is running, because ` +

@@ -84,6 +84,7 @@ export function endpointOf(listener: ConfiguredListener, bound: Address, hostNam
  *
  * By default it uses the host of the first listener, and any free port. After a restart it reuses the previous port
  * (`rememberedPort`), because other nodes still connect to that port. With `isLocal` the default host is loopback.
+ * `isChosen` is true if the node chose the address, and false if the configs set it.
  */
 export function controllerListener(
   config: BrokerConfig,

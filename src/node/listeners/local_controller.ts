@@ -1,6 +1,6 @@
 /**
  * Decides whether a controller listener that nobody has configured stays on loopback. Otherwise it takes the host of
- * the first listener, where it could be a way around the logins of the clients.
+ * the first listener, where it could let clients bypass authentication or ACLs. A node decides this at startup.
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
@@ -17,7 +17,7 @@ import { clientAuthOf } from "./node_tls.ts";
 type LocalControllerParts = Pick<QuorumOptions, "config" | "directory" | "platform" | "logger">;
 
 /**
- * True if the listener would let strangers in, and no other machine needs it. Throws the errors of
+ * True if the listener would admit unauthenticated clients, and no other machine needs it. Throws the errors of
  * {@link MetadataQuorum.open}.
  */
 export async function keepsControllerLocal(
@@ -28,25 +28,25 @@ export async function keepsControllerLocal(
   const { roles, controllers, existing, joins } = membership;
   const hasLocalCluster = controllers.length > 0 && controllers.every(({ host }) => isLoopback(host));
   if (!roles.includes("controller") || !(config.isSingleNode || hasLocalCluster)) return false;
-  if (!bypassesLogins(config)) return false;
+  if (!bypassesAccessControl(config)) return false;
   // The directory of another node is refused later.
   if (existing?.nodeId !== config.get("node.id")) return true;
   return !await isKnownToPeers({ ...place, meta: existing, joins });
 }
 
-function bypassesLogins(config: BrokerConfig): boolean {
-  const isOpen = ({ name, protocol }: ConfiguredListener) =>
+function bypassesAccessControl(config: BrokerConfig): boolean {
+  const isUnauthenticated = ({ name, protocol }: ConfiguredListener) =>
     protocol === "PLAINTEXT" || protocol === "SSL" && clientAuthOf(config, name) !== "required";
   const listener = controllerListener(config, 0);
   const { host } = listener.address;
-  if (!listener.isChosen || isLoopback(host) || !isOpen(listener)) return false;
+  if (!listener.isChosen || isLoopback(host) || !isUnauthenticated(listener)) return false;
   return config.get("authorizer.class.name") !== "" ||
     !configuredListeners(config, "broker").some((one) =>
-      isOpen(one) && (one.address.host === host || isWildcard(one.address.host))
+      isUnauthenticated(one) && (one.address.host === host || isWildcard(one.address.host))
     );
 }
 
-/** The configs of the node that began a cluster name no peers. Only its metadata tells that others have joined. */
+/** The configs of the node that created a cluster name no peers. Only its metadata tells that others have joined. */
 async function isKnownToPeers(
   place: LocalControllerParts & Pick<QuorumOptions, "meta" | "joins">,
 ): Promise<boolean> {
@@ -55,7 +55,7 @@ async function isKnownToPeers(
   const quorum = await MetadataQuorum.open({ ...place, canBeVoter: true, endpoints: [], transport });
   const { brokers, controllers } = await quorum.readAll().finally(() => quorum.shutdown(0));
   if (controllers.get(nodeId)?.endpoints.some(({ host }) => isLoopback(host))) return false;
-  // The brokers of one machine's cores have one host, and are no controllers.
+  // Additional brokers on this machine (`broker.cores`) share its host and are not controllers, so they do not count.
   const hosts = new Set(
     [...brokers.values()].map((one) => peerEndpoint(one, interBrokerListener(config))?.host),
   );

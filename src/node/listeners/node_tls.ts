@@ -41,8 +41,8 @@ export class NodeTls {
    */
   #config: BrokerConfig;
   /** The TLS keys and certificates of each listener, keyed by its name in upper case. */
-  readonly #kept = new Map<string, ReloadingTls>();
-  #unfollow: () => void = () => {};
+  readonly #byListener = new Map<string, ReloadingTls>();
+  #unsubscribe: () => void = () => {};
 
   private constructor(options: NodeOptions) {
     this.#options = options;
@@ -53,7 +53,7 @@ export class NodeTls {
   static async open(options: NodeOptions): Promise<NodeTls> {
     const tls = new NodeTls(options);
     try {
-      for (const name of tls.#securedNames(options.config)) tls.#kept.set(name, await tls.#open(name));
+      for (const name of tls.#securedNames(options.config)) tls.#byListener.set(name, await tls.#open(name));
     } catch (error) {
       tls.close();
       throw error;
@@ -64,18 +64,18 @@ export class NodeTls {
   /** Applies configs that change while the node runs. */
   follow(config: BrokerConfig): void {
     this.#config = config;
-    this.#unfollow = config.onChange((changed) => {
+    this.#unsubscribe = config.onChange((changed) => {
       if (!changed.some((name) => name.startsWith("ssl."))) return;
-      for (const one of this.#kept.values()) void one.renew();
+      for (const one of this.#byListener.values()) void one.renew();
     });
   }
 
-  /** The options for opening the listener `name`. Throws {@link UsageError} if the listener has no TLS key. */
+  /** The options for opening the listener `name`. Throws {@link UsageError} if it uses TLS but has no key. */
   listenOptions(name: string): ListenOptions {
-    const kept = this.#kept.get(name.toUpperCase());
-    if (kept === undefined) return {};
-    if (kept.context.material.key === null) throw withoutKey(name);
-    return { tls: () => ({ context: kept.context, clientAuth: clientAuthOf(this.#config, name) }) };
+    const loaded = this.#byListener.get(name.toUpperCase());
+    if (loaded === undefined) return {};
+    if (loaded.context.material.key === null) throw missingKeyError(name);
+    return { tls: () => ({ context: loaded.context, clientAuth: clientAuthOf(this.#config, name) }) };
   }
 
   /** The TLS settings for HTTP; undefined if HTTP does not use TLS. */
@@ -83,7 +83,7 @@ export class NodeTls {
     const { tls: side } = this.listenOptions(HTTP);
     return side === undefined
       ? undefined
-      : { side, onChange: (listener) => this.#kept.get(HTTP)!.onChange(listener) };
+      : { side, onChange: (listener) => this.#byListener.get(HTTP)!.onChange(listener) };
   }
 
   /**
@@ -100,18 +100,20 @@ export class NodeTls {
     };
   }
 
-  /** Validates the TLS settings in the proposed configuration `trial`. Returns the first error message, or null. */
-  async check(trial: BrokerConfig): Promise<string | null> {
+  /** Validates the TLS settings in the proposed configuration `proposed`. Returns the first error message, or null. */
+  async check(proposed: BrokerConfig): Promise<string | null> {
     try {
-      for (const name of this.#securedNames(trial)) {
+      for (const name of this.#securedNames(proposed)) {
         const prefix = `listener.name.${name.toLowerCase()}.ssl.`;
-        if (this.#kept.has(name) && sslOverrides(trial, prefix) === sslOverrides(this.#config, prefix)) {
+        if (
+          this.#byListener.has(name) && sslOverrides(proposed, prefix) === sslOverrides(this.#config, prefix)
+        ) {
           continue;
         }
-        const material = await tlsMaterial(this.#configsOf(name, () => trial));
+        const material = await tlsMaterial(this.#configsOf(name, () => proposed));
         await this.#options.platform.tls?.context(material);
-        if (material.key === null && !this.#kept.has(name)) throw withoutKey(name);
-        const isNew = material.chain !== this.#kept.get(name)?.context.material.chain;
+        if (material.key === null && !this.#byListener.has(name)) throw missingKeyError(name);
+        const isNew = material.chain !== this.#byListener.get(name)?.context.material.chain;
         const problem = isNew ? validityProblem(material.chain, this.#options.platform.clock.wallMs()) : null;
         if (problem !== null) return `listener ${name}: ${problem.message}`;
       }
@@ -123,14 +125,14 @@ export class NodeTls {
 
   /** Loads the keys and certificates for a listener before it is opened, if its protocol needs them. */
   async secure(name: string): Promise<void> {
-    if (this.#kept.has(name) || !securityProtocolOf(this.#config, name).endsWith("SSL")) return;
-    this.#kept.set(name, await this.#open(name));
+    if (this.#byListener.has(name) || !securityProtocolOf(this.#config, name).endsWith("SSL")) return;
+    this.#byListener.set(name, await this.#open(name));
   }
 
   /** Forgets the keys and certificates of a listener that is closed. */
   release(name: string): void {
-    this.#kept.get(name)?.close();
-    this.#kept.delete(name);
+    this.#byListener.get(name)?.close();
+    this.#byListener.delete(name);
   }
 
   /**
@@ -138,20 +140,20 @@ export class NodeTls {
    */
   towards(peers: "brokers" | "controllers", network: Network): Network {
     const name = peers === "brokers" ? interBrokerListener(this.#config) : this.#controllerListener();
-    const kept = this.#kept.get(name);
-    if (kept === undefined) return network;
+    const loaded = this.#byListener.get(name);
+    if (loaded === undefined) return network;
     const checksHost = () => {
       const algorithm = listenerSetting(this.#config, "ssl.endpoint.identification.algorithm", {
         listener: name,
       });
       return algorithm !== "";
     };
-    return secureNetwork(network, () => ({ context: kept.context, checksHost: checksHost() }));
+    return secureNetwork(network, () => ({ context: loaded.context, checksHost: checksHost() }));
   }
 
   close(): void {
-    this.#unfollow();
-    for (const one of this.#kept.values()) one.close();
+    this.#unsubscribe();
+    for (const one of this.#byListener.values()) one.close();
   }
 
   /** Returns the names of the TLS listeners that the node opens or connects to, according to `config`. */
@@ -195,7 +197,7 @@ export class NodeTls {
   }
 }
 
-function withoutKey(listener: string): UsageError {
+function missingKeyError(listener: string): UsageError {
   return new UsageError(
     `listener ${listener}: TLS needs a key and a certificate. Set ssl.keystore.location, or set both ` +
       "ssl.keystore.key and ssl.keystore.certificate.chain. To create a key and a certificate, run " +

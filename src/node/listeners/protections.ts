@@ -13,8 +13,8 @@ import { interBrokerListener } from "../login/peer_login.ts";
 const MAP = "listener.security.protocol.map";
 
 /**
- * If `listener.security.protocol.map` gives any listener TLS or SASL, checks that all listeners are in that map. Throws
- * {@link UsageError} with one line for each missing listener.
+ * If `listener.security.protocol.map` gives any listener TLS or SASL, checks that all listeners are in that map or are
+ * named after a security protocol. Throws {@link UsageError} with one line for each missing listener.
  */
 export function refuseUnmappedListeners(config: BrokerConfig): void {
   if (!isProtectionMapped(config)) return;
@@ -29,16 +29,17 @@ export function refuseUnmappedListeners(config: BrokerConfig): void {
 }
 
 /**
- * Throws {@link UsageError} if the inter-broker listener does not use the configured inter-broker security protocol.
+ * Throws {@link UsageError} if the inter-broker listener lacks the TLS or SASL that `security.inter.broker.protocol`
+ * requires.
  */
 export function refuseOpenPeers(config: BrokerConfig): void {
   const wanted = config.get("security.inter.broker.protocol");
   if (!config.get("process.roles").includes("broker") || wanted === "PLAINTEXT") return;
   const listener = interBrokerListener(config);
   const protocol = securityProtocolOf(config, listener);
-  const isLess = (wanted.endsWith("SSL") && !protocol.endsWith("SSL")) ||
+  const isWeaker = (wanted.endsWith("SSL") && !protocol.endsWith("SSL")) ||
     (wanted.startsWith("SASL") && !protocol.startsWith("SASL"));
-  if (!isLess) return;
+  if (!isWeaker) return;
   throw new UsageError(
     `security.inter.broker.protocol is "${wanted}", but the inter-broker listener ${listener} uses ` +
       `${protocol}; choose an inter-broker listener that uses ${wanted}`,
@@ -49,14 +50,16 @@ export function refuseOpenPeers(config: BrokerConfig): void {
  * Lists the listeners that the node opens or connects to, each with the name of the config that mentions the listener.
  */
 function namedListeners(config: BrokerConfig): { setting: BrokerConfigName; value: string }[] {
-  const amongBrokers = config.get("inter.broker.listener.name");
+  const interBrokerName = config.get("inter.broker.listener.name");
   return [
     ...config.get("listeners").map((value) => ({ setting: "listeners" as const, value })),
     ...config.get("controller.listener.names").map((value) => ({
       setting: "controller.listener.names" as const,
       value,
     })),
-    ...amongBrokers === null ? [] : [{ setting: "inter.broker.listener.name" as const, value: amongBrokers }],
+    ...interBrokerName === null
+      ? []
+      : [{ setting: "inter.broker.listener.name" as const, value: interBrokerName }],
   ];
 }
 

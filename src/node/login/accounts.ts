@@ -29,7 +29,7 @@ import type { ScramAccount } from "../../security/sasl/scram/scram_server.ts";
  * The maximum number of concurrent password hashes. Each blocks a pool thread for milliseconds, and file I/O needs
  * those threads too.
  */
-const MAX_AT_ONCE = 2;
+const MAX_CONCURRENT_HASHES = 2;
 /**
  * The maximum number of verified passwords that are cached. The cache avoids hashing the password for every HTTP
  * request.
@@ -43,7 +43,7 @@ export class Accounts {
    * password digests.
    */
   readonly #secret: Uint8Array;
-  readonly #right = new Set<string>();
+  readonly #verifiedPasswords = new Set<string>();
   readonly #tokenSecret: () => string | null;
   /**
    * The SCRAM credentials of delegation tokens, cached by mechanism and token id, so that each is computed only once.
@@ -54,7 +54,7 @@ export class Accounts {
    * iteration count.
    */
   #peer: { readonly key: string; readonly credential: Promise<ScramCredential> } | null = null;
-  readonly #salting = new LimitedRuns(MAX_AT_ONCE);
+  readonly #hashing = new LimitedRuns(MAX_CONCURRENT_HASHES);
 
   /** `tokenSecret` is the key that signs delegation tokens; null when they are disabled. */
   constructor(image: () => MetadataImage, random: Random, tokenSecret: () => string | null) {
@@ -86,7 +86,7 @@ export class Accounts {
     const { credential } = account;
     const key = `${mechanism.name} ${toBase64(credential.salt)} ${credential.iterations}`;
     if (this.#peer?.key !== key) {
-      const made = this.#salt(mechanism, password, credential);
+      const made = this.#hashPassword(mechanism, password, credential);
       this.#peer = { key, credential: made.then((one) => credentialOf(mechanism, one, credential)) };
     }
     return { ...account, peer: await this.#peer.credential };
@@ -107,7 +107,7 @@ export class Accounts {
     if (credential === undefined) {
       const salted = { salt: this.#digest(key).subarray(0, SALT_BYTES), iterations: DEFAULT_ITERATIONS };
       const password = toBase64(tokenHmac(secret, tokenId));
-      credential = this.#salt(mechanism, password, salted).then((one) =>
+      credential = this.#hashPassword(mechanism, password, salted).then((one) =>
         credentialOf(mechanism, one, salted)
       );
       if (this.#tokens.size >= MAX_CACHED_PASSWORDS) this.#tokens.clear();
@@ -122,14 +122,17 @@ export class Accounts {
     };
   }
 
-  /** Whether the user has this password. The check takes the same time for an unknown user. */
+  /**
+   * Whether the user has this password, for the SCRAM mechanism `only` or else the first one that the user has. The
+   * check takes the same time for an unknown user.
+   */
   async check(name: string, password: string, only?: string): Promise<boolean> {
     const accounts = SCRAM_MECHANISMS.filter((one) => only === undefined || one.name === only).map((
       mechanism,
     ) => ({ mechanism, ...this.find(mechanism, name) }));
     const { mechanism, credential, isMadeUp } = accounts.find((one) => !one.isMadeUp) ?? accounts[0]!;
     const known = this.#digest(`${name.length} ${name}${password}`, credential.storedKey).toString("base64");
-    if (this.#right.has(known)) return true;
+    if (this.#verifiedPasswords.has(known)) return true;
     const isRight = await this.#hasPassword(mechanism, credential, password) && !isMadeUp;
     if (isRight) this.#remember(known);
     return isRight;
@@ -161,17 +164,17 @@ export class Accounts {
     credential: ScramCredential,
     password: string,
   ): Promise<boolean> {
-    const salted = await this.#salt(mechanism, password, credential);
+    const salted = await this.#hashPassword(mechanism, password, credential);
     return isSameKey(storedKeyOf(mechanism, clientKeyOf(mechanism, salted)), credential.storedKey);
   }
 
   /** Computes the salted password hash on another thread. The number of concurrent hashes is limited. */
-  #salt(
+  #hashPassword(
     mechanism: ScramMechanism,
     password: string,
     salted: Pick<ScramCredential, "salt" | "iterations">,
   ): Promise<Uint8Array> {
-    return this.#salting.run(() => saltPassword(mechanism, password, salted));
+    return this.#hashing.run(() => saltPassword(mechanism, password, salted));
   }
 
   /**
@@ -179,8 +182,10 @@ export class Accounts {
    * invalidates the entry.
    */
   #remember(known: string): void {
-    if (this.#right.size >= MAX_CACHED_PASSWORDS) this.#right.delete(this.#right.values().next().value!);
-    this.#right.add(known);
+    if (this.#verifiedPasswords.size >= MAX_CACHED_PASSWORDS) {
+      this.#verifiedPasswords.delete(this.#verifiedPasswords.values().next().value!);
+    }
+    this.#verifiedPasswords.add(known);
   }
 
   #digest(text: string, more: Uint8Array = new Uint8Array(0)) {

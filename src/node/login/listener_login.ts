@@ -43,7 +43,7 @@ export function listenerLogin(
   tools: LoginTools,
 ): ListenerLogin | null {
   if (!securityProtocolOf(config, listener).startsWith("SASL_")) return null;
-  return new CurrentLogin(config, listener, tools);
+  return new ReloadingLogin(config, listener, tools);
 }
 
 /** Throws {@link UsageError} if `listener` cannot authenticate clients with these configs. */
@@ -85,40 +85,40 @@ function firstLogin(config: BrokerConfig, listener: string, tools: LoginTools): 
  * The SASL authentication of a listener, rebuilt when its configs change at runtime (KIP-226). Invalid changes are
  * ignored.
  */
-class CurrentLogin implements ListenerLogin {
+class ReloadingLogin implements ListenerLogin {
   readonly #make: () => ConfiguredLogin;
   readonly #config: BrokerConfig;
   readonly #logger: Logger;
   #current: ConfiguredLogin;
   /** The config values that `#current` was built from. */
-  #made: readonly Overrides[];
+  #builtFrom: readonly Overrides[];
 
   constructor(config: BrokerConfig, listener: string, tools: LoginTools) {
     this.#config = config;
     this.#logger = tools.logger;
     this.#make = () => new ConfiguredLogin(config, listener, tools);
     this.#current = firstLogin(config, listener, tools);
-    this.#made = this.#settings();
+    this.#builtFrom = this.#settings();
   }
 
   get mechanisms(): readonly string[] {
-    return this.#now.mechanisms;
+    return this.#refreshed.mechanisms;
   }
 
   get maxTokenBytes(): number {
-    return this.#now.maxTokenBytes;
+    return this.#refreshed.maxTokenBytes;
   }
 
   get refusalDelayMs(): number {
-    return this.#now.refusalDelayMs;
+    return this.#refreshed.refusalDelayMs;
   }
 
   maxSessionMs(mechanism: string): number {
-    return this.#now.maxSessionMs(mechanism);
+    return this.#refreshed.maxSessionMs(mechanism);
   }
 
   begin(mechanism: string): SaslExchange {
-    return this.#now.begin(mechanism);
+    return this.#refreshed.begin(mechanism);
   }
 
   /**
@@ -129,11 +129,11 @@ class CurrentLogin implements ListenerLogin {
     return [this.#config.overrides, this.#config.clusterDefaults];
   }
 
-  get #now(): ConfiguredLogin {
+  get #refreshed(): ConfiguredLogin {
     const settings = this.#settings();
-    const before = this.#made;
+    const before = this.#builtFrom;
     if (settings.every((one, index) => one === before[index])) return this.#current;
-    this.#made = settings;
+    this.#builtFrom = settings;
     // Keeps the current login object if no SASL config has changed. A new login object would have to fetch the identity
     // provider's keys again.
     if (settings.every((one, index) => saslIn(one) === saslIn(before[index]!))) return this.#current;

@@ -15,9 +15,9 @@ import type { CheckToken } from "../../security/sasl/oauth/oauth_bearer.ts";
 const MAX_KEYS_BYTES = 1024 * 1024;
 
 /**
- * Creates the function that verifies OAuth tokens for a listener. Unsigned tokens are accepted only if a JAAS config
- * allows them. (Kafka accepts them whenever no JWKS URL is set.) Throws {@link UsageError} if the configs do not
- * specify which tokens to trust.
+ * Creates the function that verifies OAuth tokens for a listener. Unsigned tokens are accepted only if no JWKS URL is
+ * set and the listener has a JAAS config for OAUTHBEARER. (Kafka accepts them whenever no JWKS URL is set.) Throws
+ * {@link UsageError} if the configs do not specify which tokens to trust.
  */
 export function tokenCheck(
   config: BrokerConfig,

@@ -1,4 +1,7 @@
-/** The credentials with which a node logs in to other nodes. They come from the JAAS config for the target listener. */
+/**
+ * Selects the inter-broker listener, and the SASL credentials with which a node authenticates to other nodes. These are
+ * the first initial user's if no mechanism is configured, and otherwise come from the target listener's JAAS config.
+ */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import { listenerSetting } from "../../config/listeners/listener_settings.ts";
@@ -37,8 +40,8 @@ export function interBrokerListener(config: BrokerConfig): string {
   if (named !== null) return named.toUpperCase();
   const listeners = configuredListeners(config, "broker").map(({ name }) => name);
   const protocol = config.get("security.inter.broker.protocol");
-  const isSaid = config.statics.has("security.inter.broker.protocol") && listeners.includes(protocol);
-  return isSaid ? protocol : listeners[0] ?? protocol;
+  const isConfigured = config.statics.has("security.inter.broker.protocol") && listeners.includes(protocol);
+  return isConfigured ? protocol : listeners[0] ?? protocol;
 }
 
 /**

@@ -1,4 +1,7 @@
-/** Closes the connections of deleted users. Kafka leaves them open until their clients authenticate again. */
+/**
+ * Watches the metadata, and closes a user's SASL connections when the user's last SCRAM credential is deleted. Kafka
+ * leaves them open until their clients authenticate again.
+ */
 
 import type { MetadataImage } from "../../metadata/image.ts";
 import { hasScramCredential } from "../../metadata/users.ts";

@@ -90,7 +90,7 @@ export async function findCluster(
     const reasons: string[] = [];
     for (const member of members) {
       try {
-        return await askMember(member, options);
+        return await queryNode(member, options);
       } catch (error) {
         if (error instanceof UsageError) throw error;
         reasons.push(`${formatAddress(member)}: ${messageOf(error)}`);
@@ -105,7 +105,7 @@ export async function findCluster(
   }
 }
 
-async function askMember(member: Address, options: ClusterSearchOptions): Promise<ClusterFacts> {
+async function queryNode(member: Address, options: ClusterSearchOptions): Promise<ClusterFacts> {
   const connection = await openAny(member, options);
   try {
     const isBroker = connection.versionsOf(metadata) !== undefined;
@@ -155,7 +155,7 @@ async function mustReach(controllers: readonly Address[], options: ClusterSearch
     try {
       return (await ClientConnection.open(controller, options)).close();
     } catch (error) {
-      if (!(error instanceof NetworkError && isNobodyThere.has(error.code))) throw error;
+      if (!(error instanceof NetworkError && UNREACHABLE_CODES.has(error.code))) throw error;
     }
   }
   throw new UnreachableError(
@@ -176,9 +176,9 @@ async function openAny(member: Address, options: ClusterSearchOptions): Promise<
     try {
       return await open(access);
     } catch (error) {
-      if (error instanceof NetworkError && isNobodyThere.has(error.code)) throw error;
-      const isOpen = error instanceof BrokerError && error.code === ErrorCode.ILLEGAL_SASL_STATE;
-      if (isOpen) return await open({ ...access, login: null });
+      if (error instanceof NetworkError && UNREACHABLE_CODES.has(error.code)) throw error;
+      const hasNoSasl = error instanceof BrokerError && error.code === ErrorCode.ILLEGAL_SASL_STATE;
+      if (hasNoSasl) return await open({ ...access, login: null });
       failure ??= error;
     }
   }
@@ -188,7 +188,7 @@ async function openAny(member: Address, options: ClusterSearchOptions): Promise<
 /**
  * Network errors that mean that the node is unreachable. Trying again with other TLS or login settings would fail too.
  */
-const isNobodyThere: ReadonlySet<string> = new Set(["refused", "unresolved", "timeout"]);
+const UNREACHABLE_CODES: ReadonlySet<string> = new Set(["refused", "unresolved", "timeout"]);
 
 function checkError(what: string, code: number): void {
   if (code === ErrorCode.NONE) return;

@@ -1,6 +1,7 @@
 /**
- * Logs a warning and searches for the quorum leader when a node has been without a leader for a long time. The node
- * cannot serve requests without a leader.
+ * Logs a warning and searches for the quorum leader when a node has been without a leader for a long time. A starting
+ * node cannot serve until it has found one, so `waitReason` explains the wait to clients and health probes. `recall`
+ * queries other brokers for the current controllers.
  */
 
 import type { PeerTransport } from "../../quorum/peers/peer_transport.ts";
@@ -9,10 +10,10 @@ import type { Timer, Timers } from "../../platform/platform.ts";
 import { every } from "../../platform/time/every.ts";
 import type { QuorumMember } from "../quorum_member.ts";
 
-const LOOK_MS = 5_000;
-/** A single look without a leader may have met an election. */
+const CHECK_INTERVAL_MS = 5_000;
+/** Reporting begins after this many checks without a leader, because a single check may coincide with an election. */
 const FIRST_MISSES = 2;
-/** So many looks in a row without a leader, which take 15 to 20 s, are more than a start or an election explains. */
+/** This many checks in a row without a leader, which take 15 to 20 s, are more than a start or an election explains. */
 const WARNING_MISSES = 4;
 
 const EMPTY_HELP =
@@ -27,7 +28,7 @@ export class LeaderWatch {
   readonly #recall: () => Promise<void>;
   #timer: Timer | null = null;
   #isStopped = false;
-  /** The looks in a row that found no leader. The start counts as one. */
+  /** The checks in a row that found no leader. The start counts as one. */
   #misses = 1;
   #contactMs = -Infinity;
   /** Called when {@link waitReason} begins to have a value. */
@@ -49,7 +50,7 @@ export class LeaderWatch {
    * it has no leader.
    */
   start(): void {
-    if (!this.#isStopped) this.#timer = every(this.#timers, LOOK_MS, () => this.#look());
+    if (!this.#isStopped) this.#timer = every(this.#timers, CHECK_INTERVAL_MS, () => this.#check());
   }
 
   stop(): void {
@@ -71,9 +72,10 @@ export class LeaderWatch {
   }
 
   /** Polls, because a node that cannot be elected keeps the id of a dead leader, and so sees no change. */
-  #look(): void {
+  #check(): void {
     const { quorum, controller } = this.#member;
-    // On a busy machine a node is often out of touch for a moment. Any contact since the last look starts the count again.
+    // On a busy machine a node is often out of touch for a moment. Any contact since the last check starts the count
+    // again.
     const hadContact = quorum.lastContactMs > this.#contactMs;
     this.#contactMs = quorum.lastContactMs;
     if ((hadContact || quorum.isInTouch) && this.#misses >= WARNING_MISSES) {

@@ -46,8 +46,8 @@ const FIRST_JOIN_TIMEOUT_MS = 30_000;
 const MAX_AUTOMATIC_VOTERS = 5;
 
 /**
- * Determines the node's cluster, roles and controllers. Throws `UsageError` if its directory belongs to another node or
- * cluster.
+ * Determines the node's cluster, roles and controllers. Throws `UsageError` if its directory or `cluster.id` belongs to
+ * another cluster than the one it joins.
  */
 export async function findMembership(
   config: BrokerConfig,
@@ -89,9 +89,9 @@ export async function findMembership(
  * `controller.quorum.bootstrap.servers` if a new node has no other way to learn the cluster id.
  */
 function memberSetting(config: BrokerConfig, existing: MetaProperties | null) {
-  const isToldApart = existing !== null || config.get("cluster.id") !== null ||
+  const hasClusterIdSource = existing !== null || config.get("cluster.id") !== null ||
     config.get("cluster.join").length > 0 || config.get("controller.quorum.voters").length > 0;
-  return isToldApart ? "cluster.join" : "controller.quorum.bootstrap.servers";
+  return hasClusterIdSource ? "cluster.join" : "controller.quorum.bootstrap.servers";
 }
 
 /**
@@ -121,7 +121,7 @@ async function lookFor(
  * Returns the node's roles. If no roles are configured, the node is both broker and controller. In two cases it is only
  * a broker:
  * - A voter list is configured, and the node is not in it.
- * - No voter list is configured, and the cluster already has enough voters.
+ * - No voter list is configured, and the cluster already has enough voters. This applies only to the first start.
  */
 function rolesOf(config: BrokerConfig, joining: ClusterFacts | null): readonly string[] {
   const roles = config.get("process.roles");
@@ -138,7 +138,7 @@ function rolesOf(config: BrokerConfig, joining: ClusterFacts | null): readonly s
  * Two brokers that join at the same time may choose the same id. To detect this, a new broker registers with the
  * controller immediately. If the id is taken, it tries the next one.
  *
- * Nobody can give ids to the brokers of a machine with several cores. After the loss of its disk, each of them takes the
+ * With `broker.cores`, the ids of a machine's brokers cannot be configured. After a disk loss, each of them takes the
  * id that is registered with its address, and so gets its replicas back. Any other node only warns of that id.
  */
 export async function nodeIdOf(

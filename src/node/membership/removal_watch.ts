@@ -8,7 +8,7 @@ import type { Platform, Timer } from "../../platform/platform.ts";
 import { every } from "../../platform/time/every.ts";
 import type { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
 
-/** The first line waits this long, because a starting node may replay a removal that was cancelled later. */
+/** The first log message waits this long, because a starting node may replay a removal that was cancelled later. */
 const CHECK_MS = 1_000;
 /** The operator who has removed a node gets this long to stop or readmit it. */
 const WARN_AFTER_MS = 60_000;

@@ -54,8 +54,8 @@ export class StoredVersions {
       this.#keys = null;
       throw error;
     }
-    const whole = versionsIn([...keys.add(key)], rights.history);
-    const oldest = whole[Math.min(whole.length - 2, whole.indexOf(key))] ?? key;
+    const complete = versionsIn([...keys.add(key)], rights.history);
+    const oldest = complete[Math.min(complete.length - 2, complete.indexOf(key))] ?? key;
     // Removes the versions that are older than `oldest`. All newer versions stay, including those from a controller
     // term that this node does not know yet.
     for (const old of keys) {

@@ -1,4 +1,7 @@
-/** Finds the segments among listed objects: the readable ones and the incomplete ones. */
+/**
+ * Classifies the segments in a listing of a partition's remote storage. A segment has three objects: batches (`.log`),
+ * indexes and a manifest. It can be both readable and incomplete, for example if only its indexes are missing.
+ */
 
 import { DecodeError } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";

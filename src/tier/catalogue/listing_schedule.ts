@@ -1,4 +1,7 @@
-/** Decides when a leader lists a partition's objects, and when it does a full listing. */
+/**
+ * Decides when a leader lists a partition's objects in remote storage, and whether it lists all of them or only the
+ * newest. A "sweep" is the periodic full listing.
+ */
 
 import type { Clock } from "../../platform/platform.ts";
 import type { TierTimes } from "../tier_times.ts";
@@ -14,7 +17,7 @@ export class ListingSchedule {
   #lastMs = -Infinity;
   #sweptMs = 0;
   #hasMissed = false;
-  #hasDoubt = false;
+  #needsFullListing = false;
   #hasListedAgain = false;
 
   constructor(clock: Clock, times: TierTimes) {
@@ -41,12 +44,12 @@ export class ListingSchedule {
 
   /** Schedules a full listing soon, because a request to the store has failed. */
   onDoubt(): void {
-    this.#hasDoubt = true;
+    this.#needsFullListing = true;
   }
 
   /** Makes a full listing due at once, because another cluster may have changed the objects. */
   onInterrupted(): void {
-    this.#hasDoubt = true;
+    this.#needsFullListing = true;
     this.#lastMs = -Infinity;
   }
 
@@ -57,7 +60,7 @@ export class ListingSchedule {
    * - Records are missing (`hasGaps`). Listings are then frequent, because somebody may restore the records.
    */
   isDue({ hasGaps }: { readonly hasGaps: boolean }): boolean {
-    const isWatching = !this.#hasListedAgain || this.#hasDoubt || hasGaps;
+    const isWatching = !this.#hasListedAgain || this.#needsFullListing || hasGaps;
     return this.#hasMissed || this.#isSweepDue ||
       isWatching && this.#clock.monotonicMs() - this.#lastMs >= this.#times.listingMs;
   }
@@ -77,11 +80,11 @@ export class ListingSchedule {
     const beganMs = this.#clock.monotonicMs();
     if (this.#firstMs === null) this.#firstMs = this.#sweptMs = beganMs;
     const isSweep = this.#isSweepDue;
-    const isFull = isSweep || this.#hasMissed || this.#hasDoubt || hasGaps;
+    const isFull = isSweep || this.#hasMissed || this.#needsFullListing || hasGaps;
     await task({ isFull, isSweep });
     this.#lastMs = beganMs;
     this.#hasListedAgain = beganMs - this.#firstMs >= this.#times.listingMs;
     if (isSweep) this.#sweptMs = this.#clock.monotonicMs();
-    if (isFull) this.#hasMissed = this.#hasDoubt = false;
+    if (isFull) this.#hasMissed = this.#needsFullListing = false;
   }
 }

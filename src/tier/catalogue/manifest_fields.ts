@@ -1,5 +1,6 @@
 /**
- * Reads the JSON fields of a manifest. Each field is validated, because another program may have written the manifest.
+ * Reads the JSON fields of a segment manifest, a partition summary or a write lease in remote storage. Each field is
+ * validated, because another program may have written the manifest.
  */
 
 import { textOf } from "../../core/bytes/bytes.ts";

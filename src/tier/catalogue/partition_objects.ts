@@ -1,4 +1,4 @@
-/** Groups the listed objects of a partition by kind. */
+/** Groups the objects in a listing of a partition's remote storage by kind. The partition's summary is left out. */
 
 import type { History } from "../history/history.ts";
 import { baseOffsetOf, DISCARDS, INDEXES, LOG, MANIFEST, offsetOfStart, SUMMARY } from "./object_keys.ts";
@@ -22,6 +22,7 @@ export interface PartitionObjects {
   readonly segments: ReadonlyMap<string, SegmentObjects>;
   /** The keys of the start markers, which are empty objects that record the partition's start offset. */
   readonly starts: readonly string[];
+  /** The objects that list records which readers must ignore, for example after an unclean election. */
   readonly discards: readonly StoredObject[];
   /**
    * The keys of the objects that another cluster with the same id has stored, such as a restored copy of this cluster.
@@ -31,9 +32,11 @@ export interface PartitionObjects {
   readonly others: readonly string[];
 }
 
-export function sortObjects(objects: readonly StoredObject[], history: History): PartitionObjects {
+export function classifyObjects(objects: readonly StoredObject[], history: History): PartitionObjects {
   const segments = new Map<string, SegmentObjects>();
-  const [starts, foreign, others]: [string[], string[], string[]] = [[], [], []];
+  const starts: string[] = [];
+  const foreign: string[] = [];
+  const others: string[] = [];
   const discards: StoredObject[] = [];
   for (const object of objects) {
     const { key } = object;

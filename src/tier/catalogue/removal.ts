@@ -1,4 +1,6 @@
-/** Removes objects of a partition, and logs each removal with its reason. */
+/**
+ * Removes objects of a partition from remote storage, logs each removal with its reason, and tracks orphaned objects.
+ */
 
 import type { Logger } from "../../core/logger.ts";
 import type { Clock } from "../../platform/platform.ts";

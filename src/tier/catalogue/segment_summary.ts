@@ -33,7 +33,11 @@ const IS_ENCODED = 2;
  */
 export function encodeSummary(summary: Summary): Uint8Array {
   const segments = summary.segments.map((one) => [
-    ...[one.id, one.baseOffset, one.endOffset, one.sizeBytes, one.maxTimestampMs],
+    one.id,
+    one.baseOffset,
+    one.endOffset,
+    one.sizeBytes,
+    one.maxTimestampMs,
     (one.hasAborted ? HAS_ABORTED : 0) | (one.isEncoded ? IS_ENCODED : 0),
     ...one.epochs.flatMap(({ epoch, startOffset }) => [epoch, startOffset]),
   ]);

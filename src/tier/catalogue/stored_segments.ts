@@ -1,6 +1,7 @@
 /**
  * Tracks one partition's state in remote storage: its segments, its start offset, and the records that leaders have
- * discarded.
+ * discarded. The class also changes that state: it writes start markers, discard lists and the summary, and removes
+ * expired segments and orphaned objects.
  *
  * The tracked state can be out of date, because new objects may appear in listings with a delay, and responses may be
  * lost. Each new listing corrects the state.
@@ -32,7 +33,7 @@ import {
   type TieredPartition,
 } from "./object_keys.ts";
 import { contentOf } from "../store/object_store.ts";
-import { type PartitionObjects, sortObjects } from "./partition_objects.ts";
+import { classifyObjects, type PartitionObjects } from "./partition_objects.ts";
 import { Orphans, type RemovalParts, removeObject, removeSegment } from "./removal.ts";
 import type { SegmentEntry } from "./segment_manifest.ts";
 import { encodeSummary, isLedByKafka, readSummary } from "./segment_summary.ts";
@@ -78,12 +79,12 @@ export class StoredSegments {
   readonly #byKey = new Map<string, SegmentEntry>();
   readonly #starts = new Set<string>();
   /** The content of each `.discards` object, by the object's key. */
-  readonly #notes = new Map<string, Discards>();
+  readonly #discardsByKey = new Map<string, Discards>();
   #discards: Discards = new Map();
   #history = History.ANY;
   #foreignTerms: ReadonlySet<string> = new Set();
   /** The cached value of the getter `all`; null if it must be computed again. */
-  #counting: readonly SegmentEntry[] | null = null;
+  #cachedAll: readonly SegmentEntry[] | null = null;
   #isSummaryRead = false;
   /** The number of changes to the segment list since the partition's `summary.json` was last written. */
   #unsummarized = 0;
@@ -100,7 +101,7 @@ export class StoredSegments {
    * something changes.
    */
   get all(): readonly SegmentEntry[] {
-    return this.#counting ??= withoutDiscarded(this.#byKey, this.#discards);
+    return this.#cachedAll ??= withoutDiscarded(this.#byKey, this.#discards);
   }
 
   get hasDiscards(): boolean {
@@ -162,8 +163,8 @@ export class StoredSegments {
     const after = this.#keyBefore(offset);
     const { store, rights } = this.#parts;
     const listed = await store.list(this.#prefix, offset === 0 ? {} : { after });
-    const objects = sortObjects(listed.filter(({ key }) => key > after), rights.history);
-    await this.#readDecisions(objects);
+    const objects = classifyObjects(listed.filter(({ key }) => key > after), rights.history);
+    await this.#readStartsAndDiscards(objects);
     const inRange = new Map([...known].filter(([key]) => key > after));
     const found = await readListedSegments(objects.segments, inRange, {
       ...this.#parts,
@@ -175,12 +176,12 @@ export class StoredSegments {
     for (const key of inRange.keys()) {
       if (!found.segments.has(key) && this.#byKey.delete(key)) this.#onChanged();
     }
-    const news = [...found.segments].filter(([key]) => !known.has(key));
-    for (const [key, segment] of news) {
+    const added = [...found.segments].filter(([key]) => !known.has(key));
+    for (const [key, segment] of added) {
       this.#byKey.set(key, segment);
       this.#onChanged();
     }
-    if (this.isFirstOffsetCertain && isLedByKafka(news.map(([, segment]) => segment))) {
+    if (this.isFirstOffsetCertain && isLedByKafka(added.map(([, segment]) => segment))) {
       this.isFirstOffsetCertain = false;
       this.firstOffset = Infinity;
       return await this.list(0);
@@ -208,9 +209,9 @@ export class StoredSegments {
     const { history } = this.#parts.rights;
     this.#history = history;
     if (history.continues(before)) return;
-    for (const known of [this.#byKey, this.#starts, this.#notes, this.incomplete]) known.clear();
+    for (const known of [this.#byKey, this.#starts, this.#discardsByKey, this.incomplete]) known.clear();
     this.#discards = new Map();
-    this.#counting = null;
+    this.#cachedAll = null;
     this.firstOffset = Infinity;
     this.isFirstOffsetCertain = this.#isSummaryRead = false;
   }
@@ -243,7 +244,7 @@ export class StoredSegments {
     }
     for (const segment of summary.segments) this.#byKey.set(this.keyOf(segment), segment);
     for (const name of summary.starts) this.#starts.add(this.#prefix + name);
-    this.#counting = null;
+    this.#cachedAll = null;
     this.firstOffset = summary.firstOffset;
     this.isFirstOffsetCertain = true;
   }
@@ -266,22 +267,22 @@ export class StoredSegments {
     this.#unsummarized -= changes;
   }
 
-  async #readDecisions({ starts, discards }: PartitionObjects): Promise<void> {
-    const unread = discards.filter(({ key }) => !this.#notes.has(key));
-    for (const object of unread) this.#note(object.key, await readDiscards(this.#parts.store, object));
+  async #readStartsAndDiscards({ starts, discards }: PartitionObjects): Promise<void> {
+    const unread = discards.filter(({ key }) => !this.#discardsByKey.has(key));
+    for (const object of unread) this.#addDiscards(object.key, await readDiscards(this.#parts.store, object));
     for (const key of starts) this.#starts.add(key);
     this.start = startOfMarkers(this.#starts, this.#discards);
   }
 
-  #note(key: string, discards: Discards): void {
-    this.#notes.set(key, discards);
-    this.#discards = mergeDiscards(this.#notes.values());
+  #addDiscards(key: string, discards: Discards): void {
+    this.#discardsByKey.set(key, discards);
+    this.#discards = mergeDiscards(this.#discardsByKey.values());
     this.start = startOfMarkers(this.#starts, this.#discards);
-    this.#counting = null;
+    this.#cachedAll = null;
   }
 
   #onChanged(): void {
-    this.#counting = null;
+    this.#cachedAll = null;
     this.#unsummarized++;
   }
 
@@ -301,7 +302,7 @@ export class StoredSegments {
     }
     const stems = new Set([...segments.keys(), ...starts].map(stemOf));
     for (const { key } of discards) {
-      const isUsed = [...this.#notes.get(key)!.keys()].some((stem) => stems.has(stem));
+      const isUsed = [...this.#discardsByKey.get(key)!.keys()].some((stem) => stems.has(stem));
       if (!isUsed) reasons.set(key, "all objects that it marks as discarded are deleted");
     }
     return reasons;
@@ -329,7 +330,7 @@ export class StoredSegments {
    * StoreError.
    */
   async raiseStart(offset: number): Promise<void> {
-    if (offset > this.start) await this.#mark(offset);
+    if (offset > this.start) await this.#putStartMarker(offset);
   }
 
   /**
@@ -337,12 +338,12 @@ export class StoredSegments {
    * later leaders also use the new offset. Throws StoreError.
    */
   async lowerStart(offset: number): Promise<void> {
-    await this.#mark(offset);
+    await this.#putStartMarker(offset);
     const higher = [...this.#starts].filter((key) => (offsetOfStart(key) ?? 0) > offset);
     await this.discard(new Map(higher.map((key) => [stemOf(key), 0])));
   }
 
-  async #mark(offset: number): Promise<void> {
+  async #putStartMarker(offset: number): Promise<void> {
     const key = startKey(this.#partition, offset, this.newId());
     await this.#parts.store.put(key, contentOf(new Uint8Array(0)));
     this.#starts.add(key);
@@ -357,7 +358,7 @@ export class StoredSegments {
   async discard(discards: Discards): Promise<void> {
     const key = discardsKey(this.#partition, this.newId());
     await this.#parts.store.put(key, contentOf(encodeDiscards(discards)));
-    this.#note(key, discards);
+    this.#addDiscards(key, discards);
     this.#unsummarized++;
   }
 

@@ -41,7 +41,10 @@ export function plainManifest(bytes: Uint8Array): { plain: Uint8Array; encoding:
   const isCompressed = manifest.value("compression") === true;
   if (!isEncrypted && !isCompressed) return { plain: bytes, encoding: null };
   const chunks = decodeChunkIndex(manifest.fields("chunkIndex"));
-  const { ranges, indexes } = movedIndexes(manifest.fields("segmentIndexes"), isEncrypted ? -SEAL_BYTES : 0);
+  const { ranges, indexes } = resizedIndexes(
+    manifest.fields("segmentIndexes"),
+    isEncrypted ? -SEAL_BYTES : 0,
+  );
   const plain = {
     ...manifest.all,
     chunkIndex: plainChunks(chunks.totalBytes),
@@ -79,7 +82,7 @@ export function encodedManifest(
   return encodeUtf8(JSON.stringify({
     version,
     chunkIndex: encodeChunkIndex(chunks, isCompressed),
-    segmentIndexes: movedIndexes(indexes, encryption === null ? 0 : SEAL_BYTES).ranges,
+    segmentIndexes: resizedIndexes(indexes, encryption === null ? 0 : SEAL_BYTES).ranges,
     compression: isCompressed,
     ...(encryption !== null && {
       encryption: { dataKey: encryption.dataKey, aad: toBase64(encryption.aad) },
@@ -89,7 +92,7 @@ export function encodedManifest(
 }
 
 /** Recomputes the byte ranges of the indexes, assuming that each non-empty index changes in size by `more` bytes. */
-function movedIndexes(fields: ManifestFields, more: number) {
+function resizedIndexes(fields: ManifestFields, more: number) {
   const ranges: Record<string, JsonRange> = {};
   const indexes: { plain: ObjectRange; stored: ObjectRange }[] = [];
   let position = 0;

@@ -1,6 +1,8 @@
 /**
  * A store whose segments may be compressed and encrypted, in the format of Aiven's open-source plugin for Kafka. This
  * is hidden from the rest of the broker: byte ranges, sizes and manifests all refer to the original, plain segment.
+ *
+ * If encryption is enabled, cluster backups are encrypted too. Listings still show the stored sizes.
  */
 
 import { concatenate } from "../../core/bytes/bytes.ts";
@@ -72,7 +74,7 @@ export class EncodedStore extends StoreLayer {
    */
   readonly #encoded = new Map<string, KnownSegment>();
   /** The segments that are being stored. */
-  readonly #written = new Map<string, Written>();
+  readonly #uploading = new Map<string, Written>();
   readonly #chunks = new Map<string, Promise<Uint8Array>>();
 
   constructor(store: ObjectStore, parts: EncodedStoreParts) {
@@ -109,7 +111,7 @@ export class EncodedStore extends StoreLayer {
     } catch (error) {
       throw unreadable(key, error);
     }
-    this.#know(segmentOf(key), encoding);
+    this.#rememberEncoding(segmentOf(key), encoding);
     return plain;
   }
 
@@ -117,14 +119,14 @@ export class EncodedStore extends StoreLayer {
     const indexes = await getIfPresent(this.below, key + INDEXES);
     try {
       const encoding = indexes && encodingCopyIn(indexes);
-      if (encoding !== null) this.#know(key, encoding);
+      if (encoding !== null) this.#rememberEncoding(key, encoding);
     } catch (error) {
       throw error instanceof DecodeError ? new DamagedObjectError(key + INDEXES, error.message) : error;
     }
     return this.#encoded.get(key)?.chunks.totalBytes ?? null;
   }
 
-  #know(segment: string, encoding: SegmentEncoding): void {
+  #rememberEncoding(segment: string, encoding: SegmentEncoding): void {
     const { encryption } = encoding;
     const cipher = lazily(() =>
       encryption && { dataKey: this.#parts.keys.unwrap(encryption.dataKey), aad: encryption.aad }
@@ -202,7 +204,7 @@ export class EncodedStore extends StoreLayer {
       await this.#put(key, content);
     } catch (error) {
       // Forgets the failed upload. A retry uses a new segment id, so this entry would otherwise stay in memory forever.
-      this.#written.delete(segmentOf(key));
+      this.#uploading.delete(segmentOf(key));
       throw unreadable(key, error);
     }
   }
@@ -212,7 +214,7 @@ export class EncodedStore extends StoreLayer {
     if (key.endsWith(LOG)) return await this.below.put(key, await this.#encode(segment, content));
     // When the indexes or the manifest of an existing segment are rebuilt, reuses that segment's encoding.
     const known = this.#encoded.get(segment);
-    const written = this.#written.get(segment) ?? (known && { ...known, cipher: known.cipher() });
+    const written = this.#uploading.get(segment) ?? (known && { ...known, cipher: known.cipher() });
     const { keyPairId } = this.#parts.format;
     const isSealed = key.startsWith(BACKUP) && keyPairId !== null;
     if (written === undefined && !isSealed) return await this.below.put(key, content);
@@ -233,8 +235,8 @@ export class EncodedStore extends StoreLayer {
     }
     const manifest = encodedManifest(bytes, written);
     await this.below.put(key, contentOf(manifest));
-    this.#written.delete(segment);
-    this.#know(segment, plainManifest(manifest).encoding!);
+    this.#uploading.delete(segment);
+    this.#rememberEncoding(segment, plainManifest(manifest).encoding!);
   }
 
   /** Compresses and encrypts a segment's records as configured, and returns the content to upload. */
@@ -249,7 +251,7 @@ export class EncodedStore extends StoreLayer {
     const format = { isCompressed, cipher };
     const chunked = await ChunkedContent.of(content, { ...format, chunkBytes, randomBytes, loop });
     const encryption = cipher && { dataKey: keys.wrap(keyPairId!, cipher.dataKey), aad: cipher.aad };
-    this.#written.set(segment, { ...format, encryption, chunks: chunked.index });
+    this.#uploading.set(segment, { ...format, encryption, chunks: chunked.index });
     return chunked;
   }
 
@@ -271,7 +273,7 @@ export class EncodedStore extends StoreLayer {
 
   override async remove(key: string): Promise<void> {
     const segment = segmentOf(key);
-    this.#written.delete(segment);
+    this.#uploading.delete(segment);
     await this.below.remove(key);
     if (key.endsWith(MANIFEST)) this.#encoded.delete(segment);
   }

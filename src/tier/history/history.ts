@@ -73,6 +73,7 @@ export class History {
     return this.terms.at(-1) ?? NO_TERM;
   }
 
+  /** Whether `term` belongs to this history. Also true for `NO_TERM`, and for terms older than a full list reaches. */
   has(term: string): boolean {
     return this === History.ANY || term === NO_TERM || this.#terms.has(term) || isForgotten(term, this.terms);
   }

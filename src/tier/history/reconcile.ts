@@ -1,6 +1,7 @@
 /**
  * A new leader compares its log with remote storage and resolves the differences, before it uploads or deletes
- * anything.
+ * anything. Normally the log wins, and differing remote records are marked as discarded. If the local log was lost, it
+ * restarts at the end of remote storage instead.
  */
 
 import type { Logger } from "../../core/logger.ts";
@@ -80,7 +81,7 @@ async function storedEnd({ store, stored, log }: Reconciliation): Promise<number
  * Restarts a partition after a disk failure has destroyed its local log. The new log starts at the end offset of remote
  * storage, so that new records do not reuse the offsets of uploaded records.
  */
-export async function continueBehindStore(parts: Reconciliation): Promise<void> {
+export async function restartAtRemoteEnd(parts: Reconciliation): Promise<void> {
   const { log, logger } = parts;
   const endOffset = await storedEnd(parts);
   const { latestEpoch } = log.epochs;

@@ -1,9 +1,12 @@
 /**
- * Wraps remote storage so that only one cluster can write to it. This matters when a cluster and its restored copy run
- * at the same time, with the same cluster id.
+ * Wraps remote storage so that only the cluster with a lease writes to it. Reads are not restricted. This matters when
+ * a cluster and its restored copy run at the same time, with the same cluster id.
  *
  * A cluster needs a lease to write. The lease is an object in remote storage, and the code calls it a `Claim`. Each
- * node reads the lease regularly, and renews it unless another node of the cluster has already done so.
+ * node reads the lease regularly, and renews it unless another node of the cluster has already done so. The lease
+ * identifies its holder by a history: the list of random ids ("terms") that the cluster's controllers created when they
+ * became active. There is no compare-and-swap, so two clusters may briefly both write. Removals therefore need a "firm"
+ * lease.
  *
  * See ../README.md for how one cluster takes over from another.
  */
@@ -57,7 +60,7 @@ export class WriterStore extends StoreLayer implements StoreRights {
    * The write lease that this cluster held at the last check. Null if another cluster with the same cluster id holds
    * the lease.
    */
-  #own: Claim | null = null;
+  #ownClaim: Claim | null = null;
   /** The time at which the last complete check of the write lease began. All times in this class are monotonic. */
   #checkedMs = -Infinity;
   #checkedTerm = NO_TERM;
@@ -94,7 +97,7 @@ export class WriterStore extends StoreLayer implements StoreRights {
   async confirm(): Promise<void> {
     const isOld = this.#nowMs - this.#checkedMs > 2 * this.#parts.renewalMs();
     if (isOld || this.#checkedTerm !== this.history.current) await this.check();
-    if (this.#own !== null && !this.#isReleased) return;
+    if (this.#ownClaim !== null && !this.#isReleased) return;
     if (this.#isReleased) throw new NotWriterError("this node is stopping", { isLocal: true });
     if (!this.#isOtherClusterCertain) {
       throw new NotWriterError("the write lease is from another controller term than this node's metadata", {
@@ -111,8 +114,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
   }
 
   /**
-   * Whether the lease really belongs to another cluster. After a controller failover, the nodes of one cluster learn the
-   * new term at different times, so each may briefly find a lease that it does not recognize.
+   * Whether the lease really belongs to another cluster. After a controller failover, the nodes of one cluster learn
+   * the new term at different times, so each may briefly find a lease that it does not recognize.
    */
   get #isOtherClusterCertain(): boolean {
     const isRestored = this.#parts.isCopy || this.history.terms.slice(-2).some(isRecovery);
@@ -122,8 +125,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
   }
 
   mayRemove(key: string): boolean {
-    if (this.#own?.state !== "firm") return false;
-    const { takeover } = this.#own;
+    if (this.#ownClaim?.state !== "firm") return false;
+    const { takeover } = this.#ownClaim;
     if (takeover === null || !this.#parts.isHeld(takeover.wallMs)) return true;
     const term = termOfKey(key);
     return this.history.has(term) && numberOfTerm(term) >= numberOfTerm(takeover.term);
@@ -150,7 +153,7 @@ export class WriterStore extends StoreLayer implements StoreRights {
       throw new StoreError(
         `cannot remove ${key}: the cluster that previously used this remote storage may still need the ` +
           "object",
-        { isLocal: this.#own?.state === "tentative" },
+        { isLocal: this.#ownClaim?.state === "tentative" },
       );
     }
   }
@@ -165,9 +168,9 @@ export class WriterStore extends StoreLayer implements StoreRights {
 
   /** Releases the write lease, so that the next writer need not wait for it to expire. Throws StoreError. */
   async release(): Promise<void> {
-    if (this.#own === null) return;
+    if (this.#ownClaim === null) return;
     await this.check();
-    const own: Claim | null = this.#own;
+    const own: Claim | null = this.#ownClaim;
     this.#isReleased = true;
     if (own?.state === "firm") await this.#write({ ...own, state: "released" }, this.history);
   }
@@ -198,7 +201,7 @@ export class WriterStore extends StoreLayer implements StoreRights {
   }
 
   #onChecked(own: Claim | null, { beganMs, history }: { beganMs: number; history: History }): void {
-    this.#own = own;
+    this.#ownClaim = own;
     this.#checkedMs = beganMs;
     this.#checkedTerm = history.current;
     this.#tentativeSinceMs = own?.state === "tentative"
@@ -247,7 +250,7 @@ export class WriterStore extends StoreLayer implements StoreRights {
    * controller term. Returns the lease state to write, or null to leave the lease with its current holder.
    */
   #decide(claim: Claim | null, history: History, isRenewed: boolean): Decision | null {
-    const own = this.#own;
+    const own = this.#ownClaim;
     if (claim === null) {
       if (own !== null) return this.#continued(own);
       return history.terms.some(isRecovery) ? this.#takeOver(history) : { state: "firm", takeover: null };

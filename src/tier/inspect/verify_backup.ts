@@ -1,4 +1,6 @@
-/** Verifies the backups of metadata and group offsets in a store. */
+/**
+ * Verifies the backups of metadata, group offsets, schemas and end offsets in remote storage, for `sluice log verify`.
+ */
 
 import { DecodeError } from "../../core/errors.ts";
 import { decodeCheckpoint } from "../../log/files/checkpoint_file.ts";

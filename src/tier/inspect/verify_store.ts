@@ -3,9 +3,10 @@
  * - Each segment must match its manifest.
  * - All batch checksums and indexes must be valid.
  * - No offsets may be missing between segments.
- * - No object may be unused.
+ * - The cluster backups must be readable.
  *
- * The verification only reads, so it can run while a cluster uses the store.
+ * Unused objects are reported as notes, not as corruption. The verification only reads, so it can run while a cluster
+ * uses the store.
  */
 
 import { DecodeError } from "../../core/errors.ts";

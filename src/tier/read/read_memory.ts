@@ -3,6 +3,8 @@
  *
  * A loaded batch is not evicted until a consumer has read it or a timeout has passed. Otherwise slow consumers would
  * evict each other's batches before reading them.
+ *
+ * A "stretch" is a range of consecutive batches that one read has loaded.
  */
 
 import { ReadBuffers } from "../../log/read/read_buffers.ts";
@@ -80,7 +82,7 @@ export class ReadMemory {
   add(read: StretchRead, wantedBytes: number): boolean {
     if (this.#waiting.length >= this.#limits.waiting()) return false;
     this.#waiting.push({ read, wantedBytes });
-    this.#next();
+    this.#startWaiting();
     return true;
   }
 
@@ -92,7 +94,7 @@ export class ReadMemory {
     if (!this.#held.delete(held)) return;
     held.usedMs = this.#platform.clock.monotonicMs();
     this.#held.add(held);
-    if (held.isRead && this.#waiting.length > 0) this.#next();
+    if (held.isRead && this.#waiting.length > 0) this.#startWaiting();
   }
 
   /**
@@ -111,8 +113,8 @@ export class ReadMemory {
     this.buffers.release(held.stretch.bytes);
   }
 
-  #next(): void {
-    while (this.#waiting.length > 0 && this.#mayBegin()) {
+  #startWaiting(): void {
+    while (this.#waiting.length > 0 && this.#tryAdmit()) {
       const { read } = this.#waiting[0]!;
       const byteLength = this.#nextBytes;
       this.#waiting.shift();
@@ -122,11 +124,11 @@ export class ReadMemory {
         this.#running--;
         this.#runningBytes -= byteLength;
         if (held !== null) this.#keep(held);
-        this.#next();
+        this.#startWaiting();
       });
     }
     const isIdle = this.#held.size === 0 && this.#waiting.length === 0;
-    if (!isIdle) this.#timer ??= this.#platform.timers.after(CHECK_MS, () => this.#check());
+    if (!isIdle) this.#timer ??= this.#platform.timers.after(CHECK_MS, () => this.#evictIdle());
   }
 
   /** The number of bytes that the first read in the queue may load. */
@@ -134,7 +136,7 @@ export class ReadMemory {
     return this.#waiting.length > 1 ? STRETCH_BYTES : this.#waiting[0]!.wantedBytes;
   }
 
-  #mayBegin(): boolean {
+  #tryAdmit(): boolean {
     return this.#running < this.#limits.running() && !this.#limits.isThrottled() && this.#makeRoom();
   }
 
@@ -154,11 +156,11 @@ export class ReadMemory {
     return !isFull() || (this.#running === 0 && this.#held.size === 0);
   }
 
-  #check(): void {
+  #evictIdle(): void {
     this.#timer = null;
     const nowMs = this.#platform.clock.monotonicMs();
     for (const held of this.#held) if (nowMs - held.usedMs > UNUSED_MS) this.drop(held);
-    this.#next();
+    this.#startWaiting();
   }
 
   close(): void {

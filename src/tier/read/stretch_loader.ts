@@ -1,6 +1,6 @@
 /**
  * Loads ranges of batches from stored segments: finds the byte position of an offset, then reads and verifies the
- * batches.
+ * batches. The result, a `Stretch`, also has the aborted transactions of the range.
  */
 
 import { RecentClients, runSteps } from "../../core/work/runner.ts";
@@ -117,7 +117,7 @@ export class StretchLoader {
 
   /**
    * Verifies the batches as background work that yields to other tasks. Otherwise a consumer that catches up would keep
-   * the event loop and a processor busy.
+   * the event loop and a CPU busy.
    */
   async #checked(bytes: Uint8Array, segment: SegmentInForce, place: ReadPlace) {
     const { context: loop } = this.#parts.log();
@@ -138,7 +138,7 @@ export class StretchLoader {
       batch.at = length;
       if (batch.baseOffset >= to) break;
       const isLast = position + length + batch.sizeBytes === segment.sizeBytes;
-      const fault = verifyBatch(bytes, length) ?? strangeness(batch, { segment, isLast });
+      const fault = verifyBatch(bytes, length) ?? foreignBatchError(batch, { segment, isLast });
       // A corrupt batch causes an error only if it holds the requested offset. Otherwise the read stops before the
       // batch or skips it, so that the valid batches around it stay readable.
       if (fault !== null && length > 0 && nextOffset > offset) break;
@@ -214,7 +214,7 @@ function endOfRead(position: number, byteLength: number): number {
  * Returns an error text if a batch belongs to another segment, otherwise null. Such a batch is recognized by its offset
  * or by its CRC.
  */
-function strangeness(
+function foreignBatchError(
   { lastOffset, crc }: BatchView,
   { segment, isLast }: { readonly segment: SegmentEntry; readonly isLast: boolean },
 ): string | null {

@@ -43,7 +43,7 @@ export interface TieredReadsParts {
    */
   readonly endOffset: () => number;
   /** Called when a background read has finished or failed. */
-  readonly onCome: () => void;
+  readonly onReadFinished: () => void;
   readonly onFailed: (error: StoreError) => void;
 }
 
@@ -61,7 +61,7 @@ export class TieredReads {
   readonly #parts: TieredReadsParts;
   #held: readonly HeldStretch[] = [];
   /** The offsets of reads that are in progress or about to start. */
-  readonly #coming = new Set<number>();
+  readonly #loading = new Set<number>();
   #failedUntilMs = -Infinity;
   #isClosed = false;
   readonly #counts = { fetches: 0, fetchedBytes: 0, fetchErrors: 0 };
@@ -85,7 +85,7 @@ export class TieredReads {
     const held = this.#find(offset);
     if (held === undefined) {
       if (this.#parts.clock.monotonicMs() < this.#failedUntilMs) return "failed";
-      this.#want(offset);
+      this.#requestLoad(offset);
       return "coming";
     }
     const { stretch } = held;
@@ -99,7 +99,7 @@ export class TieredReads {
     const release = memory.lend(held);
     memory.use(held);
     const next = this.#nextRecords(stretch.to);
-    if (next < endOffset && this.#find(next) === undefined) this.#want(next);
+    if (next < endOffset && this.#find(next) === undefined) this.#requestLoad(next);
     return { bytes, release, abortedBetween: (from, to) => stretch.abortedBetween(from, to) };
   }
 
@@ -135,11 +135,11 @@ export class TieredReads {
     return this.#held.find(({ stretch }) => stretch.holds(offset));
   }
 
-  #want(offset: number): void {
-    if (this.#isClosed || this.#coming.has(offset)) return;
+  #requestLoad(offset: number): void {
+    if (this.#isClosed || this.#loading.has(offset)) return;
     const wantedBytes = this.#before(offset) === undefined ? STRETCH_BYTES : LONG_STRETCH_BYTES;
     const read = (byteLength: number) => this.#fetch(offset, byteLength);
-    if (this.#parts.memory.add(read, wantedBytes)) this.#coming.add(offset);
+    if (this.#parts.memory.add(read, wantedBytes)) this.#loading.add(offset);
   }
 
   async #fetch(offset: number, byteLength: number): Promise<HeldStretch | null> {
@@ -151,8 +151,8 @@ export class TieredReads {
       this.#failedUntilMs = this.#parts.clock.monotonicMs() + RETRY_MS;
       this.#parts.onFailed(error);
     }
-    this.#coming.delete(offset);
-    this.#parts.onCome();
+    this.#loading.delete(offset);
+    this.#parts.onReadFinished();
     return held;
   }
 

@@ -1,4 +1,7 @@
-/** Reads all batches of a stored segment, and collects the data for its manifest and its indexes. */
+/**
+ * Reads and verifies all batches of a segment in remote storage, and collects the data for its manifest and indexes.
+ * Used to repair a segment, and to verify an upload before the local segment is deleted. It writes nothing.
+ */
 
 import { type Long, toNumber } from "../../core/bytes/long.ts";
 import { type Loop, runSteps } from "../../core/work/runner.ts";

@@ -56,8 +56,8 @@ export class StoreDamage {
   }
 
   /**
-   * Chooses the segments that serve reads. A corrupt segment is left out if other segments have all its records, or the
-   * disk, which has those from `logStartOffset` on. They are then uploaded again.
+   * Chooses the segments that serve reads. A corrupt segment is left out if all its records are in other segments or in
+   * the local log, which begins at `logStartOffset`. The local records are then uploaded again.
    *
    * `select` takes segments that may overlap, and returns the offset range that each of them serves.
    */
@@ -98,7 +98,10 @@ export class StoreDamage {
       }`;
   }
 
-  /** Repairs the next incomplete segment. Returns false if there is none. Throws StoreError. */
+  /**
+   * Tries to repair the next incomplete segment. Returns false if there is none, and true even if its batches turn out
+   * to be corrupt. Throws StoreError.
+   */
   async repairNext(state: TierState): Promise<boolean> {
     const { stored, logger } = this.#parts;
     // Repairs the newest segment first. The repair of a segment may have to read later segments, to find the commit or

@@ -108,7 +108,10 @@ export class CredentialFinder {
     const { webIdentity, tokenService, container, instanceEndpoint } = this.#sources;
     if (webIdentity !== null) {
       const identity = { ...webIdentity, token: this.#read(webIdentity.tokenFile).trim() };
-      return await this.#ask(`credentials of ${identity.roleArn}`, aws.ofWebIdentity(identity, tokenService));
+      return await this.#withTimeout(
+        `credentials of ${identity.roleArn}`,
+        aws.ofWebIdentity(identity, tokenService),
+      );
     }
     const profile = (await this.profile())!;
     if (profile.hasSource) return await this.#ofProfile(profile);
@@ -117,14 +120,14 @@ export class CredentialFinder {
     if (profile.name !== DEFAULT_PROFILE) throw new StoreError(noProfile);
     if (container !== null) {
       const what = `credentials of the container from ${container.url}`;
-      return await this.#ask(what, aws.ofContainer(this.#container()!));
+      return await this.#withTimeout(what, aws.ofContainer(this.#container()!));
     }
     const none =
       `found no credentials for ${this.#purpose}. AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not ` +
       `set; AWS_WEB_IDENTITY_TOKEN_FILE is not set; ${noProfile}; AWS_CONTAINER_CREDENTIALS_FULL_URI is ` +
       "not set; instance metadata";
     if (instanceEndpoint === null) throw new StoreError(`${none} is disabled`);
-    return await this.#ask(`${none} at ${instanceEndpoint}`, aws.ofInstance(instanceEndpoint));
+    return await this.#withTimeout(`${none} at ${instanceEndpoint}`, aws.ofInstance(instanceEndpoint));
   }
 
   #ofProfile({ name, credentialSource }: Profile): Promise<IssuedCredentials> {
@@ -144,7 +147,7 @@ export class CredentialFinder {
       container: credentialSource === "EcsContainer" ? this.#container() : null,
       instanceEndpoint: usesInstance ? instanceEndpoint : null,
     };
-    return this.#ask(what, this.#parts.aws.ofProfile(name, this.#sources, services));
+    return this.#withTimeout(what, this.#parts.aws.ofProfile(name, this.#sources, services));
   }
 
   #container(): ContainerEndpoint | null {
@@ -153,7 +156,7 @@ export class CredentialFinder {
     return { url: container.url, token: this.#read(container.tokenFile).trim() };
   }
 
-  async #ask(what: string, answer: Promise<IssuedCredentials>): Promise<IssuedCredentials> {
+  async #withTimeout(what: string, answer: Promise<IssuedCredentials>): Promise<IssuedCredentials> {
     const late = Promise.withResolvers<never>();
     const timer = this.#parts.timers.after(
       SOURCE_TIMEOUT_MS,

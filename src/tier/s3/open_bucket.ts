@@ -26,8 +26,8 @@ export function openBucket(settings: BucketSettings, platform: Platform, { autho
   /** Certificates in PEM that are trusted beside those of the runtime. */
   readonly authorities: string | null;
   /**
-   * The logger for failures in the cleanup of unfinished uploads. Read-only callers pass null, which disables that
-   * cleanup.
+   * The logger for failures of credential renewals and of the cleanup of unfinished uploads. Read-only callers pass
+   * null, which disables that cleanup.
    */
   readonly logger: Pick<Logger, "warn"> | null;
 }): S3Store {

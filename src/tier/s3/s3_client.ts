@@ -1,6 +1,7 @@
 /**
- * Sends requests to S3 or a compatible service. Retries a request if the service was busy. Also retries, with corrected
- * values, if the request had a wrong region, a wrong time or expired credentials.
+ * Sends requests to S3 or a compatible service. Retries a request after a network error, a timeout, throttling or a
+ * server error. Also retries, with corrected values, if the request had a wrong region, a wrong time or expired
+ * credentials.
  */
 
 import { createHash } from "node:crypto";
@@ -65,9 +66,9 @@ const TRIES = 5;
 const TIMEOUT_MS = 60_000;
 /** One timeout may be a dead connection. After this many, the service hangs or is too slow, which must be reported. */
 const MAX_TIMEOUTS = 2;
-const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
+const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
 /** The limit for the body of an error response. */
-const MAX_REFUSAL_BYTES = 64 * 1024;
+const MAX_ERROR_BYTES = 64 * 1024;
 /**
  * Error codes that are retriable, in addition to the retriable statuses. BadDigest means that the body changed in
  * transit.
@@ -80,7 +81,7 @@ const RETRIABLE_CODES: ReadonlySet<string> = new Set([
 ]);
 /** The statuses with which a service rejects a request for a wrong region. */
 const WRONG_REGION: ReadonlySet<number> = new Set([301, 307, 400]);
-const CREDENTIALS_ENDED: ReadonlySet<string> = new Set([
+const EXPIRED_CREDENTIAL_CODES: ReadonlySet<string> = new Set([
   "ExpiredToken",
   "InvalidToken",
   "TokenRefreshRequired",
@@ -107,7 +108,7 @@ interface SigningTarget {
 
 export class S3Client {
   readonly #options: S3ClientOptions;
-  #place: SigningTarget | null = null;
+  #target: SigningTarget | null = null;
 
   constructor(options: S3ClientOptions) {
     this.#options = options;
@@ -138,7 +139,7 @@ export class S3Client {
 
   async #locate(): Promise<SigningTarget> {
     const { region = DEFAULT_REGION, endpoint } = await this.#options.locate();
-    return this.#place ??= { region, endpoint, aheadMs: 0 };
+    return this.#target ??= { region, endpoint, aheadMs: 0 };
   }
 
   async #sendOnce(asked: S3Request): Promise<S3Answer | Failure> {
@@ -152,13 +153,18 @@ export class S3Client {
       () => controller.abort(new Error(`no response within ${timeoutMs} ms`)),
     );
     try {
-      const place = this.#place ?? await this.#locate();
-      const request = await this.#signed(asked, place);
+      const target = this.#target ?? await this.#locate();
+      const request = await this.#signed(asked, target);
       ({ host } = new URL(request.url));
-      const answer = await this.#answerTo(new Request(request, { signal: controller.signal }), asked);
+      const answer = await this.#fetch(new Request(request, { signal: controller.signal }), asked);
       const { status, headers, body } = answer;
       if (isOk(status)) return { body, etag: headers.get("etag"), range: headers.get("content-range") };
-      return this.#refused(what, { status, headers, text: new TextDecoder().decode(body), place });
+      return this.#handleErrorResponse(what, {
+        status,
+        headers,
+        text: new TextDecoder().decode(body),
+        target,
+      });
     } catch (error) {
       if (error instanceof StoreError) throw error;
       const message = `${what}${host && ` at ${host}`}: ${messageOf(error)}`;
@@ -171,10 +177,10 @@ export class S3Client {
     }
   }
 
-  async #answerTo(request: Request, { maxBytes = MAX_ANSWER_BYTES, into }: S3Request) {
+  async #fetch(request: Request, { maxBytes = MAX_RESPONSE_BYTES, into }: S3Request) {
     const { http } = this.#options;
     if (
-      http.receive !== undefined && into !== undefined && isShared(into) && into.length >= MAX_REFUSAL_BYTES
+      http.receive !== undefined && into !== undefined && isShared(into) && into.length >= MAX_ERROR_BYTES
     ) {
       const { status, headers, byteLength } = await http.receive(request, into);
       checkEnd(headers, byteLength);
@@ -182,7 +188,7 @@ export class S3Client {
     }
     const response = await http.fetch(request);
     const { status, headers } = response;
-    const body = await bodyOf(response, isOk(status) ? maxBytes : MAX_REFUSAL_BYTES);
+    const body = await bodyOf(response, isOk(status) ? maxBytes : MAX_ERROR_BYTES);
     return { status, headers, body };
   }
 
@@ -194,7 +200,10 @@ export class S3Client {
     const credentials = await finder.find();
     const url = new URL(endpoint ?? amazonUrl(region));
     if (isPathStyle) url.pathname = encodeKey(`/${bucket}/${key}`);
-    else [url.host, url.pathname] = [`${bucket}.${url.host}`, encodeKey(`/${key}`)];
+    else {
+      url.host = `${bucket}.${url.host}`;
+      url.pathname = encodeKey(`/${key}`);
+    }
     url.search = encodeQuery(Object.entries(query));
     const request = { method, url, headers, hasBody: body !== undefined };
     const signed = await signedHeaders(request, { credentials, region, nowMs: clock.wallMs() + aheadMs });
@@ -210,44 +219,45 @@ export class S3Client {
 
   /**
    * Converts an error response into a `Failure`. An object counts as missing only if the error code in the XML body
-   * says so. Status 404 is not enough, because a proxy may return it when the service is unreachable.
+   * says so. Status 404 is not enough, because a proxy may return it when the service is unreachable. Also corrects the
+   * region, clock offset or credentials for the retry.
    */
-  #refused(what: string, { status, headers, text, place }: Refusal): Failure {
+  #handleErrorResponse(what: string, { status, headers, text, target }: ErrorResponse): Failure {
     // Google Cloud Storage gives the reason in Details.
     const [code, message, details, region] = ["Code", "Message", "Details", "Region"]
       .map((name) => elementsIn(text, name)[0]);
     const reason = [code, message, details].filter(Boolean).join(": ");
-    const askedMs = Number(headers.get("retry-after")) * 1000 || (status === 429 ? THROTTLED_MS : 0);
-    const isMended =
-      (WRONG_REGION.has(status) && this.#isElsewhere(headers.get("x-amz-bucket-region") ?? region, place)) ||
-      (code === "RequestTimeTooSkewed" && this.#isLater(headers.get("date"), place)) ||
-      (CREDENTIALS_ENDED.has(code!) && this.#options.credentials.renew());
+    const retryAfterMs = Number(headers.get("retry-after")) * 1000 || (status === 429 ? THROTTLED_MS : 0);
+    const isCorrected = (WRONG_REGION.has(status) &&
+      this.#correctRegion(headers.get("x-amz-bucket-region") ?? region, target)) ||
+      (code === "RequestTimeTooSkewed" && this.#correctClock(headers.get("date"), target)) ||
+      (EXPIRED_CREDENTIAL_CODES.has(code!) && this.#options.credentials.renew());
     return {
       error: new StoreError(`${what}: ${status} ${reason}`.trim(), {
         isMissing: code === "NoSuchKey" || code === "NoSuchUpload",
-        isTransient: isMended || status === 408 || status === 429 || (status >= 500 && status !== 501) ||
+        isTransient: isCorrected || status === 408 || status === 429 || (status >= 500 && status !== 501) ||
           RETRIABLE_CODES.has(code!),
       }),
-      pauseMs: Math.min(askedMs, BACKOFF.maxMs),
+      pauseMs: Math.min(retryAfterMs, BACKOFF.maxMs),
     };
   }
 
   /**
    * Switches to `region` if the service reports a different region than the request used. Returns whether it switched.
    */
-  #isElsewhere(region: string | undefined, place: SigningTarget): boolean {
-    if (region === undefined || region === place.region || !/^[a-z0-9-]+$/.test(region)) return false;
-    this.#place = { ...this.#place!, region };
+  #correctRegion(region: string | undefined, target: SigningTarget): boolean {
+    if (region === undefined || region === target.region || !/^[a-z0-9-]+$/.test(region)) return false;
+    this.#target = { ...this.#target!, region };
     return true;
   }
 
   /**
    * Corrects the clock offset if the service's `date` differs too much from the request's time. Returns whether it did.
    */
-  #isLater(date: string | null, place: SigningTarget): boolean {
+  #correctClock(date: string | null, target: SigningTarget): boolean {
     const aheadMs = Date.parse(date ?? "") - this.#options.clock.wallMs();
-    if (Number.isNaN(aheadMs) || Math.abs(aheadMs - place.aheadMs) < SKEW_MS) return false;
-    this.#place = { ...this.#place!, aheadMs };
+    if (Number.isNaN(aheadMs) || Math.abs(aheadMs - target.aheadMs) < SKEW_MS) return false;
+    this.#target = { ...this.#target!, aheadMs };
     return true;
   }
 }
@@ -273,11 +283,11 @@ function isShared(bytes: Uint8Array): bytes is Uint8Array<SharedArrayBuffer> {
   return bytes.buffer instanceof SharedArrayBuffer;
 }
 
-interface Refusal {
+interface ErrorResponse {
   readonly status: number;
   readonly headers: Headers;
   readonly text: string;
-  readonly place: SigningTarget;
+  readonly target: SigningTarget;
 }
 
 interface Failure {

@@ -1,4 +1,7 @@
-/** Objects in a bucket of S3 or a compatible service. */
+/**
+ * Implements the object store for tiered storage on a bucket of S3 or a compatible service. Large objects use multipart
+ * uploads. Full listings show unfinished uploads as empty objects, and removing such an object aborts its upload.
+ */
 
 import {
   type ListOptions,
@@ -88,8 +91,8 @@ export class S3Store implements ObjectStore {
       }
     } catch (error) {
       await this.#uploads?.abort({ key, uploadId });
-      // Makes an "unknown upload id" error retriable, because a new upload can succeed. MinIO and R2 return this error
-      // if the request that completes an upload is repeated after a lost response.
+      // Does not report an "unknown upload id" error as a missing object, because a new upload can succeed. MinIO and
+      // R2 return this error if the request that completes an upload is repeated after a lost response.
       throw error instanceof StoreError && error.isMissing ? new StoreError(error.message) : error;
     }
   }

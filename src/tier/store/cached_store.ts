@@ -10,7 +10,7 @@ import { StoreLayer } from "./store_layer.ts";
  * The maximum size of one range request. Larger ranges are split into parallel requests, because a bucket limits the
  * throughput of each response.
  */
-const ANSWER_BYTES = 2 * 1024 * 1024;
+const MAX_RANGE_BYTES = 2 * 1024 * 1024;
 
 export interface CachedStoreParts {
   readonly store: ObjectStore;
@@ -32,8 +32,8 @@ export class CachedStore extends StoreLayer {
   }
 
   /**
-   * Reads an object, and caches ranges of batches and indexes. Objects never change, so the object key and the range
-   * are enough as the cache key.
+   * Reads an object, and caches ranges of batches and indexes. The cache key is the object key and the range. Batches
+   * never change; a repair may replace indexes, so their readers verify checksums.
    */
   override async get(key: string, range?: ObjectRange): Promise<Uint8Array> {
     if (key.endsWith(LOG) && range !== undefined) return await this.#batches(key, range);
@@ -55,7 +55,7 @@ export class CachedStore extends StoreLayer {
     const name = nameOf(key, range);
     const known = await batches?.get(name, into) ?? null;
     if (known !== null) return known;
-    const isLarge = batches !== null && range.byteLength > ANSWER_BYTES;
+    const isLarge = batches !== null && range.byteLength > MAX_RANGE_BYTES;
     const bytes = await (isLarge ? inParts(store, key, range, into) : store.get(key, range, into));
     if (bytes !== into) buffers.release(into);
     onRead(bytes.length);
@@ -77,8 +77,8 @@ async function inParts(
   into: Uint8Array,
 ): Promise<Uint8Array> {
   const parts: Promise<void>[] = [];
-  for (let at = 0; at < into.length; at += ANSWER_BYTES) {
-    const part = into.subarray(at, at + ANSWER_BYTES);
+  for (let at = 0; at < into.length; at += MAX_RANGE_BYTES) {
+    const part = into.subarray(at, at + MAX_RANGE_BYTES);
     const range = { position: position + at, byteLength: part.length };
     parts.push(store.get(key, range, part).then((bytes) => void (bytes === part || part.set(bytes))));
   }

@@ -1,5 +1,7 @@
 /**
- * Wraps an object store, and checks that it holds this cluster's marker: an empty object named after the cluster.
+ * Wraps an object store, and checks that it holds this cluster's marker: an empty object named after the cluster. The
+ * cluster's first access creates the marker. A bucket is checked once per process, and a directory around each write
+ * and listing. Removals are not checked.
  *
  * Without this check, an unmounted folder or a wrong bucket would look like an empty store. Stored records would seem
  * lost. New segments would be uploaded to the wrong place and then deleted locally.
@@ -60,7 +62,7 @@ export interface MarkedStoreParts {
 export class MarkedStore extends StoreLayer {
   readonly #parts: MarkedStoreParts;
   readonly #isFolder: boolean;
-  readonly #mark: string;
+  readonly #markerKey: string;
   /** Whether this process has found the cluster marker in the store. */
   #isFound = false;
   #checking: Promise<void> | null = null;
@@ -69,7 +71,7 @@ export class MarkedStore extends StoreLayer {
     super(parts.store);
     this.#parts = parts;
     this.#isFolder = parts.url.startsWith("file:");
-    this.#mark = CLUSTERS + parts.clusterId;
+    this.#markerKey = CLUSTERS + parts.clusterId;
   }
 
   override put(key: string, content: ObjectContent): Promise<void> {
@@ -77,8 +79,9 @@ export class MarkedStore extends StoreLayer {
   }
 
   /**
-   * Reads an object. If the object is not found, checks that the cluster's marker object still exists. If the marker is
-   * missing too, the store is unmounted or is the wrong store, so the object is not reported as missing.
+   * Reads an object. If the object is not found in a directory, checks that the cluster's marker object still exists.
+   * If the marker is missing too, the store is unmounted or is the wrong store, so the object is not reported as
+   * missing.
    */
   override async get(key: string, range?: ObjectRange, into?: Uint8Array): Promise<Uint8Array> {
     if (!this.#isFound) await this.#check(`read ${key}`);
@@ -115,8 +118,8 @@ export class MarkedStore extends StoreLayer {
       // Concurrent calls share the first check, which may create the cluster marker. Otherwise one call could upload
       // objects while a second call is still checking. The second call would mistake these objects for another
       // cluster's data.
-      if (this.#isFound) await this.#findMark();
-      else await (this.#checking ??= this.#findMark().finally(() => this.#checking = null));
+      if (this.#isFound) await this.#findOrCreateMarker();
+      else await (this.#checking ??= this.#findOrCreateMarker().finally(() => this.#checking = null));
     } catch (error) {
       if (!(error instanceof StoreError || error instanceof DiskError)) throw error;
       throw new StoreError(`${action}: ${error.message}`, {
@@ -127,29 +130,29 @@ export class MarkedStore extends StoreLayer {
     this.#isFound = true;
   }
 
-  async #findMark(): Promise<void> {
+  async #findOrCreateMarker(): Promise<void> {
     const { store, url, note, whyNotMark, onNoted } = this.#parts;
     const isNew = note.url === null;
-    if (!await hasObject(store, this.#mark)) {
+    if (!await hasObject(store, this.#markerKey)) {
       if (note.url !== null) throw new StoreError(this.#describeLoss(note.url));
       const objection = whyNotMark();
       if (objection !== null) {
         throw new StoreError(
-          `the remote storage ${url} has no object ${this.#mark} (the marker of this cluster), and ` +
+          `the remote storage ${url} has no object ${this.#markerKey} (the marker of this cluster), and ` +
             `this node cannot create it: ${objection.message}`,
           { isLocal: objection.isLocal },
         );
       }
-      await this.#leaveMark();
+      await this.#createMarker();
     }
     await note.write(url);
     if (isNew) onNoted();
   }
 
-  async #leaveMark(): Promise<void> {
+  async #createMarker(): Promise<void> {
     const { store } = this.#parts;
     const isShared = (await store.folders()).some((name) => topicIdOfFolder(name) !== null);
-    for (const key of isShared ? [UNKNOWN_CLUSTER, this.#mark] : [this.#mark]) {
+    for (const key of isShared ? [UNKNOWN_CLUSTER, this.#markerKey] : [this.#markerKey]) {
       await store.put(key, contentOf(new Uint8Array(0)));
     }
   }
@@ -161,7 +164,7 @@ export class MarkedStore extends StoreLayer {
       : this.#isFolder
       ? "mount its disk"
       : "restore its objects";
-    return `${url} has no object ${this.#mark}, so it is not the storage that this cluster used: ` +
+    return `${url} has no object ${this.#markerKey}, so it is not the storage that this cluster used: ` +
       `${remedy}. To abandon the stored data, delete ${note.path} on each node and restart it`;
   }
 }

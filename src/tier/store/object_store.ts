@@ -12,8 +12,8 @@ export class StoreError extends Error {
   /** True if the object does not exist, so that a retry will not help. */
   readonly isMissing: boolean;
   /**
-   * True if the cause is this node's own state, which passes by itself: the node is starting or stopping, was paused, or is
-   * no longer the leader. The store has not failed, so callers retry without a warning.
+   * True if the cause is this node's own state, which passes by itself: the node is starting or stopping, was paused,
+   * or is no longer the leader. The store has not failed, so callers retry without a warning.
    */
   readonly isLocal: boolean;
   /** True if the store was unreachable or overloaded. A person needs to act only if that lasts. */

@@ -1,4 +1,4 @@
-/** Opens a store from configs. */
+/** Opens the object store for tiered storage: a directory or an S3 bucket, wrapped with compression and encryption. */
 
 import { UsageError } from "../../core/errors.ts";
 import { toHex } from "../../core/bytes/hex.ts";

@@ -1,4 +1,6 @@
-/** A store that delegates to another one; subclasses override single methods. */
+/**
+ * `StoreLayer` is a base class for object store wrappers: it delegates every method. `ReadOnlyStore` is one of them.
+ */
 
 import type { ListOptions, ObjectContent, ObjectRange, ObjectStore, StoredObject } from "./object_store.ts";
 

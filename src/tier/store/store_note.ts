@@ -76,11 +76,13 @@ export class StoreNote {
     });
   }
 
-  /** Saves the URL of the remote storage, and resolves when it is durable. The node uses the storage only after that. */
+  /**
+   * Saves the URL of the remote storage, and resolves when it is durable. The node uses the storage only after that.
+   */
   async write(url: string): Promise<void> {
     if (url === this.#url) return;
-    // Saves the directory's path before the first upload. Otherwise a copy of the directory could pass for the original,
-    // and remove its objects.
+    // Saves the directory's path before the first upload. Otherwise a copy of the directory could pass for the
+    // original, and remove its objects.
     await this.#writes.run(() => this.#saveTerms(this.#writtenFrom, this.#terms));
     await this.#disk.writeFileAtomic(this.path, encodeUtf8(url));
     this.#url = url;

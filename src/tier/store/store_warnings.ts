@@ -5,7 +5,10 @@ import { NODE_GRACE_MS, WarningLimiter, type WarningLimiterParts } from "../../c
 import { isLocalError, isTransientError } from "./object_store.ts";
 
 export interface StoreWarning {
-  /** Warns once for each reason. A local cause, or an outage that has not lasted yet, is logged at debug level. */
+  /**
+   * Warns once for each reason. An error caused by this node's own state (such as starting or stopping), or a transient
+   * error within the grace period, is logged at debug level.
+   */
   onFailure(error: Error, fields?: LogFields): void;
   /** Logs that the work succeeds again, if there was a warning. */
   onSuccess(message?: string): void;

@@ -2,7 +2,9 @@
  * Authorizes the requests of an HTTP user for a broker that cannot do so: Apache Kafka, or a release of Sluice without
  * the Impersonate API. That broker executes each request with the permissions of this node.
  *
- * A request without a rule never reaches that broker. Any broker can handle those requests, so this node's own does.
+ * With an authorizer, a request that has a rule in rules.ts is checked here, and its response is filtered. Other
+ * requests need no particular broker, so they go to this node's own. A controller-only node has none, and forwards them
+ * only for users who may act as a node.
  */
 
 import type { ClusterOptions } from "../../../client/cluster.ts";

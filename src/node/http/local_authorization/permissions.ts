@@ -1,4 +1,8 @@
-/** The permissions of one user, as Kafka's error codes. `ErrorCode.NONE` is 0, so checks can be chained with `||`. */
+/**
+ * The permissions of one user, as Kafka's error codes. `ErrorCode.NONE` is 0, so checks can be chained with `||`.
+ *
+ * A node uses them to authorize an HTTP user's Kafka requests itself, if the target broker cannot do so.
+ */
 
 import type { MetadataImage } from "../../../metadata/image.ts";
 import { lookupsOf } from "../../../metadata/lookups.ts";

@@ -1,6 +1,9 @@
 /**
- * The permissions of the requests that only one particular broker can handle: a leader, a coordinator, or the broker
- * that the request is about. They are those of the handlers, except that one denial refuses the whole request.
+ * The ACL rules with which a node authorizes an HTTP user's Kafka requests if the target broker cannot (Apache Kafka,
+ * or an older Sluice release). authorized_send.ts applies them, and sends the request with the node's permissions.
+ *
+ * Rules exist only for requests that need one particular broker: a leader, a coordinator, or the broker that the
+ * request is about. They match the checks of the broker's handlers, except that one denial refuses the whole request.
  */
 
 import { mayWritePrograms, programChanges } from "../../../broker/produce/program_records.ts";

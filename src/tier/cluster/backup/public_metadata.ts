@@ -27,7 +27,10 @@ function isSecret({ type, data }: MetadataRecordDraft): boolean {
   return definition === undefined || definition.type === "password";
 }
 
-/** Whether the metadata needs a new backup, because `after` differs from `before` in more than its log position. */
+/**
+ * Whether the metadata needs a new backup, because `after` differs from `before` in its topics or in one of
+ * {@link PARTS}.
+ */
 export function isChanged(before: MetadataImage | null, after: MetadataImage): boolean {
   return before === null || PARTS.some((part) => before[part] !== after[part]) ||
     before.topics.byId !== after.topics.byId;

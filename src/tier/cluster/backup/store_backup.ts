@@ -38,7 +38,7 @@ export interface StoreBackupParts {
 }
 
 /** The backup state of one group coordinator: its stored versions, and its log end offset at the last backup. */
-interface CopiedPositions {
+interface OffsetBackup {
   readonly versions: StoredVersions;
   endOffset: number;
 }
@@ -49,7 +49,7 @@ export class StoreBackup {
   #copied: MetadataImage | null = null;
   readonly #schemas: StoredVersions;
   #schemasEnd = 0;
-  readonly #positions = new WeakMap<GroupRunner, CopiedPositions>();
+  readonly #offsetBackups = new WeakMap<GroupRunner, OffsetBackup>();
   #ends = "";
   readonly #warning: StoreWarning;
   #timer: Timer;
@@ -83,7 +83,7 @@ export class StoreBackup {
       await rights.confirm();
       await this.#copyMetadata();
       for (const coordinator of [...broker.groups.shards]) {
-        if (!this.#isStopped) await this.#copyPositions(coordinator);
+        if (!this.#isStopped) await this.#copyGroupOffsets(coordinator);
       }
       await this.#copySchemas();
       await this.#copyEnds();
@@ -136,14 +136,14 @@ export class StoreBackup {
   }
 
   /** Backs up the committed offsets of a coordinator, unless its log end offset is unchanged since the last backup. */
-  async #copyPositions(coordinator: GroupRunner): Promise<void> {
+  async #copyGroupOffsets(coordinator: GroupRunner): Promise<void> {
     const { partition, isLoaded } = coordinator;
     const { clusterId, platform } = this.#parts;
     const endOffset = partition.log.logEndOffset;
-    let copied = this.#positions.get(coordinator);
+    let copied = this.#offsetBackups.get(coordinator);
     if (copied === undefined) {
       const versions = new StoredVersions(this.#parts, positionsFolder(clusterId, partition.index));
-      this.#positions.set(coordinator, copied = { versions, endOffset: 0 });
+      this.#offsetBackups.set(coordinator, copied = { versions, endOffset: 0 });
     }
     if (!isLoaded || endOffset === copied.endOffset) return;
     const bytes = await encodePositions(coordinator, platform);

@@ -66,7 +66,9 @@ export async function handOver(node: Handover, platform: Platform): Promise<Stor
   const logs = await openLogs(node.directories, platform);
   let places: TieredPartition[];
   try {
-    places = partitions.filter(({ inForce }) => inForce.length > 0).map((stored) => placeOf(stored, logs));
+    places = partitions.filter(({ inForce }) => inForce.length > 0).map((stored) =>
+      withLocalLog(stored, logs)
+    );
     await updateCatalogue(catalogueTopic, partitions, logs);
   } finally {
     await logs.close({ brokerEpoch: logs.previousBrokerEpoch });
@@ -159,7 +161,7 @@ function logOf(logs: LogManager, topic: string, index: number): PartitionLog {
  * Finds the local log of a stored partition. Throws if some offsets are neither in the store nor in the log, because
  * Kafka's consumers could not read past the gap.
  */
-function placeOf(stored: StoredPartition, logs: LogManager): TieredPartition {
+function withLocalLog(stored: StoredPartition, logs: LogManager): TieredPartition {
   const log = logOf(logs, stored.topic, stored.index);
   const beforeLog = { from: stored.endOffset, to: log.logStartOffset };
   const gap = [...missingIn(stored), beforeLog].find(({ from, to }) => from < to);

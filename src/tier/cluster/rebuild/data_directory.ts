@@ -1,7 +1,8 @@
 /**
- * Writes a data directory for a node that replaces a lost cluster. The metadata log begins with a snapshot. Each
- * partition's local log begins where its records in remote storage end. `meta.properties` is written last, so that no
- * node starts from an incomplete directory.
+ * Writes a data directory for a node that replaces a lost cluster, or for a read-only node, from the backups in remote
+ * storage. Schemas and committed group offsets ("positions") are restored too. The metadata log begins with a snapshot.
+ * Each partition's local log begins where its records in remote storage end. `meta.properties` is written last, so that
+ * no node starts from an incomplete directory.
  */
 
 import { logConfigOf } from "../../../broker/replica/log_configs.ts";

@@ -46,7 +46,7 @@ export function rebuildPositions(bytes: Uint8Array, context: PositionsContext): 
       builder.append({ timestamp: context.nowMs, ...encodeGroupRecord(moved.record) });
       groups.add(moved.record.key.group);
       count++;
-      if (moved.isBehind) movedBack++;
+      if (moved.wasLowered) movedBack++;
     }
     if (builder.count > 0) rebuilt.push(builder.build());
   }
@@ -62,14 +62,14 @@ type OffsetRecord = Extract<GroupRecord, { readonly type: "offsetCommit" }>;
 function rebuild(
   record: GroupRecord,
   { image, endOf, nowMs }: PositionsContext,
-): { readonly record: OffsetRecord; readonly isBehind: boolean } | null {
+): { readonly record: OffsetRecord; readonly wasLowered: boolean } | null {
   if (record.type !== "offsetCommit" || record.value === null) return null;
   const { key, value } = record;
   const topic = image.topics.byName.get(key.topic);
   if (topic?.partitions[key.partition] === undefined) return null;
   if (value.topicId !== ZERO_UUID && value.topicId !== topic.id) return null;
   const endOffset = endOf(key.topic, key.partition);
-  const isBehind = value.offset > endOffset;
-  const offset = isBehind ? endOffset : value.offset;
-  return { record: { ...record, value: { ...value, offset, commitTimestamp: nowMs } }, isBehind };
+  const wasLowered = value.offset > endOffset;
+  const offset = wasLowered ? endOffset : value.offset;
+  return { record: { ...record, value: { ...value, offset, commitTimestamp: nowMs } }, wasLowered };
 }

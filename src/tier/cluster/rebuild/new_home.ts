@@ -19,15 +19,16 @@ export interface NewHome {
 
 /**
  * The number of producer ids that a rebuilt cluster skips. The lost cluster may have assigned ids after its last
- * backup: fewer than this many in a row, and after an election from a random place.
+ * backup: fewer than this many consecutive ones, and after a controller election from a random starting id.
  */
 const SPARE_PRODUCER_IDS = 1_000_000;
 
 /**
  * Yields the metadata records of the rebuilt cluster.
  *
- * The nodes of the lost cluster are unregistered, but their ids stay in the replica lists. So a new node that joins
- * with the id of an old node takes over that node's partitions.
+ * The nodes of the lost cluster are unregistered, but their ids stay in the replica lists, unless `isAlone` is set.
+ * Where this node is not a replica, it replaces the last one. So a new node that joins with the id of an old node takes
+ * over that node's partitions.
  */
 export function* recordsAt(
   home: NewHome,
@@ -40,13 +41,13 @@ export function* recordsAt(
     nextProducerId: image.nextProducerId + SPARE_PRODUCER_IDS,
   };
   for (const record of snapshotRecords(kept)) {
-    if (record.type === "PartitionRecord" || isOfNode(record)) continue;
+    if (record.type === "PartitionRecord" || isPerBrokerConfig(record)) continue;
     yield record;
     if (record.type !== "TopicRecord") continue;
     const topic = image.topics.byName.get(record.data.name!)!;
     for (const [index, partition] of topic.partitions.entries()) {
       const storedEpoch = leaderEpochs.get(partitionKey(topic.id, index)) ?? -1;
-      yield partitionRecord(topic, index, placeAt(home, partition, storedEpoch));
+      yield partitionRecord(topic, index, rebuiltPartition(home, partition, storedEpoch));
     }
   }
   yield* storeUseRecords({ terms: withRecovery(history.terms) });
@@ -58,7 +59,7 @@ export function* recordsAt(
  * A partition has the same state after its last replica has stopped. So the normal election makes this node the leader,
  * in a new epoch, as soon as the node starts.
  */
-function placeAt(
+function rebuiltPartition(
   { nodeId, directoryId, isAlone = false }: NewHome,
   { replicas: former, addingReplicas, leaderEpoch, partitionEpoch }: PartitionImage,
   storedEpoch: number,
@@ -81,7 +82,7 @@ function placeAt(
   };
 }
 
-function isOfNode({ type, data }: MetadataRecordDraft): boolean {
+function isPerBrokerConfig({ type, data }: MetadataRecordDraft): boolean {
   return type === "ConfigRecord" && data.resourceType === ConfigResourceType.BROKER &&
     data.resourceName !== "";
 }

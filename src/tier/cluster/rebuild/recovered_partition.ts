@@ -1,4 +1,7 @@
-/** The parts of a partition that a rebuilt cluster recovers, and the parts that it loses. */
+/**
+ * Determines, from remote storage alone, which records of a partition a rebuilt cluster recovers, which offsets are
+ * missing, and which transactions were left open. It only reads.
+ */
 
 import { DecodeError } from "../../../core/errors.ts";
 import type { Long } from "../../../core/bytes/long.ts";
@@ -99,8 +102,8 @@ function transactionsOfSurvey({ open }: BatchSurvey): Transactions {
 /**
  * Finds the transactions that are open at the end of `segment` and were not aborted later.
  *
- * Reads them from the segment's producer snapshot and aborted-transaction index. If those files are unusable, scans the
- * segment's batches instead.
+ * Reads them from the segment's producer snapshot and aborted-transaction index. If those files are missing or cannot
+ * be decoded, scans the segment's batches instead.
  */
 async function transactionsAtEnd(
   store: ObjectStore,

@@ -63,7 +63,7 @@ export function partitionKey(topicId: Uuid, index: number): string {
 }
 
 /** How many topics are read from the store at the same time. The same limit applies separately to partitions. */
-const TOPICS = 8;
+const PARALLEL_READS = 8;
 
 /**
  * Reads the state of a cluster from remote storage, without downloading the records of complete segments. If several
@@ -91,13 +91,15 @@ export async function findCluster(
   const isKnown = (name: string) => image.topics.byId.get(topicIdOfFolder(name)!) !== undefined;
   const known = ofTopics.filter(isKnown);
   const partitions: RecoveredPartition[] = [];
-  for (let at = 0; at < known.length; at += TOPICS) {
-    const group = known.slice(at, at + TOPICS).map((folder) => readStoredTopic(store, folder, history));
+  for (let at = 0; at < known.length; at += PARALLEL_READS) {
+    const group = known.slice(at, at + PARALLEL_READS).map((folder) =>
+      readStoredTopic(store, folder, history)
+    );
     const stored = (await Promise.all(group)).flat();
-    for (let from = 0; from < stored.length; from += TOPICS) {
+    for (let from = 0; from < stored.length; from += PARALLEL_READS) {
       partitions.push(
         ...await Promise.all(
-          stored.slice(from, from + TOPICS).map((one) => recoverPartition(store, one, loop)),
+          stored.slice(from, from + PARALLEL_READS).map((one) => recoverPartition(store, one, loop)),
         ),
       );
     }
@@ -140,7 +142,9 @@ function historyOfObjects(
   partitions: readonly RecoveredPartition[],
 ): History {
   const keys = partitions.flatMap(({ objects: { segments, starts, discards } }) => [
-    ...[...segments.keys(), ...starts, ...discards.map(({ key }) => key)],
+    ...segments.keys(),
+    ...starts,
+    ...discards.map(({ key }) => key),
   ]);
   const terms = new Set([...keys, ...backups.map(({ key }) => key)].map(termOfKey));
   terms.delete(NO_TERM);
