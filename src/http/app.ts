@@ -1,4 +1,9 @@
-/** Assembles the endpoints of a node: health, metrics, REST, the dashboard and the schema registry. */
+/**
+ * Assembles the endpoints of a node: health, metrics, REST, the dashboard and the schema registry.
+ *
+ * `gate.ts` calls the app after the origin check, authentication and the request limits. A path that no endpoint has
+ * goes to the schema registry if it is a registry path, and gets a 404 otherwise.
+ */
 
 import type { HttpContext } from "./context.ts";
 import { openDashboard } from "./dashboard/index.ts";

@@ -1,5 +1,6 @@
 /**
- * The dependencies of the HTTP server. The node provides them, so the HTTP code imports no broker or controller code.
+ * The dependencies of the HTTP server. A node or the command `sluice dashboard` provides them, so the HTTP code imports
+ * no broker or controller code.
  */
 
 import type { Cluster, ClusterOptions } from "../client/cluster.ts";
@@ -47,7 +48,7 @@ interface CommonContext {
   past(): Past;
 }
 
-/** The context of `sluice dashboard`, for one cluster and one login. */
+/** The context of `sluice dashboard`, for one cluster and one set of credentials. */
 export interface RemoteContext extends CommonContext {
   readonly schemas: SchemaFinder;
 }

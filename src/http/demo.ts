@@ -1,6 +1,9 @@
 /** The interface for injecting failures into a demo cluster. Only `sluice demo` implements it. */
 
-/** The actions on a node of the demo cluster. */
+/**
+ * The actions on a node of the demo cluster. "fence" suspends the process (SIGSTOP), and "unfence" resumes it. "heal"
+ * undoes "isolate".
+ */
 export type DemoAction = "fence" | "unfence" | "stop" | "start" | "restart" | "kill" | "isolate" | "heal";
 
 /**

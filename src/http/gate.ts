@@ -1,6 +1,10 @@
 /**
- * The checks that every request must pass before routing. They limit the headers, the body, and the number of
- * concurrent requests. The routes are loaded when the first request passes these checks.
+ * The checks that requests must pass before routing. They limit the headers, the body, and the number of concurrent
+ * requests. The routes are loaded when the first request passes these checks.
+ *
+ * Health and metrics requests skip the concurrency limit, and requests that still wait for their body do not count
+ * toward it. Small produce requests (`App.quick`) skip the size checks. The handler also serves HEAD as GET, converts
+ * errors to responses, and counts the responses.
  */
 
 import { messageOf } from "../core/errors.ts";
@@ -39,7 +43,7 @@ function isProbe({ url }: Request): boolean {
 
 /** The request and response counters of the HTTP server. */
 export class HttpCounters {
-  /** Requests in progress, except those with a streaming response. */
+  /** Requests whose handler is running. A response that is still streaming no longer counts. */
   active = 0;
   /** The number of responses per status class, indexed by the first digit of the status code. */
   readonly answers = new Float64Array(6);

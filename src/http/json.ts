@@ -1,4 +1,7 @@
-/** Serializes JSON responses. Each response ends with a line break, so that it prints well in a terminal. */
+/**
+ * Serializes JSON responses. Large ones are serialized in steps and sent in chunks, so that they do not block the event
+ * loop. A complete text ends with a line break, so that it prints well in a terminal; a list of pieces does not.
+ */
 
 import { Buffer } from "node:buffer";
 import { toBase64 } from "../core/bytes/base64.ts";

@@ -1,4 +1,4 @@
-/** Where the HTTP server listens. */
+/** Validates the address of the HTTP server, and starts listening on it. */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { listenerSetting } from "../config/listeners/listener_settings.ts";
@@ -8,7 +8,10 @@ import type { Http, HttpHandler, HttpServer, HttpTls } from "../platform/http.ts
 import { isLoopback } from "../platform/network/address.ts";
 import { type Address, NetworkError } from "../platform/network/network.ts";
 
-/** Parses `http.listen`; null when the server is disabled. Throws `UsageError`. */
+/**
+ * Parses `http.listen`; null when the server is disabled. Throws `UsageError` for an invalid address. Also throws for a
+ * non-loopback address, unless the server has both TLS and authentication, or `http.allow.remote` is set.
+ */
 export function httpAddress(config: BrokerConfig): Address | null {
   const text = config.get("http.listen").trim();
   if (text === "" || text.toLowerCase() === "off") return null;
@@ -18,10 +21,10 @@ export function httpAddress(config: BrokerConfig): Address | null {
     throw new UsageError(`http.listen: invalid address "${text}"; expected HOST:PORT or off`);
   }
   const address = { host: match[1]!.replace(/^\[|\]$/g, ""), port };
-  const isLocked = config.get("http.tls") &&
+  const hasTlsAndAuthentication = config.get("http.tls") &&
     (config.get("http.login") ||
       listenerSetting(config, "ssl.client.auth", { listener: "HTTP" }) === "required");
-  if (!isLoopback(address.host) && !isLocked && !config.get("http.allow.remote")) {
+  if (!isLoopback(address.host) && !hasTlsAndAuthentication && !config.get("http.allow.remote")) {
     throw new UsageError(
       `http.listen: "${text}" is reachable from other machines, but HTTP has no authentication. Do one ` +
         "of these: (1) use a loopback address such as 127.0.0.1:8080; (2) set http.tls=true and " +
@@ -41,8 +44,8 @@ function asksForFreePorts(config: BrokerConfig): boolean {
 }
 
 /**
- * Starts the HTTP listener. If no address is configured and the default port is in use, falls back to any free port.
- * This lets a second broker start on the same machine without any HTTP configuration.
+ * Starts the HTTP listener. If the user has not configured the address (`isChosen` is false) and the default port is in
+ * use, falls back to any free port. This lets a second broker start on the same machine without any HTTP configuration.
  */
 export async function listenHttp(
   http: Http,

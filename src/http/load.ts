@@ -1,8 +1,9 @@
 /**
  * Limits the resources that HTTP requests use. There are two limits:
- * - The number of request bodies that are being received at the same time.
+ * - The number of request bodies that are being received at the same time. This file only holds the count; `BodyReader`
+ *   enforces the limit.
  * - The memory (`http.max.queued.bytes`) for large request bodies, and for large responses that clients have not read
- *   yet. Small bodies and responses are never rejected.
+ *   yet. Small bodies and responses are never rejected for lack of memory.
  */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
@@ -10,13 +11,13 @@ import type { Clock } from "../platform/platform.ts";
 import { chunksOf, LongString, type Piece, sizeOf } from "./json.ts";
 import { Problem } from "../admin/problem.ts";
 
-/** Bodies and responses below this size in bytes are not limited. */
+/** Bodies and responses up to this size in bytes are not limited. */
 export const FREE_BYTES = 65_536;
 /** A response is aborted if its client reads nothing for this many milliseconds and other requests need the memory. */
 const STALLED_MS = 5_000;
 
 /** The memory reserved for one request body or response. */
-interface Holding {
+interface Reservation {
   bytes: number;
   /** The time at which the transfer last made progress, in monotonic milliseconds. */
   movedMs: number;
@@ -50,7 +51,7 @@ export class HttpLoad {
   readonly maxRequests: number;
   readonly #maxBytes: number;
   readonly #clock: Clock;
-  readonly #holdings = new Set<Holding>();
+  readonly #reservations = new Set<Reservation>();
   #bytes = 0;
 
   constructor(limits: { readonly maxRequests: number; readonly maxQueuedBytes: number }, clock: Clock) {
@@ -67,7 +68,7 @@ export class HttpLoad {
   /** Reserves memory for a body that has started to arrive. Throws a {@link Problem} when there is no memory for it. */
   holdBody(bytes: number): BodyMemory {
     this.checkMemory();
-    const holding = this.#hold(bytes, null);
+    const holding = this.#reserve(bytes, null);
     return {
       grow: (more) => {
         holding.bytes += more;
@@ -101,8 +102,11 @@ export class HttpLoad {
     total: number,
     pause?: () => Promise<void>,
   ): ReadableStream<Uint8Array<ArrayBuffer>> {
-    const kept = pieces.reduce((sum, piece) => piece instanceof LongString ? sum + sizeOf(piece) : sum, 0);
-    let holding: Holding | null = null;
+    const longStringBytes = pieces.reduce(
+      (sum, piece) => piece instanceof LongString ? sum + sizeOf(piece) : sum,
+      0,
+    );
+    let holding: Reservation | null = null;
     const chunks = chunksOf(function* () {
       while (pieces.length > 0) yield pieces.pop()!;
     }());
@@ -114,14 +118,14 @@ export class HttpLoad {
       pull: (controller) => {
         // Reserves the memory at the first read, not when the stream is created. Otherwise a HEAD request would leak
         // its reservation, because its response is never read.
-        holding ??= this.#hold(total, () => {
+        holding ??= this.#reserve(total, () => {
           drop();
           controller.error(new Error("the client did not read its response"));
         });
         const { value } = chunks.next();
         this.#free(
           holding,
-          value === undefined ? holding.bytes : Math.min(value.length, holding.bytes - kept),
+          value === undefined ? holding.bytes : Math.min(value.length, holding.bytes - longStringBytes),
         );
         if (value === undefined) return controller.close();
         controller.enqueue(value);
@@ -135,18 +139,18 @@ export class HttpLoad {
     }, { highWaterMark: 0 });
   }
 
-  #hold(bytes: number, giveUp: Holding["giveUp"]): Holding {
+  #reserve(bytes: number, giveUp: Reservation["giveUp"]): Reservation {
     const holding = { bytes, giveUp, movedMs: this.#clock.monotonicMs() };
-    this.#holdings.add(holding);
+    this.#reservations.add(holding);
     this.#bytes += bytes;
     return holding;
   }
 
-  #free(holding: Holding, bytes: number): void {
+  #free(holding: Reservation, bytes: number): void {
     holding.movedMs = this.#clock.monotonicMs();
     holding.bytes -= bytes;
     this.#bytes -= bytes;
-    if (holding.bytes === 0) this.#holdings.delete(holding);
+    if (holding.bytes === 0) this.#reservations.delete(holding);
   }
 
   /**
@@ -158,7 +162,7 @@ export class HttpLoad {
   checkMemory(): void {
     if (this.#bytes < this.#maxBytes) return;
     const oldestMs = this.#clock.monotonicMs() - STALLED_MS;
-    for (const holding of [...this.#holdings]) {
+    for (const holding of [...this.#reservations]) {
       if (holding.giveUp === null || holding.movedMs > oldestMs) continue;
       holding.giveUp();
       this.#free(holding, holding.bytes);

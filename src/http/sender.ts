@@ -1,4 +1,4 @@
-/** The user who sent an HTTP request. */
+/** The user who sent an HTTP request, as the handlers see it: permission checks, and hooks that report changes. */
 
 import type { ChangeResult } from "../admin/change.ts";
 import type { HttpRequestInfo } from "../platform/http.ts";

@@ -11,7 +11,7 @@ import { Registry } from "./registry.ts";
 import { SchemasTopic } from "./topic.ts";
 
 export interface RegistryPlace {
-  /** Creates a Kafka client, which the caller must close. */
+  /** Creates a Kafka client, which the caller of `openRegistry` must close; the registry does not. */
   readonly newClient: () => Cluster;
   readonly platform: Pick<Platform, "clock" | "timers" | "random" | "startHelper">;
   readonly logger: Logger;

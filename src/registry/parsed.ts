@@ -38,14 +38,15 @@ export class ParsedSchemas {
    */
   stored(schema: StoredSchema, state: RegistryState): SandboxedSchema {
     const parsed = this.#parsed.get(schema) ?? this.of(schema, state, "with");
-    // Failures are not cached, because a missing reference may still be registered later.
+    // A schema with unresolvable references is not cached, because a missing reference may still be registered later.
     if (parsed.failure === null) this.#parsed.set(schema, parsed);
     return parsed;
   }
 
   /**
    * Prepares a schema from a request for parsing. `deleted` says whether the schema may refer to soft-deleted versions.
-   * A newly registered schema must not refer to them.
+   * A newly registered schema must not refer to them. An unresolvable reference does not throw here; it becomes the
+   * result's `failure`.
    */
   of(
     { subject, schemaType: type, schema: text, references }: SchemaText,
@@ -90,15 +91,16 @@ class References {
   readonly #state: RegistryState;
   readonly #deleted: "with" | "without";
   readonly #texts = new Map<string, string>();
-  readonly #open = new Set<StoredSchema>();
+  readonly #resolving = new Set<StoredSchema>();
   readonly #takesNewest: boolean;
   /** The version whose text each name has. */
   readonly #versions = new Map<string, number>();
   #length = 0;
 
   /**
-   * A name that is reached in several versions stands for the first, or with `takesNewest` for the newest. That suits
-   * Protobuf, where an older file drops the fields that it lacks. Avro's bytes depend on the first, which writers take.
+   * References can reach one name in several versions. By default the first version found wins, because Avro writers
+   * use that one and the encoding depends on it. With `takesNewest` the highest version wins. Protobuf needs that,
+   * because an older file would drop the newer fields.
    */
   constructor(state: RegistryState, deleted: "with" | "without", takesNewest: boolean) {
     this.#takesNewest = takesNewest;
@@ -123,21 +125,21 @@ class References {
     if (found === undefined) {
       throw new SchemaError(`No schema reference found for subject "${referred}" and version ${version}`);
     }
-    if (this.#open.has(found)) {
+    if (this.#resolving.has(found)) {
       throw new SchemaError(
         `circular reference: "${referred}" version ${version} refers to itself`,
       );
     }
     this.#length += found.schema.length;
-    if (this.#texts.size + this.#open.size >= MAX_REFERENCES || this.#length > MAX_REFERENCED_LENGTH) {
+    if (this.#texts.size + this.#resolving.size >= MAX_REFERENCES || this.#length > MAX_REFERENCED_LENGTH) {
       throw new SchemaError(
         `the referenced schemas are too many or too large; the limits are ${MAX_REFERENCES} schemas and ` +
           `${MAX_REFERENCED_LENGTH} characters in total`,
       );
     }
-    this.#open.add(found);
+    this.#resolving.add(found);
     this.textsOf(contextOf(referred), found.references);
-    this.#open.delete(found);
+    this.#resolving.delete(found);
     this.#texts.set(name, found.schema);
     this.#versions.set(name, found.version);
   }

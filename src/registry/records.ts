@@ -50,7 +50,7 @@ export interface StoredSchema {
   readonly metadata: Metadata | null;
   readonly ruleSet: RuleSet | null;
   readonly schema: string;
-  /** Whether it was soft-deleted, which can be undone. */
+  /** Whether it was soft-deleted. Such a schema can still be looked up by its id. */
   readonly deleted: boolean;
   /** The GUID assigned by another registry, if the schema was imported. */
   readonly guid?: string;
@@ -190,7 +190,7 @@ function schemaValue(
 
 /**
  * Parses a record of `_schemas`. Returns null if the record is not a known registry record, for example because another
- * program wrote it.
+ * program wrote it. A malformed SCHEMA record gives an {@link UnreadableRecord} instead.
  */
 export function decodeRecord(
   key: Uint8Array | null,

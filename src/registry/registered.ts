@@ -1,4 +1,9 @@
-/** Adapts the schema registry to the `RegisteredSchemas` interface that the broker uses. */
+/**
+ * Adapts the schema registry to the `RegisteredSchemas` interface that the broker uses.
+ *
+ * The broker validates produced records with `find` and `inspect`. `answer` serves FindSchema, Sluice's extension of
+ * the Kafka protocol.
+ */
 
 import { decodeUtf8 } from "../core/bytes/utf8.ts";
 import type {
@@ -83,7 +88,7 @@ async function answerOf(
   rights: SubjectRights,
   registry: Registry,
 ): Promise<SchemaAnswer> {
-  const stored = await versionFor(question, rights, registry);
+  const stored = await findOrRegisterVersion(question, rights, registry);
   const { state, schemas } = registry.known;
   const { source, failure } = schemas.stored(stored, state);
   if (failure !== null) throw refusals.invalidSchema(failure.message);
@@ -94,7 +99,11 @@ async function answerOf(
   return { id: stored.id, subjects: subjects.slice(0, MAX_SUBJECTS), source };
 }
 
-async function versionFor(
+/**
+ * Returns the version with the id or GUID `name`. Without a name, registers `text` in the subject, or returns the
+ * subject's latest version if `text` is null too.
+ */
+async function findOrRegisterVersion(
   { name, text, ...question }: SchemaQuestion,
   rights: SubjectRights,
   registry: Registry,

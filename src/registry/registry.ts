@@ -1,4 +1,9 @@
-/** The schema registry of a node. It serves requests from the latest state of the topic that all nodes share. */
+/**
+ * The schema registry of a node. It serves requests from the latest state of the topic that all nodes share.
+ *
+ * There is no leader. Each node writes to `_schemas` in a transaction with the same transactional id, so a new writer
+ * fences the previous one. A fenced node reads the topic again, and retries its change.
+ */
 
 import type { Logger } from "../core/logger.ts";
 import { type Loop, runSteps } from "../core/work/runner.ts";
@@ -38,7 +43,7 @@ export interface Basis {
 
 /**
  * Computes the records and the result of a change from the current state. Throws {@link RegistryError} to reject the
- * change. It may be called again if another node wrote first.
+ * change. It must have no side effects: it is called at least twice for a change that writes, and again for each retry.
  */
 export type Decide<T> = (basis: Basis) => Decision<T> | Promise<Decision<T>>;
 
@@ -63,7 +68,7 @@ const BACKOFF = { firstMs: 10, maxMs: 1_000 };
  * When another node fences this node's write, this node waits for an extra random time, so that the other node can
  * finish. The maximum wait is this factor times the duration of the failed write.
  */
-const TURNS_TO_WAIT = 4;
+const FENCED_WAIT_FACTOR = 4;
 
 export class Registry {
   readonly #parts: RegistryParts;
@@ -76,6 +81,7 @@ export class Registry {
     this.#schemas = new ParsedSchemas(parts.sandbox, parts.loop.clock);
   }
 
+  /** The metrics of the helper processes that parse schemas. */
   get helpers(): Sandbox["sample"] {
     return this.#parts.sandbox.sample;
   }
@@ -113,7 +119,10 @@ export class Registry {
     this.#parts.sandbox.close();
   }
 
-  /** Returns the newest state. If no broker responds, returns the state that was last read. */
+  /**
+   * Returns the newest state. If no broker responds, returns the state that was last read, or throws if that state is
+   * empty.
+   */
   async newest(): Promise<Basis> {
     try {
       await this.#parts.topic.read();
@@ -124,8 +133,8 @@ export class Registry {
   }
 
   /**
-   * Applies a change exactly once, after all earlier changes by other nodes. Calls `onChanged` unless the registry
-   * already had the wanted state. Throws {@link RegistryError}.
+   * Applies a change exactly once, after all earlier changes by other nodes. Calls `onChanged` unless the first
+   * evaluation finds nothing to write. Throws {@link RegistryError}.
    */
   async change<T>(decide: Decide<T>, onChanged?: () => void): Promise<T> {
     // A write fences the other nodes, so the change is first evaluated without writing. Usually a client registers a
@@ -147,6 +156,7 @@ export class Registry {
       const startMs = clock.monotonicMs();
       try {
         const writer = await topic.take();
+        // The previous attempt may have been committed although it reported an error.
         if (attempted !== null && topic.hasWritten) return attempted.result;
         attempted = null;
         const { records, result } = await decide(this.known);
@@ -156,9 +166,10 @@ export class Registry {
         return result;
       } catch (error) {
         const nowMs = clock.monotonicMs();
-        const turnMs = isOvertaken(error) ? nowMs - startMs : 0;
-        const waitMs = backoffMs(attempt, BACKOFF, random) + random.next() * TURNS_TO_WAIT * turnMs;
-        if (!mayPass(error) || nowMs >= deadlineMs) throw storeFailure(error);
+        const fencedAttemptMs = isFenced(error) ? nowMs - startMs : 0;
+        const waitMs = backoffMs(attempt, BACKOFF, random) +
+          random.next() * FENCED_WAIT_FACTOR * fencedAttemptMs;
+        if (!isTransient(error) || nowMs >= deadlineMs) throw storeFailure(error);
         await timers.sleep(Math.min(waitMs, deadlineMs - nowMs));
       }
     }
@@ -166,7 +177,7 @@ export class Registry {
 }
 
 /** The error codes which mean that another node has fenced this node or aborted its transaction. */
-const OVERTAKEN: ReadonlySet<number> = new Set([
+const FENCING_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.PRODUCER_FENCED,
   ErrorCode.INVALID_PRODUCER_EPOCH,
   ErrorCode.INVALID_TXN_STATE,
@@ -180,12 +191,12 @@ function isOutage(error: unknown): boolean {
   return error instanceof NetworkError || isRetriable(error);
 }
 
-function isOvertaken(error: unknown): boolean {
-  return error instanceof BrokerError && OVERTAKEN.has(error.code);
+function isFenced(error: unknown): boolean {
+  return error instanceof BrokerError && FENCING_ERRORS.has(error.code);
 }
 
-function mayPass(error: unknown): boolean {
-  return isOutage(error) || isOvertaken(error);
+function isTransient(error: unknown): boolean {
+  return isOutage(error) || isFenced(error);
 }
 
 /** Converts a failure to read or write `_schemas` into a `RegistryError`. Returns other errors unchanged. */

@@ -1,4 +1,8 @@
-/** The in-memory state built from the records of `_schemas`: every look-up is a map access. */
+/**
+ * The in-memory state built from the records of `_schemas`: the versions of each subject, indexes by id, GUID and
+ * reference, and the configs and modes. `SchemasTopic` calls `apply` for each record in log order; nothing is validated
+ * here. A context is a namespace of subjects with its own schema ids.
+ */
 
 import { addTo } from "../core/collections/lists.ts";
 import { finish, type PlainSteps } from "../core/work/steps.ts";
@@ -165,8 +169,8 @@ export class RegistryState {
   }
 
   /**
-   * Returns the id of a schema in a context, even if the schema was deleted. The id of a deleted schema is never given
-   * to another schema, because records may still refer to it.
+   * Returns the id of a schema in a context, even if the schema was deleted, unless it had references and was deleted
+   * permanently. The id of a deleted schema is never given to another schema, because records may still refer to it.
    */
   idOf(content: Content, context: string): number | undefined {
     const found = this.#contexts.get(context);
@@ -209,7 +213,10 @@ export class RegistryState {
     return subjectBehind(name, this.config(name));
   }
 
-  /** The subjects and contexts with a config, and those with a mode other than the usual. Null is the whole registry. */
+  /**
+   * The subjects and contexts with a config, and those with a mode. Null stands for the top level, whose mode is
+   * omitted if it is READWRITE.
+   */
   get settingOwners(): { configs: (string | null)[]; modes: (string | null)[] } {
     const modes = [...this.#modes].filter(([name, mode]) => name !== null || mode !== "READWRITE");
     return { configs: [...this.#configs.keys()].sort(), modes: modes.map(([name]) => name).sort() };
@@ -221,7 +228,7 @@ export class RegistryState {
     return named.sort();
   }
 
-  /** Returns the settings stored for a subject or context, or for the whole registry if `subject` is null. */
+  /** Returns the settings stored for a subject or context, or the top-level settings if `subject` is null. */
   config(subject: string | null): RegistryConfig | null {
     return this.#configs.get(subject) ?? null;
   }
@@ -354,7 +361,7 @@ function put<K, V>(map: Map<K, V>, key: K, value: V | null): void {
 
 /**
  * Returns the entries of `map` that apply to a subject, most specific first: the subject's, its context's, and the
- * global one.
+ * global one. The top-level entry (key null) is that of the default context; other contexts do not inherit it.
  */
 function inScope<V>(map: ReadonlyMap<string | null, V>, subject: string): V[] {
   const context = contextOf(subject);

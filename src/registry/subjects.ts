@@ -1,6 +1,6 @@
 /**
  * Subjects and their contexts. For example, `:.team:orders-value` is the subject "orders-value" in the context ".team".
- * A name without colons belongs to the default context.
+ * A name that does not start with `:.` belongs to the default context.
  */
 
 export const DEFAULT_CONTEXT = ".";
@@ -45,7 +45,9 @@ export function subjectSeenFrom(context: string, subject: string): string {
   return parsed.context === DEFAULT_CONTEXT ? subjectText({ ...parsed, context }) : subject;
 }
 
-/** Returns the subject that `name` stands for if `config` is its own config: the target of its alias, or itself. */
+/**
+ * Resolves an alias by one step. `config` is the config of the subject `name`; without an alias in it, returns `name`.
+ */
 export function subjectBehind(name: string, config: { readonly alias?: string } | null | undefined): string {
   if (!config?.alias) return name;
   return subjectText(parseSubject(subjectSeenFrom(contextOf(name), config.alias)));
@@ -56,7 +58,7 @@ export function qualifiedSubject(name: string): string {
   return `:${DEFAULT_CONTEXT}:${name}`;
 }
 
-/** Spells a subject so that the path of a URL can contain it. */
+/** Qualifies the subjects "." and "..", which a URL parser would remove from a path. It does no percent-encoding. */
 export function subjectSegment(subject: string): string {
   return subject === "." || subject === ".." ? qualifiedSubject(subject) : subject;
 }

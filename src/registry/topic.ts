@@ -4,7 +4,8 @@
  *
  * Only one node can write at a time, although there is no leader. All nodes share one transactional id, and a write has
  * three steps:
- * - The node initializes the id. This fences the previous writer and aborts its open transaction (KIP-98).
+ * - The node initializes the id, unless it still has the producer of its last write. This fences the previous writer
+ *   and aborts its open transaction (KIP-98).
  * - The node reads all records and decides what to write.
  * - The node commits. The commit fails if another node has fenced this node in the meantime.
  */
@@ -49,19 +50,22 @@ interface Writer {
 export class SchemasTopic {
   readonly #parts: TopicParts;
   #state = new RegistryState();
-  /** The state that is being loaded. It is incomplete until the end of the topic is reached for the first time. */
-  #coming = new RegistryState();
+  /**
+   * The state that records are applied to. It is the same object as `#state`, except while the topic is read from its
+   * beginning.
+   */
+  #loadingState = new RegistryState();
   readonly #follower: TopicFollower;
   readonly #reads = new SharedRuns(() => this.#readToEnd());
   /** The offset of the last record that this node wrote, and whether that record has been read back. */
   #written: { readonly offset: number; isRead: boolean } | null = null;
-  /** This node's producer. It is kept until another node fences it. */
+  /** This node's producer. It is kept until a write fails, for example because another node has fenced it. */
   #writer: Writer | null = null;
 
   constructor(parts: TopicParts) {
     this.#parts = parts;
     this.#follower = new TopicFollower(SCHEMAS_TOPIC, {
-      clear: () => void (this.#coming = new RegistryState()),
+      clear: () => void (this.#loadingState = new RegistryState()),
       apply: (fetched) =>
         fetched.forEachInSlices(({ offset, timestamp, key, value }) => {
           const record = decodeRecord(key, value, Number(timestamp));
@@ -72,7 +76,7 @@ export class SchemasTopic {
               id: record.id,
             });
           }
-          if (record !== null) this.#coming.apply(record);
+          if (record !== null) this.#loadingState.apply(record);
           if (offset === this.#written?.offset) this.#written.isRead = true;
           return true;
         }, { loop: parts.loop, what: "reading schemas" }),
@@ -96,7 +100,7 @@ export class SchemasTopic {
       // The topic may be missing, because it is created when the first schema is registered.
       if (!(error instanceof BrokerError) || error.code !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) throw error;
     }
-    this.#state = this.#coming;
+    this.#state = this.#loadingState;
   }
 
   /**

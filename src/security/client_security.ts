@@ -13,8 +13,8 @@ import { OfferedLogin } from "./sasl/offered_login.ts";
 import { type SslConfigs, tlsMaterial } from "./ssl_configs.ts";
 
 /**
- * Returns `security.protocol`, or infers it if it is not set: a keystore or truststore implies TLS, and credentials
- * imply SASL.
+ * Returns `security.protocol`, or infers it if it is not set: a keystore file or a truststore implies TLS, credentials
+ * imply SASL, and Amazon MSK IAM implies both.
  */
 export function protocolOf(config: ClientConfig): string {
   if (config.has("security.protocol")) return config.get("security.protocol").toUpperCase();
@@ -53,7 +53,10 @@ export function jaasOf(config: ClientConfig): JaasEntry | null {
   return text === null ? null : parseJaas(text, "sasl.jaas.config");
 }
 
-/** Creates the login for a password or an OAuth provider. Returns null if the credentials are missing. */
+/**
+ * Creates the SASL client for a password or an OAuth provider. Without `sasl.mechanism`, it negotiates a password
+ * mechanism with the server. Returns null if the credentials are missing.
+ */
 export function credentialsLogin(
   config: ClientConfig,
   jaas: JaasEntry | null,

@@ -13,8 +13,8 @@ export interface Principal {
 export const ANONYMOUS: Principal = { type: "User", name: "ANONYMOUS" };
 
 /**
- * The principal of this node's own components, which may do everything. It is compared by object identity, so no login,
- * certificate or forwarded request can impersonate it.
+ * The principal of this node's own components, which may do everything. It is compared by object identity, so no SASL
+ * user, certificate or forwarded request can impersonate it.
  */
 export const NODE: Principal = { type: "Node", name: "self" };
 

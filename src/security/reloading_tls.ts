@@ -34,21 +34,25 @@ export class ReloadingTls {
   readonly #options: ReloadingTlsOptions;
   #context: TlsContext;
   /** The paths, modification times and sizes of the store files when they were last read. */
-  #state: string;
+  #fileFingerprint: string;
   readonly #timer: Timer;
   readonly #listeners: (() => void)[] = [];
   /** When the last expiry warning was logged, in wall-clock milliseconds. */
   #warnedMs = -Infinity;
-  /** When a certificate that came too early becomes valid, in wall-clock milliseconds. */
+  /**
+   * When a refused, not yet valid certificate is loaded again, in wall-clock milliseconds. Infinity if there is none.
+   */
   #pendingFromMs = Infinity;
 
   private constructor(options: ReloadingTlsOptions, context: TlsContext, state: string) {
     this.#options = options;
     this.#context = context;
-    this.#state = state;
+    this.#fileFingerprint = state;
     this.#warnOfExpiry();
     this.#timer = every(options.timers, CHECK_INTERVAL_MS, () => {
-      if (stateOf(options) !== this.#state || options.clock.wallMs() >= this.#pendingFromMs) {
+      if (
+        fileFingerprintOf(options) !== this.#fileFingerprint || options.clock.wallMs() >= this.#pendingFromMs
+      ) {
         void this.renew();
       }
       this.#warnOfExpiry();
@@ -57,7 +61,7 @@ export class ReloadingTls {
 
   /** Loads the certificates and starts to watch their files. Throws `UsageError` if the TLS configs are invalid. */
   static async open(options: ReloadingTlsOptions): Promise<ReloadingTls> {
-    const state = stateOf(options);
+    const state = fileFingerprintOf(options);
     return new ReloadingTls(options, await options.tls.context(await tlsMaterial(options.configs)), state);
   }
 
@@ -70,11 +74,14 @@ export class ReloadingTls {
     this.#listeners.push(listener);
   }
 
-  /** Reloads the TLS configs and files. If that fails, logs an error and keeps the previous certificates. */
+  /**
+   * Reloads the TLS configs and files. If that fails, logs an error and keeps the previous certificates. An expired or
+   * not yet valid certificate is refused only while the current one is valid.
+   */
   async renew(): Promise<void> {
     const { tls, configs, clock, logger, name } = this.#options;
     this.#pendingFromMs = Infinity;
-    this.#state = stateOf(this.#options);
+    this.#fileFingerprint = fileFingerprintOf(this.#options);
     try {
       const material = await tlsMaterial(configs);
       if (JSON.stringify(material) === JSON.stringify(this.#context.material)) return;
@@ -130,7 +137,7 @@ export function validityProblem(
     : null;
 }
 
-function stateOf({ configs, disk }: ReloadingTlsOptions): string {
+function fileFingerprintOf({ configs, disk }: ReloadingTlsOptions): string {
   return storeFiles(configs).map((path) => {
     try {
       return `${path} ${disk.modifiedMs(path)} ${disk.fileSize(path)}`;

@@ -63,13 +63,16 @@ async function ownKey(configs: StoreConfigs): Promise<KeyWithChain | null> {
     if (key === null || chain === null) {
       throw new UsageError("ssl.keystore.key and ssl.keystore.certificate.chain must be set together");
     }
-    return named("ssl.keystore.key", () => keyWithChain(pemContent(`${key}\n${chain}`), keyPassword));
+    return withConfigName(
+      "ssl.keystore.key",
+      () => keyWithChain(pemContent(`${key}\n${chain}`), keyPassword),
+    );
   }
   const path = configs.get("ssl.keystore.location");
   if (path === null || path === "") return null;
   const store = configs.get("ssl.keystore.password") || null;
-  return await named(`ssl.keystore.location: "${path}"`, async () => {
-    const bytes = typed(configs.readFile(path), configs.get("ssl.keystore.type"));
+  return await withConfigName(`ssl.keystore.location: "${path}"`, async () => {
+    const bytes = checkStoreType(configs.readFile(path), configs.get("ssl.keystore.type"));
     return keyWithChain(await openStore(bytes, { store, key: keyPassword }), keyPassword);
   });
 }
@@ -77,13 +80,13 @@ async function ownKey(configs: StoreConfigs): Promise<KeyWithChain | null> {
 async function trusted(configs: StoreConfigs): Promise<string | null> {
   const text = configs.get("ssl.truststore.certificates");
   if (text !== null) {
-    return await named("ssl.truststore.certificates", () => certificatesOf(pemContent(text)));
+    return await withConfigName("ssl.truststore.certificates", () => certificatesOf(pemContent(text)));
   }
   const path = configs.get("ssl.truststore.location");
   if (path === null || path === "") return null;
   const store = configs.get("ssl.truststore.password") || null;
-  return await named(`ssl.truststore.location: "${path}"`, async () => {
-    const bytes = typed(configs.readFile(path), configs.get("ssl.truststore.type"));
+  return await withConfigName(`ssl.truststore.location: "${path}"`, async () => {
+    const bytes = checkStoreType(configs.readFile(path), configs.get("ssl.truststore.type"));
     return certificatesOf(await openStore(bytes, { store, key: null }));
   });
 }
@@ -92,7 +95,7 @@ async function trusted(configs: StoreConfigs): Promise<string | null> {
  * Throws if the configured store type is PEM but the file is not PEM. Other types are not checked, because the format
  * is detected from the content, as in Java.
  */
-function typed(bytes: Uint8Array, type: string): Uint8Array {
+function checkStoreType(bytes: Uint8Array, type: string): Uint8Array {
   if (type.toUpperCase() === "PEM" && !isPem(bytes)) {
     throw new UsageError("the store type is set to PEM, but the file is not a PEM file");
   }
@@ -105,7 +108,7 @@ function certificatesOf({ certificates, trusted = certificates }: StoreContent):
 }
 
 /** Runs `task`, and rethrows any error as a `UsageError` prefixed with the name of the config. */
-async function named<T>(config: string, task: () => T | Promise<T>): Promise<T> {
+async function withConfigName<T>(config: string, task: () => T | Promise<T>): Promise<T> {
   try {
     return await task();
   } catch (error) {

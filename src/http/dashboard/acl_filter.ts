@@ -1,4 +1,9 @@
-/** Filters the dashboard's data for a user. The user sees only what the Kafka protocol would show to that user. */
+/**
+ * Filters the dashboard's data for a user. The user sees only what the Kafka protocol would show to that user.
+ *
+ * The cluster is sampled once for all users. `Watch` then filters each live update (`Pulse`) for each open page, and
+ * the history endpoint uses `seriesFilter`.
+ */
 
 import { ClusterRight, GroupRight, TopicRight, TransactionRight } from "../../security/acl/rights.ts";
 import type { Sender } from "../sender.ts";
@@ -73,8 +78,9 @@ export class AclFilter {
 }
 
 /**
- * Returns a function that tells whether the user may see a recorded time series, given its name. A series that sums
- * several topics is visible only if the user may describe all of these topics.
+ * Returns a function that tells whether the user may see a recorded time series, given its name. A series that names no
+ * topic, such as a total or a group's lag, needs DESCRIBE on the cluster and on every topic in `names`, the list of all
+ * recorded series. A series of a group also needs DESCRIBE on that group.
  */
 export function seriesFilter(sender: Sender, names: readonly string[]): (series: string) => boolean {
   const topicOf = (series: string) => /^(?:in|end):([^/]+)|^out:([\w.-]+)>/.exec(series)?.slice(1).join("");

@@ -25,7 +25,7 @@ const CONTENT_SECURITY_POLICY = [
   "frame-ancestors 'none'",
 ].join("; ");
 
-const guards = {
+const securityHeaders = {
   "content-security-policy": CONTENT_SECURITY_POLICY,
   "x-content-type-options": "nosniff",
   "referrer-policy": "no-referrer",
@@ -43,9 +43,10 @@ let assets: ReadonlyMap<string, () => Asset> | undefined;
 
 /**
  * Builds the map of static files by public name. Each name contains a hash of the file's content. The only exception is
- * the HTML page.
+ * the HTML page. References to earlier entries of `files` are rewritten to their hashed names, so a file must come
+ * after the files that it refers to.
  */
-function publish(): Map<string, () => Asset> {
+function buildAssetMap(): Map<string, () => Asset> {
   const published = new Map<string, () => Asset>();
   const renamed: (readonly [string, string])[] = [];
   for (const [name, source] of Object.entries(files)) {
@@ -74,7 +75,7 @@ function prepare(name: string, text: string, hash: string): Asset {
 }
 
 function assetOf(name: string): Asset | null {
-  return (assets ??= publish()).get(name)?.() ?? null;
+  return (assets ??= buildAssetMap()).get(name)?.() ?? null;
 }
 
 /** The HTML page. Browsers check on each visit whether it has changed. */
@@ -92,7 +93,7 @@ export function assetResponse(request: Request, name: string): Response | null {
 }
 
 function respond(request: Request, { plain, gzipped, etag, type }: Asset, caching: string): Response {
-  const headers = { ...guards, "cache-control": caching, etag, vary: "accept-encoding" };
+  const headers = { ...securityHeaders, "cache-control": caching, etag, vary: "accept-encoding" };
   if (request.headers.get("if-none-match")?.includes(etag)) {
     return new Response(null, { status: 304, headers });
   }

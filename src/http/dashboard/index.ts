@@ -1,4 +1,7 @@
-/** The dashboard's routes: the HTML page at `/`, its static files, and its stream of live events. */
+/**
+ * The dashboard's routes: the HTML page at `/`, its static files, its session, the manual, the history for its charts,
+ * and its stream of live events.
+ */
 
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
@@ -16,14 +19,17 @@ import { Watch } from "./watch.ts";
 /** Loads the static files on first use, because they are large and many nodes never serve them. */
 const assets = () => import("./assets.ts");
 
-/** Declares an endpoint that shows each user only the topics and groups that the user may describe. */
-function filtered<Context>(path: string, answer: Endpoint<Context>["answer"]): Endpoint<Context> {
+/**
+ * Declares an endpoint that needs DESCRIBE on the cluster or on any one topic. Its handler must itself remove the
+ * topics and groups that the user may not describe.
+ */
+function getForAnyTopicUser<Context>(path: string, answer: Endpoint<Context>["answer"]): Endpoint<Context> {
   return { ...get(path, [ClusterRight.DESCRIBE], answer), orAnyTopic: true };
 }
 
 /** The endpoints that need no cluster: the HTML page, its files, its session and the manual. */
 export const pageEndpoints: readonly Endpoint<Session>[] = [
-  filtered("/", async ({ request }) => (await assets()).pageResponse(request)),
+  getForAnyTopicUser("/", async ({ request }) => (await assets()).pageResponse(request)),
   get("/assets/{file}", [], async ({ request, params }) => {
     const response = (await assets()).assetResponse(request, params["file"]!);
     if (response === null) throw new Problem(404, "the dashboard has no such file; reload the page");
@@ -42,11 +48,11 @@ export const pageEndpoints: readonly Endpoint<Session>[] = [
 export const activityEndpoints: readonly Endpoint<
   { readonly context: ConsoleContext; readonly watch: Watch }
 >[] = [
-  filtered(
+  getForAnyTopicUser(
     "/dashboard/history",
     ({ request, sender }, { context }) => historyResponse(request, context, sender),
   ),
-  filtered("/dashboard/events", ({ sender }, { watch }) => {
+  getForAnyTopicUser("/dashboard/events", ({ sender }, { watch }) => {
     const events = watch.open(sender);
     if (events === null) {
       throw new Problem(
@@ -84,16 +90,18 @@ async function historyResponse(
   const seen = Object.entries(series).filter(([name]) => isVisible(name));
   const rounded = (_name: string, value: unknown) => typeof value === "number" ? shortened(value) : value;
   const text = `${JSON.stringify({ times, series: Object.fromEntries(seen) }, rounded)}\n`;
-  const said = { "content-type": "application/json", "cache-control": "no-store" };
-  if (!/\bgzip\b/.test(headers.get("accept-encoding") ?? "")) return load.answer(text, { headers: said });
+  const responseHeaders = { "content-type": "application/json", "cache-control": "no-store" };
+  if (!/\bgzip\b/.test(headers.get("accept-encoding") ?? "")) {
+    return load.answer(text, { headers: responseHeaders });
+  }
   return new Response(new Uint8Array(await compress(text)), {
-    headers: { ...said, "content-encoding": "gzip" },
+    headers: { ...responseHeaders, "content-encoding": "gzip" },
   });
 }
 
 /**
- * Rounds a value for the history response. Small fractional rates keep four significant digits; offsets and times
- * become whole numbers.
+ * Rounds a value for the history response. Integers stay exact. Other values keep four significant digits, or become
+ * integers above a million, as times do.
  */
 function shortened(value: number): number {
   return Number.isInteger(value) || value > 1e6 ? Math.round(value) : Number(value.toPrecision(4));

@@ -1,11 +1,12 @@
 /**
- * The JSON data that the dashboard receives as server-sent events. There are two kinds of events:
+ * The JSON data that the dashboard receives as server-sent events. There are two kinds of events, besides `problem` for
+ * a sampling error:
  * - `layout` describes the brokers, topics and partitions. It is sent when the page opens and when the metadata
  *   changes.
  * - `pulse` is a live update with the values that change often, such as offsets. It is sent once a second.
  *
- * The arrays in a pulse have the same order as in the layout with the same `version`. This avoids sending the names
- * every second.
+ * The `offsets` of a pulse have the same order as the topics in the layout with the same `version`. This avoids sending
+ * the names every second.
  */
 
 import type { OpenTransaction } from "../../admin/open_transactions.ts";
@@ -94,7 +95,7 @@ export interface GroupSnapshot {
   readonly lags: readonly (number | null)[];
   /** Whether `committed` may leave out topics that ACLs hide from the user. */
   readonly mayHideTopics?: boolean;
-  /** Set if the coordinator has not told the offsets, because it does not respond or ACLs deny them. */
+  /** Set if the coordinator has not returned the offsets, because it does not respond or ACLs deny them. */
   readonly hasUnknownOffsets?: true;
 }
 
@@ -156,14 +157,18 @@ export interface Pulse {
   readonly mayHideGroups?: true;
   /** Set while a coordinator is loading, so that the last `groups` may be incomplete. */
   readonly areGroupsLoading?: true;
-  /** The state of the metadata quorum; null while no controller responds. */
+  /** The state of the metadata quorum; null while no controller responds, and with `isQuorumHidden`. */
   readonly quorum: QuorumSnapshot | null;
   /** Set if the user may not describe the quorum, or if the cluster has no quorum. */
   readonly isQuorumHidden?: true;
   /** The disk and replica sizes; null if they were not refreshed since the previous update. */
   readonly storage: StorageSnapshot | null;
+  /** Null in `sluice dashboard`, and for a user who may not describe the cluster. */
   readonly local: LocalSnapshot | null;
-  /** The transactions that have been open for more than two seconds, oldest first; null when unchanged. */
+  /**
+   * The transactions that have been open for more than two seconds, oldest first; null if they were not refreshed since
+   * the previous update.
+   */
   readonly transactions: readonly TransactionSnapshot[] | null;
 }
 

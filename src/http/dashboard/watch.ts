@@ -1,6 +1,8 @@
 /**
- * Sends events to the open pages. The cluster is sampled once a second for all pages together, and not at all when no
- * page is open. A page that reads too slowly misses some events.
+ * Sends server-sent events to the open dashboard pages: `layout` (brokers and topics) when it changes, and a `pulse`
+ * (live update) for each sample, both filtered by the user's ACLs. The cluster is sampled once a second for all pages
+ * together, and not at all when no page is open. A page that reads too slowly misses some events, and then gets a full
+ * update.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -51,7 +53,7 @@ export class Watch {
       start: (sink) => {
         watcher = { sender, sink, layoutKey: "" };
         this.#watchers.add(watcher);
-        this.#begin();
+        this.#startSampling();
       },
       cancel: () => {
         this.#watchers.delete(watcher);
@@ -59,7 +61,7 @@ export class Watch {
     }, { highWaterMark: MAX_UNREAD });
   }
 
-  #begin(): void {
+  #startSampling(): void {
     if (this.#isRunning) return;
     this.#isRunning = true;
     this.#run().catch((error) => {
@@ -77,22 +79,22 @@ export class Watch {
       while (this.#watchers.size > 0 && !this.#context.stopping?.aborted) {
         const startMs = clock.monotonicMs();
         await sampler.sample().then(
-          ({ pulse }) => this.#tell(sampler, pulse),
-          (error) => this.#tellFailure(error),
+          ({ pulse }) => this.#broadcast(sampler, pulse),
+          (error) => this.#broadcastFailure(error),
         );
-        await this.#rest(Math.max(PERIOD_MS / 4, PERIOD_MS - (clock.monotonicMs() - startMs)));
+        await this.#sleep(Math.max(PERIOD_MS / 4, PERIOD_MS - (clock.monotonicMs() - startMs)));
       }
     } finally {
       sampler.close();
     }
     this.#isRunning = false;
-    if (this.#context.stopping?.aborted) return this.#end();
+    if (this.#context.stopping?.aborted) return this.#closeStreams();
     // Restarts sampling if a browser started to watch while the sampling loop was ending.
-    if (this.#watchers.size > 0) this.#begin();
+    if (this.#watchers.size > 0) this.#startSampling();
   }
 
   /** Sleeps for `restMs`, but wakes early if the node starts to stop. */
-  async #rest(restMs: number): Promise<void> {
+  async #sleep(restMs: number): Promise<void> {
     const { timers, stopping } = this.#context;
     const { promise, resolve } = Promise.withResolvers<void>();
     const wake = () => resolve();
@@ -103,20 +105,22 @@ export class Watch {
     stopping?.removeEventListener("abort", wake);
   }
 
-  /** Closes all streams when the node stops, so that its pages reconnect to another node. */
-  #end(): void {
+  /** Closes all streams when the node stops, so that its pages start to reconnect. */
+  #closeStreams(): void {
     for (const { sink } of this.#watchers) sink.close();
     this.#watchers.clear();
   }
 
-  /** Sends a sampling error to all pages, for example when a remote cluster is unreachable or rejects the login. */
-  #tellFailure(error: unknown): void {
+  /**
+   * Sends a sampling error to all pages, for example when a remote cluster is unreachable or rejects the credentials.
+   */
+  #broadcastFailure(error: unknown): void {
     const bytes = eventBytes("problem", { detail: messageOf(error) });
     for (const { sink } of this.#watchers) if ((sink.desiredSize ?? 0) > 0) sink.enqueue(bytes);
   }
 
-  #tell(sampler: Sampler, pulse: Pulse): void {
-    const whole = { ...pulse, ...sampler.known };
+  #broadcast(sampler: Sampler, pulse: Pulse): void {
+    const fullPulse = { ...pulse, ...sampler.known };
     // Encodes each event only once. Most users have permission to see all data, so their pages get identical events.
     const encoded = new Map<object, Uint8Array<ArrayBuffer>>();
     const send = ({ sink }: Watcher, name: string, data: object) => {
@@ -134,7 +138,7 @@ export class Watch {
       send(
         watcher,
         "pulse",
-        filter.pulse(watcher.layoutKey === "" || (isNew && !filter.isWhole) ? whole : pulse),
+        filter.pulse(watcher.layoutKey === "" || (isNew && !filter.isWhole) ? fullPulse : pulse),
       );
       watcher.layoutKey = filter.key;
     }

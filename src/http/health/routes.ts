@@ -1,4 +1,9 @@
-/** /health, /health/live and /health/ready: for people, and directly usable as Kubernetes probes. */
+/**
+ * /health, /health/live and /health/ready: for people, and directly usable as Kubernetes probes.
+ *
+ * /health/live runs no checks. /health/ready responds with 503 if a check that is needed for readiness is down, and
+ * /health if any check is down. The details name only topics that the sender may describe.
+ */
 
 import type { HttpContext } from "../context.ts";
 import { jsonAnswer } from "../json.ts";

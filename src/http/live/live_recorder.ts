@@ -1,6 +1,6 @@
 /**
- * Builds snapshots of a node's current activity. Rates are computed from the difference between two samples of the
- * counters.
+ * Builds snapshots of a node's current activity on demand, for `GET /live` and the dashboard. Rates are computed from
+ * the difference between two samples of the counters.
  */
 
 import { sum } from "../../core/collections/lists.ts";
@@ -34,7 +34,10 @@ import type {
 
 /** How long a snapshot is cached and shared between requests, in milliseconds. */
 const SHARED_FOR_MS = 900;
-/** The approximate period over which rates are measured, in milliseconds. */
+/**
+ * The approximate period over which rates are measured, in milliseconds. If the previous sample is older, the period
+ * reaches back to that sample.
+ */
 const WINDOW_MS = 4_000;
 
 type Counted = Pick<Traffic, "bytesIn" | "bytesOut" | "recordsIn" | "recordsOut">;
@@ -101,7 +104,7 @@ export class LiveRecorder {
       apis,
       process,
     });
-    const before = this.#before(now);
+    const before = this.#addSampleAndFindBaseline(now);
     const seconds = before === null ? 0 : (now.atMs - before.atMs) / 1000;
     const image = context.image();
     const rates = new Rates(now, before, seconds);
@@ -148,7 +151,7 @@ export class LiveRecorder {
   }
 
   /** Adds `now` to the list of samples, and returns the earlier sample from which rates are measured. */
-  #before(now: CounterSample): CounterSample | null {
+  #addSampleAndFindBaseline(now: CounterSample): CounterSample | null {
     this.#samples = this.#samples.filter((one, index, all) =>
       index === all.length - 1 || now.atMs - one.atMs <= WINDOW_MS
     );
@@ -192,27 +195,30 @@ const NO_PERCENTILES: LatencyPercentiles = { p50Ms: null, p95Ms: null, p99Ms: nu
 /** Computes per-second rates from two samples of the counters. */
 class Rates {
   readonly #now: CounterSample;
-  readonly #before: CounterSample | null;
+  readonly #addSampleAndFindBaseline: CounterSample | null;
   readonly #seconds: number;
 
   constructor(now: CounterSample, before: CounterSample | null, seconds: number) {
     this.#now = now;
-    this.#before = before;
+    this.#addSampleAndFindBaseline = before;
     this.#seconds = seconds;
   }
 
   total(): TrafficRates {
-    return this.#rates(this.#now.traffic, this.#before?.traffic);
+    return this.#rates(this.#now.traffic, this.#addSampleAndFindBaseline?.traffic);
   }
 
   partition(sample: PartitionSample): TrafficRates {
     const key = keyOf(sample);
-    return this.#rates(this.#now.partitions.get(key) ?? ZERO_COUNTS, this.#before?.partitions.get(key));
+    return this.#rates(
+      this.#now.partitions.get(key) ?? ZERO_COUNTS,
+      this.#addSampleAndFindBaseline?.partitions.get(key),
+    );
   }
 
   api(name: string): LiveApi {
     const now = this.#now.apis.get(name);
-    const before = this.#before?.apis.get(name);
+    const before = this.#addSampleAndFindBaseline?.apis.get(name);
     const perSecond = (count: (api: CountedApi) => number) =>
       this.#perSecond(now === undefined ? 0 : count(now) - (before === undefined ? 0 : count(before)));
     return {
@@ -225,8 +231,8 @@ class Rates {
 
   latency(name: string): LatencyPercentiles {
     const now = this.#now.apis.get(name);
-    if (now === undefined || this.#before === null) return NO_PERCENTILES;
-    const before = this.#before.apis.get(name)?.counts;
+    if (now === undefined || this.#addSampleAndFindBaseline === null) return NO_PERCENTILES;
+    const before = this.#addSampleAndFindBaseline.apis.get(name)?.counts;
     const counts = now.counts.map((count, index) => count - (before?.[index] ?? 0));
     return percentilesOf(counts, now.boundsMs);
   }

@@ -1,7 +1,7 @@
 /**
  * Refuses HTTP requests that change users, quotas or broker configs. The node uses this check when all Kafka listeners
- * require a login but the HTTP port does not. Without the check, anyone could use HTTP to create a user or to change a
- * listener's configs.
+ * require authentication, and HTTP has neither authentication nor ACLs. Without the check, anyone could use HTTP to
+ * create a user or to change a listener's configs.
  */
 
 import { pathOf } from "../origin/url.ts";

@@ -1,6 +1,7 @@
 /**
- * Requires a login for all HTTP requests. People log in on a page. Programs use Basic authentication (RFC 7617) or a
- * bearer token (RFC 6750). Both log in as users of the cluster.
+ * Authenticates HTTP requests, on a node with `http.login` and in `sluice dashboard`. It checks no permissions. People
+ * log in on a page and get a session cookie, which takes precedence over an Authorization header. Applications use
+ * Basic authentication (RFC 7617) or a bearer token (RFC 6750). Both authenticate as users of the cluster.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -38,7 +39,7 @@ const MAX_FORM_BYTES = 8_192;
 const UTF8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** The result of authentication: the principal, an error message, or null if the request has no credentials. */
-type Found = Principal | string | null;
+type AuthenticationResult = Principal | string | null;
 
 export class Authenticator {
   readonly #parts: AuthenticatorParts;
@@ -67,14 +68,14 @@ export class Authenticator {
     return typeof found === "string" ? await this.#refuse(request, info, found) : found;
   }
 
-  #byHeader(request: Request): Promise<Found> | null {
+  #byHeader(request: Request): Promise<AuthenticationResult> | null {
     const match = /^(basic|bearer) +(\S+)$/i.exec(request.headers.get("authorization") ?? "");
     if (match === null) return null;
     const value = match[2]!;
     if (match[1]!.toLowerCase() === "basic") {
-      return this.#check(() => this.#byPassword(...namePassword(value)));
+      return this.#withConcurrencyLimit(() => this.#byPassword(...parseBasicCredentials(value)));
     }
-    return this.#check(async () => {
+    return this.#withConcurrencyLimit(async () => {
       const { checkToken } = this.#parts;
       if (checkToken === null) return "bearer tokens are not enabled";
       try {
@@ -85,14 +86,14 @@ export class Authenticator {
     });
   }
 
-  async #byPassword(name: string, password: string): Promise<Found> {
+  async #byPassword(name: string, password: string): Promise<AuthenticationResult> {
     if (name === "" || password === "") return "a name or a password is missing";
     return await this.#parts.checkPassword(name, password)
       ? { type: "User", name }
       : "wrong name or password";
   }
 
-  async #check(task: () => Promise<Found>): Promise<Found> {
+  async #withConcurrencyLimit(task: () => Promise<AuthenticationResult>): Promise<AuthenticationResult> {
     if (this.#checks >= MAX_CHECKS) return "too many concurrent logins";
     this.#checks++;
     try {
@@ -104,7 +105,7 @@ export class Authenticator {
 
   async #onLogin(request: Request, info: HttpRequestInfo): Promise<Response> {
     if (request.method !== "POST") {
-      return loginPage(ownPath(new URL(request.url).searchParams.get("next")), null);
+      return loginPage(localPathOrRoot(new URL(request.url).searchParams.get("next")), null);
     }
     const length = Number(request.headers.get("content-length") ?? Infinity);
     if (!(length <= MAX_FORM_BYTES)) {
@@ -115,14 +116,14 @@ export class Authenticator {
       );
     }
     const form = new URLSearchParams(await request.text());
-    const next = ownPath(form.get("next"));
+    const next = localPathOrRoot(form.get("next"));
     const name = form.get("name") ?? "";
     // The digest for the session must be computed before the password is checked. If the password changes between the
     // two steps, the session then has the old digest and is invalid, as it should be.
     const digest = this.#parts.digestOf(name, form.get("password") ?? "");
-    const found = await this.#check(() => this.#byPassword(name, form.get("password") ?? ""));
+    const found = await this.#withConcurrencyLimit(() => this.#byPassword(name, form.get("password") ?? ""));
     if (found === null || typeof found === "string") {
-      await this.#slowDown(info, found ?? "");
+      await this.#logAndDelayFailure(info, found ?? "");
       return loginPage(next, "Wrong name or password.");
     }
     const headers = {
@@ -144,11 +145,11 @@ export class Authenticator {
   }
 
   async #refuse(request: Request, info: HttpRequestInfo, reason: string): Promise<Response> {
-    await this.#slowDown(info, reason);
+    await this.#logAndDelayFailure(info, reason);
     return unauthorized(request, "/", "The login is not valid.");
   }
 
-  async #slowDown({ remote }: HttpRequestInfo, reason: string): Promise<void> {
+  async #logAndDelayFailure({ remote }: HttpRequestInfo, reason: string): Promise<void> {
     this.#refusals.warn("a login failed", {
       client: `${remote.host}:${remote.port}`,
       listener: "HTTP",
@@ -182,11 +183,11 @@ function isSecure({ url, headers }: Request): boolean {
 }
 
 /** Returns `next` if it is a local path, and "/" otherwise, so that a link cannot redirect to another site. */
-function ownPath(next: string | null): string {
+function localPathOrRoot(next: string | null): string {
   return next !== null && /^\/(?![/\\])[\x21-\x7e]*$/.test(next) ? next : "/";
 }
 
-function namePassword(value: string): [string, string] {
+function parseBasicCredentials(value: string): [string, string] {
   try {
     const latin1 = atob(value);
     // This runs for every request, and ASCII needs no decoding.

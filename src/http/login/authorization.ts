@@ -1,6 +1,7 @@
 /**
  * Gives each HTTP request the identity of its sender. A REST route sends Kafka requests with that identity, so the
- * brokers authorize it. The other endpoints read the node's own data, and their permissions are checked here.
+ * brokers authorize it. The other endpoints read the node's own data, and their permissions are checked here. The
+ * schema registry makes its own checks through the `Sender`.
  */
 
 import { type HttpHandler, type HttpRequestInfo, isEventStream, streamedWhile } from "../../platform/http.ts";
@@ -27,7 +28,7 @@ export type Identify = (
 
 /** The dependencies of the permission check. */
 export interface AuthorizationParts {
-  /** The endpoints that need no login: "health", "metrics", or both. */
+  /** The endpoints that need no authentication: "health", "metrics", or both. */
   readonly open: readonly string[];
   /**
    * Returns an opaque value that changes whenever users or their permissions may have changed. Callers compare the
@@ -75,8 +76,8 @@ export class Authorization {
         return isOpen ? await handler(request, { remote: info.remote, sender: UNAUTHENTICATED }) : principal;
       }
       const client = { principal, remote: info.remote };
-      const isRoute = Boolean(matchRoute(request.method, pathname)?.entry);
-      const needs = isRoute ? [] : needsOf(request.method, pathname);
+      const isRestRoute = Boolean(matchRoute(request.method, pathname)?.entry);
+      const needs = isRestRoute ? [] : needsOf(request.method, pathname);
       const missing = needs.filter((need) => !this.#parts.allows(client, need));
       if (missing.length > 0) return refuse(request, principal, missing);
       const sender = this.#senderOf(client, request.method, pathname, isDeleted);
@@ -86,13 +87,15 @@ export class Authorization {
         await response.body?.cancel();
         return refusal(request, 401, USER_DELETED);
       }
-      if (isRoute && response.status === 403) return await this.#explained(request, response, client);
-      return this.#endingWith(response, client, needs);
+      if (isRestRoute && response.status === 403) {
+        return await this.#withMissingPermissions(request, response, client);
+      }
+      return this.#endOnLostAccess(response, client, needs);
     };
   }
 
   /** Adds the missing permissions to a broker's refusal, which names only a type of resource. */
-  async #explained(request: Request, response: Response, client: Client): Promise<Response> {
+  async #withMissingPermissions(request: Request, response: Response, client: Client): Promise<Response> {
     const missing = needsOf(request.method, pathOf(request.url)).filter((need) =>
       !this.#parts.has(client, need)
     );
@@ -105,10 +108,10 @@ export class Authorization {
   }
 
   /**
-   * Wraps a streaming response so that it ends when the user is deleted or loses a needed permission. Other responses
-   * are returned unchanged.
+   * Wraps an event stream so that it ends when the user is deleted, gets a new password or loses one of `needs`. Other
+   * responses are returned unchanged.
    */
-  #endingWith(response: Response, client: Client, needs: readonly Need[]): Response {
+  #endOnLostAccess(response: Response, client: Client, needs: readonly Need[]): Response {
     if (!isEventStream(response)) return response;
     const { metadata, digestOf, allows } = this.#parts;
     const { name } = client.principal;

@@ -1,5 +1,8 @@
 /**
  * Determines the permissions that an HTTP request needs. A request without a known route needs ALTER on the cluster.
+ *
+ * `Authorization` enforces them for the node's own endpoints. For REST routes the brokers decide, and this list only
+ * explains a refusal. Schema registry paths need nothing here.
  */
 
 import { ResourceType } from "../../security/acl/names.ts";

@@ -30,7 +30,8 @@ ${problem === null ? "" : `<p role="alert">${escaped(problem)}</p>`}
 }
 
 /**
- * Builds the page for a denied request. The page names the missing permission, and offers to log in as another user.
+ * Builds the page for a denied request. The page names the missing permission, and shows either a button that posts to
+ * the URL `logout`, or `way`, a hint for a user who is not authenticated.
  */
 export function refusalPage(
   detail: string,

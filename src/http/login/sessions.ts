@@ -1,7 +1,7 @@
 /**
  * Login sessions for browsers. The session cookie contains only a random number, and scripts cannot read the cookie. It
- * is a SameSite cookie, so pages of other sites cannot use the session. A session ends when the user's password
- * changes.
+ * is a SameSite cookie, so pages of other sites cannot use the session. Sessions exist only in the memory of this
+ * process. A session ends at logout, 12 hours after the login, or when the user is deleted or gets a new password.
  */
 
 import type { Clock, Random } from "../../platform/platform.ts";
@@ -69,12 +69,12 @@ export class Sessions {
     const id = idIn(request, this.#cookie);
     const session = id === null ? undefined : this.#sessions.get(id);
     if (session === undefined) return null;
-    if (this.#isGood(session)) return session.principal;
+    if (this.#isValid(session)) return session.principal;
     this.#sessions.delete(id!);
     return null;
   }
 
-  #isGood({ principal, digest, endsMs }: Session): boolean {
+  #isValid({ principal, digest, endsMs }: Session): boolean {
     return endsMs > this.#clock.monotonicMs() && digest !== null && digest === this.#digestOf(principal.name);
   }
 

@@ -1,4 +1,9 @@
-/** Writes the response of `/metrics`, using the metric definitions in the catalog. */
+/**
+ * Writes the response of `/metrics`, using the metric definitions in the catalog.
+ *
+ * The page is built in steps, so that it does not block the event loop. `metrics.max.partitions` limits the series of
+ * partitions and of topics, and `metrics.max.group.partitions` those of group partitions and of groups.
+ */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import type { PlainSteps } from "../../core/work/steps.ts";
@@ -14,7 +19,7 @@ import { labelsText, type MetricsFormat, MetricsText } from "../../metrics/text.
 /** The approximate size of each chunk of the metrics page, in characters. */
 const CHUNK_LENGTH = 64 * 1024;
 
-interface OfGroup extends GroupPartitionSample {
+interface GroupPartition extends GroupPartitionSample {
   readonly groupId: string;
 }
 
@@ -38,46 +43,50 @@ class Page {
     const groups = sampled.filter(({ groupId }) => seesGroup(groupId));
     const clients = metrics.clients().filter(({ groupId }) => groupId === "" || seesGroup(groupId));
     const shown = yield* this.#busiest(partitions, config.get("metrics.max.partitions"));
-    const lagging = laggards(groups, config.get("metrics.max.group.partitions"));
-    yield* this.#one(catalog.nodeMetrics, {
+    const lagging = mostLagging(groups, config.get("metrics.max.group.partitions"));
+    yield* this.#writeSample(catalog.nodeMetrics, {
       ...node,
       checks: this.#context.health.checks(),
       leftOutPartitions: partitions.length - shown.length,
-      leftOutGroupPartitions: sizeOf(groups) - lagging.length,
+      leftOutGroupPartitions: partitionCountOf(groups) - lagging.length,
       leftOutClientSeries: clients.reduce((sum, { leftOut }) => sum + leftOut, 0),
     });
-    yield* this.#one(catalog.brokerTraffic, metrics.counters().traffic);
-    yield* this.#each(catalog.requestMetrics, ["api"], [...metrics.apis()].map((one) => [one.name, one]));
-    yield* this.#each(catalog.throttleMetrics, ["quota"], metrics.throttles());
-    yield* this.#one(catalog.connectionMetrics, metrics.connections());
+    yield* this.#writeSample(catalog.brokerTraffic, metrics.counters().traffic);
+    yield* this.#writeSamples(
+      catalog.requestMetrics,
+      ["api"],
+      [...metrics.apis()].map((one) => [one.name, one]),
+    );
+    yield* this.#writeSamples(catalog.throttleMetrics, ["quota"], metrics.throttles());
+    yield* this.#writeSample(catalog.connectionMetrics, metrics.connections());
     for (const [metric, reading] of metrics.broker(totals)) {
       this.#text.begin(metric);
       this.#text.tell("", reading);
       yield;
     }
-    yield* this.#each(
+    yield* this.#writeSamples(
       catalog.storageMetrics,
       ["directory"],
       metrics.disks(totals).map((one) => [one.path, one]),
     );
-    yield* this.#groups(groups, lagging);
-    yield* this.#each(
+    yield* this.#writeGroups(groups, lagging);
+    yield* this.#writeSamples(
       catalog.clientMetrics,
       catalog.clientLabels,
       clients.flatMap(({ clientId, instanceId, groupId, series }) =>
         series.map((one) => [[clientId, instanceId, groupId, one.name, one.attributes], one] as const)
       ),
     );
-    yield* this.#one(catalog.quorumMetrics, metrics.quorum());
-    yield* this.#one(catalog.gossipMetrics, metrics.gossip());
+    yield* this.#writeSample(catalog.quorumMetrics, metrics.quorum());
+    yield* this.#writeSample(catalog.gossipMetrics, metrics.gossip());
     const controller = metrics.controller();
-    yield* this.#one(catalog.activeControllerMetrics, { isActive: controller !== null });
-    yield* this.#one(catalog.controllerMetrics, controller);
-    yield* this.#one(catalog.schemaMetrics, metrics.schemaHelpers());
-    yield* this.#one(catalog.httpMetrics, metrics.http());
-    yield* this.#one(catalog.processMetrics, { ...metrics.process(), startedMs: node.startedMs });
-    yield* this.#topics(partitions);
-    yield* this.#each(
+    yield* this.#writeSample(catalog.activeControllerMetrics, { isActive: controller !== null });
+    yield* this.#writeSample(catalog.controllerMetrics, controller);
+    yield* this.#writeSample(catalog.schemaMetrics, metrics.schemaHelpers());
+    yield* this.#writeSample(catalog.httpMetrics, metrics.http());
+    yield* this.#writeSample(catalog.processMetrics, { ...metrics.process(), startedMs: node.startedMs });
+    yield* this.#writeTopics(partitions);
+    yield* this.#writeSamples(
       [...catalog.partitionTraffic, ...metrics.rows.partition],
       ["topic", "partition"],
       shown.map((one) => [[one.topic, one.partition], one]),
@@ -88,14 +97,14 @@ class Page {
   }
 
   /** Writes the metrics of a single sample, without labels. Writes nothing if `sample` is null. */
-  *#one<Sample>(metrics: catalog.Metrics<Sample>, sample: Sample | null): PlainSteps<void> {
-    if (sample !== null) yield* this.#each(metrics, [], [[[], sample]]);
+  *#writeSample<Sample>(metrics: catalog.Metrics<Sample>, sample: Sample | null): PlainSteps<void> {
+    if (sample !== null) yield* this.#writeSamples(metrics, [], [[[], sample]]);
   }
 
   /**
    * Writes the metrics of several samples. `names` are the label names, and each sample comes with its label values.
    */
-  *#each<Sample>(
+  *#writeSamples<Sample>(
     metrics: catalog.Metrics<Sample>,
     names: readonly string[],
     things: Iterable<readonly [catalog.LabelValues, Sample]>,
@@ -137,18 +146,18 @@ class Page {
     return [...busier, ...asBusy].slice(0, limit).map((index) => partitions[index]!);
   }
 
-  *#groups(groups: readonly GroupSample[], lagging: readonly OfGroup[]): PlainSteps<void> {
+  *#writeGroups(groups: readonly GroupSample[], lagging: readonly GroupPartition[]): PlainSteps<void> {
     const { config, metrics } = this.#context;
     const shown = groups.slice(0, config.get("metrics.max.group.partitions"));
-    yield* this.#each(metrics.rows.group, ["group"], shown.map((one) => [one.groupId, one]));
-    yield* this.#each(
+    yield* this.#writeSamples(metrics.rows.group, ["group"], shown.map((one) => [one.groupId, one]));
+    yield* this.#writeSamples(
       catalog.groupPartitionMetrics,
       ["group", "topic", "partition"],
       lagging.map((one) => [[one.groupId, one.topic, one.partition], one]),
     );
   }
 
-  *#topics(partitions: readonly PartitionSample[]): PlainSteps<void> {
+  *#writeTopics(partitions: readonly PartitionSample[]): PlainSteps<void> {
     const topics = new Map<string, Traffic>();
     for (const { topic, traffic } of partitions) {
       let totals = topics.get(topic);
@@ -157,19 +166,19 @@ class Page {
       yield;
     }
     const shown = [...topics].slice(0, this.#context.config.get("metrics.max.partitions"));
-    yield* this.#each(catalog.topicTraffic, ["topic"], shown);
+    yield* this.#writeSamples(catalog.topicTraffic, ["topic"], shown);
   }
 }
 
-function sizeOf(groups: readonly GroupSample[]): number {
+function partitionCountOf(groups: readonly GroupSample[]): number {
   return groups.reduce((sum, { partitions }) => sum + partitions.length, 0);
 }
 
 /** Selects the group partitions with the largest lag, if there are more than `limit`. */
-function laggards(groups: readonly GroupSample[], limit: number): OfGroup[] {
-  const count = sizeOf(groups);
+function mostLagging(groups: readonly GroupSample[], limit: number): GroupPartition[] {
+  const count = partitionCountOf(groups);
   const least = count <= limit ? -Infinity : leastLagShown(groups, count, limit);
-  const shown: OfGroup[] = [];
+  const shown: GroupPartition[] = [];
   for (const { groupId, partitions } of groups) {
     for (const sample of partitions) {
       if (sample.lag >= least && shown.length < limit) shown.push({ ...sample, groupId });

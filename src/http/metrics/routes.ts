@@ -1,4 +1,7 @@
-/** /metrics for Prometheus, and /live for live charts. */
+/**
+ * /metrics for Prometheus, and /live for a JSON snapshot of the node's activity. Both need DESCRIBE on the cluster and
+ * on all topics, unless `http.open` exempts /metrics. Both omit the groups that the sender may not describe.
+ */
 
 import { runSteps } from "../../core/work/runner.ts";
 import type { GroupSample } from "../../metrics/samples.ts";
@@ -46,7 +49,10 @@ export function openMetrics(context: HttpContext): Endpoint[] {
   return withContext(metricsEndpoints, { context, pages });
 }
 
-/** Samples the groups, and again after reading what their lags lacked: first ends of partitions, then timestamps. */
+/**
+ * Samples the groups. If data for their lags is missing, reads it and samples again, at most twice: first for the end
+ * offsets of partitions, then for the timestamps of records.
+ */
 async function sampleGroups(context: HttpContext): Promise<GroupSample[]> {
   const { metrics, clock, timers } = context;
   for (let round = 0;; round++) {

@@ -1,6 +1,8 @@
 /**
  * Shares one metrics page between concurrent requests. With thousands of partitions the page is expensive to build, and
  * monitors that poll too fast would only delay each other.
+ *
+ * Builds run one at a time. A finished page is not cached, and a request never joins a build that has already started.
  */
 
 import type { MetricsFormat } from "../../metrics/text.ts";
@@ -28,7 +30,7 @@ export class SharedPages {
   next(format: MetricsFormat): Promise<PagePieces> {
     const known = this.#next.get(format);
     if (known !== undefined) return known;
-    const page = this.#inTurn(() => {
+    const page = this.#enqueue(() => {
       this.#next.delete(format);
       return this.#write(format);
     });
@@ -36,12 +38,12 @@ export class SharedPages {
     return page;
   }
 
-  /** Builds a separate, unshared page for a user who may not see all groups. */
+  /** Builds a separate, unshared page with only the groups that `seesGroup` accepts. */
   own(format: MetricsFormat, seesGroup: SeesGroup): Promise<PagePieces> {
-    return this.#inTurn(() => this.#write(format, seesGroup));
+    return this.#enqueue(() => this.#write(format, seesGroup));
   }
 
-  #inTurn(write: () => PagePieces | Promise<PagePieces>): Promise<PagePieces> {
+  #enqueue(write: () => PagePieces | Promise<PagePieces>): Promise<PagePieces> {
     const page = this.#last.then(write);
     this.#last = page.catch(() => {});
     return page;

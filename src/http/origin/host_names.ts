@@ -1,4 +1,7 @@
-/** The host names of a node. A Host header must be one of these names or an address. */
+/**
+ * Classifies Host headers for `OriginCheck`, which prevents DNS rebinding. A header must be an IP address, localhost,
+ * or a host name of the cluster. /metrics also accepts private names.
+ */
 
 import type { HttpContext } from "../context.ts";
 import { httpAddress } from "../listen.ts";

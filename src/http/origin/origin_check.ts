@@ -1,9 +1,11 @@
 /**
- * Checks the Host and Origin headers of every request, even if no login is required. Any web page in a user's browser
- * can send requests to this port.
+ * Checks the Host and Origin headers of every request except health checks, even if no authentication is required. Any
+ * web page in a user's browser can send requests to this port.
  *
  * The Host check prevents DNS rebinding, where a site points its own domain at 127.0.0.1. The Origin check prevents
  * cross-site request forgery (CSRF).
+ *
+ * This file also rejects unknown methods, normalizes the URL, and adds CORS headers for the allowed origins.
  */
 
 import type { HttpHandler } from "../../platform/http.ts";

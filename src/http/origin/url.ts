@@ -1,7 +1,7 @@
 /**
- * Normalizes the URL of a request once, so that the login, the permission check and the router all see the same path.
- * Runtimes provide the URL in different forms, and two parsers may read the same text differently. For example, some
- * parsers read `/a/..\health` as `/health`.
+ * Normalizes the URL of a request once, so that authentication, the permission check and the router all see the same
+ * path. Runtimes provide the URL in different forms, and two parsers may read the same text differently. For example,
+ * some parsers read `/a/..\health` as `/health`.
  */
 
 /** Matches URLs that need no normalization, because every parser reads them in the same way. Nearly all URLs match. */
@@ -9,7 +9,7 @@ const PLAIN = /^https?:\/\/[\w.:[\]-]+(?:\/[\w-][\w.-]*)*\/?(?:\?[\w=&.-]*)?$/;
 
 /**
  * Normalizes a URL according to the URL standard, removes its fragment and fixes invalid escapes in its path. Returns
- * null if it cannot be parsed.
+ * null if it cannot be parsed, or if the escapes in its path are not UTF-8.
  */
 export function normalizedUrl(sent: string): string | null {
   if (PLAIN.test(sent)) return sent;

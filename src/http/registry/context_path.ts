@@ -11,7 +11,10 @@ interface Target {
   readonly query: URLSearchParams;
 }
 
-/** Removes the context prefix from a request's path. Adds that context to the subject names in the request instead. */
+/**
+ * Removes the context prefix from a request's path. Adds that context to the subject names in the path and the query
+ * instead. A subject that names a non-default context keeps it.
+ */
 export function inContext(path: string, query: URLSearchParams): Target {
   const match = /^\/contexts\/([^/]+)(\/.+)$/s.exec(path);
   if (match === null) return { path, query };
@@ -26,11 +29,11 @@ export function inContext(path: string, query: URLSearchParams): Target {
   if (at > 0 && (parts[at] !== undefined || isSetting)) {
     parts[at] = encodeURIComponent(qualified(decodeURIComponent(parts[at] ?? "")));
   }
-  const asked = new URLSearchParams(query);
+  const newQuery = new URLSearchParams(query);
   if (parts[1] === "schemas" && parts[2] !== undefined) {
-    asked.set("subject", qualified(query.get("subject") ?? ""));
-  } else asked.set("subjectPrefix", `${contextPrefix(context)}${query.get("subjectPrefix") ?? ""}`);
-  return { path: parts.join("/"), query: asked };
+    newQuery.set("subject", qualified(query.get("subject") ?? ""));
+  } else newQuery.set("subjectPrefix", `${contextPrefix(context)}${query.get("subjectPrefix") ?? ""}`);
+  return { path: parts.join("/"), query: newQuery };
 }
 
 /** Parses a context name from a path. The name may lack the leading dot, or have colons around it. */

@@ -1,6 +1,6 @@
 /**
- * Parses schema metadata and rules from request bodies. Unknown fields are dropped and the rest is put in a fixed
- * order, so that equal content compares as equal.
+ * Parses schema metadata, rules and tag changes (Confluent's data contracts) from request bodies. Unknown fields are
+ * dropped and the rest is put in a fixed order, so that equal content compares as equal.
  */
 
 import { ruleSetOf } from "../../registry/changes/data_contract.ts";

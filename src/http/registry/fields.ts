@@ -15,7 +15,10 @@ const OBJECT: Rule = ["an object", isFields];
 const OBJECTS: Rule = ["a list of objects", (value) => Array.isArray(value) && value.every(isFields)];
 const LIST: Rule = ["a list of strings", Array.isArray];
 
-/** Returns the value of a field if it follows the rule, or null if it is missing. */
+/**
+ * Returns the value of a field if it follows the rule, or null if it is missing. Throws `RegistryError` (400) for any
+ * other value.
+ */
 function checked<T>(name: string, value: unknown, [expected, accepts]: Rule): T | null {
   if (value === null || value === undefined) return null;
   if (!accepts(value)) throw unreadable(name, expected);

@@ -1,4 +1,9 @@
-/** Calls the routes of the schema registry without HTTP, with the node's own permissions. */
+/**
+ * Calls the routes of the schema registry without HTTP, with the node's own permissions.
+ *
+ * A node uses it to import the schemas of a mirror's source cluster. Unlike the HTTP server, it resolves neither
+ * `/contexts/` prefixes nor aliases in paths.
+ */
 
 import type { RegistryApi } from "../../admin/schemas/registry_api.ts";
 import { printExact } from "../../core/text/exact_json.ts";

@@ -1,4 +1,10 @@
-/** Adds `?plan=true` and `?ifPlan=ID` to the routes of the schema registry that the dashboard uses. */
+/**
+ * Adds `?plan=true` and `?ifPlan=ID` to the routes of the schema registry that the dashboard uses.
+ *
+ * These routes register a schema and set a subject's compatibility level. A plan is the list of changes that a request
+ * would make. `plan=true` returns it with its id and changes nothing. `ifPlan=ID` computes the plan again, and runs it
+ * only if the id is the same.
+ */
 
 import { previewOf } from "../../admin/operation.ts";
 import { carryOut, idOf, mustBeDone, type Plan } from "../../admin/plan.ts";

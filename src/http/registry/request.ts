@@ -37,6 +37,7 @@ export function flag({ query }: RegistryRequest, name: string): boolean {
   return query.get(name)?.toLowerCase() === "true";
 }
 
+/** Reads an integer query parameter. A malformed value is a 404 error, not a 400. */
 export function whole({ query }: RegistryRequest, name: string, otherwise: number): number {
   const text = query.get(name);
   if (text === null || text === "") return otherwise;
@@ -79,7 +80,10 @@ export function fieldsIn({ body }: Pick<RegistryRequest, "body">): Fields {
   throw new RegistryError(body === null ? 422 : 400, "the body must be a JSON object");
 }
 
-/** Parses the schema in a request's body. Throws if the sender may not read the subjects that the schema references. */
+/**
+ * Parses the schema in a request's body. Throws if the sender may not describe the topics of the subjects that the
+ * schema references.
+ */
 export function schemaIn(request: RegistryRequest, subject: string): SentSchema {
   const body = fieldsIn(request);
   const id = numberIn(body, "id") ?? -1;

@@ -1,4 +1,7 @@
-/** Checks permissions in the schema registry. A subject has the same permissions as its topic. */
+/**
+ * Checks permissions in the schema registry. Reading a subject needs DESCRIBE on its topic, and changing it needs
+ * WRITE. The topic is the subject's name without its context and without `-key` or `-value`.
+ */
 
 import { parseSubject, topicOf } from "../../registry/subjects.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
@@ -39,7 +42,10 @@ export function isShared(subject: string | null): boolean {
   return subject === null || parseSubject(subject).name === "";
 }
 
-/** Whether the sender may see one of a schema's subjects. A remote registry, which tells no versions, decides itself. */
+/**
+ * Whether the sender may see one of a schema's subjects. Always true for a schema without `versions`, which comes from
+ * a remote registry.
+ */
 export function maySeeSchema(sender: Sender, schema: FoundSchema): boolean {
   return schema.versions?.().some(({ subject }) => maySee(sender, subject)) ?? true;
 }

@@ -1,4 +1,4 @@
-/** The JSON form of schemas and settings in responses. */
+/** The JSON form of schemas in the responses of the schema registry. */
 
 import { guidOf } from "../../registry/guid.ts";
 import { refusing } from "../../registry/parsed.ts";
@@ -7,8 +7,8 @@ import { contextOf, subjectSeenFrom } from "../../registry/subjects.ts";
 import type { RegistryRequest } from "./request.ts";
 
 /**
- * Returns the JSON fields of a schema, except its subject and version. As clients expect, empty fields are omitted, and
- * `schemaType` is omitted for Avro.
+ * Returns the JSON fields of a schema, except its subject, version and id. As clients expect, empty fields are omitted,
+ * and `schemaType` is omitted for Avro.
  */
 export function contentOf(one: StoredSchema, { query }: Pick<RegistryRequest, "query">): object {
   const context = contextOf(one.subject);

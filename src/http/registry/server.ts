@@ -84,7 +84,10 @@ export class RegistryServer {
     });
   }
 
-  /** This registry as a plan uses it, with the rights of the sender of a request. */
+  /**
+   * Returns an in-process client of this server, with the sender's permissions. `?plan=true` (a preview) and
+   * `?ifPlan=ID` use it to compute and run their changes.
+   */
   #apiFor({ url }: Request, sender: Sender): RegistryApi {
     return {
       ask: async (method, path, body) => {
@@ -102,8 +105,8 @@ export class RegistryServer {
   }
 
   async #bodyOf(request: Request, sender: Sender): Promise<unknown> {
-    // Requires a JSON content type, to block cross-site requests. A page of another origin can send text/plain and
-    // forms without a CORS preflight request, but it cannot send JSON that way.
+    // Accepts only JSON, octet-stream or no content type, to block cross-site requests. A page of another origin can
+    // send text/plain and forms without a CORS preflight request, but it cannot send JSON that way.
     if (!ACCEPTED_TYPES.includes(contentTypeOf(request))) {
       throw new RegistryError(415, "HTTP 415 Unsupported Media Type");
     }
@@ -127,7 +130,10 @@ export class RegistryServer {
   }
 }
 
-/** Replaces an alias in the path parameters with the subject that it stands for. Applies only to `/subjects/` paths. */
+/**
+ * Replaces an alias in the path parameters with the subject that it stands for. Applies only to paths that contain
+ * `/subjects/`, so `/config` and `/mode` address the alias itself.
+ */
 async function withoutAlias(
   path: string,
   params: Call["params"],

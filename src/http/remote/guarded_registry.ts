@@ -1,6 +1,7 @@
 /**
- * Gives the visitors of `sluice dashboard` the rights in a schema registry that a node would give them: those of the
- * subject's topic. The registry may have no logins, or one for all visitors.
+ * Authorizes the schema registry requests of users who have logged in to `sluice dashboard`. The remote registry cannot
+ * do that, because it sees the same credentials, or none, for all users. As on a node, reading a subject needs DESCRIBE
+ * on its topic and changing it needs WRITE. The permissions are queried through `cluster`, the user's own Kafka client.
  */
 
 import { ownRights } from "../../admin/access/own_rights.ts";
@@ -22,8 +23,8 @@ export function isRegistryChange(method: string, path: string): boolean {
 
 export function guardedRegistry(registry: RemoteRegistry, cluster: Cluster): RemoteRegistry {
   const rightsOn = (subjects: readonly string[]) => ownRights(cluster, subjects.map(topicOf));
-  /** Leaves the subjects that the visitor may not see out of a list of subjects or of schemas. */
-  const seenOf = async (entries: readonly unknown[]) => {
+  /** Leaves the subjects that the user may not see out of a list of subjects or of schemas. */
+  const filterVisible = async (entries: readonly unknown[]) => {
     const subjects = entries.map((one) => isFields(one) ? one["subject"] : one);
     const rights = await rightsOn(subjects.filter((one) => typeof one === "string"));
     return entries.filter((_, index) =>
@@ -39,10 +40,10 @@ export function guardedRegistry(registry: RemoteRegistry, cluster: Cluster): Rem
       const schema = SCHEMA_PATH.exec(path)?.[0];
       const isChange = isRegistryChange(method, path);
       const isList = !isChange && /^\/(subjects|schemas)\/?$|^\/schemas\/.*\/(subjects|versions)$/.test(path);
-      if (isList) return await seenOf(await registry.ask(method, address, body) as unknown[]);
+      if (isList) return await filterVisible(await registry.ask(method, address, body) as unknown[]);
       if (schema !== undefined && !isChange) {
         const subjects = await registry.ask("GET", `${schema}/subjects?deleted=true`) as unknown[];
-        if ((await seenOf(subjects)).length === 0) {
+        if ((await filterVisible(subjects)).length === 0) {
           throw new Problem(403, "this user may not see this schema");
         }
       } else if (path !== "/schemas/types" || isChange) {
@@ -56,7 +57,10 @@ export function guardedRegistry(registry: RemoteRegistry, cluster: Cluster): Rem
   };
 }
 
-/** Guards the schemas that a visitor registers by sending a record. */
+/**
+ * Requires WRITE on the subject's topic for a schema that a user registers by sending a record. Lookups are not
+ * checked.
+ */
 export function guardedSchemas(schemas: SchemaFinder, cluster: Cluster): SchemaFinder {
   return {
     ...schemas,

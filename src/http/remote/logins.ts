@@ -55,7 +55,10 @@ export class Logins {
     return createHmac("sha256", this.#secret).update(JSON.stringify([name, password])).digest("hex");
   }
 
-  /** Whether the cluster accepts the password. Throws when the cluster is unreachable. */
+  /**
+   * Checks the password with the cluster and, if it is accepted, logs the user in. That replaces a login with another
+   * password, and may evict another user. Throws when the cluster is unreachable.
+   */
   async check(name: string, password: string): Promise<boolean> {
     // Rejects control characters, because the name and password are passed in a JAAS config line, which cannot hold
     // them.

@@ -53,25 +53,25 @@ export interface RemoteOptions {
  * - for an authenticated user, the `Site` that handles this user's requests,
  * - otherwise the response to send, such as the login page or an error.
  */
-interface Entrance {
+interface SiteProvider {
   enter(
     request: Request,
     info: HttpRequestInfo,
-  ): Promise<Response | Entered>;
+  ): Promise<Response | UserSite>;
   close(): void;
 }
 
-interface Entered {
+interface UserSite {
   readonly site: Site;
   readonly user: string | null;
-  /** Whether the cluster still accepts the user's login. Omitted where there is none. */
+  /** Whether the cluster still accepts the user's credentials. Omitted if all users share one set. */
   readonly isLoggedIn?: () => Promise<boolean>;
 }
 
 export class RemoteServer {
   readonly handler: HttpHandler;
   readonly #options: RemoteOptions;
-  readonly #entrances: ReadonlyMap<string, Entrance>;
+  readonly #siteProviders: ReadonlyMap<string, SiteProvider>;
 
   constructor(clusters: readonly RemoteCluster[], options: RemoteOptions) {
     const { platform, logger, hostNames } = options;
@@ -79,11 +79,11 @@ export class RemoteServer {
     const limits = limitsOf(config);
     const load = new HttpLoad(limits, platform.clock);
     this.#options = options;
-    this.#entrances = new Map(clusters.map(({ name, access }) => [
+    this.#siteProviders = new Map(clusters.map(({ name, access }) => [
       name,
       typeof access === "function"
         ? this.#withLogin(name, access, { config, load, keepsHistory: false, isVisitor: true })
-        : sharedEntrance(access, { config, load, keepsHistory: true, isVisitor: false }),
+        : sharedSiteProvider(access, { config, load, keepsHistory: true, isVisitor: false }),
     ]));
     const app = () => Promise.resolve({ answer: this.#answer.bind(this) });
     const gate = gateOf({ probes: app, all: app }, { limits, logger, load, counters: new HttpCounters() });
@@ -93,20 +93,20 @@ export class RemoteServer {
   }
 
   close(): void {
-    for (const entrance of this.#entrances.values()) entrance.close();
+    for (const provider of this.#siteProviders.values()) provider.close();
   }
 
   async #answer(sent: Request, info: HttpRequestInfo): Promise<Response> {
-    const names = [...this.#entrances.keys()];
+    const names = [...this.#siteProviders.keys()];
     const [prefix = "", name = names[0]!] = /^\/clusters\/([^/]+)/.exec(pathOf(sent.url)) ?? [];
     const path = pathOf(sent.url).slice(prefix.length);
-    const entrance = this.#entrances.get(name);
-    if (entrance === undefined) throw new Problem(404, `unknown cluster "${name}"`);
+    const provider = this.#siteProviders.get(name);
+    if (provider === undefined) throw new Problem(404, `unknown cluster "${name}"`);
     if (path === "") return new Response(null, { status: 308, headers: { location: `./${name}/` } });
     if (path === "/health" || path === "/health/live") return jsonAnswer({ status: "up" });
     const url = new URL(sent.url);
     const request = prefix === "" ? sent : withUrl(url.origin + path + url.search, sent);
-    const entered = await entrance.enter(request, info);
+    const entered = await provider.enter(request, info);
     if (entered instanceof Response) return entered;
     const { isReadOnly } = this.#options;
     const sender = this.#senderOf({ cluster: name, user: entered.user, method: request.method, path });
@@ -124,7 +124,7 @@ export class RemoteServer {
    */
   #senderOf(change: Change): Sender & Required<Pick<Sender, "demandChange">> {
     const { isReadOnly, onChange } = this.#options;
-    let isNoted = false;
+    let isReported = false;
     return {
       ...anybody,
       demandChange() {
@@ -133,13 +133,13 @@ export class RemoteServer {
         }
       },
       onChange(changes) {
-        if (!isNoted) onChange({ ...change, changes });
-        isNoted = true;
+        if (!isReported) onChange({ ...change, changes });
+        isReported = true;
       },
     };
   }
 
-  #withLogin(name: string, accessFor: AccessFor, siteOptions: SiteOptions): Entrance {
+  #withLogin(name: string, accessFor: AccessFor, siteOptions: SiteOptions): SiteProvider {
     const { platform, logger } = this.#options;
     const logins = new Logins(accessFor, siteOptions, platform);
     const authenticator = new Authenticator({
@@ -174,7 +174,7 @@ export class RemoteServer {
  * Serves a cluster that needs no login. All users share one `Site` object. That object is created on the first request,
  * so an unused cluster costs nothing.
  */
-function sharedEntrance(access: RemoteAccess, siteOptions: SiteOptions): Entrance {
+function sharedSiteProvider(access: RemoteAccess, siteOptions: SiteOptions): SiteProvider {
   let site: Site | undefined;
   return {
     enter: () => Promise.resolve({ site: site ??= new Site(access, siteOptions), user: null }),
@@ -183,7 +183,8 @@ function sharedEntrance(access: RemoteAccess, siteOptions: SiteOptions): Entranc
 }
 
 /**
- * Returns true if a request with this method and path always changes the cluster. There are two special cases:
+ * Returns true if a request with this method and path counts as a change, which --read-only refuses. The schema
+ * registry has its own rule. Elsewhere every method but GET counts, with two special cases:
  * - The result is true for a query of a state store. The query is a GET request, but it writes a record.
  * - The result is false for a plan, and for a route that supports a dry run. Such a request is checked later, when its
  *   body has been read.

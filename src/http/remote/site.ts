@@ -1,4 +1,7 @@
-/** Serves the dashboard and the REST API in `sluice dashboard`, for one cluster and one user. */
+/**
+ * Serves the dashboard and the REST API in `sluice dashboard`, for one cluster and one set of credentials: those of a
+ * logged-in user, or those that all users share. Schema registry requests are forwarded to the cluster's registry.
+ */
 
 import { isHidden } from "../../admin/topics/partitions.ts";
 import { Cluster, type ClusterOptions } from "../../client/cluster.ts";
@@ -45,7 +48,7 @@ export interface SiteOptions {
   readonly load: HttpLoad;
   /** Whether to record the chart history of the last hour even while no page is open. */
   readonly keepsHistory: boolean;
-  /** Whether the Kafka client has the login of a visitor, whose ACLs then also decide about schemas. */
+  /** Whether the Kafka client has the credentials of a logged-in user, whose ACLs then also decide about schemas. */
   readonly isVisitor: boolean;
 }
 
@@ -120,7 +123,8 @@ export class Site {
 
   /**
    * Rejects the search for hanging transactions if the user cannot see all topics. The search skips hidden topics, so
-   * it would wrongly report that no transaction hangs.
+   * it would wrongly report that no transaction hangs. Only `__consumer_offsets` is tested, as a stand-in for all
+   * topics.
    */
   async #demandAllTopics(): Promise<void> {
     // If the check itself fails, the request continues. Its handler will report that the cluster is unreachable.

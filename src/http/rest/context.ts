@@ -1,7 +1,8 @@
 /**
  * The resources of the REST routes for one user. A route reaches brokers only through the Kafka clients here, which all
- * have that user's identity. There are several clients, so that slow requests do not block others. The one exception is
- * `TargetLookup`, which finds the partitioner of a topic with the node's identity.
+ * have that user's identity. There are several clients, so that slow requests do not block others. Only the schema
+ * registry and `TargetLookup`, which finds the partitioner of a topic, use the node's identity. The limiters and the
+ * other fields that come from `SharedResources` are common to all users.
  */
 
 import { Cluster } from "../../client/cluster.ts";
@@ -88,7 +89,8 @@ export class RestContext {
   }
 
   /**
-   * Runs `use` with exclusive access to a pooled Kafka client.
+   * Runs `use` with exclusive access to a pooled Kafka client. Throws a {@link Problem} with status 429 if `limiter`
+   * has no free slot.
    *
    * Use this for slow requests, such as a waiting Fetch, a JoinGroup, or a request to an unreachable controller.
    * Brokers respond in order, so on a shared client a slow request would block all later requests.

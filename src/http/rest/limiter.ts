@@ -1,4 +1,4 @@
-/** Limits the number of concurrent operations. */
+/** Limits the number of concurrent REST requests of one kind. A request over the limit is rejected, not queued. */
 
 import { Problem } from "../../admin/problem.ts";
 

@@ -1,4 +1,9 @@
-/** Creates the REST route for an admin operation. */
+/**
+ * Creates the REST route for an admin operation.
+ *
+ * The operation's input comes from the path, and from the JSON body (POST and PATCH) or else the query. An operation
+ * with a plan, which is a preview of its changes, also gets the query parameters `plan` and `ifPlan`.
+ */
 
 import { type AnyOperation, pathFields } from "../../admin/operation.ts";
 import { boolean, optional, type Shape, string, struct } from "../../admin/schema.ts";
@@ -93,6 +98,10 @@ function successOf({ output, creates, isDryRun, hasStarted }: AnyOperation): Rou
   };
 }
 
+/**
+ * Chooses the Kafka client by what the operation may wait for, so that a slow request does not block others. A request
+ * to the controller gets a client to itself.
+ */
 function withClient<T>(
   rest: RestContext,
   waitsFor: NonNullable<AnyOperation["waitsFor"]>,

@@ -20,7 +20,7 @@ export interface RouteInput<P extends Shape, Q extends Shape, B> {
 /** The handler's result: a value for the response schema, or a complete response. */
 export type Reply<R> = Response | { readonly status?: number; readonly body: R };
 
-/** Describes a request body that is not a single JSON value. The route's handler reads such a body itself. */
+/** Describes a request body that the route's handler reads and validates itself, such as a large batch of records. */
 export interface RawBody {
   readonly contentTypes: Readonly<Record<string, Schema<unknown>>>;
 }
@@ -58,7 +58,7 @@ export interface RouteDefinition<P extends Shape, Q extends Shape, B, R> {
   readonly success: {
     readonly status: 200 | 201 | 202 | 204;
     readonly description: string;
-    /** The schema of the JSON response; omitted for a 204 and for streams. */
+    /** The schema of the JSON response; omitted for a 204. */
     readonly schema?: Schema<R>;
     /** The content type of the response, if it is not JSON. */
     readonly contentType?: string;

@@ -52,12 +52,12 @@ export class RouteServer {
     const input = {
       request,
       sender,
-      params: readTexts(
+      params: parseParameters(
         route.params ?? {},
         new Map(Object.entries(params).map(([name, text]) => [name, [text]])),
         "path",
       ),
-      query: readTexts(route.query ?? {}, queryOf(request.url), "query"),
+      query: parseParameters(route.query ?? {}, queryOf(request.url), "query"),
       body: await this.#readBody(request, sender),
     };
     const isPreview = route.isDryRun?.(input.body) || (route.hasPlan && input.query["plan"]);
@@ -93,7 +93,10 @@ export class RouteServer {
   }
 }
 
-/** Throws if the body of a DELETE request has one of `names`. It would be ignored, and may limit what is deleted. */
+/**
+ * Throws if the body of a DELETE request has one of `names`. The body is never used, so a field such as `dryRun` would
+ * be ignored, and more would be deleted than the sender intended.
+ */
 function refuseParameters(body: string, names: readonly string[]): void {
   for (const [, field] of body.matchAll(/"([\w-]{1,100})"\s*:/g)) {
     if (sameName(field!, names) === undefined) continue;
@@ -144,7 +147,7 @@ function queryOf(url: string): Texts {
 
 type Texts = ReadonlyMap<string, readonly string[]>;
 
-function readTexts(shape: Shape, given: Texts, where: "path" | "query"): Record<string, unknown> {
+function parseParameters(shape: Shape, given: Texts, where: "path" | "query"): Record<string, unknown> {
   const names = Object.keys(shape);
   const texts = new Map<string, readonly string[]>();
   const unknown: string[] = [];

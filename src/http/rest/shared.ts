@@ -13,7 +13,7 @@ import { TransactionalIds } from "./records/write/transactional_ids.ts";
 /**
  * The maximum numbers of concurrent requests, by kind:
  * - `MAX_STREAMS`: streams that follow a topic
- * - `MAX_WAITING`: requests that wait for records or for a rebalance
+ * - `MAX_WAITING`: requests that wait for records, a rebalance, a transaction or a state store query
  * - `MAX_CONTROLLING`: requests to the controller
  */
 const MAX_STREAMS = 64;

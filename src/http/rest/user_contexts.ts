@@ -1,4 +1,8 @@
-/** Keeps a {@link RestContext} for each user and host that has sent a request lately. */
+/**
+ * Keeps a {@link RestContext} for each user and host that has sent a request. A context holds Kafka clients with that
+ * identity, so that the brokers apply the user's ACLs. Contexts have no idle timeout; they close on eviction and at
+ * shutdown.
+ */
 
 import type { Client } from "../../security/acl/authorizer.ts";
 import { ANONYMOUS } from "../../security/principal.ts";
@@ -68,7 +72,7 @@ export class UserContexts {
     return [...this.#users.values()].flatMap((hosts) => [...hosts.values()]);
   }
 
-  /** Makes room for one more context. */
+  /** Closes the least recently used idle contexts, so that one more fits. Busy contexts stay, even above the limit. */
   #evict(): void {
     const entries = this.#entries;
     const idle = entries.filter(({ requests }) => requests === 0).sort((a, b) => a.lastUse - b.lastUse);

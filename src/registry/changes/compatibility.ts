@@ -1,4 +1,9 @@
-/** Checks a schema against the existing versions, by the compatibility level of its subject. */
+/**
+ * Checks a schema against the existing versions, by the compatibility level of its subject.
+ *
+ * A transitive level checks all versions, newest first, and reports the first incompatible one. The other levels check
+ * only the newest version that can be parsed.
+ */
 
 import { COMPATIBILITY_LEVELS } from "../../config/table/schema_registry.ts";
 import type { SandboxedSchema } from "../sandbox/sandboxed_schema.ts";
@@ -112,8 +117,12 @@ async function differences(
   { level, isLenient }: { readonly level: Level; readonly isLenient: boolean },
 ): Promise<string[]> {
   return [
-    ...(level.startsWith("BACKWARD") ? [] : await shown(old, schema, { names: ["old", "new"], isLenient })),
-    ...(level.startsWith("FORWARD") ? [] : await shown(schema, old, { names: ["new", "old"], isLenient })),
+    ...(level.startsWith("BACKWARD")
+      ? []
+      : await incompatibilityMessages(old, schema, { names: ["old", "new"], isLenient })),
+    ...(level.startsWith("FORWARD")
+      ? []
+      : await incompatibilityMessages(schema, old, { names: ["new", "old"], isLenient })),
   ];
 }
 
@@ -128,7 +137,7 @@ const LENIENT =
  * Returns the incompatibilities between `reader` and `writer` as messages. Clients parse these messages, so the format
  * must not change: the two schemas are called "new" and "old", and `errorType` holds the rule name in quotes.
  */
-async function shown(
+async function incompatibilityMessages(
   reader: SandboxedSchema,
   writer: SandboxedSchema,
   { names, isLenient }: {

@@ -1,4 +1,7 @@
-/** The metadata and rules that a schema inherits from its previous version and from the settings of its subject. */
+/**
+ * Merges and compares data contracts, which is Confluent's term for the metadata and rules of a schema. A schema
+ * inherits them from its previous version and from the settings of its subject.
+ */
 
 import { isFields } from "../../core/text/exact_json.ts";
 import type { Metadata, RegistryConfig, Rule, RuleSet, StoredSchema } from "../records.ts";
@@ -39,8 +42,9 @@ export function contractOf(
     [config?.defaultRuleSet, own.ruleSet ?? previous?.ruleSet, config?.overrideRuleSet],
     mergeRules,
   );
-  const isNoted = version !== null && (version.isAsked || metadata?.properties?.[VERSION] !== undefined);
-  if (!isNoted) return { metadata, ruleSet };
+  const storesVersionProperty = version !== null &&
+    (version.isAsked || metadata?.properties?.[VERSION] !== undefined);
+  if (!storesVersionProperty) return { metadata, ruleSet };
   const properties = { ...metadata?.properties, [VERSION]: String(version.number) };
   return { metadata: { ...metadata, properties }, ruleSet };
 }

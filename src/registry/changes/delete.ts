@@ -1,6 +1,9 @@
 /**
  * Deletes versions and subjects. A soft delete comes first, and existing data stays readable after it. A permanent
  * delete may follow.
+ *
+ * The functions only return the records for `_schemas`; `Registry.change` writes them. Soft-deleting a subject or its
+ * last version also removes the subject's config and mode.
  */
 
 import { refusals } from "../errors.ts";
@@ -19,7 +22,7 @@ export function deleteSubject(subject: string, basis: Basis, isPermanent: boolea
   for (const one of versions) checkUnused(one, basis);
   if (isPermanent && versions.some((one) => !one.deleted)) throw refusals.subjectNotDeleted(subject);
   const result = versions.map(({ version }) => version);
-  const records: readonly RegistryRecord[] = isPermanent ? forGood(versions, basis) : [
+  const records: readonly RegistryRecord[] = isPermanent ? permanentDeletionRecords(versions, basis) : [
     { type: "DELETE_SUBJECT", subject, value: { version: result.at(-1)! } },
     ...withoutSettings(subject, basis),
   ];
@@ -42,7 +45,7 @@ export function deleteVersion(
   checkUnused(schema, basis);
   if (isPermanent) {
     if (!deleted) throw refusals.versionNotDeleted(subject, version);
-    return { records: forGood([schema], basis), result: version };
+    return { records: permanentDeletionRecords([schema], basis), result: version };
   }
   const isLast = state.versions(subject, "without").length === 1;
   return {
@@ -56,9 +59,10 @@ export function deleteVersion(
 
 /**
  * Returns the registry records that permanently delete `versions`. Throws if a soft-deleted schema still refers to one
- * of the versions, because data written with that schema must stay readable.
+ * of the versions, because data written with that schema must stay readable. The last record, `usedIds`, prevents the
+ * reuse of the deleted ids.
  */
-function forGood(versions: readonly StoredSchema[], { state }: Basis): RegistryRecord[] {
+function permanentDeletionRecords(versions: readonly StoredSchema[], { state }: Basis): RegistryRecord[] {
   const leaving = new Set(versions);
   for (const { subject, version } of versions) {
     const isNeeded = state.referrers(subject, version, "only").some((one) => !leaving.has(one));
@@ -70,7 +74,7 @@ function forGood(versions: readonly StoredSchema[], { state }: Basis): RegistryR
   ];
 }
 
-/** Throws if another schema refers to this version. */
+/** Throws if a schema that is not deleted refers to this version. */
 function checkUnused({ subject, version }: StoredSchema, { state }: Basis): void {
   if (state.referrers(subject, version).length > 0) throw refusals.referenced(subject, version);
 }

@@ -1,4 +1,9 @@
-/** Makes a new version of a subject from an existing one, with other tags, metadata or rules. */
+/**
+ * Makes a new version of a subject from an existing one, with other tags, metadata or rules.
+ *
+ * It implements `POST /subjects/{subject}/versions/{version}/tags`. The existing version is not modified. The result
+ * goes through `register`, which reuses the newest version if it is equal and no number was requested.
+ */
 
 import { listsOf, mergeRules, ruleSetOf } from "./data_contract.ts";
 import { refusals } from "../errors.ts";

@@ -1,4 +1,8 @@
-/** Registers schemas. */
+/**
+ * Decides on the registration of a schema: finds an equal version, or else checks the mode and compatibility and
+ * assigns a version and an id. Import mode skips the compatibility check. The result lists the records for `_schemas`;
+ * `Registry.change` writes them.
+ */
 
 import { incompatibilities } from "./compatibility.ts";
 import { contractOf } from "./data_contract.ts";
@@ -24,7 +28,8 @@ export interface Registration {
   readonly version: StoredSchema;
   /**
    * Whether the response must contain the whole stored version, because it may differ from what the client sent. True
-   * if the client sent no schema text, or if the version has metadata or rules.
+   * if the client sent no schema text, or if the version has metadata or rules. Always false in import mode, and if the
+   * request matches a version without inheriting metadata or rules.
    */
   readonly isCompleted: boolean;
 }
@@ -38,19 +43,20 @@ export async function register(request: SentSchema, basis: Basis): Promise<Decis
   const versions = state.versions(subject, "without");
   const previous = versions.at(-1);
   checkRules(request.ruleSet);
-  const untagged = whole(request, isImport ? undefined : previous);
+  const untagged = withInheritedText(request, isImport ? undefined : previous);
   const sent = request.tagging === undefined ? untagged : await withTags(untagged, previous, basis);
   const config = state.configFor(subject);
-  const hasOwnRules = config !== null && Object.keys(config).some((name) => /^(default|override)/.test(name));
+  const hasConfiguredContract = config !== null &&
+    Object.keys(config).some((name) => /^(default|override)/.test(name));
   const wanted = sent.version !== null && sent.version > 0 ? sent.version : null;
   const comparable = comparableTo(sent.version, versions, isImport);
   const fits = (one: StoredSchema | undefined): one is StoredSchema =>
     one !== undefined && (sent.id === null || sent.id === one.id);
-  const verbatim = hasOwnRules ? undefined : await findVerbatim(sent, comparable, basis);
+  const verbatim = hasConfiguredContract ? undefined : await findVerbatim(sent, comparable, basis);
   if (fits(verbatim)) return { records: [], result: { version: verbatim, isCompleted: false } };
   const found = await canonical(sent, basis, sent.id === null ? "without" : "with");
   const { parsed, text } = found;
-  const existing = hasOwnRules ? undefined : await findSame(found, comparable, basis);
+  const existing = hasConfiguredContract ? undefined : await findSame(found, comparable, basis);
   if (fits(existing)) return { records: [], result: { version: existing, isCompleted: false } };
   checkWritable(subject, basis);
   checkMode(sent, mode);
@@ -71,7 +77,7 @@ export async function register(request: SentSchema, basis: Basis): Promise<Decis
       throw refusals.invalidSchema("Version is not one more than previous version");
     }
   }
-  const { records, result } = stored(schema, { version, id: idFor(schema, basis) }, basis);
+  const { records, result } = recordsForNewVersion(schema, { version, id: idFor(schema, basis) }, basis);
   return { records, result: { version: result, isCompleted } };
 }
 
@@ -94,7 +100,7 @@ function comparableTo(
 }
 
 /** Fills in an empty schema text from the previous version. This lets a client change only the metadata or rules. */
-function whole(sent: SentSchema, previous: StoredSchema | undefined): SentSchema {
+function withInheritedText(sent: SentSchema, previous: StoredSchema | undefined): SentSchema {
   if (sent.schema.trim() !== "") return sent;
   if (previous === undefined) throw refusals.invalidSchema("Empty schema");
   const { schema, schemaType, references } = previous;
@@ -102,8 +108,8 @@ function whole(sent: SentSchema, previous: StoredSchema | undefined): SentSchema
 }
 
 /**
- * Checks the request against the subject's mode: a schema with an id requires import mode, and a schema without an id
- * requires read-write mode.
+ * Checks the request against the subject's mode: a schema with an id requires the mode IMPORT or FORWARD, and a schema
+ * without an id requires read-write mode.
  */
 function checkMode({ subject, id }: SentSchema, mode: string): void {
   const wanted = id === null ? mode === "READWRITE" : IMPORTING.includes(mode);
@@ -134,7 +140,7 @@ function idFor(schema: SentSchema, { state }: Basis): number {
   return schema.id;
 }
 
-function stored(
+function recordsForNewVersion(
   { subject, schemaType, references, metadata, ruleSet, schema }: SentSchema,
   place: Pick<StoredSchema, "id" | "version">,
   { state, maxBytes }: Basis,

@@ -1,4 +1,7 @@
-/** Describes a schema as a client sends it, and finds the registered versions that equal it. */
+/**
+ * Parses and validates a schema that a client has sent to the registry, computes the text to store, and finds the
+ * registered versions that equal it.
+ */
 
 import type { Candidate } from "./compatibility.ts";
 import { contractOf, isSameButForNumber, isSameContract } from "./data_contract.ts";
@@ -45,7 +48,7 @@ export function plainSchema(given: Pick<SentSchema, "subject" | "schema" | "sche
 
 /**
  * Finds the version whose text is identical to the client's text. This avoids parsing for most requests. It also finds
- * imported versions that cannot be parsed.
+ * imported versions that cannot be parsed. If normalization is requested, only such an unparsable version is returned.
  */
 export async function findVerbatim(
   sent: SentSchema,
@@ -53,11 +56,11 @@ export async function findVerbatim(
   basis: Basis,
 ): Promise<StoredSchema | undefined> {
   const found = find(sent, versions);
-  if (found === undefined || !isNormalized(sent, basis)) return found;
+  if (found === undefined || !mustNormalize(sent, basis)) return found;
   return await basis.schemas.stored(found, basis.state).whyUnusable() === null ? undefined : found;
 }
 
-function isNormalized({ normalize, subject }: SentSchema, { state }: Basis): boolean {
+function mustNormalize({ normalize, subject }: SentSchema, { state }: Basis): boolean {
   return normalize || state.configFor(subject)?.normalize === true;
 }
 
@@ -164,7 +167,10 @@ function find(sent: SentSchema, versions: readonly StoredSchema[]): StoredSchema
     same.findLast((one) => isSameButForNumber(sent, one));
 }
 
-/** Like {@link find}, but also matches if the client's text contains the referenced schemas inline. */
+/**
+ * Like {@link find}, but also matches an Avro text that contains the referenced schemas inline, and Protobuf options in
+ * the format of an earlier release.
+ */
 export async function findSame(
   { text, parsed }: Canonical,
   versions: readonly StoredSchema[],
@@ -231,7 +237,7 @@ export async function canonical(
   if (sent.schema.length > MAX_SCHEMA_LENGTH) throw refusals.tooLarge();
   const parsed = schemas.of({ ...sent, references }, state, deleted);
   const facts = await refusing(parsed.facts(), sent);
-  const normalize = isNormalized(sent, basis);
+  const normalize = mustNormalize(sent, basis);
   if (normalize) references.sort((a, b) => a.name < b.name ? -1 : 1);
   const schema = normalize ? (await refusing(parsed.textIn("normalized"), sent))! : facts.canonical;
   return { parsed, facts, text: { ...sent, normalize, references, schema } };

@@ -1,4 +1,7 @@
-/** Reads and changes the configs and modes of subjects and contexts. A null subject means the whole registry. */
+/**
+ * Reads and changes the configs and modes of subjects and contexts. A null subject means the top-level settings
+ * (`/config` and `/mode`). A change only returns the records for `_schemas`; `Registry.change` writes them.
+ */
 
 import { levelOf } from "./compatibility.ts";
 import { refusals } from "../errors.ts";
@@ -51,7 +54,10 @@ export function removeConfig(subject: string | null, basis: Basis): Decision<Reg
   return { records: isSet ? [{ type: "CONFIG", subject, value: null }] : [], result };
 }
 
-/** Returns the subject's own mode. With `inScope`, returns the effective mode, which may be inherited. */
+/**
+ * Returns the subject's own mode. With `inScope`, returns the effective mode, which may be inherited. A top-level
+ * READONLY_OVERRIDE wins in both cases.
+ */
 export function modeOf(subject: string | null, { state }: Basis, inScope: boolean): string | null {
   if (inScope || state.mode(null) === "READONLY_OVERRIDE") return state.modeFor(subject ?? "");
   return state.mode(subject) ?? (subject === null ? "READWRITE" : null);
@@ -59,7 +65,7 @@ export function modeOf(subject: string | null, { state }: Basis, inScope: boolea
 
 /**
  * Sets the mode of a subject, or removes the mode if `name` is null. Switching to IMPORT fails if schemas exist, unless
- * `isForced` is set.
+ * `isForced` is set. Without `isForced`, the switch also removes the soft-deleted subjects in its scope permanently.
  */
 export function changeMode(
   subject: string | null,

@@ -1,5 +1,6 @@
 /**
- * Looks up the schemas that records refer to by id.
+ * Looks up and caches the schemas that records refer to by id or GUID, separately for the keys and the values of each
+ * topic. `ReadableRecords` uses it before decoding.
  *
  * Also decides whether data really starts with a schema id, because any data with a leading zero byte looks as if it
  * does. For example, the 64-bit integer 17,000,000 looks like schema id 1 followed by three bytes of data.
@@ -53,8 +54,8 @@ export interface Use<Found> {
   readonly isForeign: boolean;
   /**
    * Set if the data may be a plain number whose first bytes only look like a schema id. The caller tries to decode the
-   * data anyway, and sets `hasNumbers` if that fails. After such a failure, all data in the topic that may be a number
-   * is treated as a number.
+   * data anyway, and sets `hasNumbers` if that fails. After such a failure, all doubtful keys, or all doubtful values,
+   * of the topic are treated as numbers.
    */
   readonly doubt?: { hasNumbers: boolean };
 }
@@ -74,16 +75,16 @@ const RETRY_MS = 30_000;
 /** The retry delay for an unknown schema, which may be imported at any time. */
 const UNKNOWN_MS = 1_000;
 /** How many schemas are fetched in parallel. */
-const MAX_TOGETHER = 100;
+const MAX_PARALLEL_LOOKUPS = 100;
 /**
  * Registry error codes from this value up are server errors. They do not mean that the schema is missing or invalid.
  */
-const OUTAGES = 50_000;
-const REFUSALS = 40_000;
+const MIN_SERVER_ERROR_CODE = 50_000;
+const MIN_CLIENT_ERROR_CODE = 40_000;
 const UNKNOWN = "the registry has no such schema, or this user is not authorized to see it";
 
 /** A cached result of a schema look-up: the schema, or an error message. */
-interface Known<Found> {
+interface CachedLookup<Found> {
   readonly result: Found | string;
   /** The time when this cache entry expires, in monotonic milliseconds. */
   readonly untilMs: number;
@@ -95,7 +96,7 @@ interface Known<Found> {
 }
 
 class ColumnSchemas<Found> {
-  readonly byName: RecentMap<SchemaName, Known<Found>>;
+  readonly byName: RecentMap<SchemaName, CachedLookup<Found>>;
   /** After a registry failure, schema look-ups are paused until this time. */
   pausedUntilMs = -Infinity;
   outage = "";
@@ -140,10 +141,12 @@ export class FoundSchemas<Found extends FoundSchema> {
       const found = typeof result === "string" || maySee(result) ? result : UNKNOWN;
       uses.set(
         name,
-        typeof found !== "string" ? await judgeOf(found, known!, { ...column, schemas }) : (_, sizeBytes) => {
-          schemas.hasNumbers ||= sizeBytes === NUMBER_BYTES && found === UNKNOWN;
-          return `schema ${name}: ${found}`;
-        },
+        typeof found !== "string"
+          ? await idCheckerOf(found, known!, { ...column, schemas })
+          : (_, sizeBytes) => {
+            schemas.hasNumbers ||= sizeBytes === NUMBER_BYTES && found === UNKNOWN;
+            return `schema ${name}: ${found}`;
+          },
       );
     }
     return (data, sizeBytes) => uses.get(data.schema)!(data, sizeBytes);
@@ -155,9 +158,9 @@ export class FoundSchemas<Found extends FoundSchema> {
     if (nowMs < schemas.pausedUntilMs) return;
     const missing = names.filter((name) => nowMs >= (schemas.byName.get(name)?.untilMs ?? -Infinity));
     try {
-      for (let at = 0; at < missing.length; at += MAX_TOGETHER) {
+      for (let at = 0; at < missing.length; at += MAX_PARALLEL_LOOKUPS) {
         const finding = Promise.all(
-          missing.slice(at, at + MAX_TOGETHER).map((name) => this.#findOne(name, column, schemas)),
+          missing.slice(at, at + MAX_PARALLEL_LOOKUPS).map((name) => this.#findOne(name, column, schemas)),
         );
         if (await within(timers, timeoutMs, finding) === null) {
           throw new Error(`no response within ${timeoutMs} ms`);
@@ -178,7 +181,9 @@ export class FoundSchemas<Found extends FoundSchema> {
       // Recognizes a registry error by its `code`. The error's class depends on how the registry is accessed, but the
       // code is always present.
       const { code } = error as { readonly code?: unknown };
-      if (typeof code !== "number" || code < REFUSALS || code >= OUTAGES) throw error;
+      if (typeof code !== "number" || code < MIN_CLIENT_ERROR_CODE || code >= MIN_SERVER_ERROR_CODE) {
+        throw error;
+      }
       result = messageOf(error);
     }
     const untilMs = this.#nowMs() + (result === UNKNOWN ? UNKNOWN_MS : RETRY_MS);
@@ -190,17 +195,17 @@ export class FoundSchemas<Found extends FoundSchema> {
  * Returns a function that decides whether a key or value really starts with a schema id. The data could also be a plain
  * number whose first bytes look like an id.
  *
- * - An id is always trusted if its schema is registered for this topic.
+ * - An id is always trusted if its schema is registered for this topic, or if the id is in a header.
  * - The id of another topic's schema can occur too, for example in copied records. That id is trusted once it appears
- *   in data that does not have the size of a number.
+ *   in data that does not have the size of a number (8 bytes) or, for a key, of a UUID (16 bytes).
  *
  * Data with an untrusted id is decoded on trial, and the result has `doubt` set. The trial needs a schema that
- * describes a record. For a key, the schema's subject must also be named after the record type. The first failed trial
- * stops all further trials.
+ * describes a record. For a key, the schema's subject must also be named after the record type. After one failed trial,
+ * the caller discards the results of the others.
  */
-async function judgeOf<Found extends FoundSchema>(
+async function idCheckerOf<Found extends FoundSchema>(
   found: Found,
-  known: Known<Found>,
+  known: CachedLookup<Found>,
   { topic, part, schemas }: Column & { readonly schemas: ColumnSchemas<Found> },
 ): Promise<(data: SchemaData, sizeBytes: number) => Use<Found> | string> {
   const own = { found, isForeign: false };

@@ -1,6 +1,7 @@
 /**
- * Decodes records where they lie in their batch. This serves the usual record: cheap, valid, and with the id of a schema
- * that an earlier record has shown to belong to the topic. Other records are collected and decoded in groups.
+ * The fast path of `ReadableRecords`: decodes a record to JSON synchronously, in this process and directly from its
+ * batch. The record must be valid, small enough to need no sandbox, and prefixed with the id of a schema that was
+ * passed to `add`. The caller decodes all other records in groups.
  */
 
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
@@ -17,7 +18,7 @@ import { CheapWork } from "../sandbox/cheap_work.ts";
 import type { Decoded, ReadableRecord } from "./readable_records.ts";
 import type { FoundSchema } from "./found_schemas.ts";
 
-/** How much JSON a reader gets before it may pause. */
+/** The caller may apply back-pressure after this many bytes of JSON. */
 const PAUSE_BYTES = 256 * 1024;
 
 /** Like its cursor, it is valid only until the next record. It makes no views of bytes that nobody reads. */
@@ -60,7 +61,7 @@ export class KnownSchemas<Found extends FoundSchema> {
     (part === "key" ? this.#keys : this.#values).set(name, found);
   }
 
-  /** Returns null if the record is not of the usual kind. */
+  /** Returns null if the record must take the slow path. */
   decode(cursor: RecordCursor): ReadableRecord<Found> | null {
     if (this.#keys.size + this.#values.size === 0) return null;
     const record = new DecodedCursor<Found>(cursor);
@@ -74,14 +75,14 @@ export class KnownSchemas<Found extends FoundSchema> {
     return record;
   }
 
-  /** Whether the reader has got much JSON since the last call that returned true. */
+  /** Returns true, and restarts the count, once `PAUSE_BYTES` of JSON have been decoded. */
   takePause(): boolean {
     if (this.#work.resultBytes < this.#pauseAt) return false;
     this.#pauseAt = this.#work.resultBytes + PAUSE_BYTES;
     return true;
   }
 
-  /** Returns undefined for a key or value without a schema. */
+  /** Returns undefined for a key or value without a schema id, and null if it must take the slow path. */
   #decoded(
     schemas: ReadonlyMap<SchemaName, Found>,
     bytes: Uint8Array,

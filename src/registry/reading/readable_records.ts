@@ -1,6 +1,10 @@
 /**
  * Converts keys and values to JSON. This works if they were written with a registry schema, or if the reader has
  * specified their format.
+ *
+ * The CLI and the REST API use it for fetched records. Records are decoded in groups, in a sandboxed helper process
+ * unless they are cheap, and are passed on in order. A key or value that cannot be decoded gets a `problem` instead of
+ * failing the read.
  */
 
 import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
@@ -32,8 +36,12 @@ import {
 import { KnownSchemas } from "./known_schemas.ts";
 import { type PlainType, readPlain } from "./plain_types.ts";
 
-const SAMPLE = 64;
-/** The most records that are decoded together. Larger groups leave the processor's cache, and survive collections. */
+/** The minimum size of a group whose latest key or value may be a plain number. */
+const NUMBER_SAMPLE_RECORDS = 64;
+/**
+ * The most records that are decoded together. Larger groups exceed the CPU cache, and survive minor garbage
+ * collections.
+ */
 const GROUP_RECORDS = 512;
 /** The Protobuf message-index prefix that selects the first message of a schema. */
 const FIRST_MESSAGE = Uint8Array.of(0);
@@ -98,7 +106,10 @@ export interface Reading<Found extends FoundSchema> {
 }
 
 interface GroupReading<Found extends FoundSchema> extends Reading<Found> {
-  /** Learns the topic's own schemas; null if the reader wants more than their JSON. */
+  /**
+   * Collects the topic's own schemas for the fast path. Null with `readAs` or `namesMessages`, which the fast path does
+   * not support.
+   */
   readonly known: KnownSchemas<Found> | null;
 }
 
@@ -107,7 +118,7 @@ export interface ReadableOptions<Found extends FoundSchema> extends FindOptions<
   readonly maxJsonBytes: number;
 }
 
-type Held<Found extends FoundSchema> = {
+type BufferedRecord<Found extends FoundSchema> = {
   -readonly [K in keyof ReadableRecord<Found>]: ReadableRecord<Found>[K];
 };
 
@@ -144,62 +155,65 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     reading: Reading<Found> = {},
   ): Promise<void> {
     const { walk = (visitEach) => fetched.forEachWaiting(visitEach), readAs } = reading;
-    const isChosen = readAs?.key !== undefined || readAs?.value !== undefined;
+    const hasReadAs = readAs?.key !== undefined || readAs?.value !== undefined;
     const known = new KnownSchemas<Found>(this.#maxJsonBytes);
-    const grouped = { ...reading, known: isChosen || reading.namesMessages ? null : known };
+    const grouped = { ...reading, known: hasReadAs || reading.namesMessages ? null : known };
     const pause = async () => (await reading.onProgress?.(), true);
-    let group = [] as Held<Found>[];
+    let group = [] as BufferedRecord<Found>[];
     let bytes = 0;
     // The number of records to decode at once. It starts small and grows, so that a caller that needs only a few
     // records gets them quickly.
     let size = 1;
-    const show = () => {
+    const flushGroup = () => {
       const records = group;
-      [group, bytes, size] = [[], 0, Math.min(GROUP_RECORDS, size * 8)];
-      return this.#show(records, fetched, visit, grouped);
+      group = [];
+      bytes = 0;
+      size = Math.min(GROUP_RECORDS, size * 8);
+      return this.#decodeAndVisit(records, fetched, visit, grouped);
     };
     await walk((record) => {
       const decoded = group.length === 0 && record instanceof RecordCursor ? known.decode(record) : null;
       if (decoded !== null) return visit(decoded) && (!known.takePause() || pause());
-      if (group.length === 0 && !isChosen && isPlain(record)) return visit(record);
+      if (group.length === 0 && !hasReadAs && hasNoSchemaId(record)) return visit(record);
       const { offset, timestamp, key, value, headers } = record;
       group.push({ offset, timestamp, key, value, headers, decodedKey: undefined, decodedValue: undefined });
       bytes += (key?.length ?? 0) + (value?.length ?? 0);
       // An eight-byte key or value may be a plain number whose first bytes only look like a schema id. That is easier
       // to detect across many records, so more records are collected before decoding starts.
       const mayBeNumber = key?.length === NUMBER_BYTES || value?.length === NUMBER_BYTES;
-      return group.length < (mayBeNumber ? Math.max(size, SAMPLE) : size) && bytes < JOB_BYTES || show();
+      return group.length < (mayBeNumber ? Math.max(size, NUMBER_SAMPLE_RECORDS) : size) &&
+          bytes < JOB_BYTES || flushGroup();
     });
-    if (group.length > 0) await show();
+    if (group.length > 0) await flushGroup();
   }
 
   /** Decodes a group of records and passes each to `visit`. Resolves to false if `visit` stopped the iteration. */
-  async #show(
-    records: readonly Held<Found>[],
+  async #decodeAndVisit(
+    records: readonly BufferedRecord<Found>[],
     { topic, partition }: Pick<FetchedRecords, "topic" | "partition">,
     visit: (record: ReadableRecord<Found>) => boolean,
     reading: GroupReading<Found>,
   ): Promise<boolean> {
-    const placeOf = ({ record, part, bytes }: Pending<Found>) =>
+    const cacheKeyOf = ({ record, part, bytes }: Pending<Found>) =>
       `${topic} ${partition} ${records[record]!.offset} ${
         records[record]!.timestamp
       } ${part} ${bytes.length}`;
     const pending = (await this.#prepare(records, topic, reading)).filter((one) => {
-      const known = this.#atLimit.size === 0 ? undefined : this.#atLimit.get(placeOf(one));
+      const known = this.#atLimit.size === 0 ? undefined : this.#atLimit.get(cacheKeyOf(one));
       if (known !== undefined) put(records[one.record]!, one.part, known);
       return known === undefined;
     });
     let done = 0;
-    let shown = 0;
-    const showReady = () => {
-      for (const end = pending[done]?.record ?? records.length; shown < end; shown++) {
-        const record = records[shown]!;
+    let visited = 0;
+    const visitReady = () => {
+      for (const end = pending[done]?.record ?? records.length; visited < end; visited++) {
+        const record = records[visited]!;
         if (!visit(record)) return false;
         record.decodedKey = record.decodedValue = undefined;
       }
       return true;
     };
-    if (!showReady()) return false;
+    if (!visitReady()) return false;
     if (reading.namesMessages) await nameMessages(pending, `reading ${topic}`);
     const task = { kind: "decode", maxJsonBytes: this.#maxJsonBytes } as const;
     for await (const outcomes of outcomesOf(pending, { task, party: `reading ${topic}` })) {
@@ -214,9 +228,9 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
         put(records[one.record]!, one.part, decoded);
         if (!decoded.isAtLimit) continue;
         if (this.#atLimit.size === MAX_REMEMBERED) this.#atLimit.clear();
-        this.#atLimit.set(placeOf(one), { ...decoded, isAtLimit: false });
+        this.#atLimit.set(cacheKeyOf(one), { ...decoded, isAtLimit: false });
       }
-      if (!showReady()) return false;
+      if (!visitReady()) return false;
       await reading.onProgress?.();
     }
     return true;
@@ -224,7 +238,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
 
   /** Decides how each key and value is read, and immediately decodes those that need no schema. */
   async #prepare(
-    records: readonly Held<Found>[],
+    records: readonly BufferedRecord<Found>[],
     topic: string,
     { readAs = {}, maySee = () => true, known }: GroupReading<Found>,
   ): Promise<Pending<Found>[]> {
@@ -261,7 +275,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
         } else if (data !== null) {
           const use = (part === "key" ? keys : values)!(data, bytes.length);
           if (typeof use === "string") {
-            // Registries count from 1, and every small long begins like the id 0.
+            // Id 0 is not reported as a problem: schema ids start at 1, and every small long looks like id 0.
             const isNumber = data.schema === 0 && !data.isInHeader;
             if (!isNumber) put(held, part, { json: null, schema: null, problem: use });
           } else {
@@ -306,7 +320,7 @@ async function nameMessages(pending: readonly Pending<FoundSchema>[], party: str
 }
 
 /** Returns true if neither the key nor the value of a record refers to a schema. */
-function isPlain(record: FetchedRecord): boolean {
+function hasNoSchemaId(record: FetchedRecord): boolean {
   const { headers } = record;
   // Fast path: the first byte of a key or value usually shows that it has no schema id. Reading that byte directly
   // avoids creating a view of each key and value, which would be the slowest part of a topic search.
@@ -384,7 +398,7 @@ function decodedOf<Found extends FoundSchema>(
 }
 
 function put<Found extends FoundSchema>(
-  record: Held<Found>,
+  record: BufferedRecord<Found>,
   part: RecordPart,
   decoded: Decoded<Found>,
 ): void {

@@ -1,4 +1,8 @@
-/** Works on keys and values in this process, where their schema and size prove that to be cheap. */
+/**
+ * Decodes or inspects keys and values in this process, which saves the round trip to a sandboxed helper process. There
+ * is no time or memory limit here, so an item must be cheap: no larger than the size that a helper has found safe for
+ * its schema.
+ */
 
 import type { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { JsonOutput } from "../../schemas/json_output.ts";
@@ -27,7 +31,10 @@ export class CheapWork {
     this.#output = this.#newOutput();
   }
 
-  /** Returns null if the item is not cheap, or its schema has not been prepared. */
+  /**
+   * Returns null if the item is not cheap, or its schema has not been prepared, and for the task "editLoss". The caller
+   * must then use a helper process.
+   */
   run(schema: SandboxedSchema, data: ByteReader): Outcome | null {
     const { cheap } = schema;
     const task = this.#task;

@@ -1,4 +1,9 @@
-/** One helper process, as seen from its parent process. */
+/**
+ * One helper process, as seen from its parent process.
+ *
+ * `Sandbox` uses it to run schema jobs. Jobs go to the helper's standard input, and replies come from its standard
+ * output. The helper enforces its own limits: it reports an exceeded limit on standard error and exits.
+ */
 
 import { humanBytes } from "../../core/text/amounts.ts";
 import { concatenate } from "../../core/bytes/byte_writer.ts";
@@ -52,7 +57,10 @@ export class HelperError extends RegistryError {
 export interface Helper {
   /** Runs a job and returns the reply. Throws {@link LimitError} or {@link HelperError} if the helper exits. */
   run(job: Job, body: readonly Uint8Array[]): Promise<Message<Reply>>;
-  /** Grows while the helper works on a long job, unless it is frozen. */
+  /**
+   * The number of reads from the helper's standard error. The helper writes there during a long job, so a constant
+   * count means that it hangs.
+   */
   readonly heartbeats: number;
   stop(): void;
 }
@@ -63,18 +71,18 @@ export class HelperProcess implements Helper {
   heartbeats = 0;
   readonly #child: ChildProcess;
   readonly #limits: JobLimits;
-  readonly #lastWords: Promise<string>;
+  readonly #stderrTail: Promise<string>;
 
   constructor(child: ChildProcess, limits: JobLimits) {
     this.#child = child;
     this.#limits = limits;
-    this.#lastWords = endOf(child.stderr, () => this.heartbeats++);
-    this.ready = this.#greeted();
+    this.#stderrTail = readTail(child.stderr, () => this.heartbeats++);
+    this.ready = this.#awaitGreeting();
   }
 
-  async #greeted(): Promise<void> {
+  async #awaitGreeting(): Promise<void> {
     const bytes = await readBytes(this.#child.stdout, GREETING.length).catch(() => null);
-    if (bytes === null) throw await this.#failure();
+    if (bytes === null) throw await this.#killAndGetError();
     if (decodeUtf8(bytes, 0, bytes.length) === GREETING) return;
     throw new HelperError(
       "the helper process for schemas runs a different version of Sluice; if the executable was " +
@@ -91,7 +99,7 @@ export class HelperProcess implements Helper {
       }
     }
     const reply = await readMessage<Reply>(this.#child.stdout).catch(() => null);
-    if (reply === null) throw await this.#failure();
+    if (reply === null) throw await this.#killAndGetError();
     return reply;
   }
 
@@ -99,13 +107,13 @@ export class HelperProcess implements Helper {
     this.#child.signal("SIGKILL");
   }
 
-  async #failure(): Promise<Error> {
+  async #killAndGetError(): Promise<Error> {
     this.stop();
-    const [code, words] = await Promise.all([this.#child.ended, this.#lastWords]);
-    const line = words.split("\n").findLast((one) => one.startsWith(`${LIMIT_MARK}{`));
+    const [code, stderrText] = await Promise.all([this.#child.ended, this.#stderrTail]);
+    const line = stderrText.split("\n").findLast((one) => one.startsWith(`${LIMIT_MARK}{`));
     if (line === undefined) {
       return new HelperError(
-        `the helper process for schemas exited with code ${code}${words && `: ${words}`}`,
+        `the helper process for schemas exited with code ${code}${stderrText && `: ${stderrText}`}`,
       );
     }
     const { limit, place } = JSON.parse(line.slice(LIMIT_MARK.length));
@@ -119,7 +127,7 @@ export class HelperProcess implements Helper {
   }
 }
 
-async function endOf(stream: ChildProcess["stderr"], onRead: () => void): Promise<string> {
+async function readTail(stream: ChildProcess["stderr"], onRead: () => void): Promise<string> {
   const piece = new Uint8Array(KEPT_LENGTH);
   let text = "";
   try {

@@ -1,4 +1,8 @@
-/** Runs jobs inside the sandboxed helper process. */
+/**
+ * Runs schema jobs: parses, compares and edits schemas, and decodes or encodes records. It normally runs inside the
+ * sandboxed helper process, and in the main process only if that cannot start helpers. It does not enforce the CPU and
+ * memory limits itself.
+ */
 
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { JsonOutput } from "../../schemas/json_output.ts";
@@ -9,7 +13,7 @@ import { attempt, prepareOutput, reasonOf, TURN_BYTES, workOf } from "./record_w
 import type { Job, Message, Problems, RecordTask, Reply, Task } from "./messages.ts";
 
 /** How long a job may process records. It then returns the results that it has, so that other jobs can run. */
-const TURN_MS = 20;
+const TIME_SLICE_MS = 20;
 /** Limits on the size of a reply, because the parent process must read all of it. */
 const MAX_FINDINGS = 1_000;
 const MAX_RESULT_LENGTH = 16 * 1024 * 1024;
@@ -70,7 +74,7 @@ export class JobRunner {
     output.reset();
     prepareOutput(output, task);
     const problems: Problems[number][] = [];
-    const endMs = nowMs() + TURN_MS;
+    const endMs = nowMs() + TIME_SLICE_MS;
     for (let index = 0; items.remaining > 0; index++) {
       place[0] = index;
       const work = works[items.readInt32()]!;

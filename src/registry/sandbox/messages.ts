@@ -72,8 +72,8 @@ export interface Reply {
 }
 
 /**
- * A problem with one key or value. If the problem's kind is "invalid", the item has no result. For other kinds, the
- * item may have a partial result.
+ * A problem with one key or value. The item has no result if it is "invalid" or has exceeded a time or memory "limit".
+ * It has a result with a "breach" (the data violates its schema) and with a "remark" (only a warning).
  */
 export interface Problem {
   readonly kind: "invalid" | "breach" | "remark" | "limit";

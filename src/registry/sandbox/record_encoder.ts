@@ -1,4 +1,7 @@
-/** Encodes keys and values with their schemas, in a sandboxed helper process. */
+/**
+ * Encodes keys and values from JSON with their schemas, in a sandboxed helper process. `party` names the owner of the
+ * work, such as a topic; the sandbox limits how many helpers one owner uses.
+ */
 
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { SchemaError } from "../../schemas/schema.ts";
@@ -34,7 +37,7 @@ export async function checkWriter({ schema, message }: Writer, party: string): P
 
 /**
  * Encodes `parts` and yields the results in order, in groups. Each result is the encoded bytes (with the schema id
- * prefix, if any), or a `SchemaError` if the JSON does not match the schema.
+ * prefix, if any), or a `SchemaError` if the JSON does not match the schema or exceeds a limit of the sandbox.
  */
 export async function* encoded(
   parts: readonly Unwritten[],

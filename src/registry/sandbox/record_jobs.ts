@@ -1,6 +1,7 @@
 /**
- * Decodes, inspects and encodes many keys and values in sandboxed helper processes, or in this process where their
- * schema and size prove that to be cheap. Each key or value succeeds or fails on its own.
+ * Decodes, inspects and encodes many keys and values in sandboxed helper processes, or in this process if an item is
+ * cheap, which means below a size limit of its schema. Encoding always uses a helper. Each key or value succeeds or
+ * fails on its own.
  */
 
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
@@ -30,7 +31,9 @@ export interface Item {
 export type ItemTask = Exclude<RecordTask, { readonly kind: "encode" }> | { readonly kind: "encode" };
 
 /**
- * Yields the outcomes of the items in order, a few at a time. An outcome is computed only when the caller consumes it.
+ * Yields the outcomes of the items in order, a few at a time. The next group is computed only when the caller requests
+ * it. If a helper crashes, decoding reports a problem for all remaining items, and other tasks throw. `party` is the
+ * owner of the work, such as a topic.
  */
 export async function* outcomesOf(
   items: readonly Item[],
@@ -40,13 +43,13 @@ export async function* outcomesOf(
    * Set when an item made the helper process exceed a time or memory limit and exit. The exit also loses the results of
    * the job's earlier items, so those items are sent again.
    */
-  let stopped = null as { readonly index: number; readonly text: string } | null;
+  let itemAtLimit = null as { readonly index: number; readonly text: string } | null;
   let size = JOB_ITEMS;
   for (let done = 0; done < items.length;) {
     let outcomes: readonly Outcome[];
-    if (stopped?.index === done) {
-      outcomes = [{ bytes: null, problem: { kind: "limit", text: stopped.text } }];
-      stopped = null;
+    if (itemAtLimit?.index === done) {
+      outcomes = [{ bytes: null, problem: { kind: "limit", text: itemAtLimit.text } }];
+      itemAtLimit = null;
     } else {
       try {
         const first = items[done]!;
@@ -54,7 +57,7 @@ export async function* outcomesOf(
         const cheap = task.kind === "encode" || first.schema.cheap === null
           ? []
           : await first.schema.sandbox.runHere(
-            cheapOutcomes(items, { task, from: done, to: stopped?.index }),
+            cheapOutcomes(items, { task, from: done, to: itemAtLimit?.index }),
           );
         if (cheap.length > 0) {
           done += cheap.length;
@@ -62,7 +65,7 @@ export async function* outcomesOf(
           continue;
         }
         outcomes = await runJob(
-          items.slice(done, Math.min(done + size, stopped?.index ?? Infinity)),
+          items.slice(done, Math.min(done + size, itemAtLimit?.index ?? Infinity)),
           task,
           party,
         );
@@ -76,7 +79,7 @@ export async function* outcomesOf(
           return yield items.slice(done).map(() => ({ bytes: null, problem }));
         }
         if (!(error instanceof LimitError)) throw error;
-        stopped = { index: done + Math.max(0, error.place), text: error.message };
+        itemAtLimit = { index: done + Math.max(0, error.place), text: error.message };
         continue;
       }
     }
@@ -124,21 +127,21 @@ async function runJob(items: readonly Item[], task: ItemTask, party: string): Pr
       problem: { kind: "invalid", text: `it is larger than ${task.maxJsonBytes} bytes` },
     }];
   }
-  const kinds: Item[] = [];
+  const distinctSchemas: Item[] = [];
   const writer = new ByteWriter(Math.min(JOB_BYTES, items.length * (items[0]!.bytes.length + 32)));
   const large: Uint8Array[] = [];
   for (const item of items) {
     const { schema, bytes, message } = item;
     const isFirst = writer.position === 0;
     if (!isFirst && writer.position + bytes.length > JOB_BYTES) break;
-    let index = kinds.findIndex((one) => one.schema === schema && one.message === message);
+    let index = distinctSchemas.findIndex((one) => one.schema === schema && one.message === message);
     if (index < 0) {
       const problem = await problemOf(schema);
       if (problem !== null && isFirst) {
-        return items.slice(0, runOf(items)).map(() => ({ bytes: null, problem }));
+        return items.slice(0, countWithFirstSchema(items)).map(() => ({ bytes: null, problem }));
       }
-      if (problem !== null || kinds.length === JOB_SCHEMAS) break;
-      index = kinds.push(item) - 1;
+      if (problem !== null || distinctSchemas.length === JOB_SCHEMAS) break;
+      index = distinctSchemas.push(item) - 1;
     }
     writer.writeInt32(index);
     writer.writeInt32(bytes.length);
@@ -146,10 +149,10 @@ async function runJob(items: readonly Item[], task: ItemTask, party: string): Pr
     else if (large.push(bytes)) break;
   }
   const whole = task.kind === "encode"
-    ? { ...task, messages: kinds.map(({ message }) => message ?? null) }
+    ? { ...task, messages: distinctSchemas.map(({ message }) => message ?? null) }
     : task;
-  const schemas = kinds.map(({ schema }) => schema.source);
-  const { head, body } = await kinds[0]!.schema.sandbox.run(whole, {
+  const schemas = distinctSchemas.map(({ schema }) => schema.source);
+  const { head, body } = await distinctSchemas[0]!.schema.sandbox.run(whole, {
     party,
     schemas,
     body: [writer.written, ...large],
@@ -165,7 +168,7 @@ async function runJob(items: readonly Item[], task: ItemTask, party: string): Pr
 }
 
 /** Counts the leading items that have the same schema as the first item. */
-function runOf(items: readonly Item[]): number {
+function countWithFirstSchema(items: readonly Item[]): number {
   const other = items.findIndex(({ schema }) => schema !== items[0]!.schema);
   return other < 0 ? items.length : other;
 }

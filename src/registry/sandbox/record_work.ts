@@ -1,4 +1,7 @@
-/** The work on one key or value, in a helper process or, if it is cheap, outside. */
+/**
+ * Processes one key or value with a parsed schema. Both the sandboxed helper process (`JobRunner`) and the in-process
+ * fast path (`CheapWork`) use this code.
+ */
 
 import type { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { decodeUtf8, encodeUtf8 } from "../../core/bytes/utf8.ts";
@@ -21,7 +24,7 @@ export function prepareOutput(output: JsonOutput, task: RecordTask): void {
   output.purpose = task.kind === "inspect" ? "check" : "text";
 }
 
-/** Runs `work`. If it throws, takes back what it has written. */
+/** Runs `work`. If it throws, discards its partial output and returns an "invalid" problem. */
 export function attempt(work: Work, data: ByteReader, output: JsonOutput): Problem | null {
   const start = output.position;
   try {
@@ -32,7 +35,11 @@ export function attempt(work: Work, data: ByteReader, output: JsonOutput): Probl
   }
 }
 
-/** `index` is the position of the schema in its job. */
+/**
+ * Returns the function for a task. "decode" writes JSON, and "encode" reads JSON. "editLoss" writes nothing, and
+ * reports what a round trip through JSON would lose. "inspect" writes the name of the record type, and validates the
+ * data if `checksData` is set. `index` is the position of the schema in its job.
+ */
 export function workOf(task: RecordTask, schema: Schema, index = 0): Work {
   const decode: Work = (data, output) => {
     const remark = output.append(schema, data);

@@ -1,8 +1,8 @@
 /**
- * A sandbox, called the sandbox, for all work on users' schemas and records that can be expensive.
+ * A sandbox for all work on users' schemas and records that can be expensive.
  *
- * Jobs run in helper processes. A helper starts on first use, exits when idle, and kills itself if it exceeds a time or
- * memory limit.
+ * Jobs run in helper processes. A helper starts on first use, is stopped when idle, and kills itself if it exceeds a
+ * time or memory limit. If the platform cannot start processes, jobs run in this process without limits.
  *
  * Threads cannot replace the processes: only Node can limit a thread's memory, and even that limit covers only the
  * heap.
@@ -25,15 +25,15 @@ const MAX_HELPERS = 3;
  *
  * All topics and subjects that have recently exceeded a time or memory limit must share this number of processes.
  */
-const MAX_OF_PARTY = 2;
-const SUSPECT_MS = 60_000;
+const MAX_HELPERS_PER_PARTY = 2;
+const PENALTY_MS = 60_000;
 /** Another helper process is started when a job has waited this long for a free helper. */
-const PATIENCE_MS = 25;
+const SCALE_UP_DELAY_MS = 25;
 const IDLE_MS = 30_000;
 const START_TIMEOUT_MS = 60_000;
 /**
- * A helper measures its own processor time, so a frozen one never reaches its limit. It is replaced when it has sent
- * neither a reply nor a heartbeat for this many times the limit by the clock, and some seconds more.
+ * A helper measures its own CPU time, so a suspended one never reaches its limit. It is replaced when it has sent
+ * neither a reply nor a heartbeat for `factor` times the CPU limit plus `extraMs`, in elapsed time.
  */
 const DEADLINE = { factor: 4, extraMs: 8_000, maxMs: 2 ** 31 - 1 };
 /**
@@ -85,12 +85,12 @@ export class Sandbox {
   readonly #slots = new Set<HelperSlot>();
   readonly #waiting = new Set<Waiting>();
   /** For each topic or subject, the last time that one of its jobs exceeded a time or memory limit. */
-  readonly #suspects = new Map<string, number>();
+  readonly #limitExceededAtMs = new Map<string, number>();
   readonly #keys = new WeakMap<SchemaSource, number>();
   #nextKey = 0;
   #isStarting = false;
   #starting: Helper | null = null;
-  #patience: Timer | null = null;
+  #scaleUpTimer: Timer | null = null;
   #isClosed = false;
   readonly #counts = { jobs: 0, atLimit: 0, atDeadline: 0, failed: 0 };
 
@@ -113,7 +113,7 @@ export class Sandbox {
     return reply;
   }
 
-  /** The state of the helpers, and how many jobs they have got and ended without a result. */
+  /** Metrics: the numbers of helpers, waiting jobs, started jobs, and failed jobs by cause. */
   get sample() {
     return { ...this.#counts, helpers: this.#slots.size, waiting: this.#waiting.size };
   }
@@ -132,15 +132,15 @@ export class Sandbox {
   close(): void {
     this.#isClosed = true;
     this.#starting?.stop();
-    this.#patience?.cancel();
+    this.#scaleUpTimer?.cancel();
     for (const slot of this.#slots) this.#remove(slot);
-    this.#serve();
+    this.#assignHelpers();
   }
 
   async #attempt(task: Task, { party, schemas, body = [] }: Order): Promise<Message<Reply>> {
     const waiting = { party, ...Promise.withResolvers<HelperSlot>() };
     this.#waiting.add(waiting);
-    this.#serve();
+    this.#assignHelpers();
     const slot = await waiting.promise;
     const { platform: { timers }, limits, onLimit } = this.#parts;
     const deadlineMs = Math.min(DEADLINE.factor * limits.maxMs + DEADLINE.extraMs, DEADLINE.maxMs);
@@ -165,14 +165,14 @@ export class Sandbox {
         error instanceof LimitError ? "atLimit" : error instanceof DeadlineError ? "atDeadline" : "failed"
       ]++;
       if (error instanceof LimitError || error instanceof DeadlineError) {
-        this.#suspects.set(party, this.#parts.platform.clock.monotonicMs());
+        this.#limitExceededAtMs.set(party, this.#parts.platform.clock.monotonicMs());
         onLimit?.(party, error.message);
       }
       this.#remove(slot);
       throw error;
     } finally {
       slot.party = null;
-      this.#serve();
+      this.#assignHelpers();
     }
   }
 
@@ -198,7 +198,7 @@ export class Sandbox {
   }
 
   /** Assigns idle helpers to the jobs that may run, in arrival order. */
-  #serve(): void {
+  #assignHelpers(): void {
     if (this.#isClosed) {
       return this.#failWaiting(new HelperError("the helper process for schemas was stopped"));
     }
@@ -211,28 +211,28 @@ export class Sandbox {
       slot.idle?.cancel();
       waiting.resolve(slot);
     }
-    this.#patience?.cancel();
-    this.#patience = null;
+    this.#scaleUpTimer?.cancel();
+    this.#scaleUpTimer = null;
   }
 
   #mayRun(party: string): boolean {
-    const suspects = this.#suspects;
+    const suspects = this.#limitExceededAtMs;
     const nowMs = this.#parts.platform.clock.monotonicMs();
-    for (const [one, sinceMs] of suspects) if (nowMs - sinceMs > SUSPECT_MS) suspects.delete(one);
+    for (const [one, sinceMs] of suspects) if (nowMs - sinceMs > PENALTY_MS) suspects.delete(one);
     const isSame = (other: string | null) =>
       other === party || (other !== null && suspects.has(party) && suspects.has(other));
-    return [...this.#slots].filter((slot) => isSame(slot.party)).length < MAX_OF_PARTY;
+    return [...this.#slots].filter((slot) => isSame(slot.party)).length < MAX_HELPERS_PER_PARTY;
   }
 
   #grow(): void {
     if (this.#isStarting || this.#slots.size >= MAX_HELPERS) return;
     if (this.#slots.size === 0) return void this.#start();
-    this.#patience ??= this.#parts.platform.timers.after(PATIENCE_MS, () => void this.#start());
+    this.#scaleUpTimer ??= this.#parts.platform.timers.after(SCALE_UP_DELAY_MS, () => void this.#start());
   }
 
   async #start(): Promise<void> {
-    this.#patience?.cancel();
-    this.#patience = null;
+    this.#scaleUpTimer?.cancel();
+    this.#scaleUpTimer = null;
     this.#isStarting = true;
     try {
       const slot: HelperSlot = {
@@ -258,7 +258,7 @@ export class Sandbox {
       this.#isStarting = false;
       this.#starting = null;
     }
-    this.#serve();
+    this.#assignHelpers();
   }
 
   async #newHelper(): Promise<Helper> {

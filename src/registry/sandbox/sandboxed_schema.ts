@@ -11,7 +11,10 @@ import type { Form, SchemaFacts, Task } from "./messages.ts";
 export class SandboxedSchema {
   readonly source: SchemaSource;
   readonly sandbox: Sandbox;
-  /** The error from resolving this schema's references, or null. If it is set, every method call fails with it. */
+  /**
+   * The error from resolving this schema's references, or null. If it is set, it takes the place of a parse error, and
+   * no job is run.
+   */
   readonly failure: SchemaError | null;
   readonly #party: string;
   #facts: Promise<SchemaFacts> | null = null;
@@ -33,7 +36,7 @@ export class SandboxedSchema {
 
   /** Parses the schema and returns its basic properties. Both the result and a parse error are cached. */
   facts(): Promise<SchemaFacts> {
-    return this.#facts ??= this.#ask<SchemaFacts>({ kind: "facts" }).catch((error) => {
+    return this.#facts ??= this.#runInSandbox<SchemaFacts>({ kind: "facts" }).catch((error) => {
       if (!(error instanceof SchemaError)) this.#facts = null;
       throw error;
     });
@@ -59,27 +62,27 @@ export class SandboxedSchema {
 
   /** The schema's text in another form; null if its schema type does not have that form. */
   textIn(form: Form): Promise<string | null> {
-    return this.#ask({ kind: "form", form });
+    return this.#runInSandbox({ kind: "form", form });
   }
 
   tags(): Promise<EntityTags[]> {
-    return this.#ask({ kind: "tags" });
+    return this.#runInSandbox({ kind: "tags" });
   }
 
   /** Returns the schema's canonical text after applying the tag changes in `edit`. */
   withTags(edit: TagEdit): Promise<string> {
-    return this.#ask({ kind: "editTags", edit });
+    return this.#runInSandbox({ kind: "editTags", edit });
   }
 
   isSameInFull(other: SandboxedSchema): Promise<boolean> {
-    return this.#ask({ kind: "isSameInFull" }, other);
+    return this.#runInSandbox({ kind: "isSameInFull" }, other);
   }
 
   incompatibilitiesWith(writer: SandboxedSchema): Promise<Incompatibility[]> {
-    return this.#ask({ kind: "incompatibilities" }, writer);
+    return this.#runInSandbox({ kind: "incompatibilities" }, writer);
   }
 
-  async #ask<T>(task: Task, ...others: readonly SandboxedSchema[]): Promise<T> {
+  async #runInSandbox<T>(task: Task, ...others: readonly SandboxedSchema[]): Promise<T> {
     const schemas = [this, ...others].map(({ source, failure }) => {
       if (failure !== null) throw failure;
       return source;

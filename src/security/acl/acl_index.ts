@@ -1,4 +1,6 @@
-/** Finds the ACLs that match a resource. */
+/**
+ * Indexes ACLs by resource type and name, for the `Authorizer`. Principals, hosts and operations are not matched here.
+ */
 
 import { assert } from "../../core/assert.ts";
 import type { Acl } from "./acl.ts";

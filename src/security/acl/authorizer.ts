@@ -1,7 +1,8 @@
 /**
  * Authorizes requests as Kafka's StandardAuthorizer does. Super users may do everything. For other users, a DENY ACL
- * overrides any ALLOW ACL. For a resource without any ACL, `allow.everyone.if.no.acl.found` decides. Decisions are
- * cached until the ACLs change, because clients repeat the same operations.
+ * overrides any ALLOW ACL. A resource that has ACLs needs a matching ALLOW ACL. For a resource without any ACL,
+ * `allow.everyone.if.no.acl.found` decides. Decisions are cached until the ACLs change, because clients repeat the same
+ * operations.
  */
 
 import type { Principal } from "../principal.ts";
@@ -58,7 +59,7 @@ export class Authorizer {
   readonly #subjects = new Map<string, Map<string, Map<string, Subject>>>();
   #acls: AclMap = new Map();
   #index: AclIndex | null = null;
-  #kept = 0;
+  #cacheSize = 0;
 
   constructor(rules: AuthorizerRules) {
     this.#rules = rules;
@@ -73,7 +74,7 @@ export class Authorizer {
   useAcls(acls: AclMap): void {
     if (acls === this.#acls) return;
     this.#acls = acls;
-    this.#forget();
+    this.#clearCache();
   }
 
   /** Whether `client` has the permission `right` on the resource called `name`. */
@@ -81,7 +82,7 @@ export class Authorizer {
     const subject = this.#subjectOf(client);
     if (subject.isSuper) return true;
     const decisions = subject.decisions[right.id] ??= new Map();
-    return decisions.get(name) ?? this.#keep(decisions, name, this.#decide(subject, right, name));
+    return decisions.get(name) ?? this.#cacheDecision(decisions, name, this.#decide(subject, right, name));
   }
 
   /**
@@ -93,18 +94,18 @@ export class Authorizer {
     if (subject.isSuper) return true;
     const decisions = subject.decisions[right.id] ??= new Map();
     const key = ANY_NAME;
-    return decisions.get(key) ?? this.#keep(decisions, key, this.#decideAny(subject, right));
+    return decisions.get(key) ?? this.#cacheDecision(decisions, key, this.#decideAny(subject, right));
   }
 
-  #keep(decisions: Map<string, boolean>, name: string, decision: boolean): boolean {
-    if (++this.#kept > MAX_DECISIONS) this.#forget();
+  #cacheDecision(decisions: Map<string, boolean>, name: string, decision: boolean): boolean {
+    if (++this.#cacheSize > MAX_DECISIONS) this.#clearCache();
     else decisions.set(name, decision);
     return decision;
   }
 
-  #forget(): void {
+  #clearCache(): void {
     this.#subjects.clear();
-    this.#kept = 0;
+    this.#cacheSize = 0;
   }
 
   #subjectOf({ principal, remote }: Client): Subject {
@@ -116,7 +117,7 @@ export class Authorizer {
     const text = principalText(principal);
     const isSuper = this.#rules.superUsers.has(text);
     const subject = { isSuper, principal: text, host: canonicalHost(host), decisions: [] };
-    if (++this.#kept > MAX_DECISIONS) this.#forget();
+    if (++this.#cacheSize > MAX_DECISIONS) this.#clearCache();
     const byType = entryOf(this.#subjects, principal.name, () => new Map<string, Map<string, Subject>>());
     entryOf(byType, principal.type, () => new Map<string, Subject>()).set(host, subject);
     return subject;
@@ -140,6 +141,7 @@ export class Authorizer {
    * READ implies DESCRIBE.
    */
   #decideAny(subject: Subject, { resourceType, operation }: Right): boolean {
+    // Tests an arbitrary name first, as Kafka does. This covers wildcard ACLs and `allow.everyone.if.no.acl.found`.
     if (this.#decide(subject, { resourceType, operation, id: 0 }, "hardcode")) return true;
     const allowed: Acl[] = [];
     const denied = { literal: new Set<string>(), prefixed: new Set<string>() };

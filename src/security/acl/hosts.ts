@@ -9,7 +9,10 @@ export type HostPattern =
   | { readonly type: "exact"; readonly host: string }
   | { readonly type: "range"; readonly network: Uint8Array; readonly bits: number };
 
-/** Returns the canonical form of an IP address. Any other text is returned unchanged. */
+/**
+ * Returns the canonical form of an IP address: its 4 or 16 bytes in decimal, joined by dots, also for IPv6. An
+ * IPv4-mapped address becomes IPv4. Any other text is returned unchanged.
+ */
 export function canonicalHost(host: string): string {
   return parseIp(host)?.join(".") ?? host;
 }

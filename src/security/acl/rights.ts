@@ -1,6 +1,6 @@
 /**
- * The rights that handlers check: an operation on a type of resource. They are named as in Kafka's documentation:
- * `TopicRight.READ` is READ on Topic.
+ * The permissions that handlers check. A `Right` is an ACL operation on a type of resource. They are named as in
+ * Kafka's documentation: `TopicRight.READ` is READ on Topic.
  */
 
 import { AclOperation as Op, ResourceType } from "./names.ts";

@@ -1,6 +1,6 @@
 /**
  * Reads DER, the binary encoding of certificates. Supports only the subset that is needed to read the names in a
- * certificate.
+ * certificate and the encrypted keys of a JKS store.
  */
 
 import { DecodeError } from "../../core/errors.ts";

@@ -1,6 +1,6 @@
 /**
  * Formats the subject of a certificate as Java does (RFC 2253). Kafka uses this text as the principal name in ACLs,
- * quotas and `super.users`.
+ * quotas and `super.users`, unless `ssl.principal.mapping.rules` maps it to another name.
  */
 
 import { DecodeError } from "../../core/errors.ts";

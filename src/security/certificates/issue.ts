@@ -32,7 +32,7 @@ export interface Holder {
   readonly hosts: readonly string[];
 }
 
-interface Made {
+interface CertificateFields {
   readonly subject: x509.Name;
   readonly validity: Validity;
   readonly extensions: readonly x509.Extension[];
@@ -47,8 +47,8 @@ export async function makeAuthority(commonName: string, validity: Validity): Pro
     new x509.KeyUsagesExtension(usages, true),
     await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
   ];
-  const made = { subject: nameOf(commonName), validity, extensions };
-  return await sealed(made, keys, { issuer: made.subject, signingKey: keys.privateKey });
+  const fields = { subject: nameOf(commonName), validity, extensions };
+  return await signCertificate(fields, keys, { issuer: fields.subject, signingKey: keys.privateKey });
 }
 
 /**
@@ -74,14 +74,14 @@ export async function issue(authority: Identity, holder: Holder, validity: Valid
     await x509.AuthorityKeyIdentifierExtension.create(issuer),
   ];
   if (holder.hosts.length > 0) {
-    extensions.push(new x509.SubjectAlternativeNameExtension(holder.hosts.map(nameFor)));
+    extensions.push(new x509.SubjectAlternativeNameExtension(holder.hosts.map(alternativeNameOf)));
   }
-  const made = { subject: nameOf(holder.commonName), validity, extensions };
-  return await sealed(made, keys, { issuer: issuer.subjectName, signingKey });
+  const fields = { subject: nameOf(holder.commonName), validity, extensions };
+  return await signCertificate(fields, keys, { issuer: issuer.subjectName, signingKey });
 }
 
-async function sealed(
-  { subject, validity, extensions }: Made,
+async function signCertificate(
+  { subject, validity, extensions }: CertificateFields,
   keys: CryptoKeyPair,
   by: { readonly issuer: x509.Name; readonly signingKey: CryptoKey },
 ): Promise<Identity> {
@@ -115,7 +115,7 @@ function nameOf(commonName: string): x509.Name {
   return new x509.Name([{ CN: [{ utf8String: commonName }] }]);
 }
 
-function nameFor(host: string): x509.GeneralName {
+function alternativeNameOf(host: string): x509.GeneralName {
   const isAddress = /^[\d.]+$/.test(host) || host.includes(":");
   return new x509.GeneralName(isAddress ? "ip" : "dns", host);
 }

@@ -12,7 +12,7 @@ import type { StoreContent, StorePasswords } from "./key_store.ts";
 import { pemOf } from "./pem.ts";
 
 const MAGIC = 0xfeedfeed;
-const SEAL = new TextEncoder().encode("Mighty Aphrodite");
+const DIGEST_PHRASE = new TextEncoder().encode("Mighty Aphrodite");
 const DIGEST_BYTES = 20;
 const KEY_ENTRY = 1;
 
@@ -21,15 +21,15 @@ export function isJks(bytes: Uint8Array): boolean {
 }
 
 /**
- * Reads the keys and certificates of a JKS store. Throws {@link UsageError} if a password is wrong or the store is
- * corrupt.
+ * Reads the keys and certificates of a JKS store. Without any password, the keys are skipped. Throws {@link UsageError}
+ * if a password is wrong or the store is corrupt.
  */
 export function readJks(bytes: Uint8Array, passwords: StorePasswords): StoreContent {
   const body = bytes.subarray(0, bytes.length - DIGEST_BYTES);
   // As in Java, the certificates can be read without a password. The integrity check is then skipped.
   if (passwords.store !== null) {
-    const seal = sha1(passwordBytes(passwords.store), SEAL, body);
-    if (!isSameList(seal, bytes.subarray(body.length))) {
+    const integrityDigest = sha1(passwordBytes(passwords.store), DIGEST_PHRASE, body);
+    if (!isSameList(integrityDigest, bytes.subarray(body.length))) {
       throw new UsageError("the store password is wrong, or the file is corrupt");
     }
   }
@@ -44,8 +44,8 @@ export function readJks(bytes: Uint8Array, passwords: StorePasswords): StoreCont
 function readEntries(reader: ByteReader, keyPassword: string | null): StoreContent {
   const keys: string[] = [];
   const certificates: string[] = [];
-  const added: string[] = [];
-  const own: string[] = [];
+  const trustedEntries: string[] = [];
+  const leafCertificates: string[] = [];
   reader.readInt32();
   const hasTypes = reader.readInt32() === 2;
   const certificate = () => {
@@ -58,34 +58,38 @@ function readEntries(reader: ByteReader, keyPassword: string | null): StoreConte
     const isKey = reader.readInt32() === KEY_ENTRY;
     reader.readString();
     reader.readInt64();
-    if (!isKey) added.push(certificate());
+    if (!isKey) trustedEntries.push(certificate());
     else {
-      const hidden = reader.readBytes();
-      if (keyPassword !== null) keys.push(pemOf("PRIVATE KEY", shown(hidden, keyPassword)));
+      const encrypted = reader.readBytes();
+      if (keyPassword !== null) keys.push(pemOf("PRIVATE KEY", decryptKey(encrypted, keyPassword)));
       const chain = Array.from({ length: reader.readInt32() }, certificate);
-      own.push(...chain.slice(0, 1));
+      leafCertificates.push(...chain.slice(0, 1));
     }
   }
-  return { keys, certificates, ...(added.length > 0 && { trusted: [...added, ...own] }) };
+  return {
+    keys,
+    certificates,
+    ...(trustedEntries.length > 0 && { trusted: [...trustedEntries, ...leafCertificates] }),
+  };
 }
 
 /**
  * Decrypts a private key of a JKS store. The last field of the stored DER structure holds the salt, the encrypted key
  * and a checksum.
  */
-function shown(stored: Uint8Array, password: string): Uint8Array {
+function decryptKey(stored: Uint8Array, password: string): Uint8Array {
   const [outer] = derValues(stored);
-  const hidden = derValues(outer?.content ?? stored)[1]?.content ?? stored;
+  const encrypted = derValues(outer?.content ?? stored)[1]?.content ?? stored;
   const secret = passwordBytes(password);
-  const key = hidden.slice(DIGEST_BYTES, hidden.length - DIGEST_BYTES);
-  let stream = hidden.subarray(0, DIGEST_BYTES);
+  const key = encrypted.slice(DIGEST_BYTES, encrypted.length - DIGEST_BYTES);
+  let stream = encrypted.subarray(0, DIGEST_BYTES);
   for (let at = 0; at < key.length; at += DIGEST_BYTES) {
     stream = sha1(secret, stream);
     for (let index = 0; index < DIGEST_BYTES && at + index < key.length; index++) {
       key[at + index]! ^= stream[index]!;
     }
   }
-  if (isSameList(sha1(secret, key), hidden.subarray(hidden.length - DIGEST_BYTES))) return key;
+  if (isSameList(sha1(secret, key), encrypted.subarray(encrypted.length - DIGEST_BYTES))) return key;
   throw new UsageError("the password of the private key is wrong");
 }
 

@@ -57,8 +57,8 @@ export function pemContent(text: string): StoreContent {
 }
 
 /**
- * Returns the private key of a store with its certificate chain. Throws {@link UsageError} if there is no key, or if no
- * certificate matches the key.
+ * Returns the first private key of a store, decrypted, with its certificate chain. Throws {@link UsageError} if there
+ * is no key, or if no certificate matches the key.
  */
 export function keyWithChain({ keys, certificates }: StoreContent, password: string | null): KeyWithChain {
   const [text] = keys;

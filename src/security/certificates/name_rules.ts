@@ -22,8 +22,8 @@ export class NameRules {
       if (match === null) {
         throw new UsageError(`${SETTING}: invalid rule "${text.trim().slice(at)}"; ${EXPECTED}`);
       }
-      const [, isDefault, pattern = "", replacement = "", letters] = match;
-      rules.push(isDefault === undefined ? ruleOf(pattern, replacement, letters) : (subject) => subject);
+      const [, isDefault, pattern = "", replacement = "", caseFlag] = match;
+      rules.push(isDefault === undefined ? ruleOf(pattern, replacement, caseFlag) : (subject) => subject);
     }
     this.#rules = rules;
   }
@@ -38,7 +38,7 @@ export class NameRules {
   }
 }
 
-function ruleOf(pattern: string, replacement: string, letters: string | undefined): Rule {
+function ruleOf(pattern: string, replacement: string, caseFlag: string | undefined): Rule {
   // Moves Java's inline flag `(?i)` out of the pattern, because JavaScript takes flags separately.
   const [, ignoresCase, plain = ""] = /^(\(\?i\))?(.*)$/s.exec(pattern)!;
   const flags = ignoresCase === undefined ? "" : "i";
@@ -52,9 +52,9 @@ function ruleOf(pattern: string, replacement: string, letters: string | undefine
   }
   return (subject) => {
     if (!whole.test(subject)) return null;
-    const name = subject.replace(every, (...found) => filled(replacement, found));
-    if (letters === "L") return name.toLowerCase();
-    return letters === "U" ? name.toUpperCase() : name;
+    const name = subject.replace(every, (...found) => expandReplacement(replacement, found));
+    if (caseFlag === "L") return name.toLowerCase();
+    return caseFlag === "U" ? name.toUpperCase() : name;
   };
 }
 
@@ -64,7 +64,7 @@ function ruleOf(pattern: string, replacement: string, letters: string | undefine
  * - `$12` inserts group 12. If there is no such group, it inserts group 1 followed by "2".
  * - `\\` escapes the next character.
  */
-function filled(replacement: string, found: readonly unknown[]): string {
+function expandReplacement(replacement: string, found: readonly unknown[]): string {
   const groups = found.slice(0, found.findIndex((one) => typeof one === "number")) as (string | undefined)[];
   return replacement.replace(/\\(.)|\$(\d+)/gs, (text, literal?: string, digits?: string) => {
     if (literal !== undefined) return literal;

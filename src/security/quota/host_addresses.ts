@@ -1,5 +1,7 @@
 /**
- * Resolves and caches the addresses of hosts that have quotas. As in Kafka, a name is resolved when its quota changes.
+ * Resolves and caches the addresses of hosts that have quotas or connection limits. Callers run `find` when those
+ * settings change. A resolved name keeps its address for the life of this object; only unresolved names are looked up
+ * again.
  */
 
 import { type Loop, runSteps } from "../../core/work/runner.ts";

@@ -2,6 +2,8 @@
  * Finds the quota that applies to a client. Quotas are set for a user, a client id, or both (KIP-13, KIP-55, KIP-257).
  * The most specific quota applies. A user quota is shared by all clients of that user, and a client id quota by all
  * clients with that id.
+ *
+ * A default quota is not one shared budget: each user or client id gets the full limit.
  */
 
 /** A quota entity with its limits, as in the metadata log. A null `entityName` means the default entity. */

@@ -1,4 +1,9 @@
-/** Measures the usage of clients against the quotas of one kind. */
+/**
+ * Measures the usage of clients against the quotas of one kind.
+ *
+ * The meters only compute throttle times; the caller delays or rejects the request. Clients that share a quota share a
+ * meter, and a client without a quota is not measured.
+ */
 
 import { ClientLimits, type QuotaEntity } from "./limits.ts";
 import { type QuotaWindows, SampledRate } from "./sampled_rate.ts";

@@ -7,6 +7,7 @@ import type { QuotaWindows } from "./sampled_rate.ts";
 
 export class TokenBucket {
   readonly #windows: QuotaWindows;
+  /** The balance; null before the first use, when the bucket is full. */
   #tokens: number | null = null;
   #filledMs = 0;
 
@@ -14,7 +15,7 @@ export class TokenBucket {
     this.#windows = windows;
   }
 
-  /** The time until the bucket has tokens again, in milliseconds; 0 if it has tokens now. `rate` is per second. */
+  /** The time until the balance is no longer negative, in milliseconds. `rate` is per second. */
   waitMs(rate: number, nowMs: number): number {
     return Math.max(0, Math.round(-this.#fill(rate, nowMs) / rate * 1000));
   }
@@ -25,9 +26,9 @@ export class TokenBucket {
 
   #fill(rate: number, nowMs: number): number {
     const { count, sizeMs } = this.#windows;
-    const most = rate * count * sizeMs / 1000;
-    const filled = (this.#tokens ?? most) + rate * (nowMs - this.#filledMs) / 1000;
+    const capacity = rate * count * sizeMs / 1000;
+    const filled = (this.#tokens ?? capacity) + rate * (nowMs - this.#filledMs) / 1000;
     this.#filledMs = nowMs;
-    return this.#tokens = Math.min(most, filled);
+    return this.#tokens = Math.min(capacity, filled);
   }
 }

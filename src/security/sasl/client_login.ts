@@ -1,4 +1,7 @@
-/** The client side of SASL: how nodes and commands log in to a broker. */
+/**
+ * The client side of SASL: the interface with which nodes and commands authenticate to a broker, and its
+ * implementations for PLAIN and SCRAM.
+ */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import type { Address } from "../../platform/network/network.ts";
@@ -21,7 +24,7 @@ export interface ClientExchange {
    * Takes the server's last token, which is null in the first call. Returns the client's next token, or null when the
    * login is complete. Throws or rejects with an `Error` if the server's message or signature is invalid.
    */
-  step(said: Uint8Array | null): Uint8Array | null | Promise<Uint8Array | null>;
+  step(serverToken: Uint8Array | null): Uint8Array | null | Promise<Uint8Array | null>;
 }
 
 /** A SASL mechanism with credentials, from which a client starts logins. */
@@ -35,9 +38,9 @@ export interface ClientLogin {
   /** Starts a SASL exchange. `server` is the broker's address, if the client knows it. */
   begin(server?: Address): ClientExchange;
   /**
-   * Switches to another SASL mechanism after the server has rejected the current mechanism. Returns false if no other
-   * mechanism is available. Throws an `Error` if the only alternative is unsafe, such as PLAIN to a remote server
-   * without TLS.
+   * Switches to another SASL mechanism after the server has rejected the current mechanism or the credentials. Returns
+   * false if no other mechanism is available. Throws an `Error` if the only alternative is unsafe, such as PLAIN to a
+   * remote server without TLS.
    */
   choose?(refused: RefusedMechanism, address: Address): boolean;
 }
@@ -63,13 +66,15 @@ export function plainLogin(who: PasswordLogin): ClientLogin {
   return {
     mechanism: "PLAIN",
     who,
-    begin: () => ({ step: (said) => said === null ? encodeUtf8(`\0${user}\0${password}`) : null }),
+    begin: () => ({
+      step: (serverToken) => serverToken === null ? encodeUtf8(`\0${user}\0${password}`) : null,
+    }),
   };
 }
 
 /**
  * The maximum SCRAM iteration count that the client accepts from a server. It is far above any real Kafka credential; a
- * higher count would only waste processor time.
+ * higher count would only waste CPU time.
  */
 const MAX_CLIENT_ITERATIONS = 100 * MAX_ITERATIONS;
 const NONCE_BYTES = 18;
@@ -88,9 +93,9 @@ export function scramLogin(
     const bare = `n=${saslName(login.user)},r=${nonce}${login.isToken === true ? ",tokenauth=true" : ""}`;
     let signature: Uint8Array | null = null;
     return {
-      async step(said) {
-        if (said === null) return encodeUtf8(`n,,${bare}`);
-        const text = utf8.decode(said);
+      async step(serverToken) {
+        if (serverToken === null) return encodeUtf8(`n,,${bare}`);
+        const text = utf8.decode(serverToken);
         if (signature !== null) {
           const theirs = /^v=([^,]+)/.exec(text)?.[1];
           if (theirs !== undefined && isSameKey(fromBase64(theirs), signature)) return null;
@@ -102,10 +107,10 @@ export function scramLogin(
         }
         const salted = await keys.of(first.salt, first.iterations);
         const withoutProof = `c=biws,r=${first.nonce}`;
-        const covered = `${bare},${text},${withoutProof}`;
+        const authMessage = `${bare},${text},${withoutProof}`;
         const clientKey = clientKeyOf(mechanism, salted);
-        const proof = xor(clientKey, hmac(mechanism, storedKeyOf(mechanism, clientKey), covered));
-        signature = hmac(mechanism, hmac(mechanism, salted, "Server Key"), covered);
+        const proof = xor(clientKey, hmac(mechanism, storedKeyOf(mechanism, clientKey), authMessage));
+        signature = hmac(mechanism, hmac(mechanism, salted, "Server Key"), authMessage);
         return encodeUtf8(`${withoutProof},p=${toBase64(proof)}`);
       },
     };

@@ -18,7 +18,7 @@ const TOKEN =
   /(?:\s|\/\/[^\n]*|\/\*[\s\S]*?\*\/)*(?:"((?:[^"\\]|\\[\s\S])*)"|'((?:[^'\\]|\\[\s\S])*)'|([^\s=;"']+)|([=;]))/y;
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", b: "\b", f: "\f" };
 
-type Token = { readonly text: string; readonly isSign: boolean };
+type Token = { readonly text: string; readonly isPunctuation: boolean };
 
 /**
  * Parses a JAAS text with exactly one entry. Throws {@link UsageError} if it is invalid; `config` is the config name
@@ -34,15 +34,15 @@ export function parseJaas(text: string, config: string): JaasEntry {
   const tokens = tokensOf(text);
   if (tokens === null) return fail("a quote is not closed");
   const [module, flag, ...rest] = tokens;
-  if (module === undefined || module.isSign) return fail("the login module is missing");
+  if (module === undefined || module.isPunctuation) return fail("the login module is missing");
   if (flag === undefined || !FLAGS.includes(flag.text.toLowerCase())) {
     return fail(`the login module is not followed by one of ${FLAGS.join(", ")}`);
   }
   const options = new Map<string, string>();
   let at = 0;
-  for (; rest[at] !== undefined && !isSign(rest[at], ";"); at += 3) {
+  for (; rest[at] !== undefined && !isPunctuation(rest[at], ";"); at += 3) {
     const [name, equals, value] = rest.slice(at, at + 3);
-    if (name!.isSign || !isSign(equals, "=") || value === undefined || value.isSign) {
+    if (name!.isPunctuation || !isPunctuation(equals, "=") || value === undefined || value.isPunctuation) {
       return fail(`option ${options.size + 1} has no name or no value`);
     }
     options.set(name!.text, value.text);
@@ -52,8 +52,8 @@ export function parseJaas(text: string, config: string): JaasEntry {
   return { module: module.text.slice(module.text.lastIndexOf(".") + 1), options };
 }
 
-function isSign(token: Token | undefined, sign: string): boolean {
-  return token !== undefined && token.isSign && token.text === sign;
+function isPunctuation(token: Token | undefined, sign: string): boolean {
+  return token !== undefined && token.isPunctuation && token.text === sign;
 }
 
 /** Splits a JAAS text into tokens. Returns null if a quote is not closed. */
@@ -64,8 +64,8 @@ function tokensOf(text: string): Token[] | null {
   for (let match = TOKEN.exec(text); match !== null; match = TOKEN.exec(text)) {
     const [, double, single, word, sign] = match;
     const quoted = double ?? single;
-    if (quoted !== undefined) tokens.push({ text: unescaped(quoted), isSign: false });
-    else tokens.push({ text: word ?? sign!, isSign: sign !== undefined });
+    if (quoted !== undefined) tokens.push({ text: unescaped(quoted), isPunctuation: false });
+    else tokens.push({ text: word ?? sign!, isPunctuation: sign !== undefined });
     end = TOKEN.lastIndex;
   }
   return /["']/.test(text.slice(end).replace(/\/\/[^\n]*|\/\*[\s\S]*?\*\//g, "")) ? null : tokens;

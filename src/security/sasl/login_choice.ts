@@ -1,4 +1,7 @@
-/** Chooses a client's login from Kafka's configs: the mechanism, and the credentials. */
+/**
+ * Creates the client side of SASL authentication (`ClientLogin`) for a given mechanism, with the credentials from a
+ * JAAS entry or the OAuth configs.
+ */
 
 import type { Platform } from "../../platform/platform.ts";
 import { type ClientLogin, type PasswordLogin, plainLogin, scramLogin } from "./client_login.ts";
@@ -17,7 +20,10 @@ export function passwordLogin(
   return scram === undefined ? null : scramLogin(scram.name, login, (length) => random.bytes(length));
 }
 
-/** Builds a login from a JAAS entry and the related configs. Returns null if a required setting is missing. */
+/**
+ * Builds a login from a JAAS entry and the related configs. Returns null if a required setting is missing or the
+ * mechanism is unsupported.
+ */
 export function configuredLogin(
   mechanism: string,
   jaas: JaasEntry | null,

@@ -1,6 +1,10 @@
 /**
- * The state machine for the SASL login of one connection. It takes the client's requests and the time as events, and
- * returns actions; it does no I/O. See KIP-43 (handshake), KIP-152 (SaslAuthenticate) and KIP-368 (re-authentication).
+ * The broker's state machine for the SASL authentication of one connection. It takes the client's requests and the time
+ * as events, and returns actions; it does no I/O. See KIP-43 (handshake), KIP-152 (SaslAuthenticate) and KIP-368
+ * (re-authentication).
+ *
+ * An expired session is closed at its next ordinary request, not by a timer. Until then, the client may still
+ * re-authenticate.
  */
 
 import { principalText } from "../principal.ts";

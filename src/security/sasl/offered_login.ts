@@ -1,4 +1,8 @@
-/** Logs in with a name and password, using a mechanism that the server offers. */
+/**
+ * Authenticates a client that has a name and password, but no `sasl.mechanism`. It starts with SCRAM-SHA-256. After a
+ * rejection the connection calls `choose`, which switches the mechanism for all connections and returns whether to try
+ * again. `isOffered` means that the server supports the mechanism but has rejected the credentials.
+ */
 
 import { isLoopback } from "../../platform/network/address.ts";
 import type { Address } from "../../platform/network/network.ts";

@@ -1,4 +1,7 @@
-/** SASL PLAIN (RFC 4616): one token with the user's name and password. */
+/**
+ * The server side of SASL PLAIN (RFC 4616): one token with the user's name and password. Also checks passwords against
+ * the users in a listener's JAAS config.
+ */
 
 import { refused, type SaslExchange, type SaslStep } from "./exchange.ts";
 import { createHash, timingSafeEqual } from "node:crypto";

@@ -1,4 +1,4 @@
-/** Requests to the node that serves the page. */
+/** The dashboard's HTTP requests, from the browser to the node or `sluice dashboard` process that serves the page. */
 
 import { messageOf } from "../../../core/errors.ts";
 import { urlPath } from "../../../core/text/url_path.ts";
@@ -25,8 +25,9 @@ export class ApiError extends Error {
 const INVALID = "\0";
 
 /**
- * Builds a path from segments. {@link here} turns the path into a URL for the browser. Screens build paths while they
- * render, so a name that no path can contain fails only there.
+ * Builds a path from segments. {@link here} turns the path into a URL for the browser. It never throws, because screens
+ * call it while they render. For a name that no URL path can contain, the result carries the error message, which
+ * `here` throws later.
  */
 export function path(...segments: readonly (string | number)[]): string {
   try {

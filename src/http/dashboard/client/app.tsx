@@ -25,7 +25,7 @@ import { pageAt, type PageName } from "./state/pages.ts";
 import { followLocation, route } from "./state/route.ts";
 import { startTheme } from "./state/theme.ts";
 
-function Nowhere() {
+function NotFound() {
   return (
     <>
       <PageHead title="Not found" />
@@ -69,13 +69,13 @@ const screens: Readonly<Record<PageName, (name: string) => VNode>> = {
   "quorum": () => <Quorum />,
   "manual": () => <Manual />,
   "manual/*": () => <Manual />,
-  "laboratory": () => session.value.demo ? <Laboratory /> : <Nowhere />,
+  "laboratory": () => session.value.demo ? <Laboratory /> : <NotFound />,
 };
 
 function Screen() {
   const { path } = route.value;
   const page = pageAt(path);
-  return page === undefined ? <Nowhere /> : screens[page](path[1] ?? "");
+  return page === undefined ? <NotFound /> : screens[page](path[1] ?? "");
 }
 
 function App() {

@@ -21,7 +21,7 @@ import { isStale, runsPrograms, troubles } from "./state/view.ts";
 import { followers, MANY_FOLLOWERS } from "./state/tabs.ts";
 
 /** The entries of the navigation. `isShown` hides a screen that does not apply to this cluster or user. */
-const places: readonly {
+const navigationEntries: readonly {
   readonly path: string;
   readonly label: string;
   readonly icon: IconName;
@@ -60,7 +60,7 @@ function ThemeButton() {
 
 function Navigation() {
   const [current = ""] = route.value.path;
-  const shown = places.filter(({ isShown }) => isShown?.() ?? true);
+  const shown = navigationEntries.filter(({ isShown }) => isShown?.() ?? true);
   return (
     <nav class="nav" aria-label="Screens">
       <ul>
@@ -78,7 +78,7 @@ function Navigation() {
 }
 
 /** The cluster's health in one word. */
-function Verdict() {
+function HealthStatus() {
   if (isLoggedOut.value) return <Chip tone="warn">Logged out</Chip>;
   if (connection.value === "lost") return <Chip tone="warn">No connection</Chip>;
   if (connection.value === "connecting") return <Chip>Connecting</Chip>;
@@ -172,7 +172,7 @@ export function Frame({ children }: { children: ComponentChildren }) {
         <Navigation />
         <footer>
           <span role="status">
-            <Verdict />
+            <HealthStatus />
           </span>
           <span class="of-cluster">
             {layout.value &&

@@ -1,4 +1,7 @@
-/** Puts configs and plans into words: values get units, and the changes of a plan get totals. */
+/**
+ * Formats configs and plans (previews of changes) as text for the dashboard: values get units, and the changes of a
+ * plan get totals.
+ */
 
 import type { Change } from "../../../admin/change.ts";
 import { count, plural } from "./format.ts";
@@ -75,11 +78,11 @@ function objectOf(changes: readonly Change[]): string {
 /** A sentence with the totals of a plan: "This changes 3 offsets, so 1,200 records are read again." */
 export function planText(changes: readonly Change[]): string {
   const groups = Map.groupBy(changes, ({ action, kind }) => `${action} ${kind}`).values();
-  const deeds = [...groups].map((same) => `${same[0]!.action}s ${objectOf(same)}`);
+  const actionPhrases = [...groups].map((same) => `${same[0]!.action}s ${objectOf(same)}`);
   const offsets = changes.filter(({ kind }) => kind === "offset");
   const effects = ["read again", "skipped"].flatMap((effect) => {
     const records = total(offsets, new RegExp(`^(\\d+) ${effect}$`));
     return records === 0 ? [] : `${count(records)} ${records === 1 ? "record is" : "records are"} ${effect}`;
   });
-  return `This ${listed(deeds)}${effects.length > 0 ? `, so ${listed(effects)}` : ""}.`;
+  return `This ${listed(actionPhrases)}${effects.length > 0 ? `, so ${listed(effects)}` : ""}.`;
 }

@@ -1,9 +1,13 @@
 /**
  * Stores the time series of the last hour for the dashboard's charts.
  *
- * Each node records these series, so that a newly opened page can show the past. The page then adds its own samples.
+ * Each node records these series, so that a newly opened page can show the past. The page runs this class too, in the
+ * browser, and adds a sample for each live update (`Pulse`).
  *
  * Record rates are computed from partition offsets, so they cover the whole cluster, whichever broker serves the page.
+ *
+ * The series `in`, `in:TOPIC` and `in:TOPIC/PARTITION` are produce rates. `out`, `out:GROUP` and `out:TOPIC>GROUP` are
+ * consume rates, measured from committed offsets. `end:TOPIC/PARTITION` is an end offset, and `lag:GROUP` a total lag.
  */
 
 import { isLagComplete, totalLag } from "../../../core/lag.ts";
@@ -29,7 +33,7 @@ export interface HistoryOptions {
   /** If two samples are more than this many milliseconds apart, charts show a gap. */
   readonly gapMs: number;
   readonly smoothing?: typeof SMOOTHING;
-  /** The maximum number of series. Per-partition series may use at most half of this limit. */
+  /** The maximum number of series. Per-partition series are added only while less than half of this number exist. */
   readonly maxSeries?: number;
 }
 
@@ -40,14 +44,14 @@ export class History {
   readonly #series = new Map<string, Sample[]>();
   readonly #gapMs: number;
   readonly #maxSeries: number;
-  readonly #written: Speed;
-  readonly #read: Speed;
+  readonly #produceRates: Speed;
+  readonly #consumeRates: Speed;
 
   constructor({ gapMs, smoothing = SMOOTHING, maxSeries = Infinity }: HistoryOptions) {
     this.#gapMs = gapMs;
     this.#maxSeries = maxSeries;
-    this.#written = new Speed(smoothing.ends, seriesOfPartition);
-    this.#read = new Speed(smoothing.groups, seriesOfReader);
+    this.#produceRates = new Speed(smoothing.ends, seriesOfPartition);
+    this.#consumeRates = new Speed(smoothing.groups, seriesOfReader);
   }
 
   /** Returns the values of a series, one for each entry of `times`; null where the value is unknown. */
@@ -67,19 +71,19 @@ export class History {
     if (lastSeconds !== undefined && seconds <= lastSeconds) return;
     if (lastSeconds !== undefined && pulse.atMs - lastSeconds * 1_000 > this.#maxGapMs) {
       this.#push(lastSeconds + 1, new Map());
-      this.#written.reset();
-      this.#read.reset();
+      this.#produceRates.reset();
+      this.#consumeRates.reset();
     }
     const ends = endsOf(layout, pulse);
     const sample = gaugesOf(pulse);
-    if (ends.size > 0) this.#written.add(pulse.offsetsAtMs, ends);
-    if (pulse.groups === null) this.#keep("lag:", sample);
-    else this.#read.add(pulse.atMs, readsOf(pulse.groups));
+    if (ends.size > 0) this.#produceRates.add(pulse.offsetsAtMs, ends);
+    if (pulse.groups === null) this.#repeatLastValues("lag:", sample);
+    else this.#consumeRates.add(pulse.atMs, committedOffsetsOf(pulse.groups));
     // A rate needs two samples. Until the second sample arrives, the chart repeats the last known rates.
-    if (ends.size > 0 && this.#written.rates.size === 0) this.#keep("in", sample);
-    if (ends.size > 0 && this.#read.rates.size === 0) this.#keep("out", sample);
-    const moving = ends.size > 0 ? [...this.#written.rates, ...this.#read.rates] : [];
-    for (const [name, rate] of moving) sample.set(name, rate);
+    if (ends.size > 0 && this.#produceRates.rates.size === 0) this.#repeatLastValues("in", sample);
+    if (ends.size > 0 && this.#consumeRates.rates.size === 0) this.#repeatLastValues("out", sample);
+    const currentRates = ends.size > 0 ? [...this.#produceRates.rates, ...this.#consumeRates.rates] : [];
+    for (const [name, rate] of currentRates) sample.set(name, rate);
     // Also stores the end offsets. {@link ageOf} later uses them to convert a committed offset to a time lag.
     for (const [place, end] of ends) sample.set(`end:${place}`, end);
     this.#push(seconds, sample);
@@ -111,8 +115,8 @@ export class History {
       this.#series.set(name, [...series[name] ?? times.map(() => null), ...own]);
     }
     if (from >= 0) return;
-    this.#written.reset();
-    this.#read.reset();
+    this.#produceRates.reset();
+    this.#consumeRates.reset();
   }
 
   /**
@@ -140,7 +144,7 @@ export class History {
   }
 
   /** Copies the last value of every series whose name starts with `beginning` into `sample`. */
-  #keep(beginning: string, sample: Map<string, number>): void {
+  #repeatLastValues(beginning: string, sample: Map<string, number>): void {
     for (const [name, values] of this.#series) {
       const last = values.at(-1);
       if (name.startsWith(beginning) && typeof last === "number") sample.set(name, last);
@@ -150,8 +154,10 @@ export class History {
   #push(seconds: number, sample: ReadonlyMap<string, number>): void {
     this.times.push(seconds);
     for (const name of sample.keys()) {
-      const places = name.startsWith("end:") || isOfPartition(name) ? this.#maxSeries / 2 : this.#maxSeries;
-      if (this.#series.has(name) || this.#series.size >= places) continue;
+      const seriesLimit = name.startsWith("end:") || isOfPartition(name)
+        ? this.#maxSeries / 2
+        : this.#maxSeries;
+      if (this.#series.has(name) || this.#series.size >= seriesLimit) continue;
       this.#series.set(name, this.times.slice(1).map(() => null));
     }
     for (const [name, values] of this.#series) values.push(sample.get(name) ?? null);
@@ -200,7 +206,7 @@ function endsOf({ topics, version }: Layout, pulse: Pulse): Map<string, number> 
 }
 
 /** Returns the committed offsets of the groups, keyed by `topic/partition/group`. */
-function readsOf(groups: readonly GroupSnapshot[]): Map<string, number> {
+function committedOffsetsOf(groups: readonly GroupSnapshot[]): Map<string, number> {
   return new Map(
     groups.flatMap(({ groupId, committed }) =>
       committed.filter(({ offset }) => offset >= 0).map(({ topic, partition, offset }) =>

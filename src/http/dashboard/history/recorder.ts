@@ -55,17 +55,17 @@ export class HistoryRecorder {
   /** Samples the cluster from now on until the node stops. */
   start(): void {
     this.#parts.stopping.addEventListener("abort", () => this.#timer?.cancel(), { once: true });
-    this.#wait();
+    this.#scheduleSample();
   }
 
-  #wait(): void {
+  #scheduleSample(): void {
     const { timers, stopping } = this.#parts;
     if (stopping.aborted) return;
     const periodMs = PERIOD_MS * Math.max(1, (this.#layout?.brokers.length ?? 1) / BROKERS_AT_PERIOD);
-    this.#timer = timers.after(periodMs, () => void this.#take().then(() => this.#wait()));
+    this.#timer = timers.after(periodMs, () => void this.#recordSample().then(() => this.#scheduleSample()));
   }
 
-  async #take(): Promise<void> {
+  async #recordSample(): Promise<void> {
     try {
       const { layout, pulse } = await this.#sample();
       this.#layout = layout ?? this.#layout;

@@ -1,4 +1,7 @@
-/** Computes rates per second from successive samples of offsets. */
+/**
+ * Computes rates per second from successive samples of offsets, for the dashboard's charts. A counter, or position, is
+ * one end offset or committed offset. The rate of a series is the sum over its counters.
+ */
 
 interface Interval {
   readonly seconds: number;
@@ -27,7 +30,10 @@ export class Speed {
     return this.#rates;
   }
 
-  /** Adds the values of all counters at one point in time. A counter that is new or has decreased gets the rate 0. */
+  /**
+   * Adds the values of all counters at one point in time. A new counter is skipped until its second sample, and a
+   * decrease counts as 0. A sample that is not newer than the last one is ignored.
+   */
   add(atMs: number, positions: ReadonlyMap<string, number>): void {
     const last = this.#last;
     if (last !== null && atMs <= last.atMs) return;

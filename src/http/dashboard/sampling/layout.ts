@@ -95,8 +95,8 @@ function brokerOf({ id, rack, endpoints, fenced, inControlledShutdown }: BrokerI
 }
 
 /**
- * Returns whether two metadata images have the same brokers and topics. They often do, because many metadata records
- * change neither.
+ * Returns whether two metadata images have the same brokers, topics and configs. Comparing references is enough,
+ * because images share their unchanged parts.
  */
 export function isSameLayout(one: MetadataImage, other: MetadataImage): boolean {
   return one.brokers === other.brokers && one.topics === other.topics && one.configs === other.configs;

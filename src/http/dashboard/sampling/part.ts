@@ -1,4 +1,7 @@
-/** Caches one part of the dashboard's data, and refreshes it at its own interval. */
+/**
+ * Caches one part of the dashboard's data, such as the offsets or the groups. It has no timer: `Sampler` calls
+ * `refresh` for each sample, which loads the value again only if its interval has passed.
+ */
 
 import type { Clock } from "../../../platform/platform.ts";
 
@@ -32,7 +35,7 @@ export class Part<T> {
     this.#load = load;
   }
 
-  /** The last value; null before the first refresh. */
+  /** The last loaded value, which a failed refresh keeps. Null before the first successful refresh. */
   get value(): T | null {
     return this.#value;
   }

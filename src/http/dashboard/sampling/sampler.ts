@@ -1,7 +1,8 @@
 /**
- * Refreshes the dashboard's data while a page is open. Each kind of data (offsets, groups, storage and so on) is
+ * Samples the cluster for the dashboard. `Watch` calls `sample` once a second while a page is open, and
+ * `HistoryRecorder` calls its own sampler less often. Each kind of data (offsets, groups, storage and so on) is
  * refreshed independently, at its own interval. If a broker hangs, the data that depends on that broker keeps its last
- * value.
+ * value or is reported as unknown, and the sample does not wait for it.
  */
 
 import { mayMissGroups } from "../../../admin/access/hidden_groups.ts";
@@ -103,7 +104,7 @@ export class Sampler {
     });
     this.#context = context;
     const partitions = () => sum(this.#layout?.topics.map((topic) => topic.partitions.length) ?? []);
-    const positions = (groups: readonly GroupSnapshot[]) =>
+    const countGroupItems = (groups: readonly GroupSnapshot[]) =>
       sum(groups.map(({ committed, members }) => 1 + committed.length + members.length));
     this.#remoteLayout = new Part(
       clock,
@@ -128,7 +129,7 @@ export class Sampler {
     );
     this.#groups = new Part<readonly GroupSnapshot[]>(
       clock,
-      { ...INTERVALS.groups, itemsOf: positions },
+      { ...INTERVALS.groups, itemsOf: countGroupItems },
       async () => {
         const groups = await groupsOf(cluster, this.#groups.value ?? []);
         this.#areGroupsLoading = false;
@@ -181,15 +182,17 @@ export class Sampler {
    * Refreshes the data that is due and returns a sample. Throws if the metadata of a remote cluster cannot be loaded.
    */
   async sample(): Promise<ClusterSample> {
-    const changed = "node" in this.#context ? this.#changedImage(this.#context) : await this.#changedRemote();
+    const changed = "node" in this.#context
+      ? this.#takeChangedLocalLayout(this.#context)
+      : await this.#takeChangedRemoteLayout();
     const layout = changed && { version: (this.#layout?.version ?? 0) + 1, ...changed };
     if (layout !== null) {
       this.#layout = layout;
       this.#offsets.expire();
     }
     const parts = [this.#offsets, this.#groups, this.#quorum, this.#storage, this.#local, this.#transactions];
-    const asked = parts.map((part) => part.refresh((error) => this.#onFailure(error)));
-    await within(this.#context.timers, WAIT_MS, Promise.all(asked));
+    const refreshes = parts.map((part) => part.refresh((error) => this.#onFailure(error)));
+    await within(this.#context.timers, WAIT_MS, Promise.all(refreshes));
     const { version } = this.#layout!;
     const offsets = this.#offsets.value;
     const quorum = this.#quorum.isFailing ? null : this.#quorum.value;
@@ -223,13 +226,13 @@ export class Sampler {
     return { version, atMs, topics: ends.map((ends, topic) => ({ starts: starts[topic]!, ends })) };
   }
 
-  #changedImage(context: HttpContext): Omit<Layout, "version"> | null {
+  #takeChangedLocalLayout(context: HttpContext): Omit<Layout, "version"> | null {
     const before = this.#image;
     const image = this.#image = context.image();
     return before !== null && isSameLayout(before, image) ? null : layoutOfImage(image, context);
   }
 
-  async #changedRemote(): Promise<Omit<Layout, "version"> | null> {
+  async #takeChangedRemoteLayout(): Promise<Omit<Layout, "version"> | null> {
     const part = this.#remoteLayout;
     const refreshed = part.refresh((error) => this.#onFailure(error));
     await (this.#layout === null || part.isFailing

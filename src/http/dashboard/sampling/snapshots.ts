@@ -1,4 +1,7 @@
-/** Converts the results of admin requests to the compact form that the dashboard's live updates use. */
+/**
+ * Fetches offsets, groups and disk usage for `Sampler`, and converts them to the compact form that the dashboard's live
+ * updates use.
+ */
 
 import { describeLogDirs } from "../../../admin/cluster/disks.ts";
 import type { Cluster } from "../../../client/cluster.ts";

@@ -1,4 +1,4 @@
-/** The routes of Confluent's schema registry. */
+/** The route table of the schema registry: Confluent's REST API, and Sluice's own `GET /v1/metadata/settings`. */
 
 import { matcherOf } from "../../router.ts";
 import type { RegistryRequest } from "../request.ts";

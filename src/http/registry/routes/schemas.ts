@@ -1,4 +1,7 @@
-/** The routes that list schemas, and the routes with which consumers get a schema by its id. */
+/**
+ * The schema registry's handlers that list schemas, get a schema by id or GUID, and list or delete contexts. A schema
+ * that the sender may not see is reported as not found.
+ */
 
 import { addTo } from "../../../core/collections/lists.ts";
 import { listsOf } from "../../../registry/changes/data_contract.ts";
@@ -42,7 +45,7 @@ function versionsWith(state: RegistryState, id: number, subject: string): readon
  */
 async function byId(
   request: RegistryRequest,
-  { isFixed }: { readonly isFixed: boolean },
+  { mayUseCache }: { readonly mayUseCache: boolean },
 ): Promise<readonly StoredSchema[]> {
   const id = idIn(request);
   const subject = subjectText(parseSubject(request.query.get("subject") ?? ""));
@@ -51,7 +54,7 @@ async function byId(
   const seenIn = (state: RegistryState) => seen(versionsWith(state, id, state.behind(subject)));
   // An id always refers to the same schema, so the cached state is good enough for a known id. The newest state is
   // fetched from a broker only if the id is not in the cache.
-  const known = isFixed ? seenIn(request.registry.known.state) : [];
+  const known = mayUseCache ? seenIn(request.registry.known.state) : [];
   if (known.length > 0) return known;
   const { state } = await request.registry.newest();
   const found = seenIn(state);
@@ -64,11 +67,11 @@ async function byId(
 }
 
 export async function getSchema(request: RegistryRequest): Promise<object> {
-  const versions = await byId(request, { isFixed: !flag(request, "fetchMaxId") });
+  const versions = await byId(request, { mayUseCache: !flag(request, "fetchMaxId") });
   const { name } = parseSubject(request.query.get("subject") ?? "");
   const named = versions.filter(({ subject }) => parseSubject(subject).name === name);
-  const places = named.length > 0 ? named : versions;
-  const schema = places.find((one) => !one.deleted) ?? places[0]!;
+  const candidates = named.length > 0 ? named : versions;
+  const schema = candidates.find((one) => !one.deleted) ?? candidates[0]!;
   const { state } = request.registry.known;
   return {
     ...(request.isTolerant ? { subject: schema.subject, version: schema.version } : {}),
@@ -81,21 +84,27 @@ export async function getSchema(request: RegistryRequest): Promise<object> {
 }
 
 export async function getSchemaText(request: RegistryRequest): Promise<Response> {
-  const [schema] = await byId(request, { isFixed: true });
+  const [schema] = await byId(request, { mayUseCache: true });
   return new Response(await textOf(schema!, request));
 }
 
-async function placesOf(request: RegistryRequest): Promise<readonly StoredSchema[]> {
-  const found = await byId(request, { isFixed: false });
+async function listedVersionsOfId(request: RegistryRequest): Promise<readonly StoredSchema[]> {
+  const found = await byId(request, { mayUseCache: false });
   return found.filter((one) => flag(request, "deleted") || !one.deleted);
 }
 
 export async function listSubjectsOfId(request: RegistryRequest): Promise<readonly string[]> {
-  return pageOf(request, [...new Set((await placesOf(request)).map(({ subject }) => subject))].sort());
+  return pageOf(
+    request,
+    [...new Set((await listedVersionsOfId(request)).map(({ subject }) => subject))].sort(),
+  );
 }
 
 export async function listVersionsOfId(request: RegistryRequest): Promise<readonly object[]> {
-  return pageOf(request, (await placesOf(request)).map(({ subject, version }) => ({ subject, version })));
+  return pageOf(
+    request,
+    (await listedVersionsOfId(request)).map(({ subject, version }) => ({ subject, version })),
+  );
 }
 
 async function byGuid(request: RegistryRequest): Promise<readonly StoredSchema[]> {

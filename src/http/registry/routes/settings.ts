@@ -1,4 +1,4 @@
-/** Compatibility levels, modes, and compatibility tests for schemas. */
+/** The schema registry's handlers for `/config`, `/mode` and `/compatibility`. */
 
 import { incompatibilities } from "../../../registry/changes/compatibility.ts";
 import { INVALID_SCHEMA, refusals, RegistryError } from "../../../registry/errors.ts";
@@ -31,7 +31,10 @@ function scopeOf(request: RegistryRequest, subjectOf = subjectIn): string | null
   return request.params["subject"] === undefined ? null : subjectOf(request) || null;
 }
 
-/** Lists who has settings. Confluent's routes cannot, so an export would miss those of subjects without versions. */
+/**
+ * Lists the subjects and contexts that have their own config or mode. Confluent's API has no such route, so an export
+ * would miss the settings of subjects without versions.
+ */
 export async function listOwners({ registry, sender }: RegistryRequest): Promise<object> {
   const { configs, modes } = (await registry.newest()).state.settingOwners;
   const isSeen = (subject: string | null) =>

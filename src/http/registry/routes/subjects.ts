@@ -62,7 +62,7 @@ export function matchingSubjects(
  * Returns the names to try when looking up a subject. For a subject without an explicit context, the result has one
  * name for each context of the registry, starting with the default context.
  */
-function everywhere({ contexts }: RegistryState, subject: string): string[] {
+function namesInAllContexts({ contexts }: RegistryState, subject: string): string[] {
   const { context, name } = parseSubject(subject);
   return context === DEFAULT_CONTEXT ? contexts.map((one) => subjectText({ context: one, name })) : [subject];
 }
@@ -90,8 +90,8 @@ async function requestedVersion(
   demandDescribe(request.sender, subject);
   const version = versionIn(request);
   const { state } = await request.registry.newest();
-  for (const place of everywhere(state, subject)) {
-    const found = state.version(place, version, deleted);
+  for (const qualifiedName of namesInAllContexts(state, subject)) {
+    const found = state.version(qualifiedName, version, deleted);
     if (found !== undefined) return found;
   }
   throw refusals.noVersionOf(subject, version, state.has(subject, deleted));
@@ -154,9 +154,9 @@ export async function lookUpSchema(request: RegistryRequest): Promise<object> {
   const deleted = flag(request, "deleted") ? "with" : "without";
   const sent = schemaIn(request, subject);
   const basis = await request.registry.newest();
-  for (const place of everywhere(basis.state, subject)) {
-    if (!basis.state.has(place, deleted)) continue;
-    const found = await lookUp({ ...sent, subject: place }, basis, deleted);
+  for (const qualifiedName of namesInAllContexts(basis.state, subject)) {
+    if (!basis.state.has(qualifiedName, deleted)) continue;
+    const found = await lookUp({ ...sent, subject: qualifiedName }, basis, deleted);
     if (found !== undefined) return await versionInFormat(found, request);
   }
   throw basis.state.has(subject, deleted) ? refusals.noSchema() : refusals.noSubject(subject);

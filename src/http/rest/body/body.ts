@@ -1,4 +1,7 @@
-/** Reads request bodies, with limits on size and time. */
+/**
+ * Reads, decompresses and decodes request bodies, with limits on size, time, memory and concurrency. Also parses them
+ * as JSON.
+ */
 
 import { messageOf } from "../../../core/errors.ts";
 import { textOfFile } from "../../../core/text/text_file.ts";
@@ -12,7 +15,7 @@ import type { Sender } from "../../sender.ts";
 import { Problem } from "../../../admin/problem.ts";
 
 /** The timeout for receiving a request body, in milliseconds. */
-const SLOWEST_MS = 10_000;
+const BODY_TIMEOUT_MS = 10_000;
 /**
  * A request body counts as slow if it is still incomplete after this many milliseconds. When too many bodies are
  * arriving at once, a slow request may be rejected to make room for a new request.
@@ -60,7 +63,7 @@ export class BodyReader {
 
   /**
    * Reads the body of a request. On failure, throws a {@link Problem} with one of these statuses:
-   * - 400: the body is truncated or timed out.
+   * - 400: the body is truncated, timed out, or invalid in its encoding or charset.
    * - 401: the user of `sender` was deleted while the body arrived.
    * - 413: the body is too large.
    * - 415: the encoding or charset is unknown.
@@ -79,7 +82,7 @@ export class BodyReader {
     };
     let bytes;
     try {
-      bytes = await this.#inTime(() =>
+      bytes = await this.#readWithinLimits(() =>
         length === null ? readBounded(request, maxBytes, onPart) : request.arrayBuffer()
       );
       if (encodings.length > 0) {
@@ -96,20 +99,20 @@ export class BodyReader {
     return decode(bytes, charsetOf(request));
   }
 
-  /** Stops the timer and drops the waiting bodies. */
+  /** Stops the timer and stops tracking the bodies that are still arriving. Their reads are not aborted. */
   close(): void {
     this.#timer?.cancel();
     this.#timer = null;
-    for (const one of this.#waiting) this.#leave(one);
+    for (const one of this.#waiting) this.#untrack(one);
   }
 
-  #inTime(read: () => Promise<Bytes>): Promise<Bytes> {
+  #readWithinLimits(read: () => Promise<Bytes>): Promise<Bytes> {
     const { load } = this.#parts;
-    if (this.#waiting.size >= load.maxRequests) this.#makePlace(load.maxRequests);
-    return this.#untilLate(read());
+    if (this.#waiting.size >= load.maxRequests) this.#rejectOneRequest(load.maxRequests);
+    return this.#withTimeout(read());
   }
 
-  #leave(one: Waiting): void {
+  #untrack(one: Waiting): void {
     if (this.#waiting.delete(one)) this.#parts.load.awaitedBodies--;
   }
 
@@ -118,51 +121,53 @@ export class BodyReader {
    * - If the oldest request has been running for at least `SLOW_MS`, rejects that request.
    * - Otherwise rejects the new request, by throwing a {@link Problem}.
    */
-  #makePlace(places: number): void {
+  #rejectOneRequest(limit: number): void {
     const [oldest] = this.#waiting;
     const problem = new Problem(
       503,
-      `too many requests: the server is receiving ${places} request bodies, which is the limit ` +
+      `too many requests: the server is receiving ${limit} request bodies, which is the limit ` +
         "(http.max.requests)",
     );
     if (this.#parts.clock.monotonicMs() - oldest!.sinceMs < SLOW_MS) throw problem;
-    this.#leave(oldest!);
+    this.#untrack(oldest!);
     oldest!.reject(problem);
   }
 
-  #untilLate(body: Promise<Bytes>): Promise<Bytes> {
+  #withTimeout(body: Promise<Bytes>): Promise<Bytes> {
     return new Promise((resolve, reject) => {
       const one: Waiting = { sinceMs: this.#parts.clock.monotonicMs(), reject };
       this.#waiting.add(one);
       this.#parts.load.awaitedBodies++;
-      if (this.#timer === null) this.#look();
+      if (this.#timer === null) this.#checkTimeouts();
       body.then((bytes) => {
-        this.#leave(one);
+        this.#untrack(one);
         resolve(bytes);
       }, (error) => {
-        this.#leave(one);
+        this.#untrack(one);
         reject(error);
       });
     });
   }
 
-  #look(): void {
+  #checkTimeouts(): void {
     this.#timer = null;
     const nowMs = this.#parts.clock.monotonicMs();
     for (const one of this.#waiting) {
-      if (nowMs - one.sinceMs < SLOWEST_MS) break;
-      this.#leave(one);
-      one.reject(new Problem(400, `the body did not arrive within ${SLOWEST_MS} ms`));
+      if (nowMs - one.sinceMs < BODY_TIMEOUT_MS) break;
+      this.#untrack(one);
+      one.reject(new Problem(400, `the body did not arrive within ${BODY_TIMEOUT_MS} ms`));
     }
-    if (this.#waiting.size > 0) this.#timer = this.#parts.timers.after(CHECK_INTERVAL_MS, () => this.#look());
+    if (this.#waiting.size > 0) {
+      this.#timer = this.#parts.timers.after(CHECK_INTERVAL_MS, () => this.#checkTimeouts());
+    }
   }
 }
 
 type Bytes = ArrayBuffer | Uint8Array;
 
 /**
- * Returns the charset of the request's body. Returns null if no charset is given. Also returns null for UTF-8, the
- * standard charset of JSON.
+ * Returns the charset of the request's body. Returns null if no charset is given. Also returns null for UTF-8 and
+ * UTF-16, which `textOfFile` detects from the bytes.
  */
 function charsetOf(request: Request): string | null {
   const type = request.headers.get("content-type");

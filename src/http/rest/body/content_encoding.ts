@@ -41,7 +41,7 @@ export function encodingsOf({ headers }: Request): string[] {
   );
 }
 
-/** The decompressed body. Throws a {@link Problem}: 413 when it is too large, 400 when it is damaged. */
+/** The decompressed body. Throws a {@link Problem}: 413 when it is too large, 400 when it is corrupt. */
 export async function unpacked(
   body: Uint8Array,
   encodings: readonly string[],

@@ -1,6 +1,7 @@
 /**
  * The routes with which HTTP clients act as group members: register, heartbeat, commit and leave. The group's
- * coordinator holds all state, so each request may go to a different node.
+ * coordinator holds the group's state, so a member that sends its member id and generation id may use any node. A
+ * `consumerId` works only on the node where the member registered, which remembers those two ids in memory.
  */
 
 import { NetworkError } from "../../../platform/network/network.ts";
@@ -114,10 +115,10 @@ export const registerMemberRoute = route({
   problems: [404, 409, 422],
   async handle({ params: { group }, body }, rest) {
     const { memberships } = rest;
-    // A broker would accept the member and assign it nothing.
+    // Rejects topics that the sender may not describe. A broker would accept the member and assign it nothing.
     await mustSeeTopics(rest.reading, body.topics ?? []);
     const known = memberships.find(group, body.consumerId);
-    const membership = await joining(group, async (cluster) => {
+    const membership = await joinOnOwnClient(group, async (cluster) => {
       // Describes the group first, to fail quickly if there is no coordinator. The join requests have much longer
       // timeouts.
       await findGroup(cluster, group);
@@ -152,7 +153,7 @@ export const registerMemberRoute = route({
   },
 });
 
-async function joining<T>(
+async function joinOnOwnClient<T>(
   group: string,
   join: (cluster: Cluster) => Promise<T>,
   rest: RestContext,
@@ -285,7 +286,7 @@ export const commitRoute = route({
         : null;
       throw new BrokerError(`cannot commit ${topic}-${partition} for group "${group}"`, errorCode, detail);
     }
-    // Without a member, a commit moves the group as a reset does.
+    // A commit without a member has the effect of an offset reset, so it is reported as an administrative change.
     if (committer.memberId === "") sender.onChange?.();
     return { body: undefined };
   },

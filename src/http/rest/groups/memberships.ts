@@ -1,6 +1,9 @@
 /**
  * Remembers the member id and generation id of each REST consumer that identifies itself with a self-chosen
  * `consumerId`.
+ *
+ * The entries exist only in this node's memory, and all users share them. An entry stays after its member has left or
+ * timed out; the coordinator then rejects its ids.
  */
 
 /** The member id and generation id that a REST consumer received when it joined its group. */

@@ -1,4 +1,7 @@
-/** Reads the records to store from the body of a request. */
+/**
+ * Parses the body of a produce request (JSON or NDJSON) into records, and encodes their keys and values, with a schema
+ * if they name one. One invalid record rejects the whole request.
+ */
 
 import { parseGiven } from "../../../core/text/exact_json.ts";
 import { runSteps } from "../../../core/work/runner.ts";

@@ -31,7 +31,7 @@ import {
 } from "../../../admin/schema.ts";
 import { shownBytes, type ValueFormat } from "./write/json_values.ts";
 
-/** A record with its creation time. */
+/** A record that an HTTP client has sent to be produced, with its timestamp. */
 export type SentRecord = InputRecord & { readonly timestamp: Long };
 
 export const OPTION_NAMES: OptionNames = {
@@ -41,7 +41,10 @@ export const OPTION_NAMES: OptionNames = {
 };
 const READING = { names: OPTION_NAMES, schemas: NO_SCHEMAS, hasRegistry: true };
 
-/** Reads a record of a request, and gives it a timestamp. Throws `InvalidValue` if its fields conflict. */
+/**
+ * Reads a record of a request, and gives it the timestamp `nowMs` if it has none. Adds a warning if the record was
+ * exported from an aborted or pending transaction. Throws `InvalidValue` if its fields conflict.
+ */
 export function recordOf(given: NewRecord, nowMs: number): Draft {
   const { transaction } = given;
   const draft = { ...draftOf(given, READING), timestamp: given.timestamp ?? nowMs };

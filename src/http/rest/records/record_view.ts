@@ -1,6 +1,7 @@
 /**
  * Converts records to the output format of one request. A record is decoded with its schema only if the sender may see
- * that schema. This requires the Describe permission for one of the schema's subjects.
+ * that schema. This requires the Describe permission on the topic of one of the schema's subjects. The view also counts
+ * the size of the response; callers must stop when `isFull` is set.
  */
 
 import type { TransactionState } from "../../../admin/records/fetch_with_states.ts";
@@ -100,7 +101,7 @@ export class RecordView {
   ): Promise<void> {
     const { format, readable, keyAs, valueAs, keyHasherOf } = this.#options;
     const { topic } = fetched;
-    // Only a record with a key waits for the partitioner of its topic.
+    // The field `keyHash` needs the topic's partitioner, which is looked up at the first record with a key.
     const walk = (visitEach: Parameters<FetchedRecords["forEachInSlices"]>[0]) =>
       fetched.forEachInSlices((record) => {
         if (record.key === null || this.#keyHashers.has(topic)) return visitEach(record);

@@ -1,6 +1,7 @@
 /**
- * `GET /topics/{topic}/stream`: sends new records as server-sent events, until the client disconnects. Records are
- * fetched only as fast as the client reads.
+ * `GET /topics/{topic}/stream`: sends the matching records as server-sent events, by default from the end of the topic.
+ * The stream ends when the client disconnects, at `limit`, after an error, or when the node stops. Records are fetched
+ * only as fast as the client reads.
  *
  * A browser resumes after a reconnect by sending the last event id. That id holds the next offset of every partition,
  * and is set on the last event of each fetch.
@@ -35,7 +36,7 @@ import { consumerKeyHasherOf } from "../../../admin/records/key_hash.ts";
 const HEARTBEAT_MS = 15_000;
 /** The maximum bytes of fetched records that one stream keeps in memory. */
 const MAX_BUFFERED_BYTES = 524_288;
-const PIECE_BYTES = 131_072;
+const FETCH_BYTES = 131_072;
 /** A stream ends if the brokers are unreachable for this many milliseconds. */
 const UNREACHABLE_MS = 30_000;
 
@@ -102,6 +103,7 @@ export const streamRoute = route({
 
 export interface StreamOptions extends StreamStart {
   readonly topic: string;
+  /** Whether event ids include the topic id, with which a resumed stream detects that the topic was recreated. */
   readonly tellsTopicId: boolean;
   /** Whether the stream follows all partitions of the topic, including partitions that are added later. */
   readonly isWhole: boolean;
@@ -118,7 +120,7 @@ export class RecordStream {
   readonly #cluster: Cluster;
   readonly #options: StreamOptions;
   readonly #fetcher: Fetcher;
-  #left: number;
+  #remainingRecords: number;
   /** The id of the topic that the event ids refer to. */
   #topicId: string;
   #heartbeat: Timer | null = null;
@@ -135,12 +137,12 @@ export class RecordStream {
     this.#rest = rest;
     this.#cluster = cluster;
     this.#options = options;
-    this.#left = options.limit;
+    this.#remainingRecords = options.limit;
     this.#topicId = options.topicId;
     this.#fetcher = new Fetcher(cluster, {
       isolation: options.isolation,
-      maxBytes: PIECE_BYTES,
-      partitionMaxBytes: PIECE_BYTES,
+      maxBytes: FETCH_BYTES,
+      partitionMaxBytes: FETCH_BYTES,
       maxBufferedBytes: MAX_BUFFERED_BYTES,
       outageTimeoutMs: UNREACHABLE_MS,
       // Called while `#pull` waits for a fetch, so no event is partly sent.
@@ -169,7 +171,7 @@ export class RecordStream {
         this.#startHeartbeats(controller);
       },
       pull: (controller) => this.#pull(controller),
-      cancel: () => this.#end(),
+      cancel: () => this.#releaseResources(),
     }, { highWaterMark: 1 });
   }
 
@@ -184,7 +186,7 @@ export class RecordStream {
           return chunk.length < CHUNK_BYTES ? undefined : await this.#rest.http.timers.yield();
         }
         this.#chunks = null;
-        if (this.#left <= 0) {
+        if (this.#remainingRecords <= 0) {
           controller.enqueue(encodeUtf8("event: end\ndata: {}\n\n"));
           break;
         }
@@ -216,7 +218,7 @@ export class RecordStream {
       const json = view.jsonOf(record, fetched, stateAt(record.offset));
       for (const piece of finish(jsonPieceSteps(json))) pieces.push(piece);
       if (view.isFull) this.#unsent = fetched;
-      if (--this.#left > 0 && !view.isFull) return true;
+      if (--this.#remainingRecords > 0 && !view.isFull) return true;
       last = record.offset + 1;
       return false;
     }, { loop: this.#rest.http, what: "GET /topics/{topic}/stream" });
@@ -231,7 +233,8 @@ export class RecordStream {
 
   #idLines(): string {
     const { topic, offsets, tellsTopicId } = this.#options;
-    // After a topic was created again, its partitions are reset one by one. The others have not begun the new topic.
+    // After a topic was recreated, its partitions are reset one by one. A partition that is not reset yet gets offset 0
+    // in the event id, because its offset belongs to the deleted topic.
     const current = [...offsets].map(([partition, offset]) => {
       const topicId = this.#fetcher.topicIdOf({ topic, partition });
       return [partition, isKnownId(topicId) && topicId !== this.#topicId ? 0 : offset] as const;
@@ -244,7 +247,8 @@ export class RecordStream {
     try {
       return await statesOf(this.#cluster.forSlowRequests, fetched);
     } catch (error) {
-      // A stream outlasts a change of leader and the deletion of these records. They are not known to be committed.
+      // The lookup can fail after a leader change or the deletion of these records. The stream continues, and marks
+      // transactional records as pending, because they are not known to be committed.
       this.#cluster.options.logger.debug("could not look up transactions", { reason: messageOf(error) });
       return (offset) => fetched.isTransactional(offset) ? "pending" : undefined;
     }
@@ -281,11 +285,11 @@ export class RecordStream {
   /** Ends the HTTP response. */
   readonly #close = (): void => {
     if (this.#ended) return;
-    this.#end();
+    this.#releaseResources();
     this.#controller?.close();
   };
 
-  #end(): void {
+  #releaseResources(): void {
     if (this.#ended) return;
     this.#ended = true;
     this.#heartbeat?.cancel();

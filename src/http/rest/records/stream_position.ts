@@ -1,5 +1,6 @@
 /**
- * The position of a stream of records, and its form as an event id.
+ * Finds where `GET /topics/{topic}/stream` starts or resumes, and formats its position as the id of a server-sent
+ * event.
  *
  * The id of an event is a list of `PARTITION-OFFSET` pairs, which scripts read. Offsets alone do not show that a topic
  * was created again. So a client that asks for `text/event-stream` also gets the id with `topic=ID`, in a block without
@@ -38,7 +39,11 @@ export interface StreamStart {
   readonly warning: string | null;
 }
 
-/** Finds where a stream starts. Throws `BrokerError` for an unknown topic or partition, or an offset out of range. */
+/**
+ * Finds where a stream starts. The offsets in `lastEventId` override `from`. If that id belongs to a deleted topic of
+ * the same name, all partitions start at their beginning. Throws `BrokerError` for an unknown topic or partition, or an
+ * offset out of range.
+ */
 export async function streamStart(
   cluster: Cluster,
   topic: string,
@@ -84,7 +89,7 @@ export async function streamStart(
   return { topicId, offsets, resets: [], warning };
 }
 
-/** Old brokers tell no topic ids. */
+/** Whether `topicId` is a real id. Old brokers report no topic ids. */
 export function isKnownId(topicId: string): boolean {
   return topicId !== "" && topicId !== ZERO_UUID;
 }
@@ -103,7 +108,10 @@ export function idOfOffsets(offsets: ReadonlyMap<number, number>): string {
   return [...offsets].map(([partition, offset]) => `${partition}-${offset}`).join(",");
 }
 
-/** The text that ends a block with its id. With a topic id, the block that has it follows. */
+/**
+ * Returns the `id:` line that ends an event. With a topic id, appends a second block that repeats the id with
+ * `topic=ID`.
+ */
 export function idLines(offsets: ReadonlyMap<number, number>, topicId: string | null): string {
   const line = `id: ${idOfOffsets(offsets)}`;
   return topicId !== null && isKnownId(topicId) ? `${line}\n\n${line},topic=${topicId}\n\n` : `${line}\n\n`;

@@ -1,4 +1,9 @@
-/** Caches a fact about each topic that would be too expensive to look up for every request. */
+/**
+ * Caches a fact about each topic that would be too expensive to look up for every request.
+ *
+ * The REST routes use it for the partitioner of a topic. An entry ends when it expires, when the topic id changes, or
+ * when the given config changes. Failures are not cached.
+ */
 
 import type { Cluster } from "../../../client/cluster.ts";
 
@@ -56,7 +61,10 @@ export class TopicCache<T> {
     return value;
   }
 
-  /** A lookup waits for every leader of the topic. Requests use the previous value meanwhile, in case one is frozen. */
+  /**
+   * Renews an entry in the background. Requests use the previous value meanwhile, even past its expiry, because a
+   * lookup waits for every leader of the topic, and a leader may hang.
+   */
   async #renew(cluster: Cluster, topic: string, known: Entry<T>): Promise<void> {
     const renewing = { ...known, untilMs: Infinity };
     this.#entries.delete(topic);

@@ -1,6 +1,8 @@
 /**
  * Verifies the JSON Web Tokens of an identity provider: signature, issuer, audience and times (KIP-768, KIP-1258). The
- * keys come from the provider's JWKS. They are fetched again regularly, and when a token names an unknown key.
+ * keys come from the provider's JWKS. There is no timer: a verification fetches them again if they are older than
+ * `refreshMs`, or if the token names an unknown key. `unsecuredTokens` is the alternative for tests, which checks no
+ * signature.
  */
 
 import type { JSONWebKeySet, JWTPayload, JWTVerifyOptions } from "jose";
@@ -126,7 +128,7 @@ function loginOf(payload: JWTPayload, subjectClaim: string): SaslLogin {
 class Keys {
   readonly #source: KeySource;
   #set: JSONWebKeySet | null = null;
-  #askedMs = -Infinity;
+  #lastFetchStartMs = -Infinity;
   #waitMs = 0;
   #fetching: Promise<JSONWebKeySet> | null = null;
 
@@ -139,7 +141,7 @@ class Keys {
    * unknown key.
    */
   get mayFetch(): boolean {
-    return this.#source.clock.monotonicMs() - this.#askedMs >= this.#waitMs;
+    return this.#source.clock.monotonicMs() - this.#lastFetchStartMs >= this.#waitMs;
   }
 
   /**
@@ -149,7 +151,9 @@ class Keys {
   async get(): Promise<JSONWebKeySet> {
     const { clock, refreshMs } = this.#source;
     const known = this.#set;
-    if (known !== null && (clock.monotonicMs() - this.#askedMs < refreshMs || !this.mayFetch)) return known;
+    if (known !== null && (clock.monotonicMs() - this.#lastFetchStartMs < refreshMs || !this.mayFetch)) {
+      return known;
+    }
     return await this.fetch().catch((error) => {
       if (known === null) throw error;
       return known;
@@ -159,7 +163,7 @@ class Keys {
   fetch(): Promise<JSONWebKeySet> {
     if (this.#fetching !== null) return this.#fetching;
     if (!this.mayFetch) return Promise.reject(new Error("the identity provider's keys are unavailable"));
-    this.#askedMs = this.#source.clock.monotonicMs();
+    this.#lastFetchStartMs = this.#source.clock.monotonicMs();
     this.#fetching = this.#source.fetch()
       .then((text) => {
         this.#waitMs = this.#source.maxBackoffMs;

@@ -1,4 +1,9 @@
-/** SASL OAUTHBEARER (RFC 7628) as in Kafka (KIP-255): one message with a token that an identity provider issued. */
+/**
+ * The server side of SASL OAUTHBEARER (RFC 7628) as in Kafka (KIP-255): one message with a token that an identity
+ * provider issued.
+ *
+ * SASL extensions in the message are checked for their syntax, and otherwise ignored.
+ */
 
 import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
 import { messageOf } from "../../../core/errors.ts";
@@ -15,9 +20,9 @@ const INVALID_TOKEN = '{"status":"invalid_token"}';
 export function oauthBearerExchange(check: CheckToken): SaslExchange {
   let reason: string | null = null;
   return {
-    async step(said) {
+    async step(clientMessage) {
       if (reason !== null) return refused(INVALID_TOKEN, reason);
-      const first = parseFirst(utf8.decode(said));
+      const first = parseFirst(utf8.decode(clientMessage));
       if (typeof first === "string") {
         const message =
           "Authentication failed during authentication due to invalid credentials with SASL mechanism";

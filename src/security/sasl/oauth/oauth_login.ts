@@ -67,8 +67,9 @@ function extensionsText(extensions: ReadonlyMap<string, string>): string {
 }
 
 /**
- * Creates an OAUTHBEARER login that gets its tokens from `retrieve`. A JWT is reused for most of its lifetime; any
- * other token is used for only one login.
+ * Creates an OAUTHBEARER login that gets its tokens from `retrieve`. A JWT with an expiry time is reused for most of
+ * its lifetime; any other token is used only once. Tokens are renewed when a connection authenticates, not in the
+ * background.
  */
 export function bearerLogin(
   retrieve: (server: Address | undefined) => Promise<string> | string,
@@ -78,13 +79,13 @@ export function bearerLogin(
   const pairs = extensionsText(extensions);
   let token = "";
   let renewMs = -Infinity;
-  let endMs = -Infinity;
+  let expiryMs = -Infinity;
   const renew = async (nowMs: number, server: Address | undefined) => {
     const answer = (await retrieve(server)).trim();
     if (!/^[-_~+/.a-zA-Z0-9]+=*$/.test(answer)) throw new Error("the token is malformed");
     token = answer;
-    endMs = endOf(token);
-    renewMs = nowMs + (endMs - nowMs) * RENEWED_AFTER;
+    expiryMs = expiryMsOf(token);
+    renewMs = nowMs + (expiryMs - nowMs) * RENEWED_AFTER;
   };
   const current = async (server: Address | undefined) => {
     const nowMs = platform.clock.wallMs();
@@ -92,19 +93,21 @@ export function bearerLogin(
     try {
       await renew(nowMs, server);
     } catch (error) {
-      if (nowMs >= endMs) throw error;
-      renewMs = Math.min(nowMs + RETRY_MS, endMs);
+      if (nowMs >= expiryMs) throw error;
+      renewMs = Math.min(nowMs + RETRY_MS, expiryMs);
     }
     return token;
   };
   return {
     mechanism: "OAUTHBEARER",
     begin: (server) => ({
-      async step(said) {
-        if (said === null) return encodeUtf8(`n,,\x01auth=Bearer ${await current(server)}\x01${pairs}\x01`);
+      async step(serverMessage) {
+        if (serverMessage === null) {
+          return encodeUtf8(`n,,\x01auth=Bearer ${await current(server)}\x01${pairs}\x01`);
+        }
         // An empty server message means success. Any other message is an error, which the client must acknowledge with
         // the byte 1 (RFC 7628).
-        return said.length === 0 ? null : new Uint8Array([1]);
+        return serverMessage.length === 0 ? null : new Uint8Array([1]);
       },
     }),
   };
@@ -164,7 +167,7 @@ function tokenIn(answer: string): unknown {
 }
 
 /** Returns the expiry time of a token, in Unix milliseconds. Returns 0 if the token has no expiry time. */
-function endOf(token: string): number {
+function expiryMsOf(token: string): number {
   try {
     const claims = token.split(".")[1]!.replaceAll("-", "+").replaceAll("_", "/");
     return Number(JSON.parse(atob(claims)).exp) * 1000 || 0;

@@ -11,7 +11,7 @@ const SERVER_FIRST = new RegExp(`^r=(${NONCE}),s=(${BASE64}),i=([1-9][0-9]{0,8})
 const MAX_LENGTH = 16_384;
 
 export interface ClientFirst {
-  /** The authorization id; empty when it is the user's own name. */
+  /** The authorization id; empty if the client sent none. */
   readonly actAs: string;
   readonly user: string;
   readonly nonce: string;
@@ -61,6 +61,7 @@ export function toBase64(bytes: Uint8Array): string {
   return btoa(String.fromCharCode(...bytes));
 }
 
+/** Returns an empty array for invalid base64. */
 export function fromBase64(text: string): Uint8Array {
   try {
     return Uint8Array.from(atob(text), (sign) => sign.charCodeAt(0));

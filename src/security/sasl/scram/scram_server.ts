@@ -52,7 +52,7 @@ interface Challenge {
    * The client's first message followed by the server's first message. This text is part of the input for the client's
    * proof.
    */
-  readonly said: string;
+  readonly firstMessages: string;
 }
 
 export function scramExchange(
@@ -67,7 +67,7 @@ export function scramExchange(
     );
   let challenge: Challenge | null = null;
 
-  const ask = (first: ClientFirst, account: ScramAccount): SaslStep => {
+  const challengeClient = (first: ClientFirst, account: ScramAccount): SaslStep => {
     if (first.actAs !== "" && first.actAs !== first.user) {
       return refused(
         "Authentication failed: Client requested an authorization id that is different from username",
@@ -76,11 +76,11 @@ export function scramExchange(
     const { salt, iterations } = account.credential;
     const nonce = `${first.nonce}${toBase64(randomBytes(NONCE_BYTES))}`;
     const serverFirst = `r=${nonce},s=${toBase64(salt)},i=${iterations}`;
-    challenge = { account, nonce, said: `${first.bare},${serverFirst}` };
+    challenge = { account, nonce, firstMessages: `${first.bare},${serverFirst}` };
     return { type: "challenge", token: encodeUtf8(serverFirst) };
   };
 
-  const decide = (text: string, { account, nonce, said }: Challenge): SaslStep => {
+  const verifyProof = (text: string, { account, nonce, firstMessages }: Challenge): SaslStep => {
     const final = parseClientFinal(text);
     if (final === null) return invalid("its last SCRAM message is malformed");
     // Compares only the end of the nonce, because librdkafka up to 2.1 sends its client nonce twice at the start. This
@@ -88,9 +88,9 @@ export function scramExchange(
     if (!final.nonce.endsWith(nonce)) {
       return invalid("its last SCRAM message belongs to another authentication exchange");
     }
-    const covered = `${said},${final.withoutProof}`;
+    const authMessage = `${firstMessages},${final.withoutProof}`;
     const isProven = ({ storedKey }: ScramCredential) => {
-      const clientKey = xor(final.proof, hmac(mechanism, storedKey, covered));
+      const clientKey = xor(final.proof, hmac(mechanism, storedKey, authMessage));
       return isSameKey(storedKeyOf(mechanism, clientKey), storedKey);
     };
     const { credential, peer, isMadeUp, principal } = account;
@@ -98,7 +98,7 @@ export function scramExchange(
     const isRight = isProven(credential);
     if (!isPeer && isMadeUp) return invalid("there is no such user");
     if (!isPeer && !isRight) return invalid(`wrong password of user ${JSON.stringify(principal.name)}`);
-    const signature = toBase64(hmac(mechanism, (isPeer ? peer : credential).serverKey, covered));
+    const signature = toBase64(hmac(mechanism, (isPeer ? peer : credential).serverKey, authMessage));
     const login = { principal: account.principal, expiresAtMs: account.expiresAtMs };
     return { type: "accepted", token: encodeUtf8(`v=${signature}`), login };
   };
@@ -106,12 +106,14 @@ export function scramExchange(
   return {
     step(token) {
       const text = utf8.decode(token);
-      if (challenge !== null) return decide(text, challenge);
+      if (challenge !== null) return verifyProof(text, challenge);
       const first = parseClientFirst(text);
       if (first === null) return invalid("its first SCRAM message is malformed");
       const isToken = first.extensions.get("tokenauth")?.toLowerCase() === "true";
       const account = find(first.user, { isToken });
-      return account instanceof Promise ? account.then((found) => ask(first, found)) : ask(first, account);
+      return account instanceof Promise
+        ? account.then((found) => challengeClient(first, found))
+        : challengeClient(first, account);
     },
   };
 }

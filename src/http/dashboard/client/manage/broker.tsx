@@ -1,7 +1,7 @@
 /** @jsxImportSource preact */
 /**
- * The screen of one broker, with its configs. Also contains the dialogs that drain a broker and balance the cluster.
- * Both dialogs preview the replica moves first.
+ * The screen of one broker, with its configs. Also contains the dialogs that drain a broker and rebalance partitions.
+ * Both dialogs preview the reassignments first.
  */
 
 import { useSignal } from "@preact/signals";
@@ -15,8 +15,8 @@ import { session } from "../state/live.ts";
 import { ConfigTable } from "./configs.tsx";
 import { type ChangeRequest, usePlan } from "../parts/plan.tsx";
 
-/** A dialog for replica moves. The first submit shows the plan, and the second starts it. */
-function MovesDialog(
+/** A dialog for partition reassignments. The first submit shows the plan, and the second starts it. */
+function ReassignmentDialog(
   { title, change, onClose, children }: {
     title: string;
     change: ChangeRequest;
@@ -65,9 +65,9 @@ export function BalanceButton() {
   return (
     <DialogButton label="Rebalance" hasPreview>
       {(close) => (
-        <MovesDialog title="Rebalance partitions" change={change} onClose={close}>
+        <ReassignmentDialog title="Rebalance partitions" change={change} onClose={close}>
           <p>Moves replicas and preferred leaders to spread them evenly across the brokers.</p>
-        </MovesDialog>
+        </ReassignmentDialog>
       )}
     </DialogButton>
   );
@@ -78,13 +78,13 @@ function DrainDialog({ id, onClose }: { id: string; onClose: () => void }) {
   const body = { fewerReplicas: fewerReplicas.value };
   const change = { method: "POST", address: path("brokers", id, "drain"), body } as const;
   return (
-    <MovesDialog title={`Drain broker ${id}`} change={change} onClose={onClose}>
+    <ReassignmentDialog title={`Drain broker ${id}`} change={change} onClose={onClose}>
       <p>
         Moves all replicas to other brokers. This broker gets no new replicas until you reset its config{" "}
         <code>cordoned.log.dirs</code>.
       </p>
       <Check label="Drop a replica when no other broker can take it" value={fewerReplicas} />
-    </MovesDialog>
+    </ReassignmentDialog>
   );
 }
 

@@ -1,5 +1,8 @@
 /** @jsxImportSource preact */
-/** The metrics that a client reports about itself (KIP-714): a summary that opens to all values. */
+/**
+ * The metrics that a client reports about itself (KIP-714): a summary in the table of connections, which expands to
+ * show all values.
+ */
 
 import { shortMetricName } from "../../../../core/client_metric_names.ts";
 import { visible } from "../../../../core/text/visible.ts";

@@ -1,5 +1,8 @@
 /** @jsxImportSource preact */
-/** The configs of a topic or a broker, with their sources and documentation; each can be changed. */
+/**
+ * The configs of a topic or a broker, with their sources and documentation; each can be changed unless it is read-only.
+ * Also contains the dialog that adds partitions to a topic.
+ */
 
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
@@ -34,7 +37,7 @@ function inWords({ name, value }: Pick<Config, "name" | "value">): string | null
   return name.endsWith("bytes") ? bytes(amount) : null;
 }
 
-/** The resource whose configs are shown: a topic, a broker or all brokers. */
+/** The resource whose configs are shown: a topic or a broker. `address` is the REST path of its configs. */
 interface Owner {
   readonly address: string;
   /**

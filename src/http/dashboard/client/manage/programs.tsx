@@ -1,7 +1,7 @@
 /** @jsxImportSource preact */
 /**
- * Shows the stream programs that brokers run, with their state and output. The user can pause, resume and remove a
- * program.
+ * Shows the stream applications ("programs" in the API) that brokers run, with their state and output. The user can
+ * pause, resume and remove an application.
  */
 
 import type { OutputOf } from "../../../../admin/operation.ts";

@@ -1,5 +1,8 @@
 /** @jsxImportSource preact */
-/** The schema registry: subjects, their versions and differences, compatibility, and new versions. */
+/**
+ * The dashboard's screens for the schema registry: subjects, their versions and differences, compatibility, and new
+ * versions.
+ */
 
 import { useSignal } from "@preact/signals";
 import { diffLines } from "diff";
@@ -176,11 +179,11 @@ export function Subject({ subject }: { subject: string }) {
   const versions = useAnswer<readonly number[]>(path("subjects", subjectSegment(subject), "versions"));
   const configOf = (name: string) => `${path("config", subjectSegment(name))}?defaultToGlobal=true`;
   const own = useAnswer<{ readonly compatibilityLevel?: string; readonly alias?: string }>(configOf(subject));
-  const real = subjectBehind(subject, own.answer);
-  const behind = useAnswer<{ readonly compatibilityLevel?: string }>(
-    real === subject ? null : configOf(real),
+  const resolvedSubject = subjectBehind(subject, own.answer);
+  const aliasTargetConfig = useAnswer<{ readonly compatibilityLevel?: string }>(
+    resolvedSubject === subject ? null : configOf(resolvedSubject),
   );
-  const config = real === subject ? own : behind;
+  const config = resolvedSubject === subject ? own : aliasTargetConfig;
   const chosen = useAddress("version");
   const compared = useAddress("compare");
   const numbers = versions.answer?.map(String) ?? [];
@@ -196,7 +199,10 @@ export function Subject({ subject }: { subject: string }) {
       <PageHead
         title={subject}
         crumb={{ label: "Schemas", href: "#/schemas" }}
-        lead={level && `${real === subject ? "" : `An alias of ${visible(real)}. `}Compatibility: ${level}`}
+        lead={level &&
+          `${
+            resolvedSubject === subject ? "" : `An alias of ${visible(resolvedSubject)}. `
+          }Compatibility: ${level}`}
       >
         {level && (
           <DialogButton label="Change compatibility">

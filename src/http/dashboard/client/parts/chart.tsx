@@ -1,5 +1,9 @@
 /** @jsxImportSource preact */
-/** A live line chart of up to the last hour. It advances with every update from the server. */
+/**
+ * A live line chart of up to the last hour. It advances with every update from the server.
+ *
+ * The data comes from `history`, which is not a signal. A bare `beat.value` subscribes to its changes.
+ */
 
 import { type Signal, signal, useSignal, useSignalEffect } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
@@ -37,8 +41,8 @@ const LONGEST = spans[0][0];
 
 /** The time range of the charts in minutes, read from the URL. It applies to all charts of a screen. */
 function shownMinutes(): number {
-  const said = Number(route.value.query.get("last"));
-  return spans.find(([minutes]) => minutes === said)?.[0] ?? LONGEST;
+  const requestedMinutes = Number(route.value.query.get("last"));
+  return spans.find(([minutes]) => minutes === requestedMinutes)?.[0] ?? LONGEST;
 }
 
 /** Lets the reader choose how much time the charts of a screen show. */
@@ -89,7 +93,7 @@ function Legend(
 const library = signal<typeof import("../plot.ts") | null>(null);
 
 export function Chart({ title, lines, format, height = 150, filled = true, steps = "any" }: ChartProps) {
-  const place = useRef<HTMLDivElement>(null);
+  const container = useRef<HTMLDivElement>(null);
   /**
    * The current uPlot chart, and the `lines` that it was created with. These lines are stored because the `lines` prop
    * can change before the chart is recreated.
@@ -99,7 +103,7 @@ export function Chart({ title, lines, format, height = 150, filled = true, steps
   const shape = lines.map(({ series }) => series).join("|");
 
   useEffect(() => {
-    const element = place.current!;
+    const element = container.current!;
     const Plot = library.value?.default;
     if (Plot === undefined) {
       return void import(new URL("./plot.js", import.meta.url).href).then((loaded) => library.value = loaded);
@@ -143,7 +147,7 @@ export function Chart({ title, lines, format, height = 150, filled = true, steps
       <Legend lines={lines} format={format} pointed={pointed} />
       <div
         class="chart"
-        ref={place}
+        ref={container}
         style={{ minHeight: height }}
         role="img"
         aria-label={`${title}: the last ${duration(shownMinutes() * 60_000)}`}

@@ -5,8 +5,11 @@ import { useSignal } from "@preact/signals";
 
 const SHOWN_MS = 2_000;
 
-/** Browsers offer the clipboard API only over HTTPS and on localhost, and may deny it. */
-async function copied(text: string): Promise<boolean> {
+/**
+ * Returns whether the text was copied. Falls back to `execCommand`, because browsers offer the clipboard API only over
+ * HTTPS and on localhost, and may deny it.
+ */
+async function copyToClipboard(text: string): Promise<boolean> {
   try {
     await navigator.clipboard.writeText(text);
     return true;
@@ -25,7 +28,7 @@ async function copied(text: string): Promise<boolean> {
 export function CopyButton({ label, text }: { label: string; text: () => string }) {
   const outcome = useSignal<string | null>(null);
   const copy = async () => {
-    outcome.value = await copied(text()) ? "Copied" : "Not copied";
+    outcome.value = await copyToClipboard(text()) ? "Copied" : "Not copied";
     setTimeout(() => outcome.value = null, SHOWN_MS);
   };
   return (

@@ -34,7 +34,8 @@ export function FormDialog(
   },
 ) {
   const element = useRef<HTMLDialogElement>(null);
-  // An ordinary effect ends a frame after the dialog has gone, and would then take the focus from the next button.
+  // Returns the focus to the opener when the dialog closes. The cleanup of `useEffect` would run a frame later, and
+  // take the focus from whatever the user has moved to.
   useLayoutEffect(() => {
     const opener = document.activeElement as HTMLElement | null;
     element.current?.showModal();
@@ -79,7 +80,8 @@ export function FormDialog(
 
 /**
  * A dialog whose form describes one change; `change` is null while the form is incomplete. With `danger` or
- * `showsPlan`, the plan is on the screen before the user confirms it. With `confirms`, the user must also type that name.
+ * `showsPlan`, the plan (the server's preview of the change) is on the screen before the user confirms it. With
+ * `confirms`, the user must also type that name.
  */
 export function ChangeDialog(
   { change, danger = false, showsPlan = danger, confirms, onDone, children, ...dialog }: {
@@ -125,7 +127,10 @@ export function ChangeDialog(
   );
 }
 
-/** A button that opens a dialog for changing the cluster. A read-only dashboard hides the button. */
+/**
+ * A button that opens a dialog for changing the cluster. A read-only dashboard hides the button through the CSS class
+ * `changes`, unless `hasPreview` is set.
+ */
 export function DialogButton(
   { label, name, look = "", hasPreview = false, children }: {
     label: string;

@@ -1,5 +1,11 @@
 /** @jsxImportSource preact */
-/** Shows the plan of a change in a dialog, and runs exactly that plan. */
+/**
+ * Shows the plan of a change in a dialog, and runs exactly that plan.
+ *
+ * A plan is the server's preview of a request (`?plan=true`). The request is then sent with `?ifPlan=ID`, which the
+ * server refuses if the plan has changed. `plan.input`, if present, replaces the body: in it, relative targets such as
+ * an offset shift are pinned to absolute values.
+ */
 
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
@@ -21,7 +27,7 @@ export interface ChangeRequest {
 }
 
 const MAX_ROWS = 200;
-/** How long the form must rest before its plan is made, in milliseconds. */
+/** The debounce delay before a plan is requested, in milliseconds. */
 const TYPING_MS = 200;
 const TONES: Readonly<Record<string, Tone>> = { done: "good", refused: "bad", unknown: "warn" };
 
@@ -41,7 +47,8 @@ const withQuery = (address: string, query: string) =>
 
 /**
  * Plans and runs a change; `change` is null while the form is incomplete. With `isAutomatic`, the plan is shown as soon
- * as the form is complete. Otherwise a run first shows a plan that has a warning or a risk.
+ * as the form is complete. Otherwise `run` fetches the plan and applies it at once, unless it has a warning or a risk.
+ * Such a plan is shown, and needs a second `run`.
  */
 export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = {}) {
   const key = printExact(change);
@@ -49,10 +56,10 @@ export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = 
   const latest = useRef(key);
   latest.current = key;
   const shown = last.value?.key === key ? last.value : null;
-  const planned = ({ method, address, body }: ChangeRequest) =>
+  const fetchPlan = ({ method, address, body }: ChangeRequest) =>
     request<ShownPlan>(method, withQuery(address, "plan=true"), body);
   const preview = async () => {
-    const made = await planned(change!).then(
+    const made = await fetchPlan(change!).then(
       (plan) => ({ plan }),
       (error) => ({ problem: messageOf(error) }),
     );
@@ -65,7 +72,7 @@ export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = 
   }, [key]);
   /** Resolves with whether the change was made; if not, the dialog shows why. */
   const run = async (): Promise<boolean> => {
-    const plan = shown?.plan ?? await planned(change!);
+    const plan = shown?.plan ?? await fetchPlan(change!);
     if (
       shown?.plan === undefined && (isAutomatic || plan.changes.some(({ warning, risk }) => warning ?? risk))
     ) {
@@ -92,11 +99,11 @@ export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = 
       const { plan: newer, changes = [] } = error.problem;
       const hasBegun = shown?.hasBegun === true || error.status === 0 || error.status >= 500 ||
         changes.some(({ outcome }) => outcome === "done" || outcome === "unknown");
-      // A change that has begun keeps its offsets: a shift must not move those that are done again. Any other change is
-      // planned from the form again, because its pinned input may no longer be what the form says.
+      // A partly applied change keeps its pinned input, so that a retry does not shift an offset twice. Any other
+      // change is planned from the form again, because its pinned input may no longer be what the form says.
       const input = hasBegun ? plan.input ?? body : body;
-      const rest = (input === (plan.input ?? body) ? newer : undefined) ??
-        await planned({ method, address, body: input }).catch(() => undefined);
+      const remainingPlan = (input === (plan.input ?? body) ? newer : undefined) ??
+        await fetchPlan({ method, address, body: input }).catch(() => undefined);
       const problem = error.status === 0
         ? `${error.message} It is unknown whether the change was made.`
         : error.message;
@@ -104,7 +111,7 @@ export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = 
         key,
         problem,
         hasBegun,
-        ...rest && { plan: rest },
+        ...remainingPlan && { plan: remainingPlan },
         ...changes.length > 1 && { results: changes },
       };
     }
@@ -113,7 +120,7 @@ export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = 
   return { plan: shown?.plan ?? null, preview, run, view: shown && <PlanView shown={shown} /> };
 }
 
-/** A rebalance reports refused moves in its response. */
+/** A rebalance reports refused reassignments in its response. */
 type Answer = { readonly moves?: readonly { readonly problem?: { readonly detail: string } }[] } | null;
 
 function PlanView({ shown: { plan, results, problem, hasBegun } }: { shown: Shown }) {

@@ -1,5 +1,8 @@
 /** @jsxImportSource preact */
-/** Dialogs for all matches of a search: export them, or send them again. */
+/**
+ * Dialogs for all matches of a search: export them to a file, or produce them again to a chosen topic. Both run the
+ * record search again to its end. An export reads uncommitted records too; a send reads only committed ones.
+ */
 
 import { useSignal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
@@ -72,15 +75,15 @@ export function ExportDialog(
     onClose: () => void;
   },
 ) {
-  const ending = useSignal("jsonl");
+  const extension = useSignal("jsonl");
   const { forEach, status, isPartial } = useAllMatches(search, "read_uncommitted");
-  const isCsv = ending.value === "csv";
+  const isCsv = extension.value === "csv";
   const refusals = isCsv ? problems : [];
   const undecoded = useSignal<UnreadableRecords | undefined>(undefined);
   const save = async () => {
     undecoded.value = undefined;
-    const name = `${search.topic}.${ending.value}`;
-    const { mediaType, head, line } = exportFormats[ending.value]!;
+    const name = `${search.topic}.${extension.value}`;
+    const { mediaType, head, line } = exportFormats[extension.value]!;
     const parts = [new Blob([head(paths)])];
     let length = 0;
     await forEach((records) => {
@@ -109,7 +112,7 @@ export function ExportDialog(
       <Conditions search={search} />
       <Choice
         label="Format"
-        value={ending}
+        value={extension}
         options={[["jsonl", "JSON lines"], ["csv", "CSV"]]}
         hint={isCsv
           ? "Includes your columns. An apostrophe is added before text that looks like a spreadsheet formula."
@@ -157,8 +160,8 @@ export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClo
   const finished = useMemo(() => new Map<string, BulkSend>(), []);
   const key = printExact([search.topic, search.conditions, target.address]);
   const bulk = finished.get(key) ?? unfinished.get(key);
-  /** Forgets the results of a send whose target was created again, and says so. */
-  const mustKeepTarget = async (sending: BulkSend) => {
+  /** Throws, and discards the progress of the send, if the target topic was deleted and recreated. */
+  const checkTargetUnchanged = async (sending: BulkSend) => {
     if (await target.currentId() === sending.targetId) return;
     unfinished.delete(key);
     finished.delete(key);
@@ -188,23 +191,23 @@ export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClo
   const send = async () => {
     isBusy.value = true;
     try {
-      if (bulk) await mustKeepTarget(bulk);
+      if (bulk) await checkTargetUnchanged(bulk);
       const sending = bulk ?? new BulkSend(matches!, await target.currentId());
       await pass(sending);
-      await mustKeepTarget(sending);
+      await checkTargetUnchanged(sending);
     } finally {
       isBusy.value = repeatsUnknown.value = false;
     }
     return "stay" as const;
   };
-  const open = bulk
+  const sendableCount = bulk
     ? bulk.left + bulk.refused.size + (repeatsUnknown.value ? bulk.repeatable : 0)
     : matches?.count ?? 0;
   return (
     <FormDialog
       title="Send all matches again"
       action="Send"
-      ready={!search.isEdited && target.topic !== "" && open > 0}
+      ready={!search.isEdited && target.topic !== "" && sendableCount > 0}
       closing={bulk === undefined ? "Cancel" : "Close"}
       onSubmit={send}
       onClose={onClose}
@@ -218,7 +221,7 @@ export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClo
       {status}
       {(bulk ?? matches) && !finished.has(key) && (
         <p role="status" data-step={steps.value}>
-          <b>{plural(open, "record")} to send.</b>
+          <b>{plural(sendableCount, "record")} to send.</b>
         </p>
       )}
       {bulk && !isBusy.value && <BulkResult bulk={bulk} />}

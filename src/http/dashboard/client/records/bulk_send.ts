@@ -1,6 +1,10 @@
 /**
- * Sends the matches of a search again. It remembers the result of each record, so that a second try sends only the
- * rest.
+ * Produces the matches of a dashboard search to a target topic. It remembers the result of each record, so that a
+ * second try sends only the rest.
+ *
+ * Each try is a pass: the dialog runs the search again, and calls `beginPass`, then `send` for each page, and `endPass`
+ * if it has read all matches. A 4xx status means that a record was refused; after any other failure its outcome is
+ * unknown.
  */
 
 import { messageOf } from "../../../../core/errors.ts";
@@ -26,8 +30,8 @@ type Match = Pick<StoredRecord, "partition" | "offset" | "timestamp">;
 const placeOf = ({ partition, offset }: Match) => `${partition}/${offset}`;
 
 /**
- * The matches that the user has seen counted. Records that arrive later, such as the copies, are not among them. Nor
- * are those of a topic that was created again, which have other timestamps.
+ * The matches that were counted when the dialog opened. Only these are sent. Records that arrive later, such as the
+ * copies, are not among them. Nor are those of a topic that was created again, which have other timestamps.
  */
 export class CountedMatches {
   readonly #timestamps = new Map<string, Match["timestamp"]>();
@@ -59,13 +63,16 @@ export class BulkSend {
   readonly matches: CountedMatches;
   readonly targetId: string;
   /** The last offset of each partition that was tried. */
-  readonly #tried = new Map<number, number>();
+  readonly #lastTriedOffsets = new Map<number, number>();
   /** The records that failed earlier, and that this pass has not come to. */
   #unseen = new Set<string>();
   /** The records that may be stored, and that were deleted from their topic since. */
   #unrepeatable = 0;
 
-  /** `targetId` is the id of the topic that gets the copies. The results hold for no other topic of its name. */
+  /**
+   * `targetId` is the id of the topic that gets the copies. The dialog compares it to detect that the topic was
+   * recreated.
+   */
   constructor(matches: CountedMatches, targetId: string) {
     this.matches = matches;
     this.targetId = targetId;
@@ -88,7 +95,7 @@ export class BulkSend {
 
   /**
    * Sends those of `records` that are not stored yet; with `repeatsUnknown`, also those that may be. The records of a
-   * partition must come in order. Resolves with false after a failure that later records would meet too.
+   * partition must come in order. Resolves with false after a failure that would affect later records too.
    */
   async send(
     records: readonly StoredRecord[],
@@ -96,36 +103,39 @@ export class BulkSend {
     { repeatsUnknown = false } = {},
   ): Promise<boolean> {
     for (const one of records) if (this.matches.has(one)) this.#unseen.delete(placeOf(one));
-    const open = records.filter((one) =>
+    const toSend = records.filter((one) =>
       this.matches.has(one) &&
-      (one.offset > (this.#tried.get(one.partition) ?? -1) || this.refused.has(placeOf(one)) ||
+      (one.offset > (this.#lastTriedOffsets.get(one.partition) ?? -1) || this.refused.has(placeOf(one)) ||
         (repeatsUnknown && this.unknown.has(placeOf(one))))
     );
-    while (open.length > 0) {
+    while (toSend.length > 0) {
       let length = 0;
-      const beyond = open.findIndex((one) => (length += printExact(one).length) > REQUEST_LENGTH);
-      const some = open.splice(0, beyond < 0 ? open.length : Math.max(1, beyond));
+      const beyond = toSend.findIndex((one) => (length += printExact(one).length) > REQUEST_LENGTH);
+      const some = toSend.splice(0, beyond < 0 ? toSend.length : Math.max(1, beyond));
       const failures = await store(some).catch((error) =>
         some.map(() => ({ status: Number(error.status ?? 0), detail: messageOf(error) }))
       );
-      for (const [index, record] of some.entries()) this.#note(record, failures[index] ?? null);
+      for (const [index, record] of some.entries()) this.#recordOutcome(record, failures[index] ?? null);
       // Only a record's size and content concern that record alone.
       if (failures.some((one) => one !== null && one.status !== 413 && one.status !== 422)) return false;
     }
     return true;
   }
 
-  /** Called after all records that still match were given to {@link send}. */
+  /**
+   * Called after all records that still match were given to {@link send}. Unsent matches that the pass has not found
+   * count as `gone`.
+   */
   endPass(): void {
     for (const place of this.#unseen) this.refused.delete(place);
     this.#unrepeatable = [...this.#unseen].filter((place) => this.unknown.has(place)).length;
     this.gone += this.left;
   }
 
-  #note(record: StoredRecord, failure: Failure | null): void {
+  #recordOutcome(record: StoredRecord, failure: Failure | null): void {
     const { partition, offset } = record;
     const place = placeOf(record);
-    this.#tried.set(partition, Math.max(offset, this.#tried.get(partition) ?? -1));
+    this.#lastTriedOffsets.set(partition, Math.max(offset, this.#lastTriedOffsets.get(partition) ?? -1));
     this.refused.delete(place);
     if (failure === null) {
       this.sent++;

@@ -1,4 +1,4 @@
-/** Records as lines of an exported file. */
+/** Formats records as JSON lines or CSV, for the dashboard's export of search results. */
 
 import { printExact } from "../../../../core/text/exact_json.ts";
 import type { UnreadableRecords } from "../../../../admin/records/unreadable.ts";
@@ -29,7 +29,9 @@ function cellsOf(
   record: StoredRecord,
   part: "key" | "value",
 ): { readonly text: string; readonly format: string } {
-  const [decoded, base64, text = null] = [decodedOf(record, part), record[`${part}Base64`], record[part]];
+  const decoded = decodedOf(record, part);
+  const base64 = record[`${part}Base64`];
+  const text = record[part] ?? null;
   if (decoded !== undefined) return { text: decoded, format: "decoded" };
   if (base64 !== undefined) return { text: base64, format: "base64" };
   return text === null ? { text: "", format: "null" } : { text, format: "text" };

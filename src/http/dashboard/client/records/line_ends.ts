@@ -1,6 +1,9 @@
 /** Gives edited text the line ends of its original, because a browser's text area turns them all into LF. */
 
-/** Lines that the user has kept get their own ends back; new lines get the most frequent one. */
+/**
+ * If the number of lines is unchanged, each line gets the original ending at its position. Otherwise the unchanged
+ * lines at the start and at the end keep their endings, and the lines between them get the most frequent one.
+ */
 export function withLineEnds(edited: string, original: string): string {
   const ends = original.match(/\r\n?|\n/g) ?? [];
   const [before, after] = [original, edited].map((text) => text.split(/\r\n?|\n/)) as [string[], string[]];

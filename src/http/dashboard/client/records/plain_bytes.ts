@@ -1,4 +1,7 @@
-/** Converts typed text to the bytes of Kafka's Java serializers, for records that the page reads as a plain type. */
+/**
+ * Encodes text that the user has entered, when a key or value without a schema is edited and sent again. Numbers are
+ * big-endian, as Kafka's Java serializers write them. A UUID becomes its 16 raw bytes.
+ */
 
 import type { PlainType } from "../../../../registry/reading/plain_types.ts";
 

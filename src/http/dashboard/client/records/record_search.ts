@@ -41,11 +41,11 @@ export interface Progress {
   readonly hasMissed: boolean;
 }
 
-/** What the user reads if a search {@link Progress.hasMissed} records. */
+/** The warning that is shown when {@link Progress.hasMissed} is set. */
 export const MISSED = "Some records were deleted before the search came to them, and are missing here.";
 
 /** Runs one search on the server as a series of paged requests. */
-class SearchSteps {
+class PagedSearch {
   progress: Progress | null = null;
   readonly #address: string;
   #query: Query;
@@ -120,15 +120,15 @@ export class RecordSearch {
   readonly arrived = signal<number | null>(null);
   /** The records that the search or the stream could not test. */
   readonly unreadable = signal<UnreadableRecords | undefined>(undefined);
-  /** The latest jump of each followed partition, as a sentence. */
+  /** The message about the latest offset reset of each followed partition. */
   readonly resets = signal<ReadonlyMap<number, string>>(new Map());
   readonly isBusy = signal(false);
   readonly problem = signal<string | null>(null);
   readonly topic: string;
   /** The query parameters of the most recently started search. */
   #query: Query = {};
-  #steps: SearchSteps | null = null;
-  #page = PAGE;
+  #steps: PagedSearch | null = null;
+  #pageSize = PAGE;
   #stop = new AbortController();
 
   /** Fills the search form from the URL parameters in `query`. They have the format that {@link inAddress} writes. */
@@ -182,8 +182,8 @@ export class RecordSearch {
       this.arrived.value = isFollowing ? 0 : null;
     });
     this.#query = { ...terms, ...this.#range };
-    this.#page = Math.min(BULK_PAGE, Math.max(PAGE, this.partition.value === ALL ? partitions : 0));
-    this.#steps = isFollowing ? null : new SearchSteps(this.topic, this.#query);
+    this.#pageSize = Math.min(BULK_PAGE, Math.max(PAGE, this.partition.value === ALL ? partitions : 0));
+    this.#steps = isFollowing ? null : new PagedSearch(this.topic, this.#query);
     await (isFollowing ? this.#run((stop) => this.#follow(terms, stop)) : this.resume());
   }
 
@@ -192,7 +192,7 @@ export class RecordSearch {
     const steps = this.#steps!;
     const sign = this.#query["order"] === NEWEST ? -1 : 1;
     return this.#run(async (stop) => {
-      for (let missing = this.#page; missing > 0 && steps.progress?.isDone !== true;) {
+      for (let missing = this.#pageSize; missing > 0 && steps.progress?.isDone !== true;) {
         const records = await steps.next(missing, stop);
         if (steps !== this.#steps) return;
         missing -= records.length;
@@ -209,7 +209,10 @@ export class RecordSearch {
     });
   }
 
-  /** Resumes the search, and draws from its first new match on. That may be older than the last one so far. */
+  /**
+   * Resumes the search, and moves the table to the first new match. Matches are sorted by timestamp, so it may lie
+   * between earlier ones.
+   */
   async continue(): Promise<void> {
     const known = new Set(this.found.value);
     await this.resume();
@@ -236,7 +239,7 @@ export class RecordSearch {
     isolation: Isolation,
     stop: AbortSignal,
   ): AsyncGenerator<Pick<SearchResult, "records"> & { readonly progress: Progress }> {
-    const steps = new SearchSteps(this.topic, { ...this.#query, order: "partition", isolation });
+    const steps = new PagedSearch(this.topic, { ...this.#query, order: "partition", isolation });
     while (steps.progress?.isDone !== true) {
       yield { records: await steps.next(BULK_PAGE, stop), progress: steps.progress! };
     }
@@ -258,11 +261,14 @@ export class RecordSearch {
   async #follow(terms: Query, stop: AbortSignal): Promise<void> {
     // Validates the search terms with a normal search request, which fails with a useful message if they are invalid.
     // The event stream cannot do this, because browsers hide the error response of an event stream.
-    await new SearchSteps(this.topic, { ...terms, from: "latest" }).next(1, stop);
+    await new PagedSearch(this.topic, { ...terms, from: "latest" }).next(1, stop);
     await new Promise((resolve, reject) => {
       stop.addEventListener("abort", resolve);
       const onRecords = (newest: readonly StoredRecord[], count: number) =>
-        batch(() => [this.found.value, this.arrived.value] = [newest, count]);
+        batch(() => {
+          this.found.value = newest;
+          this.arrived.value = count;
+        });
       const onUnreadable = (more: UnreadableRecords) =>
         this.unreadable.value = addUnreadable(this.unreadable.value, more);
       followTopic(

@@ -1,5 +1,8 @@
 /** @jsxImportSource preact */
-/** Sends a stored record again, edited or not, to any topic of any cluster. */
+/**
+ * The dialog that produces a stored record again, edited or not, to a topic of any cluster that this dashboard serves.
+ * The original is unchanged. The dialog for all matches of a search shares `useTarget`.
+ */
 
 import { useSignal } from "@preact/signals";
 import type { OutputOf } from "../../../../admin/operation.ts";
@@ -27,23 +30,36 @@ const UUID_TEXT_LENGTH = 36;
  */
 export function useTarget(source: string, { first = "", isKeyEdited = false } = {}) {
   /** `cluster` is the path of the target cluster, relative to this page; empty for the current cluster. */
-  const [cluster, topic, chosen] = [useSignal(""), useSignal(first), useSignal("")];
+  const cluster = useSignal("");
+  const topic = useSignal(first);
+  const partitionChoice = useSignal("");
   const { answer, problem } = useAnswer<OutputOf<typeof listTopics>>(`/${cluster.value}topics`);
   const names = answer?.topics.map(({ name }) => name);
   if (names !== undefined && topic.value !== "" && !names.includes(topic.value)) topic.value = "";
   const { cluster: own, clusters = [] } = session.value.remote ?? {};
-  const from = topicShapes.value.find(({ name }) => name === source)?.partitions.length ?? Infinity;
+  const sourcePartitionCount = topicShapes.value.find(({ name }) => name === source)?.partitions.length ??
+    Infinity;
   const isSource = cluster.value === "" && topic.value === source;
-  const to = isSource ? from : answer?.topics.find(({ name }) => name === topic.value)?.partitions ?? 0;
-  if (chosen.value === "same" && to < from) chosen.value = "";
-  const placeOf = (
+  const targetPartitionCount = isSource
+    ? sourcePartitionCount
+    : answer?.topics.find(({ name }) => name === topic.value)?.partitions ?? 0;
+  if (partitionChoice.value === "same" && targetPartitionCount < sourcePartitionCount) {
+    partitionChoice.value = "";
+  }
+  const partitionFieldsOf = (
     { partition, offset, keyHash }: Pick<StoredRecord, "partition" | "offset" | "keyHash">,
   ) => {
-    if (chosen.value !== "") return chosen.value === "same" ? { partition } : {};
+    if (partitionChoice.value !== "") return partitionChoice.value === "same" ? { partition } : {};
     if (keyHash !== undefined) return { partition, keyHash };
     // Another cluster knows neither the source nor its number of partitions.
-    if (cluster.value !== "") return to === from && !isKeyEdited ? { partition, offset } : {};
-    return { topic: source, offset, ...to === from && !isKeyEdited && { partition } };
+    if (cluster.value !== "") {
+      return targetPartitionCount === sourcePartitionCount && !isKeyEdited ? { partition, offset } : {};
+    }
+    return {
+      topic: source,
+      offset,
+      ...targetPartitionCount === sourcePartitionCount && !isKeyEdited && { partition },
+    };
   };
   /** The first warning of each target, by its address. */
   const warnings = useSignal<Readonly<Record<string, string>>>({});
@@ -64,10 +80,10 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
       />
       <Choice
         label="To partition"
-        value={chosen}
+        value={partitionChoice}
         options={[
           ["", "chosen by key"],
-          ...to >= from ? [["same", "same as the original"] as const] : [],
+          ...targetPartitionCount >= sourcePartitionCount ? [["same", "same as the original"] as const] : [],
           ["key", "as for a new record"],
         ]}
       />
@@ -88,7 +104,7 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
         decodedKey: rest.keySchema && jsonOf(rest.decodedKey!),
         decodedValue: rest.valueSchema && jsonOf(rest.decodedValue!),
       },
-      ...placeOf(rest),
+      ...partitionFieldsOf(rest),
       ...edits,
     }));
     type Outcome = { readonly problem?: Failure; readonly warning?: string };
@@ -98,7 +114,7 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
       return one.problem ?? null;
     });
   };
-  /** Asks for the id that the target has now. */
+  /** Fetches the current topic id of the target, which changes if the topic is recreated. */
   const currentId = async () => {
     const { topics } = await request<OutputOf<typeof listTopics>>("GET", `/${cluster.value}topics`);
     const found = topics.find(({ name }) => name === topic.value);
@@ -173,14 +189,14 @@ export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onC
   const sentTo = useSignal<string | null>(null);
   const send = async () => {
     const sendsNull = isTombstone.value && !(wasTombstone && value.isEdited);
-    const stale = sendsNull && !wasTombstone ? "__value_schema_id" : null;
+    const staleHeader = sendsNull && !wasTombstone ? "__value_schema_id" : null;
     target.warnings.value = {};
     await target.store([record], {
       ...key.changes(),
       ...sendsNull
         ? { value: null, valueBase64: undefined, decodedValue: undefined }
         : { ...wasTombstone && { value: "" }, ...value.changes() },
-      headers: headers.value.filter((one) => one.key !== stale),
+      headers: headers.value.filter((one) => one.key !== staleHeader),
     });
     sentTo.value = target.topic;
     return "stay" as const;

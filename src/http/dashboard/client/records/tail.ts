@@ -1,4 +1,7 @@
-/** Follows a topic: the matching records as they arrive, the newest first. */
+/**
+ * Follows a topic in the browser through server-sent events, and keeps the latest matching records, newest first. After
+ * a network error the browser reconnects by itself.
+ */
 
 import { parseGiven } from "../../../../core/text/exact_json.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";

@@ -87,8 +87,8 @@ export function Brokers() {
   const machines = new Set(brokers.map(({ host }) => host)).size;
   // Brokers without a rack are grouped by host name. This is done only if there are several hosts, and at least one of
   // them has several brokers.
-  const isRack = machines > 1 && machines < brokers.length;
-  const racks = Map.groupBy(brokers, ({ rack, host }) => rack ?? (isRack ? host : NO_RACK));
+  const groupsByHost = machines > 1 && machines < brokers.length;
+  const racks = Map.groupBy(brokers, ({ rack, host }) => rack ?? (groupsByHost ? host : NO_RACK));
   return (
     <>
       <PageHead

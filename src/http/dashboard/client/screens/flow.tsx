@@ -81,14 +81,14 @@ function shortened(name: string, isNarrow: boolean): string {
   return visible(name.length > room ? `${name.slice(0, room - 1)}…` : name);
 }
 
-function Picture({ width }: { width: number }) {
+function Diagram({ width }: { width: number }) {
   const topics = busiest(topicViews.value);
   const groups = groupViews.value
     .map((group) => ({ ...group, place: placeOf(group.topics, topics) }))
     .filter(({ place }) => place >= 0)
     .sort((a, b) => a.place - b.place)
     .slice(0, MAX_GROUPS);
-  const picture = flowLayout(
+  const diagram = flowLayout(
     topics.map(({ name, partitions }) => ({
       name,
       partitions: partitions.map(({ index }) => latestRate(`in:${name}/${index}`)),
@@ -99,7 +99,7 @@ function Picture({ width }: { width: number }) {
     })),
     width,
   );
-  const { producers, height } = picture;
+  const { producers, height } = diagram;
   const isNarrow = width < NARROW;
   return (
     <svg
@@ -110,7 +110,7 @@ function Picture({ width }: { width: number }) {
       role="img"
       aria-label="Flow of records; the table below has the same data"
     >
-      {picture.bands.map((band) => <Band key={band.id} band={band} />)}
+      {diagram.bands.map((band) => <Band key={band.id} band={band} />)}
       <rect
         class="flow-producers"
         x={producers.x}
@@ -120,8 +120,8 @@ function Picture({ width }: { width: number }) {
         rx="4"
       />
       <Label box={producers} text="Producers" note={isNarrow ? null : rate(producers.rate)} />
-      {picture.topics.map((box) => <TopicBox key={box.id} box={box} isNarrow={isNarrow} />)}
-      {picture.groups.map((box, index) => (
+      {diagram.topics.map((box) => <TopicBox key={box.id} box={box} isNarrow={isNarrow} />)}
+      {diagram.groups.map((box, index) => (
         <g
           key={box.id}
           class="flow-group"
@@ -140,7 +140,7 @@ function Picture({ width }: { width: number }) {
   );
 }
 
-function Words() {
+function FlowList() {
   const topics = busiest(topicViews.value);
   return (
     <ul class="flow-words">
@@ -187,12 +187,12 @@ export function Flow() {
         {isEmpty && <FirstRecord />}
         <Panel>
           <div ref={place} class="flow-place">
-            {width.value > 0 && !isEmpty && <Picture width={width.value} />}
+            {width.value > 0 && !isEmpty && <Diagram width={width.value} />}
           </div>
         </Panel>
         {!isEmpty && (
           <Panel title="As a table">
-            <Words />
+            <FlowList />
           </Panel>
         )}
       </div>

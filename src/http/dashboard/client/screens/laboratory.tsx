@@ -12,53 +12,53 @@ import { brokerViews, isStale } from "../state/view.ts";
 import { BrokerState } from "./brokers.tsx";
 import { PartitionMap } from "./partition_map.tsx";
 
-interface Deed {
+interface ActionDescription {
   readonly label: string;
   /** The description of the action, shown in the confirmation dialog. */
   readonly effect: string;
-  readonly isHarsh: boolean;
+  readonly isDangerous: boolean;
 }
 
-const deeds: Readonly<Record<DemoAction, Deed>> = {
+const actionDescriptions: Readonly<Record<DemoAction, ActionDescription>> = {
   stop: {
     label: "Stop",
     effect:
       "The node shuts down cleanly (SIGTERM). It first moves its partition leaders to other brokers, so clients hardly notice.",
-    isHarsh: false,
+    isDangerous: false,
   },
   start: {
     label: "Start",
     effect: "The node starts with its existing data, catches up, and joins the ISRs again.",
-    isHarsh: false,
+    isDangerous: false,
   },
   restart: {
     label: "Restart",
     effect: "The node shuts down cleanly and starts again, as in a rolling upgrade.",
-    isHarsh: false,
+    isDangerous: false,
   },
   kill: {
     label: "Kill",
     effect:
       "The node stops immediately (SIGKILL), as in a power failure. The partitions that it leads have no leader until the controller elects new leaders.",
-    isHarsh: true,
+    isDangerous: true,
   },
   isolate: {
     label: "Isolate",
     effect:
       "The node loses its connections to the other nodes, but clients can still reach it. The controller fences it and elects new leaders. Writes to this node are rejected.",
-    isHarsh: true,
+    isDangerous: true,
   },
-  heal: { label: "Heal", effect: "Its connections to the other nodes work again.", isHarsh: false },
+  heal: { label: "Heal", effect: "Its connections to the other nodes work again.", isDangerous: false },
   fence: {
     label: "Freeze",
     effect:
       "The process is suspended (SIGSTOP), as in a very long pause. It sends no heartbeats, so the controller fences it.",
-    isHarsh: true,
+    isDangerous: true,
   },
   unfence: {
     label: "Thaw",
     effect: "The process resumes, catches up, and rejoins the cluster.",
-    isHarsh: false,
+    isDangerous: false,
   },
 };
 
@@ -68,7 +68,7 @@ function Confirm({ node, action, onDone, onClose }: {
   onDone: () => void;
   onClose: () => void;
 }) {
-  const { label, effect, isHarsh } = deeds[action];
+  const { label, effect, isDangerous } = actionDescriptions[action];
   const run = async () => {
     await request("POST", path("demo", "nodes", node.id, action));
     onDone();
@@ -77,7 +77,7 @@ function Confirm({ node, action, onDone, onClose }: {
     <FormDialog
       title={`${label} node ${node.id}?`}
       action={`${label} node ${node.id}`}
-      danger={isHarsh}
+      danger={isDangerous}
       onSubmit={run}
       onClose={onClose}
     >
@@ -93,7 +93,7 @@ function NodeState({ node }: { node: DemoNode }) {
   return <Chip tone="good">Running</Chip>;
 }
 
-function Bench({ node, choose }: { node: DemoNode; choose: (action: DemoAction) => void }) {
+function NodeCard({ node, choose }: { node: DemoNode; choose: (action: DemoAction) => void }) {
   const broker = brokerViews.value.find(({ id }) => id === node.id);
   return (
     <article class="broker" aria-label={`Node ${node.id}`}>
@@ -116,10 +116,10 @@ function Bench({ node, choose }: { node: DemoNode; choose: (action: DemoAction) 
           <button
             key={action}
             type="button"
-            class={`button compact ${deeds[action].isHarsh ? "danger" : ""}`}
+            class={`button compact ${actionDescriptions[action].isDangerous ? "danger" : ""}`}
             onClick={() => choose(action)}
           >
-            {deeds[action].label}
+            {actionDescriptions[action].label}
             <span class="hidden">node {node.id}</span>
           </button>
         ))}
@@ -159,7 +159,7 @@ export function Laboratory() {
           : (
             <div class="rack-brokers">
               {answer.nodes.map((node) => (
-                <Bench
+                <NodeCard
                   key={node.id}
                   node={node}
                   choose={(action) => chosen.value = { node, action }}

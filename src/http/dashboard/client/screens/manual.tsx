@@ -20,7 +20,7 @@ interface PageEntry {
 /** The prefix of the ids of headings, which keeps them apart from the ids of the dashboard itself. */
 const SECTION = "manual-";
 
-function Piece({ span }: { span: Span }) {
+function SpanView({ span }: { span: Span }) {
   if (span.kind === "text") return <>{span.text}</>;
   if (span.kind === "code") return <code>{span.text}</code>;
   if (span.kind === "bold") return <strong>{span.text}</strong>;
@@ -33,14 +33,14 @@ function Piece({ span }: { span: Span }) {
 }
 
 function spansOf(text: Text) {
-  return text.map((span, index) => <Piece key={index} span={span} />);
+  return text.map((span, index) => <SpanView key={index} span={span} />);
 }
 
 function blocksOf(blocks: readonly Block[]) {
-  return blocks.map((block, index) => <One key={index} block={block} />);
+  return blocks.map((block, index) => <BlockView key={index} block={block} />);
 }
 
-function One({ block }: { block: Block }) {
+function BlockView({ block }: { block: Block }) {
   switch (block.kind) {
     case "heading": {
       const Heading = block.level === 2 ? "h2" : "h3";

@@ -12,7 +12,7 @@ import { brokerViews, topicShapes, type TopicView } from "../state/view.ts";
 /** The maximum number of topics shown in the map. */
 const MAX_TOPICS = 100;
 
-function Gates({ topic, broker }: { topic: TopicView; broker: number }) {
+function ReplicaIcons({ topic, broker }: { topic: TopicView; broker: number }) {
   const partitions = topic.partitions.filter(({ replicas }) => replicas.includes(broker));
   const byRole = Map.groupBy(partitions, (partition) => roleOf(partition, broker));
   const summary = [...byRole].map(([role, { length }]) => `${length} ${roles[role]}`).join(", ");
@@ -73,9 +73,9 @@ export function PartitionMap() {
               { head: "Topic", cell: ({ name }) => <a href={hrefOf(["topics", name])}>{name}</a> },
               ...brokers.map(({ id, isFenced }) => ({
                 head: `Broker ${id}${isFenced ? " (fenced)" : ""}`,
-                cell: (topic: TopicView) => <Gates topic={topic} broker={id} />,
+                cell: (topic: TopicView) => <ReplicaIcons topic={topic} broker={id} />,
               })),
-              { head: "No leader", cell: (topic) => <Orphans topic={topic} /> },
+              { head: "No leader", cell: (topic) => <LeaderlessPartitions topic={topic} /> },
             ]}
           />
         )}
@@ -83,12 +83,12 @@ export function PartitionMap() {
   );
 }
 
-function Orphans({ topic }: { topic: TopicView }) {
-  const orphans = topic.partitions.filter(({ leader }) => leader < 0);
-  if (orphans.length === 0) return <span class="quiet">none</span>;
+function LeaderlessPartitions({ topic }: { topic: TopicView }) {
+  const leaderless = topic.partitions.filter(({ leader }) => leader < 0);
+  if (leaderless.length === 0) return <span class="quiet">none</span>;
   return (
-    <span class="gates" role="img" aria-label={`${plural(orphans.length, "partition")} without leader`}>
-      {orphans.map(({ index }) => <span key={index} class="gate offline">{index}</span>)}
+    <span class="gates" role="img" aria-label={`${plural(leaderless.length, "partition")} without leader`}>
+      {leaderless.map(({ index }) => <span key={index} class="gate offline">{index}</span>)}
     </span>
   );
 }

@@ -16,7 +16,7 @@ interface AskOptions {
 }
 
 export interface Answer<T> {
-  /** The last response; null before the first one. */
+  /** The last successful response for this address, which a failed reload keeps; null before the first one. */
   readonly answer: T | null;
   /** The error message for the user; null when the request succeeded. */
   readonly problem: string | null;

@@ -1,4 +1,8 @@
-/** The cluster's state as signals, updated by an event stream. The stream closes while the page is hidden. */
+/**
+ * The cluster's state as signals, updated by an event stream. A `layout` event has the brokers and topics, and a
+ * `pulse` event, once a second, the values that change often. The stream closes when the page has been hidden for a
+ * while. With many open tabs, it also closes between pulses to free a browser connection.
+ */
 
 import { batch, signal } from "@preact/signals";
 import { here } from "../api.ts";
@@ -19,7 +23,7 @@ export type Connection = "connecting" | "live" | "lost";
 export const connection = signal<Connection>("connecting");
 /** The error message while `sluice dashboard` cannot reach its cluster; otherwise null. */
 export const problem = signal<string | null>(null);
-/** Whether the server wants a new login. The connection is then lost, although the cluster may be well. */
+/** Whether the server wants a new login. The connection is then lost, although the cluster may be healthy. */
 export const isLoggedOut = signal(false);
 export const session = signal<Session>({ demo: false });
 /** Whether the cluster has a schema registry that this page can use; false until the session is loaded. */
@@ -66,7 +70,7 @@ function open(): void {
   stream.addEventListener("layout", (event) => {
     layout.value = JSON.parse((event as MessageEvent<string>).data) as Layout;
   });
-  const giveUp = () => {
+  const closeAndRetry = () => {
     clearTimeout(silence);
     stream.close();
     if (source !== stream) return;
@@ -79,11 +83,11 @@ function open(): void {
     const waitMs = isFirst ? FIRST_RETRY_MS : RETRY_MS;
     setTimeout(() => source === null && document.visibilityState === "visible" && open(), waitMs);
   };
-  let silence = setTimeout(giveUp, SILENCE_MS);
+  let silence = setTimeout(closeAndRetry, SILENCE_MS);
   stream.addEventListener("pulse", (event) => {
     clearTimeout(silence);
-    silence = setTimeout(giveUp, SILENCE_MS);
-    takePulse(JSON.parse((event as MessageEvent<string>).data) as Pulse);
+    silence = setTimeout(closeAndRetry, SILENCE_MS);
+    applyPulse(JSON.parse((event as MessageEvent<string>).data) as Pulse);
     if (!mustShareConnection()) return;
     clearTimeout(silence);
     stream.close();
@@ -95,7 +99,7 @@ function open(): void {
     connection.value = "lost";
   });
   // Reconnects manually, because browsers stop retrying after a status other than 200, such as an error from a proxy.
-  stream.onerror = giveUp;
+  stream.onerror = closeAndRetry;
 }
 
 /** The URL of the login page, which leads back to the current page. */
@@ -103,7 +107,10 @@ export function loginHref(): string {
   return here("/login") + location.hash;
 }
 
-/** Opens the login page if the session has ended. An event stream does not tell the status that refused it. */
+/**
+ * Opens the login page if the session has ended, unless the user has unsaved input. This needs its own request, because
+ * `EventSource` does not expose the HTTP status.
+ */
 async function checkLogin(): Promise<void> {
   // Without a response the server is down, which the page already shows.
   const response = await fetch(here("/dashboard/session"), { signal: AbortSignal.timeout(SILENCE_MS) }).catch(
@@ -122,7 +129,7 @@ function close(): void {
   ownStreams.isLive = false;
 }
 
-function takePulse(next: Pulse): void {
+function applyPulse(next: Pulse): void {
   failures = 0;
   batch(() => {
     connection.value = "live";

@@ -9,8 +9,8 @@ import { signal } from "@preact/signals";
 const MAX_HELD = 3;
 /** From this many followed topics on, so few connections are left that the page warns. */
 export const MANY_FOLLOWERS = 4;
-const CALL_MS = 1_000;
-/** A tab that has missed the calls of this many milliseconds is gone. */
+const POLL_INTERVAL_MS = 1_000;
+/** A tab that has not reported for this many milliseconds counts as closed. */
 const GONE_MS = 5_000;
 
 interface Streams {
@@ -35,7 +35,7 @@ export const followers = signal(0);
 const rank = Date.now() + Math.random();
 const others = new Map<number, Report & { readonly heardMs: number }>();
 
-/** Whether this tab must give its connection back between two updates. */
+/** Whether this tab must close its event stream between two updates, to free a connection. */
 export function mustShareConnection(): boolean {
   const earlier = [...others.values()].filter((one) => one.isLive && one.rank < rank);
   return earlier.length + followers.value >= MAX_HELD;
@@ -55,5 +55,5 @@ export function startCountingTabs(): void {
     for (const one of others.values()) if (performance.now() - one.heardMs > GONE_MS) others.delete(one.rank);
     followers.value = [...others.values()].reduce((count, one) => count + one.followed, ownStreams.followed);
     if (document.visibilityState === "visible") report(true);
-  }, CALL_MS);
+  }, POLL_INTERVAL_MS);
 }

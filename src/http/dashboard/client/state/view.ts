@@ -53,7 +53,10 @@ export interface TopicView {
   readonly name: string;
   readonly isInternal: boolean;
   readonly replication: number;
-  /** The number of records and their size; -1 if that of a partition is unknown. */
+  /**
+   * The sum of the partitions' offset ranges, which is an upper bound of the record count. This and `sizeBytes`, the
+   * size of the leader replicas, are -1 if unknown for any partition.
+   */
   readonly records: number;
   readonly sizeBytes: number;
   readonly partitions: readonly PartitionView[];
@@ -87,7 +90,9 @@ export const topicShapes = computed(() => topicsOf(layout.value, null, null));
 /** All partitions of the topics in {@link topicShapes}, as one flat list. */
 export const partitionShapes = computed(() => topicShapes.value.flatMap(({ partitions }) => partitions));
 
-/** Whether the user can see the topic that stores deployed stream programs. False if the cluster has no such topic. */
+/**
+ * Whether the user can see the topic that stores deployed stream applications. False if the cluster has no such topic.
+ */
 export const runsPrograms = computed(() =>
   layout.value?.topics.some(({ name }) => name === PROGRAMS_TOPIC) === true
 );
@@ -190,7 +195,10 @@ export function withInternal(one: string, things: readonly { readonly isInternal
   }`;
 }
 
-/** Whether the shown brokers and leaders may be outdated, because no controller answers. */
+/**
+ * Whether the shown brokers and leaders may be outdated, because the page has lost its connection or no controller
+ * responds.
+ */
 export const isStale = computed(() => connection.value === "lost" || hasNoController.value);
 
 const hasNoController = computed(() => pulse.value?.quorum === null && !pulse.value.isQuorumHidden);

@@ -1,4 +1,4 @@
-/** Shows the bytes of keys, values and headers in JSON. */
+/** Converts the bytes of keys, values and headers to JSON fields, for REST responses that return records. */
 
 import { isUtf8 } from "node:buffer";
 import { CHUNK_BYTES, LongString } from "../../../json.ts";
@@ -42,8 +42,9 @@ export function shownBytes(
 }
 
 /**
- * Shows a text parsed if it is JSON. Adds the text itself where the parsed value would be stored as other bytes, also
- * if only a JSON library that reads numbers as doubles would change them.
+ * Returns `text` in the field `name`, parsed if it is JSON. Adds the original text in a field with the suffix `Text` if
+ * producing the parsed value would store different bytes, for example because of whitespace or a number that a double
+ * cannot hold.
  */
 function parsedFields(name: string, text: string): { readonly [field: string]: Json } {
   // A quick check before parsing: most texts are not JSON, and throwing a parse error is slow.

@@ -1,4 +1,10 @@
-/** Partitions the records of REST requests, and caches what that needs to know about each topic. */
+/**
+ * Partitions the records of REST requests, and caches what that needs to know about each topic.
+ *
+ * Kafka clients hash keys differently. Unless the request chooses a partitioner, a key gets the one that the topic
+ * already uses. A `Target` holds that partitioner, from the config `key.partitioner` or a sample of the topic's
+ * records. An exported record is one that was read from a topic and names its origin or its key hash.
+ */
 
 import { ExportSources } from "../../../../admin/records/input/export_sources.ts";
 import { NewestCopies } from "../../../../admin/records/input/newest_copies.ts";
@@ -31,8 +37,8 @@ export class Partitioners {
   readonly #lookup: TargetLookup;
   readonly #targets = new TopicCache((cluster, topic) => this.#lookup.examine(cluster, topic));
   /**
-   * A separate cache for requests that need no partitioner. A sample from before their writes could make a later request
-   * select the wrong partitioner.
+   * A separate cache for requests that need no partitioner, but whose plain JSON is checked against the topic's use of
+   * schemas. A sample from before their writes could make a later request select the wrong partitioner.
    */
   readonly #schemaTargets = new TopicCache((cluster, topic) => this.#lookup.examine(cluster, topic));
   readonly #keyHashers = new TopicCache(keyHasherOf);
@@ -104,8 +110,8 @@ function placedIn<T extends InputRecord>(
   const seesKeys = target.isCompacted && mayRead();
   const records = given.map((one) => {
     // The producer refuses a new record that names a missing partition, so the sender learns of the mistake.
-    const isMistake = !isExported(one) && (one.partition ?? 0) >= target.count;
-    const record = target.checked(isMistake ? one : target.placed(one, chosen, seesKeys));
+    const namesMissingPartition = !isExported(one) && (one.partition ?? 0) >= target.count;
+    const record = target.checked(namesMissingPartition ? one : target.placed(one, chosen, seesKeys));
     if (newest === null || record.origin === undefined || record.key === null) return record;
     return newest.isSuperseded(record, target.partitionOf(record))
       ? { ...record, isSuperseded: true }

@@ -1,4 +1,7 @@
-/** `POST /topics/{topic}/produce`: stores one record, or many. */
+/**
+ * `POST /topics/{topic}/produce`: stores one record, or many. The write is not atomic: if only some records are stored,
+ * the status is 207.
+ */
 
 import { type SendResult } from "../../../../admin/records/send.ts";
 import { contentTypeOf, parseLargeJson } from "../../body/body.ts";

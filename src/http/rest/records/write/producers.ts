@@ -1,5 +1,5 @@
 /**
- * The Kafka producers of the REST interface.
+ * The Kafka producers of one user of the REST interface.
  *
  * HTTP requests with the same acks setting share one producer. It batches the records that arrive in the same iteration
  * of the event loop, so a thousand single-record requests cause only a few appends.
@@ -27,7 +27,7 @@ export interface ProduceTarget {
 
 const acksOf: Readonly<Record<AcksName, -1 | 0 | 1>> = { all: -1, "1": 1, "0": 0 };
 
-/** The producer's size limit for a record. It is deliberately larger than any request that a broker accepts. */
+/** The producer's size limit for a record. It is deliberately high, so that the broker's limits decide. */
 export const MAX_RECORD_BYTES = 104_857_600;
 
 const options: Partial<ProducerOptions> = {
@@ -43,7 +43,10 @@ const options: Partial<ProducerOptions> = {
   deliveryTimeoutMs: 15_000,
 };
 
-/** A producer is replaced once it has written to more than this many topics, because it keeps state for every topic. */
+/**
+ * A producer is replaced once it has written to more than this many topics and has no buffered records, because it
+ * keeps state for every topic.
+ */
 const MAX_TOPICS = 1_000;
 
 /** How long shutdown waits for pending records to be stored, in milliseconds. */

@@ -1,6 +1,7 @@
 /**
- * The fast path for the most frequent request: one record as JSON, without special options. All other requests take the
- * normal route, which gives the same responses.
+ * The fast path for the most frequent request: a produce request with a small, uncompressed JSON body of one or more
+ * records, and no query parameter but `acks`. It skips the router, but not authentication or ACLs. All other requests
+ * take the normal route, which gives the same responses.
  */
 
 import { parseGiven } from "../../../../core/text/exact_json.ts";

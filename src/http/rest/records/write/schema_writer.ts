@@ -1,4 +1,8 @@
-/** Finds the schemas that the records of a request name, with the permissions of its sender. */
+/**
+ * Finds the schemas with which the records of a produce request are encoded, with the permissions of its sender. A
+ * schema that is given as text is registered. A node uses its own registry, and `sluice dashboard` the remote one. A
+ * `Writer` is a schema with its id and Protobuf message type.
+ */
 
 import { refusals, RegistryError } from "../../../../registry/errors.ts";
 import { checkWriter, type Writer } from "../../../../registry/sandbox/record_encoder.ts";
@@ -76,7 +80,7 @@ async function findWriter(
   try {
     const { id, schema } = "schemas" in http
       ? await remoteSchema(choice, http.schemas, { topic: to.topic, part })
-      : await ownSchema(choice, await http.registry(), { ...to, part });
+      : await localSchema(choice, await http.registry(), { ...to, part });
     const writer = { id, schema, message: choice.message };
     await checkWriter(writer, `writing ${to.topic}`);
     return writer;
@@ -90,14 +94,14 @@ async function findWriter(
   }
 }
 
-async function ownSchema(
+async function localSchema(
   choice: SchemaChoice,
   registry: Registry,
   to: Destination & Column,
 ): Promise<FoundSchema> {
   const stored = choice.schema === undefined
     ? await find(choice, registry, to.sender)
-    : await registered(choice, choice.schema, registry, to);
+    : await registerSchema(choice, choice.schema, registry, to);
   return foundSchema(stored, registry.known.schemas, () => registry.known.state)!;
 }
 
@@ -122,7 +126,7 @@ async function find(choice: SchemaChoice, registry: Registry, sender: Sender): P
 }
 
 /** Registers a schema unless it is already registered. Throws `RegistryError`. */
-async function registered(
+async function registerSchema(
   { id, version, subject, type }: SchemaChoice,
   schema: string,
   registry: Registry,
@@ -135,8 +139,8 @@ async function registered(
   }
   const name = subject ?? `${topic}-${part}`;
   if (!isValidSubject(name)) throw refusals.invalidSubject(name);
-  const place = subjectText(parseSubject(name));
-  demandChange(sender, place);
-  const sent = plainSchema({ subject: place, schema, schemaType: type ?? "AVRO" });
+  const canonicalSubject = subjectText(parseSubject(name));
+  demandChange(sender, canonicalSubject);
+  const sent = plainSchema({ subject: canonicalSubject, schema, schemaType: type ?? "AVRO" });
   return (await registry.change((basis) => register(sent, basis), sender.onSchemaChange)).version;
 }

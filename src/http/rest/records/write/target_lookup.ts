@@ -1,4 +1,8 @@
-/** Examines the topics that REST writes to, so that the partition of a key does not depend on who writes it. */
+/**
+ * Finds out which partitioner a topic uses, from its configs and a sample of its records, before REST produces to it.
+ * It reads with the server's own permissions, so that the partition of a key does not depend on whether the sender may
+ * read the topic.
+ */
 
 import { readableTopicConfigs } from "../../../../admin/configs/operations.ts";
 import { Target } from "../../../../admin/records/input/target.ts";
@@ -24,7 +28,10 @@ export class TargetLookup {
     return this.#image && topicConfigs(this.#image(), topic).get("key.partitioner");
   }
 
-  /** The topic is read only if the client `user` may describe it. */
+  /**
+   * Returns an unexamined `Target` if the topic does not exist, or if `user`, the sender's Kafka client, may not
+   * describe it.
+   */
   async examine(user: Cluster, topic: string): Promise<Target> {
     await user.refresh([topic]);
     const target = new Target(user, topic, OPTION_NAMES);

@@ -1,4 +1,7 @@
-/** A pool of transactional ids. Ids are reused, because brokers keep the state of each id for a week. */
+/**
+ * A pool of transactional ids for `POST /transactions`. Each running request takes its own id, so that requests do not
+ * fence each other. Ids are reused, because brokers keep the state of each id for a week.
+ */
 export class TransactionalIds {
   readonly #prefix: string;
   readonly #free: string[] = [];

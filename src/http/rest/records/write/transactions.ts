@@ -1,4 +1,9 @@
-/** `POST /transactions`: stores records of several topics, all or none. */
+/**
+ * `POST /transactions`: stores records of several topics, all or none.
+ *
+ * Each request is one Kafka transaction, with a transactional id from the node's pool. Schemas that the records
+ * register stay registered if the transaction aborts.
+ */
 
 import { sum } from "../../../../core/collections/lists.ts";
 import { repeatedName } from "../../../../core/text/exact_json.ts";
@@ -58,7 +63,7 @@ const committed = named(
 );
 
 /** A record and the topic that it is for. */
-interface Addressed {
+interface TopicRecord {
   readonly topic: string;
   readonly record: SentRecord;
 }
@@ -76,7 +81,7 @@ export const transactionRoute = route({
     if (repeated !== null) {
       throw new Problem(422, `the body has "${repeated}" twice; send one list of records for each topic`);
     }
-    const records = await placedAll(await addressedIn(body, rest, sender), rest, {
+    const records = await choosePartitions(await parseAndEncodeRecords(body, rest, sender), rest, {
       chosen: partitioner,
       sender,
     });
@@ -108,12 +113,12 @@ export const transactionRoute = route({
   },
 });
 
-async function placedAll(
-  records: readonly Addressed[],
+async function choosePartitions(
+  records: readonly TopicRecord[],
   { partitioners }: RestContext,
   by: { readonly chosen: PartitionerChoice | undefined; readonly sender: Sender },
-): Promise<Addressed[]> {
-  const placed = new Map<Addressed, SentRecord>();
+): Promise<TopicRecord[]> {
+  const placed = new Map<TopicRecord, SentRecord>();
   for (const [topic, all] of Map.groupBy(records, ({ topic }) => topic)) {
     const ofTopic = await partitioners.place(topic, all.map(({ record }) => record), by);
     for (const [index, record] of ofTopic.records.entries()) placed.set(all[index]!, record);
@@ -121,14 +126,18 @@ async function placedAll(
   return records.map((one) => ({ topic: one.topic, record: placed.get(one)! }));
 }
 
-async function addressedIn(body: unknown, rest: RestContext, sender: Sender): Promise<Addressed[]> {
+async function parseAndEncodeRecords(
+  body: unknown,
+  rest: RestContext,
+  sender: Sender,
+): Promise<TopicRecord[]> {
   const { topics } = readValue(newTransaction, body);
   const count = sum(Object.values(topics).map((ofTopic) => ofTopic.length));
   if (count === 0) throw new Problem(422, "the request body has no records; send at least one");
   if (count > MAX_BATCH_RECORDS) {
     throw new Problem(413, `the request has ${count} records; the limit is ${MAX_BATCH_RECORDS}`);
   }
-  const records: Addressed[] = [];
+  const records: TopicRecord[] = [];
   for (const [topic, ofTopic] of Object.entries(topics)) {
     const encoded = await encodedRecords(ofTopic, { rest, sender, topic }, (index, make) => {
       try {

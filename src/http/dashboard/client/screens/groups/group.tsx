@@ -1,5 +1,8 @@
 /** @jsxImportSource preact */
-/** One consumer group: its lag over time, and its members. */
+/**
+ * The screen of one consumer, share or streams group: its lag, committed offsets and members, and the buttons that
+ * reset or delete it.
+ */
 
 import { useSignal } from "@preact/signals";
 import { isLagComplete, totalLag } from "../../../../../core/lag.ts";
@@ -246,13 +249,13 @@ export function Group() {
     );
   }
   const close = () => dialog.value = null;
-  const isBusy = group.members.length > 0;
+  const hasMembers = group.members.length > 0;
   const lead = (
     <span class="row">
       <GroupState state={group.state} />
       {group.type === "share" && <Chip tone="plain">Share group</Chip>}
       {group.type === "streams" && <Chip tone="plain">Streams group</Chip>}
-      {isBusy && <span class="small">Its offsets can be reset when it has no members.</span>}
+      {hasMembers && <span class="small">Its offsets can be reset when it has no members.</span>}
     </span>
   );
   return (
@@ -263,7 +266,12 @@ export function Group() {
             {(close) => <RedriveGroup group={group} onClose={close} />}
           </DialogButton>
         )}
-        <button type="button" class="button changes" disabled={isBusy} onClick={() => dialog.value = "reset"}>
+        <button
+          type="button"
+          class="button changes"
+          disabled={hasMembers}
+          onClick={() => dialog.value = "reset"}
+        >
           Reset offsets
         </button>
         {group.topics.length > 0 && (
@@ -274,7 +282,7 @@ export function Group() {
         <button
           type="button"
           class="button changes danger"
-          disabled={isBusy}
+          disabled={hasMembers}
           onClick={() => dialog.value = "delete"}
         >
           Delete

@@ -1,5 +1,8 @@
 /** @jsxImportSource preact */
-/** The unfinished jobs of a share group. One can be cancelled, or run now. */
+/**
+ * The panel with the unfinished jobs of a share group. A job is a record that the group processes as a queue item.
+ * Depending on its state, the user can cancel it or skip its delay.
+ */
 
 import { useSignal } from "@preact/signals";
 import type { listJobs } from "../../../../../admin/groups/jobs.ts";

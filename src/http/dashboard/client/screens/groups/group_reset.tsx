@@ -1,5 +1,8 @@
 /** @jsxImportSource preact */
-/** Dialogs that reset or delete the offsets of a group, delete a group, or send a group's dead letters back. */
+/**
+ * Dialogs that reset or delete the offsets of a group, delete a group, or send a share group's dead-letter records back
+ * to their original topics.
+ */
 
 import { useSignal } from "@preact/signals";
 import { path } from "../../api.ts";
@@ -19,7 +22,10 @@ const targets = [
 ] as const;
 
 /** The fields that choose one topic of a group, and one of its partitions. */
-function usePlaces({ topics, committed }: GroupView, { offersAll }: { readonly offersAll: boolean }) {
+function useTopicPartitionFields(
+  { topics, committed }: GroupView,
+  { offersAll }: { readonly offersAll: boolean },
+) {
   const topic = useSignal(offersAll ? ALL : topics[0] ?? "");
   const partition = useSignal(ALL);
   // With one topic, its partitions can be chosen at once.
@@ -53,7 +59,7 @@ export function ResetGroup({ group, onClose }: { group: GroupView; onClose: () =
   const offset = useSignal("0");
   const time = useSignal("");
   const shift = useSignal("");
-  const { topic, partitions, fields } = usePlaces(group, { offersAll: true });
+  const { topic, partitions, fields } = useTopicPartitionFields(group, { offersAll: true });
   const entered: Readonly<Record<string, object | false>> = {
     offset: offset.value !== "" && { to: offset.value },
     time: time.value !== "" && { to: `@${new Date(time.value).getTime()}` },
@@ -98,7 +104,7 @@ export function ResetGroup({ group, onClose }: { group: GroupView; onClose: () =
 }
 
 export function DeleteOffsets({ group, onClose }: { group: GroupView; onClose: () => void }) {
-  const { topic, partitions, fields } = usePlaces(group, { offersAll: false });
+  const { topic, partitions, fields } = useTopicPartitionFields(group, { offersAll: false });
   const address = path("consumer-groups", group.groupId, "topics", topic) +
     (partitions ? `?partitions=${partitions}` : "");
   return (

@@ -1,5 +1,7 @@
 /** @jsxImportSource preact */
-/** Shows the state stores of a stream program, found through their changelog topics. Shows nothing for other groups. */
+/**
+ * Shows the state stores of a stream application, found through their changelog topics. Shows nothing for other groups.
+ */
 
 import { bytes, rate } from "../../format.ts";
 import { Panel } from "../../parts/basics.tsx";
@@ -20,8 +22,8 @@ interface StoreView {
 }
 
 /**
- * Finds a program's state stores by the names of their changelog topics. A topic name can match two application ids,
- * such as `shop` and `shop-eu`. Such a topic belongs to the longer id.
+ * Finds an application's state stores by the names of their changelog topics. A topic name can match two application
+ * ids, such as `shop` and `shop-eu`. Such a topic belongs to the longer id.
  */
 function storesOf(
   groupId: string,

@@ -1,16 +1,16 @@
 /** @jsxImportSource preact */
-/** Shows the topology of a stream program, as reported by its instances. Shows nothing for other groups. */
+/** Shows the topology of a Sluice stream application, as reported by its instances. Shows nothing for other groups. */
 
 import { path } from "../../api.ts";
 import { Panel } from "../../parts/basics.tsx";
 import { useAnswer } from "../../state/answer.ts";
 import type { GroupView } from "../../state/view.ts";
 
-/** The name prefix of the assignors of Sluice's stream programs. Only such groups report a topology. */
+/** The name prefix of the assignors of Sluice's stream applications. Only such groups report a topology. */
 const ASSIGNORS = "sluice-stream-";
 
 export function GroupTopology({ group: { groupId, assignor } }: { group: GroupView }) {
-  // Requests the topology only if the assignor's name shows that the group belongs to a stream program. During a
+  // Requests the topology only if the assignor's name shows that the group belongs to a stream application. During a
   // rebalance the group has no assignor, so the request waits until the rebalance has ended.
   const address = assignor.startsWith(ASSIGNORS) ? path("consumer-groups", groupId) : null;
   const topology = useAnswer<{ readonly topology?: string | null }>(address).answer?.topology;

@@ -18,7 +18,7 @@ import type { TopicView } from "../../state/view.ts";
 interface Stored {
   readonly partition: number;
   readonly offset: number | null;
-  /** The hash that was followed without being chosen. */
+  /** The topic's partitioner, if the server has used it and it is neither Java's nor the user's choice. */
   readonly partitioner?: keyof typeof KEY_PLACEMENTS;
 }
 

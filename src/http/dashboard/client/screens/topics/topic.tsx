@@ -1,5 +1,8 @@
 /** @jsxImportSource preact */
-/** One topic: its partitions, records and configs. */
+/**
+ * The screen of one topic: tabs for its records, partitions, clients and configs, and buttons that produce to it,
+ * clone, trim or delete it.
+ */
 
 import { useSignal } from "@preact/signals";
 import type { OutputOf } from "../../../../../admin/operation.ts";
@@ -55,7 +58,7 @@ function Partitions({ topic }: { topic: TopicView }) {
   );
 }
 
-/** What a topic keeps, and how its keys are placed. A user who may not describe its configs sees neither. */
+/** Shows a topic's health, retention and partitioner. A user who may not describe its configs sees only the health. */
 function TopicFacts({ topic, after }: { topic: TopicView; after: number }) {
   const retention = useRetentions(topic.name).get(topic.name);
   const { answer } = useAnswer<OutputOf<typeof describeTopic>>(
@@ -94,7 +97,7 @@ export function Topic() {
   beat.value;
   const [, name = "", tab = "records"] = route.value.path;
   const dialog = useSignal<"produce" | "delete" | null>(null);
-  /** The number of records that were sent from this page, which then shows them. */
+  /** The number of records that were sent from this page. Each increase restarts the record search. */
   const sent = useSignal(0);
   const topic = topicViews.value.find((one) => one.name === name);
   const crumb = { label: "Topics", href: "#/topics" };

@@ -9,7 +9,7 @@ import { goTo } from "../../state/route.ts";
 import { brokerViews } from "../../state/view.ts";
 import { Note } from "../../parts/basics.tsx";
 
-/** Parses one `name=value` per line into an object. Throws for any other non-empty line. */
+/** Parses one `name=value` per line into an object. Stops at any other non-empty line, and reports it in `problem`. */
 function parseConfigs(text: string) {
   const configs: Record<string, string> = {};
   for (const line of text.split("\n").map((one) => one.trim())) {

@@ -22,7 +22,10 @@ const MAX_ROWS = 300;
 
 const RETENTIONS_MS = 10_000;
 
-/** What the topics keep, by name; with `only`, one topic. Those whose configs the user may not see are missing. */
+/**
+ * Loads the retention configs of all topics, or of the topic `only`, by name. Topics whose configs the user may not see
+ * are missing.
+ */
 export function useRetentions(only?: string): ReadonlyMap<string, Retention> {
   const query = new URLSearchParams({ internal: "true", retention: "true", ...only && { name: only } });
   const { answer } = useAnswer<OutputOf<typeof listTopics>>(`/topics?${query}`, {
@@ -119,7 +122,10 @@ function TopicTable({ label, rows }: { label: string; rows: readonly Row[] }) {
   );
 }
 
-/** The topics that a stream program has created for itself. They unfold for a search. */
+/**
+ * The topics that a stream application has created for itself. The list is collapsed by default, and expands during a
+ * search.
+ */
 function ProgramTopics({ id, rows, isOpen }: { id: string; rows: readonly Row[]; isOpen: boolean }) {
   const isUnfolded = useSignal(false);
   return (
