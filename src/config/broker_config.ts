@@ -1,5 +1,5 @@
 /**
- * The configs of a broker or controller. A value comes from one of these sources:
+ * The configs of a broker or controller. A value comes from the first of these sources that has a valid one:
  * - the dynamic configs of this broker, or of the whole cluster (KIP-226);
  * - the static configs;
  * - the defaults.
@@ -104,18 +104,18 @@ export class BrokerConfig {
     return this.#overrides;
   }
 
-  /** Replaces the dynamic settings that apply to all brokers, and calls the `onChange` callbacks. */
+  /** Replaces the dynamic settings that apply to all brokers, and calls the `onChange` callbacks if a value changes. */
   setClusterDefaults(settings: Overrides): void {
     if (isSame(this.#clusterDefaults, settings)) return;
-    const ofListeners = listenerConfigs(this.#clusterDefaults, settings);
+    const ofListeners = changedListenerConfigs(this.#clusterDefaults, settings);
     this.#clusterDefaults = new Map(settings);
     this.#refresh(ofListeners);
   }
 
-  /** Replaces the dynamic settings of this broker, and calls the `onChange` callbacks. */
+  /** Replaces the dynamic settings of this broker, and calls the `onChange` callbacks if a value changes. */
   setOverrides(settings: Overrides): void {
     if (isSame(this.#overrides, settings)) return;
-    const ofListeners = listenerConfigs(this.#overrides, settings);
+    const ofListeners = changedListenerConfigs(this.#overrides, settings);
     this.#overrides = new Map(settings);
     this.#refresh(ofListeners);
   }
@@ -209,7 +209,7 @@ export class BrokerConfig {
  * Returns the names of the listener configs whose values differ between `one` and `other`. The names are returned
  * without their listener prefix.
  */
-function listenerConfigs(one: Overrides, other: Overrides): Set<string> {
+function changedListenerConfigs(one: Overrides, other: Overrides): Set<string> {
   const all = [...one.keys(), ...other.keys()];
   return new Set(
     all.filter((name) => name !== baseName(name) && one.get(name) !== other.get(name)).map(baseName),

@@ -1,12 +1,15 @@
-/** The Kafka client configs that Sluice's command line supports. They control how it connects and logs in. */
+/**
+ * The Kafka client configs for connecting and authenticating to brokers and to the schema registry. The command line,
+ * the `sluice/client` package and mirrors read them.
+ */
 
 import { UsageError } from "../core/errors.ts";
 import { choice, type Definition, list, secret, text, type ValueOf } from "./definition.ts";
 import { SECURITY_PROTOCOLS } from "./changes/rules.ts";
 import { nearest } from "../core/input/suggest.ts";
 import { definitionIn, type Table } from "./table.ts";
-import { saslConfigs as ofLogins } from "./table/access/sasl.ts";
-import { securityConfigs as ofNodes } from "./table/access/security.ts";
+import { saslConfigs } from "./table/access/sasl.ts";
+import { securityConfigs } from "./table/access/security.ts";
 import { parseValue } from "./values.ts";
 
 export const clientTable = {
@@ -28,35 +31,36 @@ export const clientTable = {
       anyCase: true,
     },
   ),
-  "sasl.jaas.config": ofLogins["sasl.jaas.config"],
+  "sasl.jaas.config": saslConfigs["sasl.jaas.config"],
   "sasl.mechanism": text(
     "The SASL mechanism: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM.",
     "GSSAPI",
   ),
-  "sasl.oauthbearer.client.credentials.client.id": ofLogins["sasl.oauthbearer.client.credentials.client.id"],
+  "sasl.oauthbearer.client.credentials.client.id":
+    saslConfigs["sasl.oauthbearer.client.credentials.client.id"],
   "sasl.oauthbearer.client.credentials.client.secret":
-    ofLogins["sasl.oauthbearer.client.credentials.client.secret"],
-  "sasl.oauthbearer.scope": ofLogins["sasl.oauthbearer.scope"],
+    saslConfigs["sasl.oauthbearer.client.credentials.client.secret"],
+  "sasl.oauthbearer.scope": saslConfigs["sasl.oauthbearer.scope"],
   "sasl.oauthbearer.token.command": text("A shell command that prints a token for OAUTHBEARER.", null),
-  "sasl.oauthbearer.token.endpoint.url": ofLogins["sasl.oauthbearer.token.endpoint.url"],
+  "sasl.oauthbearer.token.endpoint.url": saslConfigs["sasl.oauthbearer.token.endpoint.url"],
   "sasl.password.command": text(
     "A program with its arguments that prints the user's password, such as from a keyring. It runs without a shell.",
     null,
   ),
-  "ssl.cipher.suites": ofNodes["ssl.cipher.suites"],
-  "ssl.enabled.protocols": ofNodes["ssl.enabled.protocols"],
-  "ssl.endpoint.identification.algorithm": ofNodes["ssl.endpoint.identification.algorithm"],
-  "ssl.key.password": ofNodes["ssl.key.password"],
-  "ssl.keystore.certificate.chain": ofNodes["ssl.keystore.certificate.chain"],
-  "ssl.keystore.key": ofNodes["ssl.keystore.key"],
-  "ssl.keystore.location": ofNodes["ssl.keystore.location"],
-  "ssl.keystore.password": ofNodes["ssl.keystore.password"],
-  "ssl.keystore.type": ofNodes["ssl.keystore.type"],
-  "ssl.protocol": ofNodes["ssl.protocol"],
-  "ssl.truststore.certificates": ofNodes["ssl.truststore.certificates"],
-  "ssl.truststore.location": ofNodes["ssl.truststore.location"],
-  "ssl.truststore.password": ofNodes["ssl.truststore.password"],
-  "ssl.truststore.type": ofNodes["ssl.truststore.type"],
+  "ssl.cipher.suites": securityConfigs["ssl.cipher.suites"],
+  "ssl.enabled.protocols": securityConfigs["ssl.enabled.protocols"],
+  "ssl.endpoint.identification.algorithm": securityConfigs["ssl.endpoint.identification.algorithm"],
+  "ssl.key.password": securityConfigs["ssl.key.password"],
+  "ssl.keystore.certificate.chain": securityConfigs["ssl.keystore.certificate.chain"],
+  "ssl.keystore.key": securityConfigs["ssl.keystore.key"],
+  "ssl.keystore.location": securityConfigs["ssl.keystore.location"],
+  "ssl.keystore.password": securityConfigs["ssl.keystore.password"],
+  "ssl.keystore.type": securityConfigs["ssl.keystore.type"],
+  "ssl.protocol": securityConfigs["ssl.protocol"],
+  "ssl.truststore.certificates": securityConfigs["ssl.truststore.certificates"],
+  "ssl.truststore.location": securityConfigs["ssl.truststore.location"],
+  "ssl.truststore.password": securityConfigs["ssl.truststore.password"],
+  "ssl.truststore.type": securityConfigs["ssl.truststore.type"],
 } as const;
 
 export type ClientConfigName = keyof typeof clientTable;
@@ -111,7 +115,7 @@ export class ClientConfig {
   }
 
   /**
-   * Whether the client logs in to Amazon MSK with IAM. Java clients can configure this in two ways, and both are
+   * Whether the client authenticates to Amazon MSK with IAM. Java clients can configure this in two ways, and both are
    * recognized.
    */
   get isMskIam(): boolean {

@@ -16,8 +16,8 @@ export type ConfigType =
   | "password";
 
 /**
- * How a broker config can be changed (KIP-226). "read-only" needs a restart. "per-broker" can be changed for one broker
- * at a time. "cluster-wide" can also be changed for the whole cluster.
+ * How a broker config can be changed (KIP-226). "read-only" needs a restart. "per-broker" can be changed at run time
+ * for an individual broker. "cluster-wide" can also be changed for the whole cluster.
  */
 export type UpdateMode = "read-only" | "per-broker" | "cluster-wide";
 
@@ -44,7 +44,7 @@ export interface RowOptions {
   readonly orElse?: number;
   /** The allowed values. For a list, these are the allowed elements. */
   readonly choices?: readonly string[];
-  /** Whether `choices` are case-insensitive. */
+  /** Whether `choices` are case-insensitive. The parsed value keeps the case in which it was written. */
   readonly anyCase?: boolean;
   /** An additional check of the value. Returns an error message, or null. */
   readonly rule?: (value: ConfigValue) => string | null;
@@ -55,7 +55,7 @@ export interface RowOptions {
   /** Whether the config has an effect in Sluice. If not, its value is only stored and shown. */
   readonly acts?: true;
   /**
-   * Hides the config from DescribeConfigs and from the documentation, unless the config is set. Kafka does the same
+   * Hides the config from the documentation, and from DescribeConfigs unless the config is set. Kafka does the same
    * with its internal configs.
    */
   readonly internal?: true;
@@ -76,6 +76,7 @@ export interface Definition<Value extends ConfigValue = ConfigValue> extends Row
   readonly type: ConfigType;
   /** The description of the config, in one sentence. */
   readonly doc: string;
+  /** The default value. */
   readonly fallback: Value;
 }
 

@@ -1,5 +1,5 @@
 /**
- * The configs that stream programs use. They are a subset of the configs of Kafka Streams, including those of its
+ * The configs that stream applications use. They are a subset of the configs of Kafka Streams, including those of its
  * producer and consumer.
  */
 
@@ -62,14 +62,17 @@ type Name = keyof typeof streamTable;
 /** The stream configs that the user has set, by name. */
 export type StreamConfig = { readonly [N in Name]?: NonNullable<ValueOf<(typeof streamTable)[N]>> };
 
-/** Removes a client prefix such as `producer.`, which Kafka Streams allows on config names. */
+/**
+ * Removes a client prefix such as `producer.`, which Kafka Streams allows on config names. The prefix does not restrict
+ * the setting to that client.
+ */
 const bareName = (name: string) => name.replace(/^(producer|consumer|main\.consumer)\./, "");
 
 export function isStreamConfig(name: string): boolean {
   return Object.hasOwn(streamTable, bareName(name));
 }
 
-/** Parses the settings that apply to stream programs. Throws {@link UsageError} for an invalid value. */
+/** Parses the settings that apply to stream applications. Throws {@link UsageError} for an invalid value. */
 export function streamConfigOf(settings: Iterable<readonly [string, string]>): StreamConfig {
   const config: Record<string, unknown> = {};
   for (const [given, text] of settings) {

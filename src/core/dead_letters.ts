@@ -6,7 +6,7 @@
 export const DeadLetterConfig = {
   /** A group config. */
   topic: "errors.deadletterqueue.topic.name",
-  /** A group config: a record waits until the topic has taken all of it. */
+  /** A group config: the whole record is copied, and stays unfinished until its dead-letter record is written. */
   whole: "errors.deadletterqueue.whole.record.enable",
   /** A cluster-wide config. */
   prefix: "errors.deadletterqueue.topic.name.prefix",

@@ -2,7 +2,7 @@
  * Errors that operators and clients can cause. A message names the action, quotes the value and says what was expected.
  */
 
-/** Malformed input bytes. The only consequence is that the sender loses its connection. */
+/** Malformed input bytes. They may come from the network or from a file; the caller decides the consequence. */
 export class DecodeError extends Error {
   override readonly name: string = "DecodeError";
 }

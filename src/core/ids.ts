@@ -2,8 +2,8 @@
  * Branded numbers and strings, so that an offset cannot be passed where an epoch is expected. They cost nothing at run
  * time.
  *
- * Only the raft, quorum and metadata modules use them, and convert incoming values. Protocol messages and partition
- * logs use plain numbers.
+ * Mainly the code that handles cluster metadata uses them. The functions below only cast, and validate nothing.
+ * Protocol messages and partition logs use plain numbers.
  */
 
 declare const brand: unique symbol;

@@ -1,4 +1,7 @@
-/** The rules for valid and colliding topic names, and the names of the internal topics. */
+/**
+ * The rules for valid and colliding topic names, and the names of the internal topics of Kafka and of stream
+ * applications.
+ */
 
 /** The offsets that consumer groups have committed. */
 export const OFFSETS_TOPIC = "__consumer_offsets";
@@ -18,16 +21,16 @@ export function isInternalTopic(name: string): boolean {
   return INTERNAL_TOPICS.has(name);
 }
 
-/** The endings of the topics that a stream program creates for itself. */
+/** The suffixes of the internal topics of a stream application. */
 export const PROGRAM_TOPIC = /-(changelog|repartition|sluice-application|sluice-queries)$/;
 
-/** The ids of the stream programs that keep state in a cluster with these topics, the longest first. */
+/** Derives the ids of stream applications from the names of their internal topics. Longer ids come first. */
 export function programsAmong(topics: Iterable<string>): string[] {
   return [...topics].flatMap((name) => /^(.+)-sluice-(application|queries)$/.exec(name)?.[1] ?? [])
     .filter((id, at, all) => all.indexOf(id) === at).sort((a, b) => b.length - a.length);
 }
 
-/** The one of {@link programsAmong} that has created a topic for itself; undefined for any other topic. */
+/** The application, from {@link programsAmong}, that owns an internal topic; undefined for any other topic. */
 export function programOf(topic: string, programs: readonly string[]): string | undefined {
   return PROGRAM_TOPIC.test(topic) ? programs.find((id) => topic.startsWith(`${id}-`)) : undefined;
 }

@@ -1,4 +1,4 @@
-/** Which Sluice this is. */
+/** The version and the build identifier of Sluice. */
 
 /** The commit that an executable or a package was built from. The build defines it: see scripts/build/sources.ts. */
 declare const SLUICE_COMMIT: string | undefined;

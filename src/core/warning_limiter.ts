@@ -2,7 +2,8 @@
  * Keeps repeated warnings from flooding the log. A limiter tracks conditions by key. It can wait until a condition has
  * lasted, limits how often the warning is repeated, and reports when the condition has cleared.
  *
- * It uses no timers: the caller reports a condition each time it occurs, usually once for each retry.
+ * It uses no timers: the caller reports a condition each time it occurs, usually once for each retry. `count` and
+ * `flush` serve a second kind of warning, which states a running total of events.
  */
 
 import type { LogFields, Logger } from "./logger.ts";
@@ -121,7 +122,7 @@ export class WarningLimiter {
     return this.#conditions.get(key)?.total ?? 0;
   }
 
-  /** Logs the totals that have grown since their last warning. The last call ignores the rate limit. */
+  /** Logs the totals that have grown since their last warning. With `isLast`, the rate limit is ignored. */
   flush({ isLast = false }: { readonly isLast?: boolean } = {}): void {
     for (const condition of this.#conditions.values()) this.#logTotal(condition, isLast);
   }

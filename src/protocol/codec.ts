@@ -1,7 +1,7 @@
 /**
  * Compiles a message declaration into a decoder and an encoder for one version. For each structure, it generates the
- * source code of two functions. These functions contain no version checks, so that frequent messages are fast. Each
- * version is compiled at its first use.
+ * source code of specialized functions. These functions contain no version checks, so that frequent messages are fast.
+ * Each version is compiled at its first use.
  */
 
 import { assert } from "../core/assert.ts";

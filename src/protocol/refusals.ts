@@ -21,7 +21,7 @@ const each = (items: readonly Any[] | null, answer: (item: Any) => object): obje
   (items ?? []).map((item) => answer(item));
 
 /** The placeholder for a missing coordinator. */
-const NOWHERE = { nodeId: -1, host: "", port: -1 };
+const NO_COORDINATOR = { nodeId: -1, host: "", port: -1 };
 
 /** Builds an error response of the shape `{ topics: [{ name, partitions: [{ partitionIndex }] }] }`. */
 const byPartition: Refuse = ({ topics }, error) => ({
@@ -43,7 +43,10 @@ const byResource = (field: string): Refuse => ({ resources }, error) => ({
   [field]: each(resources, ({ resourceType, resourceName }) => ({ resourceType, resourceName, ...error })),
 });
 
-/** Builders of error responses, by API key, for the APIs that lack a top-level error code in some or all versions. */
+/**
+ * Builders of error responses, by API key, for the APIs that report an error for each item, instead of or in addition
+ * to a top-level error code.
+ */
 const itemized: Readonly<Record<number, Refuse>> = {
   0: ({ topicData }, error) => ({
     responses: each(topicData, (topic) => ({
@@ -91,8 +94,8 @@ const itemized: Readonly<Record<number, Refuse>> = {
   }),
   10: ({ coordinatorKeys }, error) => ({
     ...error,
-    ...NOWHERE,
-    coordinators: each(coordinatorKeys, (key) => ({ key, ...error, ...NOWHERE })),
+    ...NO_COORDINATOR,
+    coordinators: each(coordinatorKeys, (key) => ({ key, ...error, ...NO_COORDINATOR })),
   }),
   15: byGroup("groups", "groups"),
   19: byName("topics"),

@@ -1,5 +1,5 @@
 /**
- * Reads and changes the header of a record batch (magic 2, KIP-98) in place, without copying the batch.
+ * Validates, reads and changes the header of a record batch (magic 2, KIP-98) in place, without copying the batch.
  *
  * A batch begins with its offset and length, like every Kafka log entry. The CRC covers only the attributes field and
  * the bytes after it. So a leader can set the base offset and the leader epoch without computing a new CRC.
@@ -172,7 +172,10 @@ export function checkFrame(bytes: Uint8Array, at: number, end: number = bytes.le
   return null;
 }
 
-/** Validates the batch at `at` of `bytes`; null when it is valid. Never reads the records themselves. */
+/**
+ * Validates the batch at `at` of `bytes`; null when it is valid. The checksum covers the records, but they are not
+ * parsed.
+ */
 export function verifyBatch(bytes: Uint8Array, at: number, options: VerifyOptions = {}): BatchFault | null {
   const end = options.end ?? bytes.length;
   const { maxBytes } = options;
@@ -187,7 +190,7 @@ export function verifyBatch(bytes: Uint8Array, at: number, options: VerifyOption
     const computed = checksumOf(bytes, at, at + batchBytes(bytes, at));
     if ((computed | 0) !== int32(bytes, at + crcAt(bytes[at + MAGIC_AT]!))) return "crc mismatch";
   }
-  return checkOffsets(bytes, at) ?? (fromProducer ? checkSent(bytes, at) : null);
+  return checkOffsets(bytes, at) ?? (fromProducer ? checkProducerBatch(bytes, at) : null);
 }
 
 /** The position of a batch's checksum. */
@@ -217,7 +220,7 @@ function checkOffsets(bytes: Uint8Array, at: number): BatchFault | null {
 }
 
 /** Runs the additional checks for a batch from a producer: compression type and record count. */
-function checkSent(bytes: Uint8Array, at: number): BatchFault | null {
+function checkProducerBatch(bytes: Uint8Array, at: number): BatchFault | null {
   if ((bytes[at + ATTRIBUTES_AT + 1]! & COMPRESSION_MASK) > 4) return "unknown compression";
   const count = int32(bytes, at + RECORDS_COUNT_AT);
   if (count < 0) return "value out of range";
@@ -436,7 +439,7 @@ export class BatchCursor extends BatchView {
     this.end = to;
   }
 
-  /** Starts again from the beginning. */
+  /** Starts again at position 0 of `bytes`, even if the cursor was created with another `from`. */
   restart(): void {
     this.at = 0;
     this.nextAt = 0;
@@ -456,7 +459,8 @@ export class BatchCursor extends BatchView {
 
 /**
  * Yields a separate view of each batch in `bytes`; the caller may keep the views. Throws {@link DecodeError} at the
- * first invalid batch. With `partialEnd`, an incomplete last batch is ignored, as Fetch responses require.
+ * first batch with an invalid length or magic; checksums are not verified. With `partialEnd`, an incomplete last batch
+ * is ignored, as Fetch responses require.
  */
 export function* batches(
   bytes: Uint8Array,

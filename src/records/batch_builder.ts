@@ -307,7 +307,10 @@ export function emptyBatchOf(batch: BatchView, header = headerOf(batch)): Uint8A
   return bytes;
 }
 
-/** Builds a batch without records whose base timestamp is `mark`, which tells it from those that compaction leaves. */
+/**
+ * Builds a batch without records whose base timestamp is `mark`, which distinguishes it from the empty batches that
+ * compaction leaves.
+ */
 export function markedEmptyBatch(
   { lastOffset, mark, timestamp, ...header }: Record<
     "baseOffset" | "lastOffset" | "partitionLeaderEpoch" | "mark" | "timestamp",

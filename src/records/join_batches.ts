@@ -1,4 +1,4 @@
-/** Puts record batches behind each other, so that one system call can write them. */
+/** Concatenates record batches, so that one system call can write them. */
 
 /** Reused for all joins, so that it stays in the CPU cache. Callers limit how much they join. */
 let buffer = new Uint8Array(0);

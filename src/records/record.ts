@@ -17,7 +17,10 @@ export interface RecordHeader {
 /** A record as applications see it. A null value is a tombstone. */
 export interface KafkaRecord {
   readonly offset: number;
-  /** Milliseconds since 1970, by the producer's clock; -1 if the record has no timestamp. */
+  /**
+   * Milliseconds since 1970, by the producer's clock, or the broker's with LogAppendTime; -1 if the record has no
+   * timestamp.
+   */
   readonly timestamp: Long;
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
@@ -51,8 +54,8 @@ export interface RecordsOptions {
 }
 
 /**
- * Iterates over the records of a batch. The getters return views into the decompressed payload; nothing else is
- * allocated.
+ * Iterates over the records of a batch. Keys and values are views into the decompressed payload. A message of magic 0
+ * or 1 is first converted to a batch.
  *
  * If the payload is malformed, the constructor throws DecompressError or {@link next} throws {@link DecodeError}. This
  * can happen even with a correct CRC, because the producer may have sent a malformed payload.

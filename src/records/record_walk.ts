@@ -1,5 +1,6 @@
 /**
- * Checks that the records of a producer's batch match the batch's header. The check reads only lengths and deltas. It
+ * Checks that the records of a producer's batch are well-formed and as many as its header says. It also collects the
+ * timestamp range, offset gaps and missing keys, which the caller judges. The check reads only lengths and deltas. It
  * is optimised for speed, because it runs for every produced record.
  */
 
@@ -78,11 +79,11 @@ export class RecordWalk {
       byte = payload[at++]!;
       const value = byte < 128 ? byte : (byte & 127) | (payload[at++]! << 7);
       if (value !== 1) at += value >>> 1;
-      const isUsual = payload[at] === 0 && at + 1 === end && offset === index * 2 &&
+      const fitsFastPath = payload[at] === 0 && at + 1 === end && offset === index * 2 &&
         (length | time | key | value) < TWO_BYTES && (length & 1) === 0 &&
         ((key & 1) === 0 || key === 1) && ((value & 1) === 0 || value === 1);
       let delta: Long = (time >>> 1) ^ -(time & 1);
-      if (isUsual) {
+      if (fitsFastPath) {
         at = end;
         if (key === 1) this.hasKeys = false;
       } else {

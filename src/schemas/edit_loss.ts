@@ -1,4 +1,7 @@
-/** Finds what data lose on the way to JSON and back, which is the way of every edit. */
+/**
+ * Checks whether a record's key or value survives a round trip through JSON. Records are edited as JSON, so an edit
+ * would drop whatever the JSON lacks, such as unknown Protobuf fields.
+ */
 
 import { isDeepStrictEqual } from "node:util";
 import { ByteReader } from "../core/bytes/byte_reader.ts";
@@ -8,8 +11,9 @@ import type { Schema } from "./schema.ts";
 import { dataEncoderOf } from "./wire_format.ts";
 
 /**
- * Says why the JSON of `data` does not give their content again; null if it does. Other bytes for the same content, such
- * as another order of fields, are no loss. Throws `SchemaError` if the data have no JSON.
+ * Returns the reason why decoding `data` to JSON and encoding it again loses content; null if nothing is lost. A
+ * different encoding of the same content, such as another field order, is no loss. Throws `SchemaError` if `data`
+ * cannot be decoded.
  */
 export function editLossOf(schema: Schema, data: Uint8Array): string | null {
   if (schema.type === "JSON") return null;

@@ -1,4 +1,4 @@
-/** The digits that floats and doubles keep. */
+/** Finds the shortest decimal form of a 32-bit float, and detects precision loss in float and double fields. */
 
 import { WrittenNumber } from "../core/text/exact_json.ts";
 import { Decimal, isDecimal } from "./decimal.ts";

@@ -25,7 +25,7 @@ export interface Remark {
   readonly isBreach: boolean;
 }
 
-/** A difference between data and the value of their JSON. */
+/** Information that is lost when record data is decoded to a plain JavaScript value. */
 export interface Loss {
   readonly kind: "digits" | "number" | "field";
   readonly text: string;
@@ -53,7 +53,7 @@ export class JsonOutput extends ByteWriter {
   purpose: "text" | "value" | "check" = "text";
   /** The size limit for the JSON of one key or value, in bytes. */
   maxBytes = MAX_JSON_BYTES;
-  /** For the purpose "value": the first thing that the JavaScript value does not have as the data do. */
+  /** The first loss of the last {@link append}. It is recorded only for the purpose "value". */
   loss: Loss | null = null;
   #limit = 0;
   #remark: Remark | null = null;
@@ -85,6 +85,7 @@ export class JsonOutput extends ByteWriter {
     if (this.position > this.#limit) this.path.fail(`its JSON is larger than ${this.maxBytes} bytes`);
   }
 
+  /** Records a warning. Only the first is kept, except that a schema violation replaces a harmless warning. */
   remark(reason: string, { isBreach } = { isBreach: true }): void {
     if (this.#remark !== null && (this.#remark.isBreach || !isBreach)) return;
     this.#remark = { text: this.path.describe(reason), isBreach };

@@ -10,7 +10,10 @@ export type SchemaType = (typeof SCHEMA_TYPES)[number];
 /** The maximum JSON size of one key or value. Without a limit, a few bytes could decode to a huge array. */
 export const MAX_JSON_BYTES = 64 * 1024 * 1024;
 
-/** The most work that counts as cheap, in units of about one byte of JSON. It takes a millisecond or two. */
+/**
+ * The most work that may run in the calling process instead of a sandboxed helper process. One unit is about the work
+ * of writing one byte of JSON, so this takes a millisecond or two.
+ */
 export const CHEAP_COST = 100_000;
 
 /** The length of a schema's text, together with those of its references. */
@@ -47,8 +50,9 @@ export interface SchemaSource {
 }
 
 /**
- * Takes a sentence about a number that has lost digits in a float or double, with its field. A number that changes in
- * another way, such as by its unit, comes with a `hint` of its own.
+ * Receives a warning that a value was changed during encoding, such as a number that lost digits in a float. The text
+ * names the field. Other changes, such as a type conversion or a suspicious time unit, come with a `hint` on how to fix
+ * them.
  */
 export type OnRounding = (text: string, hint?: string) => void;
 
@@ -94,7 +98,10 @@ export interface Schema<Model = unknown> {
    * Throws {@link SchemaError} if the schema has no such message.
    */
   encoderOf?(message: string): (json: string, onRounding?: OnRounding) => Uint8Array;
-  /** Decodes record data to a typed value, which loses nothing. Throws if the data violate the schema. */
+  /**
+   * Decodes record data to a typed value: a lossless JavaScript value that may contain a bigint, Decimal, Date, Map or
+   * Uint8Array. Throws if the data violate the schema.
+   */
   readTyped(data: Uint8Array): unknown;
   /** Returns the inverse of {@link readTyped}. JSON Schema has none, because its typed values are written as JSON. */
   typedEncoderOf?(message?: string): (value: unknown, onRounding?: OnRounding) => Uint8Array;

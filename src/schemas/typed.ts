@@ -1,4 +1,8 @@
-/** What the typed values of all formats share. The manual's page on schemas in programs has their table. */
+/**
+ * Helpers for the typed values of all schema formats. A typed value is the lossless JavaScript form that applications
+ * use: unlike JSON, it may contain a bigint, Decimal, Date, Map or Uint8Array. src/manual/schema-values.md lists the
+ * mapping.
+ */
 
 import { WrittenNumber } from "../core/text/exact_json.ts";
 

@@ -46,12 +46,12 @@ export function schemaDataOf(
   // Uses the last header, as Confluent's clients do. A copied record may still have its old header before the new one.
   for (let at = headers.length - 1; at >= 0; at--) {
     const { key, value } = headers[at]!;
-    const named = key === SCHEMA_HEADERS[part] && value !== null ? withName(value) : null;
+    const named = key === SCHEMA_HEADERS[part] && value !== null ? splitSchemaId(value) : null;
     if (named === null) continue;
     const data = named.data.length === 0 ? bytes : concatenate([named.data, bytes]);
     return { schema: named.schema, data, isInHeader: true };
   }
-  return withName(bytes);
+  return splitSchemaId(bytes);
 }
 
 /** Whether a key or value with this first byte may begin with a schema's id or GUID. */
@@ -65,7 +65,7 @@ export function idAt(bytes: Uint8Array, at: number): number {
   return ((bytes[at + 1]! << 24) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 8) | bytes[at + 4]!) >>> 0;
 }
 
-function withName(bytes: Uint8Array): SchemaData | null {
+function splitSchemaId(bytes: Uint8Array): SchemaData | null {
   if (bytes[0] === ID && bytes.length >= ID_BYTES) {
     return { schema: idAt(bytes, 0), data: bytes.subarray(ID_BYTES), isInHeader: false };
   }

@@ -67,7 +67,7 @@ function streamsProblem(settings: RequestedSettings): string | null {
   return new Set(tags).size < tags.length ? `${name} must not contain duplicate tag keys.` : null;
 }
 
-/** Looks up a broker config that limits the configs of all groups; null for an unknown name. */
+/** Looks up a broker config that is a limit or a default for all groups; null for an unknown name. */
 type Bound = (name: string) => number | null;
 
 function boundsProblem(settings: RequestedSettings, bound: Bound): string | null {
@@ -153,12 +153,12 @@ export function validateBrokerSettings(
     const definition = definitionIn(brokerTable, baseName(name));
     if (definition !== undefined) known.set(name, definition);
   }
-  const fixed = [...known].filter(([, { update }]) => update === undefined).map(([name]) => name);
-  if (fixed.length > 0) return `Cannot update these configs dynamically: ${listed(fixed)}`;
-  const bare = [...known.keys()].filter((name) => perListenerOnly.test(name));
-  if (bare.length > 0) {
+  const staticOnly = [...known].filter(([, { update }]) => update === undefined).map(([name]) => name);
+  if (staticOnly.length > 0) return `Cannot update these configs dynamically: ${listed(staticOnly)}`;
+  const unprefixed = [...known.keys()].filter((name) => perListenerOnly.test(name));
+  if (unprefixed.length > 0) {
     return "These security configs can be dynamically updated only per-listener using the listener prefix: " +
-      listed(bare);
+      listed(unprefixed);
   }
   for (const [name, definition] of known) {
     const text = settings.get(name) ?? null;
@@ -206,6 +206,7 @@ const tables: Readonly<Record<ResourceKind, Table>> = {
   "client-metrics": clientMetricsTable,
 };
 
+/** Applies APPEND or SUBTRACT. An unset config starts from its built-in default, not from an inherited value. */
 function alteredList(definition: Definition, current: string | undefined, change: RequestedChange): string {
   const elements = parseList(current ?? formatValue("list", definition.fallback) ?? "");
   const named = new Set(parseList(change.value ?? ""));

@@ -1,18 +1,23 @@
 /**
- * Validates the entries that select the clients of a client metrics subscription (KIP-714). Each is `TRAIT=PATTERN`,
- * with a Java regular expression.
+ * Parses and validates the entries that select the clients of a client metrics subscription (KIP-714). Each is
+ * `TRAIT=PATTERN`, where a trait is a client attribute such as `client_id`, and the pattern is a Java regular
+ * expression.
  */
 
 export const CLIENT_TRAITS: readonly string[] = [
-  ...["client_instance_id", "client_id", "client_software_name", "client_software_version"],
-  ...["client_source_address", "client_source_port"],
+  "client_instance_id",
+  "client_id",
+  "client_software_name",
+  "client_software_version",
+  "client_source_address",
+  "client_source_port",
 ];
 
 /**
  * Replacements for Java regular expression syntax that JavaScript lacks, so that a Java pattern can be checked with
  * `RegExp`.
  */
-const ofJava: readonly (readonly [RegExp, string])[] = [
+const JAVA_SYNTAX_REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
   [/\\Q.*?(\\E|$)/gs, "x"],
   [/\\[^a-zA-Z0-9]/g, "x"],
   [/\\[pP](\{\w+\}|\w)|\\[aAeGhHRXzZ]/g, "x"],
@@ -34,7 +39,7 @@ export function parseClientMatch(entry: string): { readonly trait: string; reado
 export function isClientMatch(entry: string): boolean {
   const pattern = parseClientMatch(entry)?.pattern;
   if (pattern === undefined) return false;
-  const text = ofJava.reduce((before, [from, to]) => before.replace(from, to), pattern);
+  const text = JAVA_SYNTAX_REPLACEMENTS.reduce((before, [from, to]) => before.replace(from, to), pattern);
   try {
     new RegExp(text, "u");
     return true;

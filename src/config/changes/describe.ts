@@ -82,7 +82,7 @@ function describe(name: string, definition: Definition | undefined, value: strin
   };
 }
 
-/** The description of a config, followed by a note if the config has no effect in Sluice. */
+/** The description of a config, followed by notes if it differs from Kafka or has no effect in Sluice. */
 function documentationOf(definition: Definition): string {
   const differs = definition.differs === undefined ? "" : ` ${definition.differs}`;
   const acts = definition.acts ? "" : " It has no effect in Sluice yet.";

@@ -1,4 +1,9 @@
-/** Finds out whether `retention.disk.percent` or `log.retention.disk.percent` deletes records after a move. */
+/**
+ * Predicts whether a partition reassignment would make size-based retention delete records on the target broker.
+ * `log.retention.disk.percent` limits the share of a disk that all logs with the delete policy use together, and
+ * `retention.disk.percent` the share of one topic. The controller and the admin tools call this while they plan
+ * reassignments. Nothing here touches a disk.
+ */
 
 import { sum } from "../../core/collections/lists.ts";
 import { humanBytes } from "../../core/text/amounts.ts";
@@ -19,7 +24,7 @@ export interface UsedDisk {
   readonly id: string;
   readonly totalBytes: number;
   readonly isCordoned: boolean;
-  /** The logs by name, with those that earlier moves of the plan add. Logs that leave count until they have left. */
+  /** The logs by name, including those that earlier reassignments of the plan add. Outgoing replicas still count. */
   readonly logs: Map<string, SizedLog>;
 }
 
@@ -37,33 +42,35 @@ export function hasDiskLimit(broker: BrokerDisks, topic: string): boolean {
 }
 
 /**
- * Returns a sentence if a limit deletes records when the broker gets `log`, or else null. The broker may choose any of
- * its disks, unless `diskId` names one. If it has a replica already, this checks that the replica holds all of `log`:
- * when it leads, the other replicas delete what it lacks.
+ * Returns a warning if a limit would delete records when the broker gets a replica of `log`; otherwise null. Every
+ * uncordoned disk is checked, unless `diskId` names one. Deleting from a tiered topic does not count as a loss.
+ *
+ * If the broker already has a replica, only its disk is checked, for whether that replica can hold all of `log`. If it
+ * cannot and becomes the leader, the followers delete the records that it lacks.
  */
 export function diskLoss(broker: BrokerDisks, log: SizedLog, diskId?: string): string | null {
   if (log.sizeBytes === 0) return null;
-  const isLocal = ({ topic }: SizedLog) => broker.configOf(topic, "remote.storage.enable") !== "true";
+  const isUntiered = ({ topic }: SizedLog) => broker.configOf(topic, "remote.storage.enable") !== "true";
   for (const disk of disksFor(broker, log, diskId)) {
-    const isThere = disk.logs.has(log.name);
+    const hasReplica = disk.logs.has(log.name);
     for (const { name, percent, covers } of limitsOf(broker, log.topic)) {
       const sharing = [log, ...[...disk.logs.values()].filter((one) => one.name !== log.name && covers(one))];
       // The largest logs shrink first, so a log is whole if it fits beside the others cut to its size.
       const bytes = sum(
-        sharing.map(({ sizeBytes }) => Math.min(sizeBytes, isThere ? log.sizeBytes : Infinity)),
+        sharing.map(({ sizeBytes }) => Math.min(sizeBytes, hasReplica ? log.sizeBytes : Infinity)),
       );
       const limitBytes = disk.totalBytes * percent / 100;
-      if (bytes <= limitBytes || !(isThere ? [log] : sharing).some(isLocal)) continue;
+      if (bytes <= limitBytes || !(hasReplica ? [log] : sharing).some(isUntiered)) continue;
       return `${name}=${percent} allows ${humanBytes(Math.floor(limitBytes))} of a disk, which deletes the ` +
         `oldest records of ${
-          isThere ? "all replicas when this broker leads" : "the largest partitions there"
+          hasReplica ? "all replicas when this broker leads" : "the largest partitions there"
         }`;
     }
   }
   return null;
 }
 
-/** Counts `log` for the later moves of a plan, on the disk with the fewest logs, as the broker chooses it. */
+/** Counts `log` for the later reassignments of a plan, on the disk with the fewest logs, as the broker chooses it. */
 export function addLog(broker: BrokerDisks, log: SizedLog, diskId?: string): void {
   const [disk] = disksFor(broker, log, diskId).sort((a, b) => a.logs.size - b.logs.size);
   if (disk?.logs.has(log.name) === false) disk.logs.set(log.name, log);

@@ -1,4 +1,9 @@
-/** Finds the config changes that make a cluster delete data which it keeps today. */
+/**
+ * Predicts which config changes would make a cluster delete data that it keeps today: lower retention or compaction
+ * delays, an added cleanup policy, or disabled tiered storage. The admin tools call it before they alter configs. They
+ * and the controller also use it to compare a topic's configs on two brokers before a reassignment. It only describes
+ * the losses; the caller decides whether to proceed.
+ */
 
 import { unitOf } from "../definition.ts";
 import { type TopicConfig, type TopicConfigName, topicTable } from "../table.ts";
@@ -28,6 +33,7 @@ const SOURCES: readonly string[] = ["topic", "group", "broker", "cluster", "file
 
 interface ConfigChange {
   readonly name: string;
+  /** In a change, null deletes the setting. */
   readonly value: string | null;
 }
 type Setting = ConfigChange & { readonly source: string };
@@ -37,11 +43,11 @@ type ConfigEntry = Setting & { readonly synonyms?: readonly Setting[] };
 export interface ConfigEdit {
   readonly source: string;
   readonly changes: readonly ConfigChange[];
-  /** The changes of the defaults of all brokers that are made together with them. */
+  /** The changes to the cluster-wide broker defaults that are applied together with `changes`. */
   readonly defaults: readonly ConfigChange[];
 }
 
-/** Whether the value of a config decides which data a cluster keeps. */
+/** Whether a config is a cleanup policy or one of {@link LIMITS}. False for `remote.storage.enable`. */
 export function decidesLoss(name: string): boolean {
   return POLICY.test(name) || LIMITS.some(([names]) => names.test(name));
 }
@@ -80,7 +86,7 @@ function settingAfter(name: string, now: readonly ConfigEntry[], edit: ConfigEdi
 export function lossesOf(edit: ConfigEdit, now: readonly ConfigEntry[]): string[] {
   const before = (name: string): Setting | undefined => settingsOf(name, now)[0];
   const after = (name: string) => settingAfter(name, now, edit);
-  // The defaults may change later than the resource.
+  // The defaults may change later than the resource, so both the final and the intermediate policy count.
   const policies = [after("cleanup.policy"), settingAfter("cleanup.policy", now, { ...edit, defaults: [] })];
   const lacks = (policy: string) => policies.every((one) => one?.value?.includes(policy) === false);
   return edit.changes.flatMap(({ name }) => {
@@ -106,7 +112,10 @@ export interface RetentionLimits {
   readonly bytes: number;
 }
 
-/** The limits of a topic that an edit lowers, or puts into effect by its cleanup policy; null if there is none. */
+/**
+ * The limits of a topic that an edit lowers, or puts into effect by its cleanup policy; null if there is none. A limit
+ * that is not lowered is Infinity in the result.
+ */
 export function loweredLimits(edit: ConfigEdit, now: readonly ConfigEntry[]): RetentionLimits | null {
   const inEffect = (name: string, settingOf: (name: string) => Setting | undefined) =>
     settingOf("cleanup.policy")?.value?.includes("delete") === false ? Infinity : limitOf(settingOf(name));
@@ -120,14 +129,14 @@ export function loweredLimits(edit: ConfigEdit, now: readonly ConfigEntry[]): Re
   return Math.min(ms, bytes) === Infinity ? null : { ms, bytes };
 }
 
-/** An edit of brokers, as the topics see it that inherit their configs. */
+/** Converts an edit of broker configs for the topics that inherit them: keeps only `log.*`, without that prefix. */
 export function inheritedEdit(edit: ConfigEdit): ConfigEdit {
   const changes = edit.changes.filter(({ name }) => name.startsWith("log."))
     .map((one) => ({ ...one, name: one.name.slice("log.".length) }));
   return { ...edit, changes };
 }
 
-/** A limit in milliseconds or bytes; NaN if it is unknown. */
+/** A limit in milliseconds, bytes or percent; Infinity for no limit, NaN if it is unknown. */
 function limitOf(setting: Setting | undefined): number {
   const value = Number(setting?.value ?? NaN);
   return value < 0 ? Infinity : toMs(value, unitOf(setting?.name ?? "", {}));

@@ -1,6 +1,6 @@
 /**
  * Validation rules for config values that a range or a list of choices cannot express. Each rule returns an error
- * message, or null.
+ * message, or null. The file also parses two of these values: security protocols and `by_duration` offset resets.
  */
 
 import type { ConfigValue } from "../definition.ts";
@@ -102,11 +102,11 @@ export function atLeastOne(value: ConfigValue): string | null {
 /** Validates connection limits by address, written as comma-separated `HOST:COUNT` pairs. */
 export function countsOfHosts(value: ConfigValue): string | null {
   const text = String(value).trim();
-  const isRight = text === "" || text.split(",").every((entry) => /^\s*\S+:\d{1,10}\s*$/.test(entry));
-  return isRight ? null : "expected HOST:COUNT for each address, separated by commas";
+  const isValid = text === "" || text.split(",").every((entry) => /^\s*\S+:\d{1,10}\s*$/.test(entry));
+  return isValid ? null : "expected HOST:COUNT for each address, separated by commas";
 }
 
-/** Validates the URL of remote storage: an S3 bucket with an optional prefix, or a local folder. */
+/** Validates the URL of remote storage: an S3 bucket with an optional prefix, or a local directory. */
 export function storageUrl(value: ConfigValue): string | null {
   const isKnown = value === null ||
     /^(s3:\/\/[a-z0-9][a-z0-9.-]{1,61}[a-z0-9](\/[\w.\/-]*)?|file:\/\/\/[^?#]+)$/.test(String(value));
@@ -125,9 +125,9 @@ export function endpointUrl(value: ConfigValue): string | null {
  * addresses and for Amazon's container credential endpoints.
  */
 export function containerUrl(value: ConfigValue): string | null {
-  const isNear =
+  const allowedHttpUrl =
     /^http:\/\/(127\.\d+\.\d+\.\d+|localhost|\[::1\]|169\.254\.170\.(2|23)|\[fd00:ec2::23\])([:\/]|$)/;
-  return value === null || /^https:\/\/[^\/?#@\s]/.test(String(value)) || isNear.test(String(value))
+  return value === null || /^https:\/\/[^\/?#@\s]/.test(String(value)) || allowedHttpUrl.test(String(value))
     ? null
     : "expected https://HOST/PATH, or http:// with a loopback address, 169.254.170.2 or 169.254.170.23";
 }
@@ -135,7 +135,7 @@ export function containerUrl(value: ConfigValue): string | null {
 /** The maximum number of brokers on one machine. A higher value is assumed to be a mistake. */
 const MAX_CORES = 1_024;
 
-/** Validates the number of brokers: a number, or `all` for one broker per processor. */
+/** Validates the number of brokers: a number, or `all` for one broker per CPU core. */
 export function coreCount(value: ConfigValue): string | null {
   const count = /^\d{1,4}$/.test(String(value)) ? Number(value) : 0;
   if (value === "all" || (count >= 1 && count <= MAX_CORES)) return null;

@@ -25,7 +25,7 @@ export function tieringProblem(topic: TopicConfig, before: TopicConfig | null): 
   if (topic["cleanup.policy"].includes("compact")) {
     return "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list.";
   }
-  for (const rule of [excess, lag, difference]) {
+  for (const rule of [localRetentionProblem, copyLagProblem, copyDisabledProblem]) {
     const problem = rule(topic, "bytes") ?? rule(topic, "ms");
     if (problem !== null) return problem;
   }
@@ -46,7 +46,7 @@ const KEEPS_REMOTE_DATA =
 type Unit = "bytes" | "ms";
 
 /** Local retention must not exceed the topic's retention. -2 uses the topic's value, and -1 means no limit. */
-function excess(topic: TopicConfig, unit: Unit): string | null {
+function localRetentionProblem(topic: TopicConfig, unit: Unit): string | null {
   const [local, total] = [`local.retention.${unit}`, `retention.${unit}`] as const;
   const value = topic[local];
   const most = topic[total];
@@ -61,7 +61,7 @@ function excess(topic: TopicConfig, unit: Unit): string | null {
  * Checks that the copy lag (the delay before a segment is copied to remote storage) does not exceed local retention. A
  * segment stays on the local disk until it is copied, so a longer lag would violate local retention.
  */
-function lag(topic: TopicConfig, unit: Unit): string | null {
+function copyLagProblem(topic: TopicConfig, unit: Unit): string | null {
   const [name, local] = [`remote.copy.lag.${unit}`, `local.retention.${unit}`] as const;
   const value = topic[name];
   const most = topic[local] === -2 ? topic[`retention.${unit}`] : topic[local];
@@ -70,7 +70,7 @@ function lag(topic: TopicConfig, unit: Unit): string | null {
 }
 
 /** If copying to remote storage is disabled, local retention must equal the topic's total retention. */
-function difference(topic: TopicConfig, unit: Unit): string | null {
+function copyDisabledProblem(topic: TopicConfig, unit: Unit): string | null {
   const [local, total] = [`local.retention.${unit}`, `retention.${unit}`] as const;
   if (!topic["remote.log.copy.disable"] || topic[local] === -2 || topic[local] === topic[total]) return null;
   return `When \`remote.log.copy.disable\` is set to true, the \`${local}\` and \`${total}\` must be set to the ` +

@@ -1,6 +1,7 @@
 /**
- * Reads the variables and the files with which Bitnami's image sets up logins and TLS. Unlike its `KAFKA_CFG_` variables
- * they are not configs: the configs follow from them and from the listeners.
+ * Reads the variables and the files with which Bitnami's image sets up SASL users and TLS. Unlike its `KAFKA_CFG_`
+ * variables they are not configs: the configs follow from them and from the listeners. `loadConfig` calls this at
+ * startup, after all other sources, and only if such a variable is set.
  */
 
 import { UsageError } from "../../core/errors.ts";
@@ -20,9 +21,9 @@ export interface BitnamiSources {
 const CERTIFICATE_FOLDERS = ["/bitnami/kafka/config/certs", "/opt/bitnami/kafka/config/certs"];
 
 /**
- * Returns the configs for the secure listeners of `config`, except those that it has, and a warning for those of
- * `variables` that no listener needs. Throws {@link UsageError} for variables that do not fit together, and the errors
- * of `readFile`.
+ * Returns the configs for the SASL and TLS listeners of `config`. Configs that are already set are left out.
+ * `variables` are the names of the Bitnami variables that are set; those that no listener needs cause a warning. Throws
+ * {@link UsageError} for inconsistent variables, and the errors of `readFile`.
  */
 export function bitnamiSettings(
   variables: readonly string[],
@@ -33,7 +34,8 @@ export function bitnamiSettings(
   const names = new Set([...config.get("listeners").map((text) => text.trim().split("://")[0]!), controller]);
   const set = new Set([...config.statics.keys()].map((name) => name.toLowerCase()));
   const hasKey = [...set].some((name) => /ssl\.keystore\.(location|key)$/.test(name));
-  const [entries, warnings]: [Entry[], string[]] = [[], []];
+  const entries: Entry[] = [];
+  const warnings: string[] = [];
   for (const kind of ["SASL", "SSL"]) {
     const own = variables.filter((name) => /^KAFKA_(TLS|CERTIFICATE)_/.test(name) === (kind === "SSL"));
     const listeners = [...names].filter((name) => securityProtocolOf(config, name).includes(kind));
@@ -41,7 +43,7 @@ export function bitnamiSettings(
     if (listeners.length === 0) {
       warnings.push(`environment: ignored ${own.join(", ")}, because no listener uses ${kind}`);
     } else if (kind === "SSL") entries.push(...tlsSettings(listeners, { hasKey, sources }));
-    else entries.push(...loginSettings(listeners, { config, controller, sources }));
+    else entries.push(...saslSettings(listeners, { config, controller, sources }));
   }
   return { entries: entries.filter(([name]) => !set.has(name)), warnings };
 }
@@ -50,7 +52,7 @@ function textOf(path: string, { readFile }: BitnamiSources): string {
   return savedText(path, readFile(path)).replace(/[\r\n]+$/, "");
 }
 
-/** The value of a variable. `NAME_FILE` names a file with it, as Docker's secrets are. */
+/** The value of a variable. If `NAME_FILE` is set, the content of that file takes precedence, as for Docker secrets. */
 function valueOf(name: string, sources: BitnamiSources): string | undefined {
   const file = sources.environment[`${name}_FILE`];
   return (file ? textOf(file, sources) : sources.environment[name]) || undefined;
@@ -73,7 +75,7 @@ function usersOf([names, passwords]: readonly [string, string], fallback: string
   return users.map((user, index): Entry => [user, secrets[index]!]);
 }
 
-function loginSettings(
+function saslSettings(
   listeners: readonly string[],
   { config, controller, sources }: {
     readonly config: BrokerConfig;
@@ -88,20 +90,20 @@ function loginSettings(
     "controller_user",
     sources,
   );
-  // The nodes log in as the first of these users, unless they have a login of their own.
+  // The nodes authenticate as the first of these users. The controller listener prefers the controller user.
   const first = [...brokers, ...clients].filter(([name], index, all) =>
     all.findIndex(([other]) => other === name) === index
   );
   const entries: Entry[] = [["sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512"]];
   if (first.length > 0) entries.push(["cluster.first.users", first.map((user) => user.join(":")).join("\n")]);
-  const between = config.get("inter.broker.listener.name")?.toUpperCase() ?? "INTERNAL";
+  const interBrokerListener = config.get("inter.broker.listener.name")?.toUpperCase() ?? "INTERNAL";
   for (const listener of listeners) {
     const prefix = `listener.name.${listener.toLowerCase()}`;
     const own = (listener === controller ? controllers[0] : undefined) ?? first[0];
     if (own === undefined) continue;
     const allowed = listener === controller
       ? [own]
-      : listener.toUpperCase() === between || clients.length === 0
+      : listener.toUpperCase() === interBrokerListener || clients.length === 0
       ? [...clients, own]
       : clients;
     const login: Entry[] = [["username", own[0]], ["password", own[1]]];
@@ -114,7 +116,7 @@ function loginSettings(
       entries.push([`${prefix}.${mechanism}.sasl.jaas.config`, line]);
     }
     if (listener === controller) {
-      // With PLAIN only the controllers' user can log in there. SCRAM would accept all users of the cluster.
+      // With PLAIN only the controllers' user can authenticate there. SCRAM would accept all users of the cluster.
       const name = "sasl.mechanism.controller.protocol";
       const mechanism = config.statics.get(name)?.text ?? "PLAIN";
       entries.push([name, mechanism], [`${prefix}.sasl.enabled.mechanisms`, mechanism]);

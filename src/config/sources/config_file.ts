@@ -1,6 +1,6 @@
 /**
  * Reads a config file in Kafka's .properties format or in YAML. It detects the format and the text encoding from the
- * content.
+ * content. A name that ends in .properties decides only if the content is ambiguous.
  */
 
 import { UsageError } from "../../core/errors.ts";
@@ -14,7 +14,7 @@ export interface ConfigFile {
   readonly content: Uint8Array | string;
 }
 
-/** The settings of a config file, and whether it is in Kafka's format. */
+/** The settings of a config file, and whether it counts as a .properties file, by its content or by its name. */
 export interface ConfigFileEntries {
   readonly isKafkas: boolean;
   readonly entries: ReadonlyMap<string, string>;

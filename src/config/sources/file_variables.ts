@@ -38,8 +38,9 @@ const classes: ReadonlyMap<string, ValueOf> = new Map([
 /**
  * Resolves the variables in a file's settings. Throws {@link UsageError} for a variable that cannot be resolved.
  *
- * Settings that Sluice does not use are skipped. They may be meant for other programs, so their variables must not
- * prevent the node from starting.
+ * Only broker configs that have an effect are resolved; all other settings keep their text. They may be meant for other
+ * programs, so their variables must not prevent the node from starting. A variable whose provider is not listed also
+ * stays as it is. The providers' `.class` settings are removed.
  */
 export function withVariables(
   entries: ReadonlyMap<string, string>,

@@ -83,12 +83,14 @@ export function plainValue(name: string, definition: Definition, text: string): 
 }
 
 /** The maximum edit distance at which an unknown name counts as a typo of a known name. */
-const SLIP_LETTERS = 3;
+const MAX_TYPO_DISTANCE = 3;
 
 /**
  * If `name` is probably a typo of a known config, returns the correct name. Otherwise returns null. An unknown name
  * that resembles no known name may be a config of a newer broker version.
  */
 export function misspelling(name: string, table: Table): string | null {
-  return definitionIn(table, name) === undefined ? nearest(name, Object.keys(table), SLIP_LETTERS) : null;
+  return definitionIn(table, name) === undefined
+    ? nearest(name, Object.keys(table), MAX_TYPO_DISTANCE)
+    : null;
 }

@@ -21,7 +21,8 @@ const files: Readonly<Record<string, { readonly path?: string; readonly content?
 
 /**
  * Returns the environment with its secret files resolved. Each variable that names a secret file is replaced by another
- * variable, which holds the file's path or content. Throws the errors of `readFile`.
+ * variable, which holds the file's path or content, unless that variable is already set. Throws the errors of
+ * `readFile`.
  */
 export function withImageSecrets(
   environment: Readonly<Record<string, string | undefined>>,

@@ -16,7 +16,7 @@ export interface ImageSettings {
   readonly taken: readonly string[];
   /** Variables that start with `KAFKA_` but match no known config. */
   readonly unknown: readonly string[];
-  /** The variables with which Bitnami's image sets up logins and TLS. */
+  /** The variables with which Bitnami's image sets up SASL users and TLS. */
   readonly ofBitnami: readonly string[];
 }
 

@@ -1,7 +1,8 @@
 /**
- * Combines the static configs of a node, in this order of precedence: flags, SLUICE_ variables, the variables of
- * Kafka's images, the file, and the defaults. All invalid values and unknown names are reported together, each with the
- * expected form.
+ * Combines the static configs of a node at startup, in this order of precedence: flags, SLUICE_ variables, the
+ * variables of Kafka's images, the config file, the defaults file (SLUICE_CONFIG), and the built-in defaults. AWS
+ * variables, a JAAS file and Bitnami's security variables then fill in configs that are still unset. Invalid values and
+ * unknown names are reported together, each with the expected form.
  */
 
 import { UsageError } from "../../core/errors.ts";
@@ -101,7 +102,7 @@ class Layers {
         added.set(name, { text: plain ?? "", origin });
       }
     }
-    this.#coverSynonyms(added);
+    this.#removeOverriddenSynonyms(added);
     for (const [name, setting] of added) this.settings.set(name, setting);
   }
 
@@ -156,7 +157,7 @@ class Layers {
    * For example, log.retention.hours on the command line must override log.retention.ms in the config file. If both
    * settings were kept, log.retention.ms would win.
    */
-  #coverSynonyms(added: ReadonlyMap<string, StaticSetting>): void {
+  #removeOverriddenSynonyms(added: ReadonlyMap<string, StaticSetting>): void {
     for (const names of sameMeaning) {
       if (!names.some((name) => added.has(name))) continue;
       for (const name of names) this.settings.delete(name);

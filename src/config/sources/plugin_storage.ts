@@ -20,15 +20,21 @@ const renamed: Readonly<Record<string, BrokerConfigName>> = {
 };
 
 /** The plugin's configs from which `remote.storage.url` is built. */
-const places = ["storage.s3.bucket.name", "storage.root", "key.prefix", "storage.backend.class"];
+const URL_PARTS = ["storage.s3.bucket.name", "storage.root", "key.prefix", "storage.backend.class"];
 
-/** Whether `name` is a plugin config that says where the remote objects are stored, such as the bucket name. */
+/**
+ * Whether `name` is a plugin config that says where the remote objects are stored or how to access them, such as the
+ * bucket name or a credential.
+ */
 export function isPluginStorage(name: string): boolean {
   const own = name.slice(PREFIX.length);
-  return name.startsWith(PREFIX) && (own in renamed || places.includes(own));
+  return name.startsWith(PREFIX) && (own in renamed || URL_PARTS.includes(own));
 }
 
-/** Replaces the plugin's storage configs in `entries` with the equivalent Sluice configs. Throws UsageError. */
+/**
+ * Replaces the plugin's storage configs in `entries` with the equivalent Sluice configs. A Sluice config that is also
+ * in `entries` wins. Throws UsageError.
+ */
 export function withoutPluginStorage(
   entries: Iterable<readonly [string, string]>,
 ): (readonly [string, string])[] {

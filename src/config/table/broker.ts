@@ -64,8 +64,8 @@ export const brokerTable = {
 export type BrokerConfigName = keyof typeof brokerTable;
 
 /**
- * Defines a topic config or group config that takes its default from the broker config `name`. Copies the definition of
- * that broker config, and overrides it with `differences`.
+ * Defines a topic config or group config that takes its default from the broker config `broker`. Copies the definition
+ * of that broker config, and overrides it with `differences`.
  */
 export function follows<Name extends BrokerConfigName>(
   broker: Name,

@@ -1,4 +1,4 @@
-/** Configs that Apache Kafka does not have. */
+/** General broker configs that Apache Kafka does not have. Other tables have more of them, also marked `own`. */
 
 import { boolean, choice, double, int, list, long, text } from "../definition.ts";
 import { coreCount } from "../changes/rules.ts";

@@ -86,7 +86,7 @@ export class ByteWriter {
     return this.#bytes.length;
   }
 
-  /** A copy of the written data. */
+  /** A copy of the written data. It excludes the {@link held} parts. */
   toBytes(): Uint8Array<ArrayBuffer> {
     return this.#bytes.slice(0, this.position);
   }
@@ -101,8 +101,8 @@ export class ByteWriter {
   ensure(length: number): void {
     const needed = this.position + length;
     if (needed <= this.#bytes.length) return;
-    // Grows to a power of two, because the pool's size limit is a power of two too. Other sizes could overshoot that
-    // limit needlessly, and the pool would then not reuse the buffer.
+    // Grows to a power of two, because writers are pooled, and the pool's size limit is a power of two too. Other sizes
+    // could overshoot that limit needlessly, and the pool would then not reuse the buffer.
     const grown = new Uint8Array(2 ** Math.ceil(Math.log2(needed)));
     grown.set(this.#bytes.subarray(0, this.position));
     this.#bytes = grown;

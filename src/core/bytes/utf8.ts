@@ -7,26 +7,26 @@ const utf8Decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 const utf8Encoder = new TextEncoder();
 
 /** The maximum length in bytes of a string in the {@link recent} cache. */
-const REMEMBERED_LENGTH = 64;
+const MAX_CACHED_BYTES = 64;
 const RECENT_COUNT = 256;
 /** A cache of recently decoded short strings. Every request repeats the same names, and creating strings is slow. */
 const recent: string[] = new Array(RECENT_COUNT).fill("");
 
 /** Decodes UTF-8; malformed sequences become U+FFFD, as Java does it. */
 export function decodeUtf8(bytes: Uint8Array, from: number, to: number): string {
-  if (to - from > REMEMBERED_LENGTH) return utf8Decoder.decode(bytes.subarray(from, to));
+  if (to - from > MAX_CACHED_BYTES) return utf8Decoder.decode(bytes.subarray(from, to));
   let hash = 0;
   for (let index = from; index < to; index++) {
     const byte = bytes[index]!;
     if (byte > 127) return utf8Decoder.decode(bytes.subarray(from, to));
     hash = (Math.imul(hash, 31) + byte) | 0;
   }
-  const place = (hash ^ (hash >>> 8)) & (RECENT_COUNT - 1);
-  const known = recent[place]!;
-  if (isAscii(known, bytes, from, to)) return known;
+  const slot = (hash ^ (hash >>> 8)) & (RECENT_COUNT - 1);
+  const known = recent[slot]!;
+  if (equalsAscii(known, bytes, from, to)) return known;
   let text = "";
   for (let index = from; index < to; index++) text += String.fromCharCode(bytes[index]!);
-  return recent[place] = text;
+  return recent[slot] = text;
 }
 
 /** Like {@link decodeUtf8}, but faster for texts that do not repeat, such as the values of records. */
@@ -35,7 +35,7 @@ export function decodeUncached(bytes: Uint8Array): string {
 }
 
 /** Whether the bytes, which must all be ASCII, are equal to `text`. */
-function isAscii(text: string, bytes: Uint8Array, from: number, to: number): boolean {
+function equalsAscii(text: string, bytes: Uint8Array, from: number, to: number): boolean {
   if (text.length !== to - from) return false;
   for (let index = 0; index < text.length; index++) {
     if (text.charCodeAt(index) !== bytes[from + index]) return false;

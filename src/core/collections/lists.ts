@@ -45,7 +45,7 @@ export function addTo<K, T>(lists: Map<K, T[]>, key: K, one: T): void {
 
 /**
  * Binary search: finds the first of `count` items for which `isBefore` is false. `isBefore` must be true for all
- * earlier items.
+ * earlier items. Returns `count` if there is no such item.
  */
 export function partitionPoint(count: number, isBefore: (index: number) => boolean): number {
   let low = 0;
@@ -76,10 +76,12 @@ export function compareTexts(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** A call takes only so many arguments. */
+/** Spreading a longer list into a call could exceed the argument limit of the engine. */
 const MAX_ARGUMENTS = 1_000;
 
-/** Replaces the items from `from` up to `to` with any number of others. Returns the result, which may be `list` itself. */
+/**
+ * Replaces the items from `from` up to `to` with any number of others. Returns the result, which may be `list` itself.
+ */
 export function replaceRange<T>(list: T[], [from, to]: readonly [number, number], items: readonly T[]): T[] {
   if (items.length >= MAX_ARGUMENTS) return list.slice(0, from).concat(items, list.slice(to));
   list.splice(from, to - from, ...items);

@@ -1,4 +1,4 @@
-/** A map that drops its least recently used entries. */
+/** A map that drops entries that have been unused for some time. It has no size limit and no timer. */
 
 import { assert } from "../assert.ts";
 
@@ -13,14 +13,14 @@ export class RecentMap<Key, Value> {
   readonly #nowMs: () => number;
   #young = new Map<Key, Value>();
   #old = new Map<Key, Value>();
-  #turnsAtMs: number;
+  #rotatesAtMs: number;
 
   /** Creates a map that keeps unused entries for at least `periodMs`. `nowMs` is a monotonic clock. */
   constructor(periodMs: number, nowMs: () => number) {
     assert(periodMs > 0, () => `a period must be positive, got ${periodMs}`);
     this.#periodMs = periodMs;
     this.#nowMs = nowMs;
-    this.#turnsAtMs = nowMs() + periodMs;
+    this.#rotatesAtMs = nowMs() + periodMs;
   }
 
   get size(): number {
@@ -39,10 +39,10 @@ export class RecentMap<Key, Value> {
 
   set(key: Key, value: Value): void {
     const nowMs = this.#nowMs();
-    if (nowMs >= this.#turnsAtMs) {
+    if (nowMs >= this.#rotatesAtMs) {
       this.#old = this.#young;
       this.#young = new Map();
-      this.#turnsAtMs = nowMs + this.#periodMs;
+      this.#rotatesAtMs = nowMs + this.#periodMs;
     }
     this.#old.delete(key);
     this.#young.set(key, value);

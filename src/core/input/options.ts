@@ -4,7 +4,10 @@ import { UsageError } from "../errors.ts";
 import type { Rule } from "./rules.ts";
 import { nameHint } from "./suggest.ts";
 
-/** Words the refusal of a value. The message never shows the content of an object or the value of a secret. */
+/**
+ * Builds the error message for an invalid value. The message never shows the content of an object or the value of a
+ * secret.
+ */
 function invalid(name: string, value: unknown, expected: string): string {
   const isShown = (Object(value) !== value && !/pass(word|phrase)|key$|configs/.test(name)) || value === "";
   const found = isShown
@@ -28,13 +31,13 @@ export function checkOptions(call: string, options: object, rules: Readonly<Reco
 
 /**
  * Throws {@link UsageError} unless `options` is an object with known names and valid values. Undefined counts as left
- * out. This runs for every record, so it builds texts only for a refusal.
+ * out. This runs for every record, so it builds messages only on failure.
  */
 export function checkFields(
   call: string,
   options: unknown,
   rules: Readonly<Record<string, Rule>>,
-  refusal: typeof invalid,
+  describeInvalid: typeof invalid,
 ): void {
   if (typeof options !== "object" || options === null || Array.isArray(options)) {
     const found = typeof options === "function" ? "a function" : JSON.stringify(options);
@@ -50,7 +53,7 @@ export function checkFields(
     const [expected, accepts] = rules[name]!;
     const value = options[name as keyof object];
     if (value !== undefined && !accepts(value)) {
-      throw new UsageError(`${call}: ${refusal(name, value, expected)}`);
+      throw new UsageError(`${call}: ${describeInvalid(name, value, expected)}`);
     }
   }
 }

@@ -2,7 +2,7 @@
  * Rules for values from outside: the calls of the client, the options of streams, the inputs of operations (from REST,
  * commands and cluster files) and the bodies of the schema registry.
  *
- * Each of those converts its input, tests it with a rule, and words the refusal for its own users.
+ * Each of those converts its input, tests it with a rule, and builds its own error message.
  */
 
 /** The allowed values: a description for errors, and the test. */

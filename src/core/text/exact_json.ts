@@ -51,6 +51,7 @@ export class WrittenJson {
   }
 }
 
+/** Thrown by `toJSON` to abort JSON.stringify, so that {@link printExact} falls back to its own printer. */
 const NEEDS_PRINTING = new TypeError("raw JSON must be written with printExact");
 
 /** Converts a {@link WrittenNumber} to the nearest JavaScript number. Returns any other value unchanged. */
@@ -127,7 +128,7 @@ export function parseGiven(text: string): unknown {
 
 export type Member = readonly [name: string, value: unknown];
 
-/** The members of each object whose properties differ from them in order or number. */
+/** The original members of each object in which JavaScript has reordered names or dropped duplicates. */
 const givenMembers = new WeakMap<object, readonly Member[]>();
 
 /** Like `Object.entries`, but keeps the order and the repeated names of {@link objectOf}. */

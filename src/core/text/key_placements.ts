@@ -1,4 +1,4 @@
-/** How commands and the dashboard say by which hash the keys of a topic are placed. */
+/** The descriptions of partitioners that commands and the dashboard show for the keys of a topic. */
 
 export const KEY_PLACEMENTS = {
   java: "Java's hash (murmur2), like Sluice and KafkaJS",

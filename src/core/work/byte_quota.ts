@@ -1,5 +1,6 @@
 /**
- * A rate limit in bytes per second, implemented as a token bucket that holds one second's worth of tokens.
+ * A rate limit in bytes per second, implemented as a token bucket that holds one second's worth of tokens. It starts
+ * empty.
  *
  * A transfer may take more tokens than the bucket has; later transfers then wait longer. Without this rule, a batch
  * larger than the bucket could never be transferred.
@@ -10,13 +11,13 @@ const UNLIMITED = Number.MAX_SAFE_INTEGER;
 const BURST_S = 1;
 
 export class ByteQuota {
-  /** How often a transfer was throttled. */
+  /** How often a transfer was throttled. `take` increments it, and so may a caller. */
   heldBack = 0;
   /** The total bytes recorded while a limit was set. */
   countedBytes = 0;
   readonly #clock: { monotonicMs(): number };
   readonly #rate: () => number;
-  #bytes = 0;
+  #tokens = 0;
   #filledMs: number;
 
   /** Creates a quota. `rate` returns the limit in bytes per second, which may change at any time. */
@@ -39,8 +40,8 @@ export class ByteQuota {
     const rate = this.#rate();
     if (rate >= UNLIMITED) return 0;
     this.#fill(rate);
-    if (this.#bytes > 0) return 0;
-    return rate <= 0 ? 1000 : Math.min(1000, Math.max(1, Math.ceil((1 - this.#bytes) / rate * 1000)));
+    if (this.#tokens > 0) return 0;
+    return rate <= 0 ? 1000 : Math.min(1000, Math.max(1, Math.ceil((1 - this.#tokens) / rate * 1000)));
   }
 
   /** Charges transferred bytes to the quota. */
@@ -48,7 +49,7 @@ export class ByteQuota {
     const rate = this.#rate();
     if (rate >= UNLIMITED) return;
     this.#fill(rate);
-    this.#bytes -= bytes;
+    this.#tokens -= bytes;
     this.countedBytes += bytes;
   }
 
@@ -62,8 +63,8 @@ export class ByteQuota {
 
   #fill(rate: number): void {
     const nowMs = this.#clock.monotonicMs();
-    const filled = this.#bytes + rate * (nowMs - this.#filledMs) / 1000;
-    this.#bytes = Math.min(filled, rate * BURST_S);
+    const filled = this.#tokens + rate * (nowMs - this.#filledMs) / 1000;
+    this.#tokens = Math.min(filled, rate * BURST_S);
     this.#filledMs = nowMs;
   }
 }

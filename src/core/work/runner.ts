@@ -9,8 +9,8 @@ import type { Turns } from "./turns.ts";
 /** How long work may run in one iteration of the event loop, in milliseconds. */
 const TURN_MS = 4;
 /**
- * A shorter time slice, in milliseconds. It replaces the normal slice if other work has already run for {@link TURN_MS}
- * in the current event loop iteration.
+ * The minimum length of the first time slice, in milliseconds. That slice is {@link TURN_MS} minus the time that other
+ * work has already used in the current event loop iteration.
  */
 const LATE_TURN_MS = 0.5;
 /**
@@ -76,7 +76,7 @@ export class RecentClients {
     this.#seenOperations = activity.operations;
   }
 
-  /** Whether any client was active since the last call, or shortly before it. */
+  /** Samples the counter. Returns true for {@link ACTIVE_MS} after a call has seen it change. */
   areActive(nowMs: number): boolean {
     const { operations } = this.#activity;
     if (operations !== this.#seenOperations) {
@@ -124,8 +124,8 @@ export function runSteps<R>(steps: Steps<R>, work: Work): R | Promise<R> {
   // Fast path: most work finishes in its first step. Reading the clock would take longer than such work.
   if (first.done === true) return first.value;
   const run = new Run(steps, work);
-  const step = first.value instanceof Promise ? first : run.takeTurn(steps.next());
-  return step.done === true ? step.value : run.goOn(step, work.hold?.());
+  const step = first.value instanceof Promise ? first : run.runSlice(steps.next());
+  return step.done === true ? step.value : run.runRemaining(step, work.hold?.());
 }
 
 /** Runs `task` synchronously, and records how long it blocked the event loop. */
@@ -154,23 +154,23 @@ class Run<R> {
    * The clock is read only after every few steps:
    * - `#taken` is the number of steps since the last reading.
    * - `#mayTake` is the number of steps allowed between two readings.
-   * - `#lookedMs` is the time of the last reading.
+   * - `#clockReadMs` is the time of the last reading.
    */
   #taken = 0;
   #mayTake = 1;
-  #lookedMs: number;
+  #clockReadMs: number;
   /**
    * Detects whether clients were active recently, so that background work can pause. Null if this is not background
    * work.
    */
   readonly #clients: RecentClients | null;
-  #isGivenUp = false;
+  #hasThrownStopped = false;
 
   constructor(steps: Steps<R>, work: Work) {
     this.#steps = steps;
     this.#work = work;
     const loop = this.#loop = work.loop;
-    this.#startMs = this.#lookedMs = loop.clock.monotonicMs();
+    this.#startMs = this.#clockReadMs = loop.clock.monotonicMs();
     this.#isShort = work.background !== undefined || work.hasShortTurns === true;
     this.#untilMs = this.#startMs +
       (this.#isShort
@@ -186,9 +186,9 @@ class Run<R> {
    * Runs steps, starting with `first`, until the work finishes, waits for a promise, or uses up its time slice. Returns
    * the last step.
    */
-  takeTurn(first: Step<R>): Step<R> {
+  runSlice(first: Step<R>): Step<R> {
     let step = first;
-    while (step.done !== true && !(step.value instanceof Promise) && !this.#isOver()) {
+    while (step.done !== true && !(step.value instanceof Promise) && !this.#countStepAndCheckDeadline()) {
       step = this.#steps.next();
     }
     const nowMs = this.#loop.clock.monotonicMs();
@@ -196,13 +196,13 @@ class Run<R> {
     return step;
   }
 
-  /** Runs all steps after `from`, yielding to the event loop as needed. `onOver` is called after the last step. */
-  async goOn(from: Step<R>, onOver?: () => void): Promise<R> {
+  /** Runs all steps after `from`, yielding to the event loop as needed. `onEnd` is called after the last step. */
+  async runRemaining(from: Step<R>, onEnd?: () => void): Promise<R> {
     let step = from;
     try {
-      while (step.done !== true) step = this.takeTurn(await this.#next(step.value));
+      while (step.done !== true) step = this.runSlice(await this.#next(step.value));
     } finally {
-      onOver?.();
+      onEnd?.();
     }
     return step.value;
   }
@@ -216,9 +216,9 @@ class Run<R> {
     const fromMs = clock.monotonicMs();
     let failure: { readonly error: unknown } | null = null;
     try {
-      await (awaited instanceof Promise ? awaited : this.#giveWay());
-      if (!this.#isGivenUp && this.#work.isStopped?.() === true) {
-        this.#isGivenUp = true;
+      await (awaited instanceof Promise ? awaited : this.#yieldToLoop());
+      if (!this.#hasThrownStopped && this.#work.isStopped?.() === true) {
+        this.#hasThrownStopped = true;
         throw new Stopped(`${this.#work.what} was cancelled`);
       }
     } catch (error) {
@@ -226,16 +226,17 @@ class Run<R> {
     }
     // Restarts the time measurement. Other work may have run during the wait, and its time must not count for this
     // work.
-    this.#startMs = this.#lookedMs = clock.monotonicMs();
+    this.#startMs = this.#clockReadMs = clock.monotonicMs();
     // After waiting for a promise, the work gets only the rest of its previous time slice. One promise may wake many
     // requests at the same time. If each of them got a full new slice, they would block the event loop for too long.
+    // The wait itself counts against a normal slice, but not against a short one.
     if (awaited instanceof Promise && this.#isShort) {
       this.#untilMs += this.#startMs - fromMs;
     }
     return failure === null ? this.#steps.next() : this.#steps.throw(failure.error);
   }
 
-  async #giveWay(): Promise<void> {
+  async #yieldToLoop(): Promise<void> {
     const { clock, timers } = this.#loop;
     const { background } = this.#work;
     const mustPause = background !== undefined && background.isUrgent !== true &&
@@ -246,13 +247,13 @@ class Run<R> {
   }
 
   /** Returns whether the current time slice is used up. Called after each step. */
-  #isOver(): boolean {
+  #countStepAndCheckDeadline(): boolean {
     if (++this.#taken < this.#mayTake) return false;
     const { clock, timers } = this.#loop;
     if (timers.work !== undefined) this.#untilMs -= timers.work(this.#taken);
     const nowMs = clock.monotonicMs();
-    this.#mayTake = nowMs - this.#lookedMs > SLOW_STEP_MS * this.#taken ? 1 : QUICK_STEPS;
-    this.#lookedMs = nowMs;
+    this.#mayTake = nowMs - this.#clockReadMs > SLOW_STEP_MS * this.#taken ? 1 : QUICK_STEPS;
+    this.#clockReadMs = nowMs;
     this.#taken = 0;
     return nowMs >= this.#untilMs;
   }

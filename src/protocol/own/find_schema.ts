@@ -1,7 +1,7 @@
 /**
- * FindSchema (1000) is a Sluice API that Kafka does not have. Sluice's commands use it to fetch a schema over the Kafka
- * protocol, so that they need no separate login for the schema registry. ApiVersions advertises this API only to
- * Sluice's own clients.
+ * FindSchema (1000) is a Sluice API that Kafka does not have. Sluice's commands use it to fetch or register a schema
+ * over the Kafka protocol, so that they need no separate credentials for the schema registry. ApiVersions advertises
+ * this API only to Sluice's own clients.
  */
 
 import { api, array, arrayOf, bytes, int16, int32, message, string } from "../schema.ts";

@@ -1,10 +1,10 @@
 /**
- * Forward (1003) is a Sluice API that Kafka does not have. A follower that is in step uses it to get the batches of a
- * partition as they are appended, without asking for each. ApiVersions advertises this API only to Sluice's own nodes
- * and clients.
+ * Forward (1003) is a Sluice API that Kafka does not have. A follower that has caught up uses it to get the batches of
+ * a partition as they are appended, without sending Fetch requests. ApiVersions advertises this API only to Sluice's
+ * own nodes and clients.
  *
- * Both sides send when they have news. A request has no response, and the leader pushes each response with the
- * correlation id {@link PUSHED}.
+ * A flow is the forwarding of one partition on one connection. Either side may send at any time. A request has no
+ * response, and the leader pushes each response with the correlation id {@link PUSHED}.
  */
 
 import { api, array, arrayOf, bool, int32, int64, message, records, uuid } from "../schema.ts";
@@ -30,7 +30,7 @@ const forwardRequest = message("ForwardRequest", {
     }),
     /** The bounds of the follower's logs. They acknowledge records, as the offsets of a Fetch do. */
     progress: array("0+", { id: int32("0+"), logEndOffset: int64("0+"), logStartOffset: int64("0+") }),
-    /** The flows whose partitions the follower fetches again. */
+    /** The flows that the follower has ended. It replicates their partitions with Fetch again. */
     ended: arrayOf(int32, "0+"),
     /** Asks for a response at once, with the high watermarks that have moved. */
     isPing: bool("0+"),

@@ -23,7 +23,7 @@ const listConnectionsResponse = message("ListConnectionsResponse", {
       listener: string("0+"),
       host: string("0+"),
       port: int32("0+"),
-      /** Null until the client has logged in. */
+      /** Null until the client has authenticated. */
       user: string("0+", { nullable: "0+" }),
       clientId: string("0+", { nullable: "0+" }),
       /** The name and version that the client gave in ApiVersions (KIP-511). */

@@ -1,4 +1,10 @@
-/** The APIs for mirrors (1011 to 1014). Kafka does not have them, and only Sluice's own clients are offered them. */
+/**
+ * The APIs for mirrors (1011 to 1014). Kafka does not have them, and only Sluice's own clients are offered them.
+ *
+ * A mirror replicates topics from a source cluster into read-only local topics. Failover takes two actions: "seal" puts
+ * topics into the state "promoting", and "promote" makes them writable. One broker, the coordinator of the mirror,
+ * copies new topics, committed offsets and schemas.
+ */
 
 import {
   api,
@@ -37,7 +43,10 @@ const notices = array("0+", {
 
 export type MirrorAction = "create" | "alter" | "pause" | "resume" | "seal" | "promote" | "delete";
 
-/** AlterMirror (1011): a user's change of a mirror. A broker checks the source, and forwards it to the controller. */
+/**
+ * AlterMirror (1011): a user's change of a mirror. A broker checks the source, and forwards the request to the
+ * controller.
+ */
 export const alterMirror = api(
   1011,
   "AlterMirror",

@@ -6,11 +6,11 @@
 import { api, array, arrayOf, bytes, int16, int32, int64, message, string, uuid } from "../schema.ts";
 
 /**
- * The states of an unfinished record. A blocked one waits for an earlier record with its key, and a failed one for its
- * dead letter.
+ * The states of a job, which is an unfinished record. A blocked one waits for an earlier record with its key, and a
+ * failed one for its dead-letter record to be written.
  */
 export const JOB_STATES = ["ready", "delayed", "blocked", "running", "retrying", "failed"] as const;
-/** The states of a job that a worker has had. A broker finds these without reading the whole backlog. */
+/** The states of a job that was delivered at least once. A broker finds these without reading the whole backlog. */
 export const DELIVERED_STATES: readonly string[] = ["running", "retrying", "failed"];
 export type JobState = (typeof JOB_STATES)[number];
 

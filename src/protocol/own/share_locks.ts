@@ -33,6 +33,7 @@ const shareLocksResponse = message("ShareLocksResponse", {
       locks: array("0+", {
         first: int64("0+"),
         last: int64("0+"),
+        /** The delivery count of the records from offset `first` to `last`. */
         count: int16("0+"),
         member: string("0+"),
         /** The hash of the key that the record blocks; 0 for none. */

@@ -23,9 +23,10 @@ export function dueTimeOf(value: Uint8Array | null): number {
 }
 
 /**
- * The headers of a dead-letter record, in order (KIP-1191). The last two are Sluice extensions, which only whole
- * letters have. `origin` tells the record from others that had its offset: it holds the topic's id and the record's
- * timestamp. `reason` holds the text that the consumer gave when it released or rejected the record.
+ * The headers of a dead-letter record, in order (KIP-1191). The last two are Sluice extensions, which need
+ * `errors.deadletterqueue.whole.record.enable`. `origin` distinguishes the record from others that had the same offset:
+ * it holds the topic's id and the record's timestamp. `reason` holds the text that the consumer gave when it released
+ * or rejected the record.
  */
 export const DeadLetterHeader = {
   topic: "__dlq.errors.topic",

@@ -1,9 +1,9 @@
-/** The topics of deployed stream programs. */
+/** The topics of deployed stream applications. */
 
-/** The topic that stores the deployed stream programs and their status on each broker. */
+/** The topic that stores the deployed stream applications and their status on each broker. */
 export const PROGRAMS_TOPIC = "__sluice_streams";
 /**
- * The topic for the programs' output. The key is the program's name, and the header "broker" says where the program
+ * The topic for the applications' log output. The key is the application's name, and the header "broker" says where it
  * ran.
  */
 export const PROGRAM_LOGS_TOPIC = "__sluice_stream_logs";

@@ -1,4 +1,6 @@
-/** CRC32 as in gzip: the checksum of old-format messages (magic 0 and 1), and the key hash of librdkafka's partitioner. */
+/**
+ * CRC32 as in gzip: the checksum of old-format messages (magic 0 and 1), and the key hash of librdkafka's partitioner.
+ */
 
 const POLYNOMIAL = 0xedb88320;
 

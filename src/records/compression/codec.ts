@@ -36,8 +36,8 @@ export const compressionLevels = {
 
 /**
  * Decompresses `bytes`. Returns a view of `bytes` for the codec "none", and a new buffer for other codecs. Throws
- * {@link DecompressError} if the input is malformed or the output exceeds `maxOutputBytes`. Never allocates more than
- * `maxOutputBytes`.
+ * {@link DecompressError} if the input is malformed or the output exceeds `maxOutputBytes`. The limit is enforced
+ * during decompression, not afterwards.
  */
 export function decompress(codec: CompressionName, bytes: Uint8Array, maxOutputBytes: number): Uint8Array {
   switch (codec) {
@@ -73,7 +73,7 @@ const LEFT_TO_COLLECTOR_BYTES = 1024 * 1024;
 
 /**
  * Frees the buffer of a large `output` that {@link decompress} produced from `source`. The garbage collector would keep
- * those megabytes allocated for too long.
+ * those megabytes allocated for too long. The caller must not use `output` or views of it afterwards.
  */
 export function discard(output: Uint8Array, source: Uint8Array): void {
   const { buffer } = output;

@@ -56,7 +56,8 @@ export async function decompressInSlices(
 }
 
 /**
- * Runs {@link decompress} synchronously for a small payload. For a large payload, works in steps and returns a promise.
+ * Tries {@link decompress} synchronously. If the output exceeds {@link AT_ONCE_BYTES}, starts again in steps and
+ * returns a promise.
  */
 export function decompressPayload(
   codec: CompressionName,

@@ -142,7 +142,7 @@ function* framesOf(bytes: Uint8Array): Generator<Frame> {
   } while (at < bytes.length);
 }
 
-function decompressBySpare(
+function decompressWithFallback(
   { bytes, contentBytes, blockCount }: Frame,
   room: number,
 ): Uint8Array<ArrayBuffer> {
@@ -168,14 +168,14 @@ function decompressFrame(frame: Frame, room: number): Uint8Array<ArrayBuffer> {
   const { bytes, contentBytes } = frame;
   const content = hasZstd()
     ? runZlib("zstd", room, (maxOutputLength) => zlib().zstdDecompressSync(bytes, { maxOutputLength }))
-    : decompressBySpare(frame, room);
+    : decompressWithFallback(frame, room);
   checkContent(contentBytes, content.length);
   return content;
 }
 
-function checkContent(saidBytes: number | null, bytes: number): void {
-  if (saidBytes === null || saidBytes === bytes) return;
-  throw corrupt("zstd", `got ${bytes} bytes, but the frame declares ${saidBytes}`);
+function checkContent(declaredBytes: number | null, bytes: number): void {
+  if (declaredBytes === null || declaredBytes === bytes) return;
+  throw corrupt("zstd", `got ${bytes} bytes, but the frame declares ${declaredBytes}`);
 }
 
 /** Compresses `bytes` with Zstandard. `level` is -131072 to 22. */

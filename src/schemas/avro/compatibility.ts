@@ -1,6 +1,6 @@
 /**
  * Checks whether data written with one schema can be read with another. Follows the specification's "Schema
- * Resolution", and reports violations with the names and paths of Avro's Java library.
+ * Resolution", and reports violations with the names and paths of Avro's Java library. Logical types are not compared.
  */
 
 import { Pairs } from "../pairs.ts";
@@ -158,7 +158,7 @@ class Comparison {
   }
 }
 
-/** A default that is not of the field's type gives a reader nothing. */
+/** Whether the field has a default that can be encoded as its type. An invalid default counts as missing. */
 function hasUsableDefault(field: Field): boolean {
   if (field.default === undefined || !isValidDefault(field.type, field.default)) return false;
   try {

@@ -1,4 +1,8 @@
-/** An upper bound of the work of validating, from the schema alone. */
+/**
+ * Estimates the worst-case cost of validating JSON data, from the schema alone. Data that cost at most `CHEAP_COST` (a
+ * millisecond or two) are "cheap": they need no sandboxed helper process. One unit of cost is about the work of writing
+ * one byte of JSON.
+ */
 
 import { CHEAP_COST } from "../schema.ts";
 

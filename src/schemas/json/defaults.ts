@@ -1,4 +1,7 @@
-/** Adds the defaults of a reader's schema to JSON. */
+/**
+ * Fills in the missing properties of a JSON value, at any depth, with the defaults of a JSON Schema. It is used when
+ * data written with one schema is converted to the reader's schema.
+ */
 
 import { isFields, parseExact, printExact } from "../../core/text/exact_json.ts";
 import { type Check, checkerOf } from "./check.ts";
@@ -77,8 +80,8 @@ export class Defaults {
   }
 
   /**
-   * Returns `places` and the schemas that apply along with them, nearest first. A missing value has all alternatives,
-   * and meets no condition.
+   * Returns `places` and the schemas that apply along with them, nearest first. If `value` is undefined (a missing
+   * property), all `anyOf` and `oneOf` alternatives apply, and no conditional schema does.
    */
   #partsOf(places: readonly ScopedSchema[], value?: unknown): Part[] {
     const parts = new Map<unknown, Part>();

@@ -13,7 +13,10 @@ export function unicodeSource(pattern: string): string | null {
   return attempt(() => new RegExp(source, "u")) === null ? null : source;
 }
 
-/** Returns a matcher, or null for an invalid pattern. RE2 handles Java and Go syntax. Excessive backtracking throws. */
+/**
+ * Returns a matcher, or null for an invalid pattern. RE2 handles Java and Go syntax. The matcher throws if the engine
+ * gives up on excessive backtracking, as JavaScriptCore does.
+ */
 export function finderOf(pattern: string): ((text: string) => boolean) | null {
   const source = unicodeSource(pattern);
   const foreign = source === null ? attempt(() => RE2JS.compile(pattern)) : null;

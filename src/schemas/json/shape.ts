@@ -1,4 +1,8 @@
-/** Gives JSON the shape of a reader's schema. A field is dropped only where all keywords of its object are followed. */
+/**
+ * Removes the properties that the reader's JSON Schema does not declare, when data of another schema is converted to
+ * it. A missing `additionalProperties` counts as false here. Only simple keywords and local references are interpreted.
+ * Where a schema has others that could declare properties, such as `allOf`, nothing is removed at that level or below.
+ */
 
 import { isFields } from "../../core/text/exact_json.ts";
 import { KEYWORDS } from "./keywords.ts";
@@ -13,7 +17,11 @@ const FOLLOWED = ["properties", "additionalProperties", "required", "items", "pr
 /** The other keywords that can declare fields, at any depth. */
 const UNFOLLOWED = [
   ...Object.keys(KEYWORDS).filter((name) => /^(schema|names)/.test(KEYWORDS[name]!.form)),
-  ...["dependencies", "enum", "const", "$dynamicRef", "$recursiveRef"],
+  "dependencies",
+  "enum",
+  "const",
+  "$dynamicRef",
+  "$recursiveRef",
 ].filter((name) => !FOLLOWED.includes(name));
 
 /** A schema that applies to a value. */
@@ -29,7 +37,9 @@ function partOf(root: unknown, schema: unknown): Part {
   return { schema, root: typeof id === "string" && !id.startsWith("#") ? null : root };
 }
 
-/** Returns the schemas along the references from `first`, and whether the last one is the end of them. */
+/**
+ * Returns the schemas along the `$ref` chain from `first`. `isWhole` is false if the chain cannot be resolved fully.
+ */
 function chainOf(first: Part) {
   const chain: { readonly schema: Readonly<Record<string, unknown>>; readonly root: unknown }[] = [];
   for (let part = first; chain.length < MAX_HOPS;) {

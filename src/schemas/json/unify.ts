@@ -1,6 +1,7 @@
 /**
- * Converts schemas of all drafts to one form, for validation and comparison. This form uses only keywords of draft
- * 2020-12. All keyword values are validated, and each reference points to a definition in the same schema.
+ * Converts schemas of all drafts to one form, for validation and comparison. This form uses the keywords of draft
+ * 2020-12. Unknown and inapplicable keywords are dropped, the values of the others are validated, and each reference
+ * points to a definition in the same schema.
  */
 
 import { isFields } from "../../core/text/exact_json.ts";
@@ -63,7 +64,7 @@ class Unifier {
 
   #subschema(schema: unknown, parent: ScopedSchema, path: string): Subschema {
     if (typeof schema === "boolean") return schema;
-    if (!isFields(schema)) throw wrong(path, schema, "a schema: an object, true or false");
+    if (!isFields(schema)) throw invalidValueError(path, schema, "a schema: an object, true or false");
     const place = this.#documents.placeOf(schema, parent);
     const keyword = ["$ref", "$dynamicRef", "$recursiveRef"].find((name) => schema[name] !== undefined);
     const unified: Record<string, unknown> = {};
@@ -95,7 +96,7 @@ class Unifier {
     let next = reference;
     let place = from;
     for (let hops = 0; hops < MAX_HOPS; hops++) {
-      if (typeof next !== "string") throw wrong(`${path}/$ref`, next, "the URI of a schema");
+      if (typeof next !== "string") throw invalidValueError(`${path}/$ref`, next, "the URI of a schema");
       try {
         place = this.#documents.find(next, place, { isDynamic: isDynamic && hops === 0 });
       } catch (error) {
@@ -117,7 +118,9 @@ class Unifier {
       case "schema":
         return this.#subschema(value, place, path);
       case "schemas":
-        if (!Array.isArray(value) || value.length === 0) throw wrong(path, value, "a list of schemas");
+        if (!Array.isArray(value) || value.length === 0) {
+          throw invalidValueError(path, value, "a list of schemas");
+        }
         return value.map((schema, index) => this.#subschema(schema, place, `${path}/${index}`));
       case "schemasByPattern":
       case "schemasByName":
@@ -136,7 +139,7 @@ class Unifier {
 /** Validates and returns a keyword value that contains no subschemas. */
 function plainValue(value: unknown, form: Form, path: string): unknown {
   const [isRight, wanted] = PLAIN_FORMS[form]!;
-  if (!isRight(value)) throw wrong(path, value, wanted);
+  if (!isRight(value)) throw invalidValueError(path, value, wanted);
   if (form === "pattern") checkPattern(value as string, path);
   return value;
 }
@@ -154,16 +157,16 @@ const PLAIN_FORMS: { readonly [form in Form]?: readonly [(value: unknown) => boo
   anything: [() => true, "any value"],
 };
 
-function wrong(path: string, value: unknown, wanted: string): SchemaError {
+function invalidValueError(path: string, value: unknown, wanted: string): SchemaError {
   return new SchemaError(`${path} is ${quoted(value)}, but must be ${wanted}`);
 }
 
 function checkPattern(pattern: string, path: string): void {
-  if (finderOf(pattern) === null) throw wrong(path, pattern, "a regular expression");
+  if (finderOf(pattern) === null) throw invalidValueError(path, pattern, "a regular expression");
 }
 
 function mapFields(value: unknown, path: string, map: (value: unknown, name: string) => unknown): Fields {
-  if (!isFields(value)) throw wrong(path, value, "an object");
+  if (!isFields(value)) throw invalidValueError(path, value, "an object");
   return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, map(field, name)]));
 }
 
@@ -173,7 +176,7 @@ function typesOf(schema: Fields, path: string): readonly string[] | null {
   if (type === undefined) return null;
   const types: readonly unknown[] = Array.isArray(type) ? type : [type];
   if (types.length === 0 || !types.every((one) => typeof one === "string" && Object.hasOwn(TYPES, one))) {
-    throw wrong(`${path}/type`, type, `one or more of ${Object.keys(TYPES).join(", ")}`);
+    throw invalidValueError(`${path}/type`, type, `one or more of ${Object.keys(TYPES).join(", ")}`);
   }
   return types as readonly string[];
 }

@@ -1,4 +1,4 @@
-/** The typed values of JSON. */
+/** Parses JSON into JavaScript values without rounding numbers, and finds the numbers that JSON.parse may round. */
 
 import { isFields, parseExact, plainNumber, WrittenNumber } from "../../core/text/exact_json.ts";
 import { Decimal, fitsNumber } from "../decimal.ts";

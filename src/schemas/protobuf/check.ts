@@ -9,24 +9,24 @@ const OWN_NUMBERS = { start: 19_000, end: 20_000 };
 
 /** Throws {@link SchemaError} for an invalid enum or message, such as one with a duplicate or reserved number. */
 export function checkFile(file: FileDescriptorProto): void {
-  const isOpen = file.syntax === "proto3";
-  for (const type of file.enumType) checkEnum(type, isOpen);
-  for (const message of file.messageType) checkMessage(message, isOpen);
+  const isProto3 = file.syntax === "proto3";
+  for (const type of file.enumType) checkEnum(type, isProto3);
+  for (const message of file.messageType) checkMessage(message, isProto3);
 }
 
-function checkMessage(message: DescriptorProto, isOpen: boolean): void {
+function checkMessage(message: DescriptorProto, isProto3: boolean): void {
   const { field: fields, oneofDecl, reservedRange, extensionRange } = message;
   const ranges = [...reservedRange, ...extensionRange, OWN_NUMBERS];
   const isReserved = (number: number) => ranges.some(({ start, end }) => number >= start && number < end);
   checkMembers(message, [...fields, ...oneofDecl], { isReserved, hasAliases: false });
-  for (const type of message.enumType) checkEnum(type, isOpen);
-  for (const nested of message.nestedType) checkMessage(nested, isOpen);
+  for (const type of message.enumType) checkEnum(type, isProto3);
+  for (const nested of message.nestedType) checkMessage(nested, isProto3);
 }
 
-function checkEnum(type: EnumDescriptorProto, isOpen: boolean): void {
+function checkEnum(type: EnumDescriptorProto, isProto3: boolean): void {
   const { name, value: [first], reservedRange, options } = type;
   if (first === undefined) throw new SchemaError(`enum ${name} has no values; add at least one`);
-  if (isOpen && first.number !== 0) {
+  if (isProto3 && first.number !== 0) {
     throw new SchemaError(`${name}: the first value ${first.name} is ${first.number}; expected 0 in proto3`);
   }
   checkMembers(type, type.value, {

@@ -191,7 +191,10 @@ export function readTyped(file: DescFile, data: Uint8Array): unknown {
   }]);
 }
 
-/** Returns data of `writer` as the message of the same name in `file`, without the fields that this one lacks. */
+/**
+ * Returns data of `writer` as the message of the same name in `file`, without the fields that the message in `file`
+ * lacks.
+ */
 export function convertData(file: DescFile, writer: DescFile, data: Uint8Array): Uint8Array {
   const reader = new ByteReader(data);
   const written = readType(writer, reader);

@@ -28,6 +28,7 @@ export interface LinkedFile {
   readonly canonical: string;
   /** The descriptor, with fully qualified type names. Each option is stored twice: as text, and as a parsed value. */
   readonly descriptor: DescFile;
+  /** Describes the first import that has no schema reference; null if there is none. */
   readonly flaw: string | null;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Rewrites a message of one schema as a message of another one, by field numbers. Each field is read with the type
- * that it was written with, because the same bytes mean another number in another type.
+ * Rewrites a message of one schema as a message of another one, by field numbers. Each field is read with the type that
+ * it was written with, because the same bytes mean another number in another type. Fields that the reader's schema
+ * lacks are dropped.
  */
 
 import { type DescMessage, ScalarType as Scalar } from "@bufbuild/protobuf";

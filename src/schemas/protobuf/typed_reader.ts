@@ -1,4 +1,8 @@
-/** Converts Protobuf's binary encoding to typed values. Well-known types are messages like any other. */
+/**
+ * Converts Protobuf's binary encoding to typed values. A typed value is the lossless JavaScript form that applications
+ * use: a 64-bit integer is a bigint, a map is a Map, and unknown fields are kept as bytes. Well-known types are
+ * messages like any other.
+ */
 
 import { type DescMessage, ScalarType as Scalar } from "@bufbuild/protobuf";
 import { BinaryReader } from "@bufbuild/protobuf/wire";
@@ -20,7 +24,9 @@ import {
   type Scan,
 } from "./wire.ts";
 
-/** The property with the bytes of the fields that a message's type lacks, such as extensions. No field has this name. */
+/**
+ * The property with the bytes of the fields that a message's type lacks, such as extensions. No field has this name.
+ */
 export const UNKNOWN = "$unknown";
 
 export class TypedReader implements Scan {

@@ -1,4 +1,8 @@
-/** Converts typed values to Protobuf's binary encoding, with the fields in the order of their numbers. */
+/**
+ * Converts typed values to Protobuf's binary encoding, with the fields in the order of their numbers. A typed value is
+ * the lossless JavaScript form that applications use, with the field names of the .proto file, and with bigint, Map and
+ * Uint8Array values.
+ */
 
 import { type DescField, type DescMessage, ScalarType as Scalar } from "@bufbuild/protobuf";
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";

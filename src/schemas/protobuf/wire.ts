@@ -1,4 +1,7 @@
-/** Finds the fields of a message in Protobuf's binary encoding, for both decoders: to JSON and to typed values. */
+/**
+ * Finds the fields of a message in Protobuf's binary encoding, for decoding to JSON or JavaScript values and for
+ * converting between schemas.
+ */
 
 import { type DescField, type DescMessage, ScalarType as Scalar } from "@bufbuild/protobuf";
 import { type BinaryReader, WireType } from "@bufbuild/protobuf/wire";
@@ -12,6 +15,7 @@ export interface Scan {
   readonly path: Path;
   /** Called for a field that the schema lacks. `range` includes its tag. */
   onUnknown(number: number, range: Range): void;
+  /** Called for a field with the wrong wire type. The field is skipped unless this throws. */
   onBreach(reason: string): void;
 }
 
@@ -139,7 +143,9 @@ function skipValue(wireType: WireType, { reader, path }: Scan): Range {
   return { from, to: reader.pos };
 }
 
-/** Calls `visit` for each item of a repeated field. It must read a numeric item, which moves the reader past it. */
+/**
+ * Calls `visit` for each item of a repeated field. `visit` must read a numeric item, which moves the reader past it.
+ */
 export function eachItem(
   field: Field,
   ranges: Ranges,

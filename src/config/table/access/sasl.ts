@@ -1,4 +1,4 @@
-/** The broker configs for SASL authentication. */
+/** The broker configs for SASL authentication. Only those marked `acts` have an effect; Kerberos is not supported. */
 
 import {
   boolean,

@@ -1,4 +1,7 @@
-/** The broker configs for tiered storage (KIP-405). */
+/**
+ * The broker configs for tiered storage (KIP-405). Only those marked `acts` have an effect. `own` marks those that
+ * Kafka lacks.
+ */
 
 import { boolean, double, int, list, long, LONG_MAX, secret, text } from "../../definition.ts";
 import { containerUrl, endpointUrl, storageUrl } from "../../changes/rules.ts";

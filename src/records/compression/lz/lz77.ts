@@ -53,7 +53,7 @@ interface Module {
 type Compressor = (from: number, to: number, out: number, shift: number) => number;
 
 let compiled: WebAssembly.Module | undefined;
-let kept: Instance | undefined;
+let sharedInstance: Instance | undefined;
 
 interface Instance {
   readonly module: Module;
@@ -75,7 +75,7 @@ function instantiate(): Instance {
 
 /** Returns the shared WebAssembly instance, with at least `byteLength` bytes of memory. */
 function moduleWith(codec: string, byteLength: number): Instance {
-  return grown(kept ??= instantiate(), codec, byteLength);
+  return grown(sharedInstance ??= instantiate(), codec, byteLength);
 }
 
 /** Grows the memory of `instance` to at least `byteLength` bytes, and updates its `bytes` view. */
@@ -89,8 +89,10 @@ function grown(instance: Instance, codec: string, byteLength: number): Instance 
   return instance;
 }
 
-function release(): void {
-  if (kept !== undefined && kept.bytes.length > MAX_REUSED_MEMORY_BYTES) kept = undefined;
+function discardIfOversized(): void {
+  if (sharedInstance !== undefined && sharedInstance.bytes.length > MAX_REUSED_MEMORY_BYTES) {
+    sharedInstance = undefined;
+  }
 }
 
 /** Returns the position of the output in the module's memory. The output follows an input of `inputBytes` bytes. */
@@ -148,7 +150,7 @@ export function lz4DecompressBlock(
   bytes.set(source.subarray(from, to), INPUT_AT);
   if (history !== null) bytes.set(history, historyAt);
   const end = module.lz4Decompress(INPUT_AT, INPUT_AT + to - from, historyAt, out, out + maxBytes);
-  release();
+  discardIfOversized();
   if (end === MALFORMED) throw corrupt("lz4", "a block is malformed");
   if (end === LZ4_TOO_LARGE) throw bomb("lz4", maxBytes);
   return bytes.subarray(out, end);
@@ -184,7 +186,7 @@ export function* snappyElementSteps(
     target.set(bytes.subarray(done, reached), done - out);
     done = reached;
   }
-  release();
+  discardIfOversized();
   if (at !== end || done !== outEnd) {
     throw corrupt("snappy", `the data is malformed or does not decompress to ${target.length} bytes`);
   }

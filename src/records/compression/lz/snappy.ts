@@ -38,7 +38,10 @@ export function snappyDecompress(bytes: Uint8Array, maxOutputBytes: number): Uin
   return output.bytes();
 }
 
-/** Decompresses raw snappy or a xerial stream into `output`, at least one chunk per step. Throws DecompressError. */
+/**
+ * Decompresses raw snappy or a xerial stream into `output`, and yields after each chunk and within large ones. Throws
+ * DecompressError.
+ */
 export function* snappySteps(bytes: Uint8Array, output: Output): Generator<void, void> {
   if (!beginsStream(bytes, 0)) return yield* rawSteps(bytes, 0, bytes.length, output);
   for (let at = 0; at < bytes.length;) {

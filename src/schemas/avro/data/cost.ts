@@ -1,4 +1,8 @@
-/** An upper bound of the work of decoding, from the schema alone. */
+/**
+ * Estimates the worst-case cost of decoding Avro data, from the schema alone. Data that cost at most `CHEAP_COST` (a
+ * millisecond or two) are "cheap": they need no sandboxed helper process. One unit of cost is about the work of writing
+ * one byte of JSON.
+ */
 
 import { isFields } from "../../../core/text/exact_json.ts";
 import { CHEAP_COST } from "../../schema.ts";
@@ -32,7 +36,7 @@ export function maxCheapBytes(root: AvroType): number {
   const known = new Map<AvroType, Cost>();
   const costOf = (type: AvroType): Cost => {
     if (!known.has(type)) {
-      // A type that contains itself finds this.
+      // A recursive type finds this placeholder, so its cost is unbounded.
       known.set(type, UNBOUNDED);
       known.set(type, computed(type, costOf));
     }

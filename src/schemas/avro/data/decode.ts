@@ -1,6 +1,7 @@
 /**
  * Converts Avro's binary encoding to JSON (specification 1.12, "Binary Encoding"). The avsc library is not used: it
- * rejects longs beyond 2^53. Also, writing JSON directly is faster than building values (scripts/bench/schemas/schemas.ts).
+ * rejects longs beyond 2^53. Also, writing JSON directly is faster than building values
+ * (scripts/bench/schemas/schemas.ts).
  */
 
 import type { ByteReader } from "../../../core/bytes/byte_reader.ts";
@@ -44,17 +45,17 @@ const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 
 /** Each record type is compiled once, however many paths lead to it. */
-const recordCopiers = new WeakMap<RecordType, Transcoder>();
+const recordTranscoders = new WeakMap<RecordType, Transcoder>();
 
 export function decoderOf(type: AvroType): Transcoder {
   let copy: Transcoder | undefined;
   return (reader, output) => {
-    (copy ??= copierOf(type))(reader, output);
+    (copy ??= transcoderOf(type))(reader, output);
     if (reader.remaining > 0) output.remark(`${reader.remaining} unexpected bytes after the value`);
   };
 }
 
-function copierOf(type: AvroType): Transcoder {
+function transcoderOf(type: AvroType): Transcoder {
   switch (type.kind) {
     case "null":
       return (_, output) => output.label(NULL);
@@ -62,14 +63,14 @@ function copierOf(type: AvroType): Transcoder {
       return (reader, output) => output.label(readBoolean(reader, output.path) ? TRUE : FALSE);
     case "int":
     case "long":
-      return integerCopier(type);
+      return integerTranscoder(type);
     case "float":
       return (reader, output) => output.float(shortestFloat(readFloat(reader)));
     case "double":
       return (reader, output) => output.float(readDouble(reader));
     case "bytes":
     case "fixed":
-      return bytesCopier(type);
+      return bytesTranscoder(type);
     case "string":
       return (reader, output) => void copyString(reader, output);
     case "enum": {
@@ -77,20 +78,20 @@ function copierOf(type: AvroType): Transcoder {
       return (reader, output) => output.label(choose(symbols, "symbol", reader, output.path));
     }
     case "array":
-      return itemsCopier(copierOf(type.items), { isMap: false });
+      return itemsTranscoder(transcoderOf(type.items), { isMap: false });
     case "map":
-      return itemsCopier(copierOf(type.values), { isMap: true });
+      return itemsTranscoder(transcoderOf(type.values), { isMap: true });
     case "record":
-      if (!recordCopiers.has(type)) recordCopiers.set(type, recordCopier(type));
-      return recordCopiers.get(type)!;
+      if (!recordTranscoders.has(type)) recordTranscoders.set(type, recordTranscoder(type));
+      return recordTranscoders.get(type)!;
     case "union": {
-      const branches = type.branches.map((_, index) => branchCopier(type, index));
+      const branches = type.branches.map((_, index) => branchTranscoder(type, index));
       return (reader, output) => choose(branches, "branch", reader, output.path)(reader, output);
     }
   }
 }
 
-function integerCopier(type: PrimitiveType): Transcoder {
+function integerTranscoder(type: PrimitiveType): Transcoder {
   const readable = readableNumber(type);
   return (reader, output) => {
     const value = readInteger(type, reader, output.path);
@@ -101,7 +102,7 @@ function integerCopier(type: PrimitiveType): Transcoder {
 }
 
 /** Returns the decoder for `bytes` or `fixed`. Without a logical type, each byte becomes one JSON character. */
-function bytesCopier(type: PrimitiveType | FixedType): Transcoder {
+function bytesTranscoder(type: PrimitiveType | FixedType): Transcoder {
   const readable = readableBytes(type);
   return (reader, output) => {
     const bytes = readContent(type, reader, output.path);
@@ -119,7 +120,7 @@ function copyString(reader: ByteReader, output: JsonOutput): number {
 }
 
 /** Returns the decoder for an array or map. */
-function itemsCopier(copy: Transcoder, { isMap }: { readonly isMap: boolean }): Transcoder {
+function itemsTranscoder(copy: Transcoder, { isMap }: { readonly isMap: boolean }): Transcoder {
   return (reader, output) => {
     output.writeUint8(isMap ? OPEN_OBJECT : OPEN_ARRAY);
     let index = 0;
@@ -137,7 +138,7 @@ function itemsCopier(copy: Transcoder, { isMap }: { readonly isMap: boolean }): 
 }
 
 /** Returns the decoder for a record. Its field decoders are created lazily, because a record can be recursive. */
-function recordCopier(type: RecordType): Transcoder {
+function recordTranscoder(type: RecordType): Transcoder {
   let fields:
     | readonly { readonly name: string; readonly label: Label; readonly copy: Transcoder }[]
     | undefined;
@@ -145,7 +146,7 @@ function recordCopier(type: RecordType): Transcoder {
     fields ??= type.fields.map(({ name, type }, at) => ({
       name,
       label: new Label(`${at === 0 ? "{" : ","}${JSON.stringify(name)}:`),
-      copy: copierOf(type),
+      copy: transcoderOf(type),
     }));
     for (let at = 0; at < fields.length; at++) {
       const { name, label, copy } = fields[at]!;
@@ -159,8 +160,11 @@ function recordCopier(type: RecordType): Transcoder {
   };
 }
 
-function branchCopier(union: UnionType, index: number): Transcoder {
-  const copy = copierOf(union.branches[index]!);
+/**
+ * Returns the decoder for a union branch. It wraps the value in the branch name only if the bare value is ambiguous.
+ */
+function branchTranscoder(union: UnionType, index: number): Transcoder {
+  const copy = transcoderOf(union.branches[index]!);
   if (isAlwaysPlain(union, index)) return copy;
   return (reader, output) => {
     const start = output.position;

@@ -32,9 +32,10 @@ export function encode(type: AvroType, json: string, onRounding?: OnRounding): U
 }
 
 /**
- * Encodes a value. Any form may have bytes, dates and decimals among its parts. In the form "typed", the class of a
- * value also chooses its union branch. "mixed" is a program's value in the shape of JSON. "default" is for the default
- * of a field.
+ * Encodes a value. `form` is "json" for parsed JSON text, "mixed" for an application's value in the shape of JSON,
+ * "typed" for a value whose JavaScript class also selects its union branch, and "default" for the default of a field.
+ * Any form may contain bytes, dates and decimals. `onRounding` receives warnings about values that are accepted but
+ * changed or suspicious.
  */
 export function encodeValue(
   type: AvroType,
@@ -51,7 +52,7 @@ class Encoder {
   readonly writer = new ByteWriter();
   readonly #path = new Path();
   readonly #isTyped: boolean;
-  /** Whether numbers are those of a program. In JSON, they stand for the digits that were written. */
+  /** Whether numbers are an application's doubles. In parsed JSON, they stand for the digits that were written. */
   readonly #hasDoubles: boolean;
   readonly #onRounding: OnRounding | undefined;
 

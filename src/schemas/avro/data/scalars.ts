@@ -1,4 +1,7 @@
-/** Converts single values of the primitive, enum and fixed types of Avro between their stored form and JSON. */
+/**
+ * Converts JSON and JavaScript values to the stored form of Avro's primitive, enum and fixed types, for the encoder.
+ * Also describes types and lossy or ambiguous conversions for its messages.
+ */
 
 import { Buffer } from "node:buffer";
 import { toBase64 } from "../../../core/bytes/base64.ts";
@@ -102,8 +105,8 @@ export function conversionOf(type: ScalarType, value: unknown): string | null {
 }
 
 /**
- * Avro's JSON encoding wraps the value of a union, and writes a decimal as a string with one character for each byte. Names
- * both amounts if such a string is also a valid decimal as text; otherwise returns null.
+ * Avro's JSON encoding wraps the value of a union, and writes a decimal as a string with one character for each byte.
+ * Returns a message with both amounts if such a string is also a valid decimal as text; otherwise returns null.
  */
 export function ambiguousDecimal(type: AvroType, value: unknown): string | null {
   if (typeof value !== "string" || (type.kind !== "bytes" && type.kind !== "fixed")) return null;

@@ -1,6 +1,7 @@
 /**
  * Finds numbers that are written to a time field in another unit than its own. A number does not carry its unit, so one
- * that is copied from `timestamp-micros` to `timestamp-nanos` becomes a time in 1970.
+ * that is copied from `timestamp-micros` to `timestamp-nanos` becomes a time in 1970. This is a heuristic: the encoder
+ * reports the result as a warning, and does not convert the number.
  */
 
 import { WrittenNumber } from "../../../core/text/exact_json.ts";

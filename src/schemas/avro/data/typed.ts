@@ -1,4 +1,7 @@
-/** Converts Avro's binary encoding to typed values. */
+/**
+ * Converts Avro's binary encoding to typed values. A typed value is the lossless JavaScript form that applications use:
+ * a long is a bigint, a map is a Map, a decimal is a Decimal, and a date or `timestamp-millis` is a Date.
+ */
 
 import { ByteReader } from "../../../core/bytes/byte_reader.ts";
 import { decodeUtf8, textOf } from "../../../core/bytes/utf8.ts";
@@ -29,7 +32,10 @@ import {
 import { dateUnitOf, readableBytes } from "./logical.ts";
 import { bareClassesOf } from "./unions.ts";
 
-/** How many parts a value may have besides those that take bytes. A few bytes can claim billions of nulls. */
+/**
+ * How many fields and items a value may have, in addition to two for each byte of its data. The limit is needed because
+ * a few bytes can declare billions of nulls.
+ */
 const MAX_FREE_PARTS = 4_000_000;
 /** The range of a `Date`, in milliseconds around 1970. */
 const MAX_DATE_MS = 8.64e15;
@@ -177,7 +183,7 @@ function recordReader(type: RecordType): Read {
   };
 }
 
-/** Small data are copied here, because a reader for other bytes costs more than to decode them. */
+/** Small inputs are copied into this buffer, because creating a reader costs more than decoding them. */
 const small = new Uint8Array(1_024);
 const smallSource = new TypedReader(small);
 

@@ -1,6 +1,9 @@
 /**
- * Unions in JSON. Avro's JSON encoding wraps each non-null value in its branch name, as in `{"string":"x"}`. People
- * often omit the name, so the input may have either form. The output omits the name if the value identifies the branch.
+ * Selects the branch of an Avro union for a value. Avro's JSON encoding wraps each non-null value in its branch name,
+ * as in `{"string":"x"}`. People often omit the name, so the input may have either form. The output omits the name if
+ * the value identifies the branch.
+ *
+ * For typed values (the lossless JavaScript form, with bigint, Date, Map and so on), the class selects the branch.
  */
 
 import { entriesOf, isRecord, typeOf } from "../../typed.ts";
@@ -118,7 +121,8 @@ const bareClasses = new WeakMap<UnionType, readonly (string | null)[]>();
 
 /**
  * Returns for each branch the class by which its typed values are recognized. It is null if several branches have the
- * class, so that a value is wrapped in the name of its branch. A record is then wrapped, too: it could look like a wrapper.
+ * class, so that a value is wrapped in the name of its branch. A record is then wrapped, too: it could look like a
+ * wrapper.
  */
 export function bareClassesOf(union: UnionType): readonly (string | null)[] {
   if (!bareClasses.has(union)) {

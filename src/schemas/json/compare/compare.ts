@@ -1,4 +1,7 @@
-/** Checks whether one JSON Schema can read data written with another, by Confluent's documented rules. */
+/**
+ * Checks whether one JSON Schema can read data written with another, by Confluent's documented rules. The contents of
+ * `if`, `then` and `else` are not compared.
+ */
 
 import type { Incompatibility } from "../../schema.ts";
 import type { Definitions, Subschema } from "../unify.ts";
@@ -15,7 +18,7 @@ import { type Shape, Shapes } from "./shapes.ts";
 const MAX_DEPTH = 200;
 
 /** Two schemas whose comparison is postponed, and the findings so far. */
-interface Later {
+interface Postponed {
   readonly writer: Shape;
   readonly reader: Shape;
   found: Findings;
@@ -33,8 +36,8 @@ class Comparison {
   #opposite: Comparison | null;
   /** Caches the findings for each pair of schemas. To end recursion, a pair in progress counts as compatible. */
   #known = new Pairs<Findings>();
-  readonly #later = new Pairs<Later>();
-  readonly #putOff: Later[] = [];
+  readonly #later = new Pairs<Postponed>();
+  readonly #postponedQueue: Postponed[] = [];
   #depth = 0;
 
   constructor(writer: Shapes, reader: Shapes, opposite: Comparison | null = null) {
@@ -53,7 +56,7 @@ class Comparison {
       const found = this.compare(writer, reader);
       let isSettled = true;
       // The list grows during the loop as more comparisons are postponed.
-      for (const later of this.#putOff) {
+      for (const later of this.#postponedQueue) {
         if (later.found.length > 0) continue;
         later.found = this.#compare(later.writer, later.reader);
         if (later.found.length > 0) isSettled = false;
@@ -80,7 +83,7 @@ class Comparison {
   #compareLater(writer: Shape, reader: Shape): Findings {
     const known = this.#later.get(writer, reader);
     if (known !== undefined) return known.found;
-    this.#putOff.push(this.#later.set(writer, reader, { writer, reader, found: NOTHING }));
+    this.#postponedQueue.push(this.#later.set(writer, reader, { writer, reader, found: NOTHING }));
     return NOTHING;
   }
 
@@ -105,8 +108,8 @@ class Comparison {
       // `not` reverses the direction: every value that the reader excludes must also be excluded by the writer. So the
       // two inner schemas are compared with writer and reader swapped.
       this.#opposite ??= new Comparison(this.#reader, this.#writer, this);
-      const isSame = this.#opposite.compare(reader.schema, writer.schema).length === 0;
-      return isSame ? NOTHING : finding("NOT_TYPE_EXTENDED", "not");
+      const isCompatible = this.#opposite.compare(reader.schema, writer.schema).length === 0;
+      return isCompatible ? NOTHING : finding("NOT_TYPE_EXTENDED", "not");
     }
     if (writer.kind !== reader.kind) return finding("TYPE_CHANGED");
     if (!("keywords" in writer && "keywords" in reader)) return NOTHING;

@@ -20,7 +20,7 @@ export function compareObjects(writer: Fields, reader: Fields, compare: Compare)
   const after = propertiesOf(reader);
   return [
     ...below("properties", compareMembers(before, after, { noun: "PROPERTY", compare })),
-    ...Array.from(after.needed).flatMap((name) => compareNeed(name, before, after)),
+    ...Array.from(after.needed).flatMap((name) => compareRequired(name, before, after)),
     ...compareRest(writer, reader, "additionalProperties", compare),
     ...compareRest(writer, reader, "unevaluatedProperties", compare),
     ...below("dependencies", compareDependents(writer, reader, compare)),
@@ -49,8 +49,11 @@ function propertiesOf(schema: Fields): Properties {
   };
 }
 
-/** Reports properties that the reader requires but the writer may omit. */
-function compareNeed(name: string, writer: Properties, reader: Properties): Findings {
+/**
+ * Reports properties that the reader requires but the writer may omit. A required name that the reader does not list in
+ * `properties` is ignored.
+ */
+function compareRequired(name: string, writer: Properties, reader: Properties): Findings {
   const schema = reader.named.get(name);
   // A required property with a default is compatible, because the reader uses the default if the property is missing.
   if (schema === undefined || (typeof schema === "object" && "default" in schema)) return NOTHING;

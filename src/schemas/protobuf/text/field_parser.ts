@@ -19,7 +19,7 @@ export const SCALARS: ReadonlyMap<string, Type> = new Map(
     typeof type === "number" ? [[name.toLowerCase(), type as number]] : []
   ),
 );
-const NO_KEYS = ["double", "float", "bytes"];
+const INVALID_MAP_KEY_TYPES = ["double", "float", "bytes"];
 /** Field numbers must be below `MAX_FIELD_END`, and enum values must be below `MAX_ENUM_END`. */
 export const MAX_FIELD_END = 0x2000_0000;
 export const MAX_ENUM_END = 0x8000_0000;
@@ -100,7 +100,7 @@ function parseMap(tokens: Tokens, field: FieldDescriptorProto, { fields, message
   const key = create(FieldDescriptorProtoSchema, { name: "key", number: 1, label: Label.OPTIONAL });
   const value = create(FieldDescriptorProtoSchema, { name: "value", number: 2, label: Label.OPTIONAL });
   const keyType = tokens.path("the type of a key");
-  if (!SCALARS.has(keyType) || NO_KEYS.includes(keyType)) {
+  if (!SCALARS.has(keyType) || INVALID_MAP_KEY_TYPES.includes(keyType)) {
     tokens.fail(`a whole number, bool or string before it`);
   }
   setType(key, keyType);
