@@ -1,7 +1,8 @@
 /**
- * The table of all metrics. Each row has the Prometheus name, a description, Kafka's JMX name, and the function that
- * reads the value from a sample. This table is the source for the metrics page and the documentation. It is also used
- * to check dashboards and alerts.
+ * The definitions of a node's general metrics, and the helpers that define metrics. Most metrics of partitions, groups
+ * and the broker are defined in broker/metrics/. Each row has the Prometheus name, a description, Kafka's JMX name, and
+ * the function that reads the value from a sample. This table is the source for the metrics page and the documentation.
+ * It is also used to check dashboards and alerts.
  */
 
 import type {
@@ -80,7 +81,7 @@ const QUORUM_STATES = [
   ...["observer", "voted", "unattached", "resigned"],
 ];
 
-/** Returns null for an unknown lag (-1), so that the metric is omitted. */
+/** Returns null for an unknown lag or offset (-1), so that the metric is omitted. */
 export const ifKnown = (lag: number) => lag >= 0 ? lag : null;
 
 /** The kinds of traffic, each with a metric for the broker, for each topic, and for each partition. */

@@ -148,7 +148,7 @@ export interface DiskSample {
 
 /** The role of this node in the metadata quorum. */
 export interface QuorumSample {
-  /** The node's state: leader, candidate, prospective, follower, observer, voted, unattached or resigned. */
+  /** The node's state: leader, candidate, prospective, follower, observer, unattached or resigned. */
   readonly state: string;
   /** The id of the quorum's leader; -1 if none is known. */
   readonly leaderId: number;
@@ -227,7 +227,7 @@ export interface ClientSample {
   /** The time since its last push to this broker. */
   readonly ageMs: number;
   readonly series: readonly ClientSeries[];
-  /** The number of values of its last push that found no room. */
+  /** The number of values of its last push that were dropped because of the limits on series. */
   readonly leftOut: number;
 }
 
@@ -258,11 +258,12 @@ export interface MetricsSource {
   clients(): readonly ClientSample[];
   disks(totals: PartitionTotals): readonly DiskSample[];
   /**
-   * The state of the metadata quorum. Null if the quorum runs on other nodes and this node only sends requests to it.
+   * The state of the metadata quorum. A broker-only node reports it too, as an observer.
    */
   quorum(): QuorumSample | null;
   /** The gossip statistics; null if gossip is disabled. */
   gossip(): GossipSample | null;
+  /** Null unless this node is the active controller. */
   controller(): ControllerSample | null;
   process(): ProcessSample;
   http(): HttpSample;

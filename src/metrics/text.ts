@@ -79,7 +79,10 @@ export class MetricsText {
     this.#text += `# HELP ${family} ${metric.help}\n# TYPE ${family} ${metric.type}\n`;
   }
 
-  /** Writes the value of the current metric with these labels. */
+  /**
+   * Writes the value of the current metric with these labels. Null writes nothing. A list of values has its own labels,
+   * and `labels` is then ignored.
+   */
   tell(labels: string, reading: Reading): void {
     if (reading === null) return;
     if (typeof reading !== "object") this.line(labels, Number(reading));

@@ -38,14 +38,17 @@ export class BrokerCounters {
   isrShrinks = 0;
   isrExpands = 0;
   failedIsrUpdates = 0;
-  /** The replicas that get this leader's appends forwarded now, their bytes so far, and how often forwarding has ended. */
+  /**
+   * Push replication, in which the leader sends appends without waiting for a Fetch: the number of follower replicas
+   * that use it now, the bytes pushed so far, and how often it has stopped for a replica.
+   */
   forwardedFlows = 0;
   forwardedBytes = 0;
   endedFlows = 0;
   /** The number of Produce requests that are waiting for replication or for a flush. */
   waitingProduces = 0;
   /**
-   * The deployed stream programs that this broker runs or restarts, by name. The value is true if the program is
+   * The deployed stream applications that this broker runs or restarts, by name. The value is true if the program is
    * currently failing.
    */
   readonly programs = new Map<string, boolean>();

@@ -32,7 +32,10 @@ export interface Database {
   table(name: string): Table;
   /** Commits all writes so far atomically. A crash may undo the last commits, but never a part of one. */
   commit(): Promise<void>;
-  /** Closes the database, and discards the writes since the last commit. A damaged database is deleted. */
+  /**
+   * Closes the database, and discards the writes since the last commit. A database is deleted if any operation on it
+   * has failed.
+   */
   close(): Promise<void>;
 }
 

@@ -40,13 +40,13 @@ export interface DiskFile {
   /** The file's size in bytes after the last operation on this object. */
   readonly size: number;
   /**
-   * Writes all of `bytes` at `position`, synchronously. The bytes reach the operating system's cache, but not
+   * Writes all of `bytes` at `position`, synchronously. The bytes reach the page cache, but not
    * necessarily the disk. If the disk is full, the file is truncated to its previous size.
    */
   write(bytes: Uint8Array, position: number): void;
   /**
    * Writes like {@link write}, but without blocking the event loop. It is meant for large background writes. `bytes`
-   * must not change until it resolves.
+   * must not change until it resolves. A failed write is not undone.
    */
   writeAside(bytes: Uint8Array, position: number): Promise<void>;
   /**
@@ -71,7 +71,7 @@ export interface DiskFile {
   /** Resolves when all data written before the call is durable (fdatasync). Concurrent calls may share one sync. */
   sync(): Promise<void>;
   /**
-   * Moves a range from the system's cache to the disk, without making it durable. Resolves with the milliseconds that
+   * Moves a range from the page cache to the disk, without making it durable. Resolves with the milliseconds that
    * the disk took. After a failure, the bytes may be lost although a later {@link sync} succeeds.
    */
   writeBack(from: number, length: number): Promise<number>;
@@ -108,7 +108,10 @@ export interface OpenOptions {
 export interface Disk {
   /** The limit on the total number of open files and connections, if it is known. */
   readonly openFilesLimit?: number;
-  /** The least that is worth a {@link DiskFile.writeBack}. Absent if the disk gains nothing from that call. */
+  /**
+   * The minimum number of bytes that is worth a {@link DiskFile.writeBack}. Absent if the disk gains nothing from that
+   * call.
+   */
   readonly writeBackBytes?: number | undefined;
   /**
    * Registers a callback that is called when the open-file limit is reached. The callback closes some files and reports
@@ -147,7 +150,9 @@ export interface Disk {
    */
   writeFileAtomic(path: string, bytes: Uint8Array): Promise<void>;
   exists(path: string): boolean;
-  /** Like {@link exists}, without blocking the event loop. A name that is not cached waits for other users of its directory. */
+  /**
+   * Like {@link exists}, without blocking the event loop. A lookup can block while other operations use the directory.
+   */
   existsAside(path: string): Promise<boolean>;
   /** The entries of a directory, sorted by name. Fails with "not-found" when absent. */
   list(path: string): DirectoryEntry[];

@@ -57,12 +57,12 @@ export function streamedWhile(response: Response, goesOn: () => boolean | Promis
   return new Response(response.body.pipeThrough(checks), response);
 }
 
-/** The client certificate and the trusted authorities for an HTTPS request. They replace the runtime's defaults. */
+/** The client certificate and the trusted CAs for an HTTPS request. They replace the runtime's defaults. */
 export type HttpCredentials = Pick<TlsMaterial, "key" | "chain" | "trusted">;
 
 /**
  * CA certificates in PEM format that an HTTPS request trusts, in addition to the runtime's default CAs. The runtime's
- * proxy settings still apply to the request.
+ * proxy settings still apply to the request on Bun and Deno.
  */
 export interface ExtraAuthorities {
   readonly authorities: string;
@@ -81,8 +81,8 @@ export interface Http {
   /**
    * Starts a server. Rejects with `NetworkError` when the address is unavailable.
    *
-   * The server closes a connection after two minutes without traffic. It keeps the connection open while a handler is
-   * running, and while it sends a response of the type {@link EVENT_STREAM}.
+   * Except for plaintext HTTP on Deno, the server closes a connection after two minutes without traffic. It keeps the
+   * connection open while a handler is running, and while it sends a response of the type {@link EVENT_STREAM}.
    */
   serve(address: Address, handler: HttpHandler, tls?: HttpTls): Promise<HttpServer>;
   /**

@@ -1,9 +1,12 @@
-/** Reads responses of other services without trusting their declared length. */
+/** Reads the body of an HTTP response into memory, with a size limit and a check for truncation. */
 
 import { concatenate } from "../core/bytes/bytes.ts";
 import { DecodeError } from "../core/errors.ts";
 
-/** The body of a response. Rejects with DecodeError when it is longer than `maxBytes` or truncated. */
+/**
+ * The body of a response. Rejects with DecodeError when it is longer than `maxBytes`, and with another error when it is
+ * truncated.
+ */
 export async function bodyOf(response: Response, maxBytes: number): Promise<Uint8Array<ArrayBuffer>> {
   const announced = announcedBytes(response.headers);
   if (announced > maxBytes) {

@@ -3,10 +3,10 @@
 import type { InputStream } from "./process.ts";
 
 const PIECE_BYTES = 16_384;
-/** The maximum length of a line. Longer lines are truncated, to limit memory use. */
+/** The maximum length of a buffered incomplete line. A longer line loses its beginning, to limit memory use. */
 const MAX_LINE_CHARACTERS = 1 << 20;
 
-/** The lines of a stream until its end, without line terminators. */
+/** The lines of a stream until its end, split at "\n". A preceding "\r" is kept. */
 export async function* linesOf(stream: Pick<InputStream, "read">): AsyncGenerator<string> {
   const decoder = new TextDecoder();
   const piece = new Uint8Array(PIECE_BYTES);
@@ -19,7 +19,10 @@ export async function* linesOf(stream: Pick<InputStream, "read">): AsyncGenerato
   if (rest !== "") yield rest;
 }
 
-/** Calls `onLine` for each line that a process prints, one line at a time, until the process ends for any reason. */
+/**
+ * Calls `onLine` for each line that a process prints, one line at a time, until the stream ends. Never rejects: a read
+ * error or an error from `onLine` silently stops the reading.
+ */
 export async function followLines(
   stream: Pick<InputStream, "read">,
   onLine: (line: string) => void | Promise<void>,

@@ -48,10 +48,10 @@ export interface Mount {
 
 /** Returns the `Mount` interface for `disk`. A disk that cannot hang, such as an in-memory one, is simply wrapped. */
 export function mountOf(disk: Disk): Mount {
-  return disk.mount ?? new PromptMount(disk);
+  return disk.mount ?? new DiskBackedMount(disk);
 }
 
-class PromptMount implements Mount {
+class DiskBackedMount implements Mount {
   readonly #disk: Disk;
 
   constructor(disk: Disk) {

@@ -1,7 +1,6 @@
 /**
- * The only interface between Sluice and the outside world. It has three implementations: the Deno adapter, the Node/Bun
- * adapter and the simulator. No other code calls a runtime's functions directly, so the simulator can run an unchanged
- * node in virtual time.
+ * The interface between a node and the outside world. The Deno, Bun and Node adapters and the simulator implement it. A
+ * node does no I/O and reads no clock in any other way, so the simulator can run an unchanged node in virtual time.
  */
 
 import type { Turns } from "../core/work/turns.ts";
@@ -16,7 +15,7 @@ import type { Tls } from "./network/tls.ts";
 
 /** Reads the time. */
 export interface Clock {
-  /** Milliseconds since the Unix epoch; may jump. For timestamps in records only. */
+  /** Milliseconds since the Unix epoch; may jump. For timestamps and expiry dates, not for durations. */
   wallMs(): number;
   /** Milliseconds, with fractions, since an arbitrary moment; never moves back. For timeouts and durations. */
   monotonicMs(): number;

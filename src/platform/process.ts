@@ -49,7 +49,7 @@ export interface MemoryUse {
   readonly externalBytes: number;
 }
 
-/** The processor time of the process since its start. */
+/** The CPU time of the process since its start. */
 export interface CpuUse {
   readonly userMs: number;
   readonly systemMs: number;
@@ -118,7 +118,7 @@ export interface Process {
   ): ChildProcess;
   /** The number of the user that runs this process; undefined on Windows. */
   userId?(): number | undefined;
-  /** How many processor cores this process may use, within the quota of its container or service. */
+  /** How many CPU cores this process may use, within the quota of its container or service. */
   processors(): number;
   /** Shows a long text in the user's pager. Resolves with false, and shows nothing, if there is no pager. */
   showInPager(text: string): Promise<boolean>;

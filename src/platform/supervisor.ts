@@ -1,7 +1,7 @@
 /**
- * Supervises a child process. The supervisor starts the process, and restarts it with a back-off when it ends. To stop
- * the process, it sends SIGTERM, and SIGKILL after a timeout. Each broker of `--cores`, each deployed stream program
- * and each demo node has its own supervisor.
+ * Supervises a child process. The supervisor starts the process, and when it exits, `onEnded` decides whether to
+ * restart it at once, after a back-off, or never. To stop the process, it sends SIGTERM, and SIGKILL after a timeout.
+ * Each broker of `--cores`, each deployed stream application and each demo node has its own supervisor.
  */
 
 import { backoffMs, type BackoffOptions } from "./time/backoff.ts";
@@ -65,7 +65,10 @@ export class Supervisor {
     this.#child?.signal(signal);
   }
 
-  /** Stops the process, and starts the next one at once. */
+  /**
+   * Stops the process, and starts the next one at once. It does not shorten a back-off, or stop a process that is still
+   * starting.
+   */
   restart(): void {
     this.#isRestarting = true;
     this.#terminate();

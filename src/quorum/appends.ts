@@ -1,6 +1,7 @@
 /**
  * Runs the active leader's appends to the metadata log, one at a time. Each append is built from the metadata image
- * that includes all earlier appends.
+ * that includes all earlier appends. The next append starts when the previous one is in the local log, without waiting
+ * for its commit.
  *
  * Building a large append is spread over several event loop iterations. Later appends wait for it, but other Raft work
  * continues.
@@ -65,7 +66,7 @@ export class Appends {
   readonly #waiting = new Deque<Append>();
   /** True while an append is being built or written. */
   #isBusy = false;
-  #isRunning = false;
+  #isInRunLoop = false;
 
   constructor(options: AppendsOptions) {
     this.#options = options;
@@ -78,13 +79,13 @@ export class Appends {
   }
 
   #run(): void {
-    if (this.#isRunning) return;
-    this.#isRunning = true;
+    if (this.#isInRunLoop) return;
+    this.#isInRunLoop = true;
     while (!this.#isBusy && this.#waiting.size > 0) {
       this.#isBusy = true;
       this.#propose(this.#waiting.takeFirst()!, null);
     }
-    this.#isRunning = false;
+    this.#isInRunLoop = false;
   }
 
   /** The current append is done: starts the next one. */
@@ -111,7 +112,7 @@ export class Appends {
         }
         // Rebuilds the records if the log end has moved, for example because a control record was appended meanwhile.
         // This is needed because a record may contain its own offset.
-        if (written === null || !isMadeFor(written, at)) written = this.#make(append, at);
+        if (written === null || !isBuiltFor(written, at)) written = this.#build(append, at);
         if (written === null) return null;
         if (written.records.length > 0) return written;
         append.appended((at.baseOffset - 1) as Offset, null);
@@ -129,7 +130,7 @@ export class Appends {
   }
 
   /** Builds the records of an append. Returns null if building failed, or if it continues asynchronously. */
-  #make(append: Append, at: LogPosition): PreparedBatch | null {
+  #build(append: Append, at: LogPosition): PreparedBatch | null {
     const { clock } = this.#options.platform;
     const base = this.latest;
     const fail = (error: unknown) => {
@@ -153,6 +154,6 @@ export class Appends {
   }
 }
 
-function isMadeFor(made: PreparedBatch, { baseOffset, leaderEpoch }: LogPosition): boolean {
+function isBuiltFor(made: PreparedBatch, { baseOffset, leaderEpoch }: LogPosition): boolean {
   return made.baseOffset === baseOffset && made.epoch === leaderEpoch;
 }

@@ -1,6 +1,8 @@
 /**
- * Delivers committed batches in order, exactly once. Batches that this node has just appended as the leader are still
- * in memory. All others are read from the log, in steps, so that a long replay does not block the event loop.
+ * Delivers the committed batches of the metadata log to `onBatch` in order, once each, except for those that an
+ * installed snapshot replaces. It stores nothing on disk. Batches that this node has just appended as the leader are
+ * still in memory. All others are read from the log and applied to the metadata image, in steps, so that a long replay
+ * does not block the event loop.
  */
 
 import { assert } from "../core/assert.ts";
@@ -31,7 +33,10 @@ interface CommitLogOptions {
   readonly startOffset: Offset;
   /** Applies batches to the metadata image. It is not used for batches that this node appended itself. */
   readonly loader: ImageLoader;
-  /** Receives a committed batch and its changes. `updates` is null if this node appended the batch. */
+  /**
+   * Receives a committed batch and its changes. `updates` is null for a cached batch, which the receiver must apply
+   * itself.
+   */
   readonly onBatch: (batch: CommittedBatch, updates: readonly ImageUpdate[] | null) => void;
   readonly onFailure: (error: unknown) => void;
 }
@@ -74,6 +79,7 @@ export class CommitLog {
     void this.#run();
   }
 
+  /** Drops the cached batches that a truncation of the log to `endOffset` removes. */
   truncated(endOffset: Offset): void {
     while ((this.#own.last()?.lastOffset ?? -1) >= endOffset) this.#own.takeLast();
   }
@@ -95,29 +101,29 @@ export class CommitLog {
     if (this.#isRunning) return;
     this.#isRunning = true;
     try {
-      await runSteps(this.#handOn(), { loop: this.#options.platform, what: "metadata log" });
+      await runSteps(this.#deliverCommitted(), { loop: this.#options.platform, what: "metadata log" });
     } catch (error) {
       this.close();
       this.#options.onFailure(error);
     }
   }
 
-  *#handOn(): Steps<void> {
+  *#deliverCommitted(): Steps<void> {
     while (!this.#isClosed && this.#next < this.#committed) {
       const own = this.#own.first();
       if (own !== undefined && own.baseOffset <= this.#next) {
         this.#own.takeFirst();
         if (own.baseOffset === this.#next) {
-          this.#pass({ ...own, own, control: null, sizeBytes: own.bytes.length }, null);
+          this.#deliver({ ...own, own, control: null, sizeBytes: own.bytes.length }, null);
         }
         continue;
       }
-      yield* this.#readOn(Math.min(this.#committed, own?.baseOffset ?? Infinity) as Offset);
+      yield* this.#replayFromLog(Math.min(this.#committed, own?.baseOffset ?? Infinity) as Offset);
     }
     this.#isRunning = false;
   }
 
-  *#readOn(upTo: Offset): Steps<void> {
+  *#replayFromLog(upTo: Offset): Steps<void> {
     const generation = this.#generation;
     let bytes: Uint8Array;
     try {
@@ -138,12 +144,12 @@ export class CommitLog {
         if (generation !== this.#generation) return;
         step = steps.next();
       }
-      this.#pass(...step.value);
+      this.#deliver(...step.value);
       if (generation !== this.#generation) return;
     }
   }
 
-  #pass(batch: CommittedBatch, updates: readonly ImageUpdate[] | null): void {
+  #deliver(batch: CommittedBatch, updates: readonly ImageUpdate[] | null): void {
     this.#next = (batch.lastOffset + 1) as Offset;
     this.#options.onBatch(batch, updates);
   }

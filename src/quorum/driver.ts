@@ -1,6 +1,7 @@
 /**
  * Drives the pure raft core: passes it events one at a time, carries out its effects in order (disk, network, timer),
- * and reports committed batches. The contract between core and driver is at the head of raft/raft.ts.
+ * and reports the high watermark and leader changes to a {@link DriverListener}. It also syncs the log after appends,
+ * and adds the log or snapshot bytes to responses. The contract between core and driver is at the head of raft/raft.ts.
  */
 
 import { assert, present, unreachable } from "../core/assert.ts";
@@ -119,7 +120,7 @@ export class Driver {
    * The offset up to which the log is synced to disk. A truncation lowers it, because rewritten records must be synced
    * again.
    */
-  #flushed: number;
+  #flushedOffset: number;
   #isStarted = false;
   #isClosed = false;
   #timer: Timer | null = null;
@@ -141,7 +142,7 @@ export class Driver {
     this.#options = options;
     this.#log = options.log;
     this.#elections = new ElectionLog(options.logger);
-    this.#flushed = options.summary.logEndOffset;
+    this.#flushedOffset = options.summary.logEndOffset;
     this.raft = new Raft(options.raftConfig, options.saved, options.summary);
     this.#history = new HistoryCheck({ raft: this.raft, log: options.log, ask: options.ask });
   }
@@ -153,7 +154,7 @@ export class Driver {
 
   start(): void {
     this.#isStarted = true;
-    this.#step({ type: "start" });
+    this.#enqueue({ type: "start" });
   }
 
   /** Queues a proposal. Its records are appended to the log after all earlier events have been handled. */
@@ -169,7 +170,7 @@ export class Driver {
     return new Promise((resolve) => {
       const token = this.#nextToken++;
       this.#requests.set(token, { resolve, maxBytes });
-      this.#step({ type: "request", token, request });
+      this.#enqueue({ type: "request", token, request });
     });
   }
 
@@ -178,18 +179,18 @@ export class Driver {
    * unchanged.
    */
   snapshotCreated(snapshotId: OffsetAndEpoch, logStartOffset: Offset | null): void {
-    this.#step({ type: "snapshotCreated", snapshotId });
-    if (logStartOffset !== null) this.#step({ type: "logStartAdvanced", logStartOffset });
+    this.#enqueue({ type: "snapshotCreated", snapshotId });
+    if (logStartOffset !== null) this.#enqueue({ type: "logStartAdvanced", logStartOffset });
   }
 
   /** Tells raft which nodes are currently unreachable for most other nodes. */
   setUnreachable(ids: ReadonlySet<NodeId>): void {
-    if (this.#isStarted) this.#step({ type: "unreachable", ids });
+    if (this.#isStarted) this.#enqueue({ type: "unreachable", ids });
   }
 
   /** Sets the nodes, besides the voters, that raft can query to find the leader. */
   setServers(ids: readonly NodeId[]): void {
-    if (this.#isStarted) this.#step({ type: "servers", ids });
+    if (this.#isStarted) this.#enqueue({ type: "servers", ids });
   }
 
   /** Hands over leadership within `timeoutMs`, then stops. */
@@ -198,7 +199,7 @@ export class Driver {
     if (this.#isStarted && !this.#isClosed) {
       await new Promise<void>((resolve) => {
         this.#onShutdown = resolve;
-        this.#step({ type: "shutdown", timeoutMs });
+        this.#enqueue({ type: "shutdown", timeoutMs });
       });
     }
     this.close();
@@ -216,7 +217,7 @@ export class Driver {
     this.#onShutdown?.();
   }
 
-  #step(event: RaftEvent): void {
+  #enqueue(event: RaftEvent): void {
     if (this.#isClosed) return;
     this.#queue.pushLast(event);
     this.#pump();
@@ -244,7 +245,7 @@ export class Driver {
           // Stops if the log has gone offline, because it no longer matches raft's view of it.
           if (this.#log.offline !== null) throw this.#log.offline;
         }
-        this.#arm(nextDeadlineMs);
+        this.#scheduleTick(nextDeadlineMs);
         // If an effect has changed the log, raft must receive the result of that change before any other event.
         event = this.#report;
         this.#report = null;
@@ -277,7 +278,7 @@ export class Driver {
     await this.#history.checkBoundary(endOffset);
     if (this.#isClosed) return;
     this.#options.listener.onTruncating(endOffset);
-    this.#flushed = Math.min(this.#flushed, endOffset);
+    this.#flushedOffset = Math.min(this.#flushedOffset, endOffset);
     await this.#log.truncateTo(endOffset);
   }
 
@@ -363,15 +364,15 @@ export class Driver {
     this.#history.ask(effect).then(
       (answer) => {
         const response = answer === null ? null : this.#takeBytes(effect, answer);
-        if (response === null) this.#step({ type: "requestFailed", requestId });
-        else this.#step({ type: "response", requestId, response });
+        if (response === null) this.#enqueue({ type: "requestFailed", requestId });
+        else this.#enqueue({ type: "response", requestId, response });
       },
       (error) => {
         if (error instanceof OtherHistoryError) throw error;
         const refused = error instanceof NetworkError && PROCESS_IS_GONE.includes(error.code);
         const fields = { to: effect.to, request: request.type, reason: messageOf(error) };
         this.#options.logger.debug("a request to another controller failed", fields);
-        this.#step({ type: "requestFailed", requestId, refused });
+        this.#enqueue({ type: "requestFailed", requestId, refused });
       },
     ).catch((error) => this.#fail(error));
   }
@@ -432,7 +433,7 @@ export class Driver {
       const content = await download.complete(snapshotId);
       listener.onSnapshot(snapshotId, content);
       await this.#log.restartAt(snapshotId);
-      this.#flushed = snapshotId.offset;
+      this.#flushedOffset = snapshotId.offset;
       this.#log.addSnapshot(snapshotId);
       const { voterSets: [voters = null], kraftVersions: [kraftVersion = null] } = content.control;
       this.#report = { type: "snapshotInstalled", snapshotId, voters, kraftVersion };
@@ -447,18 +448,18 @@ export class Driver {
   /** Syncs the log. Only one sync runs at a time, and it covers everything that was appended before it began. */
   #sync(): void {
     const { logEnd } = this.raft;
-    if (this.#isSyncing || this.#isClosed || logEnd.offset <= this.#flushed) return;
+    if (this.#isSyncing || this.#isClosed || logEnd.offset <= this.#flushedOffset) return;
     this.#isSyncing = true;
     this.#log.flushedTo(logEnd.offset).then((isDurable) => {
       this.#isSyncing = false;
       if (this.#isClosed) return;
       if (this.#log.offline !== null) return this.#fail(this.#log.offline);
-      if (isDurable) this.#flushed = logEnd.offset;
-      this.#step({ type: "flushed", logEnd });
+      if (isDurable) this.#flushedOffset = logEnd.offset;
+      this.#enqueue({ type: "flushed", logEnd });
     }).catch((error) => this.#fail(error));
   }
 
-  #arm(deadlineMs: number): void {
+  #scheduleTick(deadlineMs: number): void {
     if (deadlineMs === this.#timerAtMs && this.#timer !== null) return;
     this.#timer?.cancel();
     this.#timer = null;
@@ -467,7 +468,7 @@ export class Driver {
     const { clock, timers } = this.#options.platform;
     this.#timer = timers.after(Math.max(0, deadlineMs - clock.monotonicMs()), () => {
       this.#timer = null;
-      this.#step({ type: "tick" });
+      this.#enqueue({ type: "tick" });
     });
   }
 

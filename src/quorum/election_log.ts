@@ -1,6 +1,7 @@
 /**
  * Logs controller elections for operators: why an election began, who requested and got votes, who won, and in which
- * epoch. An isolated node keeps retrying its election, but logs only the first attempt.
+ * epoch. An isolated node keeps retrying its election, but logs only its first pre-vote. Nothing is logged in a quorum
+ * of one voter.
  */
 
 import { type LeaderEpoch, NO_NODE, type NodeId } from "../core/ids.ts";
@@ -21,11 +22,11 @@ export class ElectionLog {
   #leaderId: NodeId = NO_NODE;
   #unreachable: ReadonlySet<NodeId> = new Set();
   /** Whether the process of the last known leader seems to have exited. */
-  #isGone = false;
+  #hasLeaderExited = false;
   /** True after the start of an election has been logged, until its winner is logged. */
-  #isLooking = false;
+  #isPreVoteLogged = false;
   /** The id and epoch of the last rejected candidate, so that each rejection is logged only once. */
-  #refused = "";
+  #lastRejected = "";
 
   constructor(logger: Logger) {
     this.#logger = logger;
@@ -36,7 +37,7 @@ export class ElectionLog {
     if (event.type === "unreachable") this.#unreachable = event.ids;
     // A follower sends requests only to its leader, so this failure concerns the leader.
     if (event.type === "requestFailed" && event.refused === true && this.#role === "follower") {
-      this.#isGone = true;
+      this.#hasLeaderExited = true;
     }
     // Logs elections only if there are several voters, because a single voter requests no votes.
     if (raft.voters.length > 1) {
@@ -54,8 +55,8 @@ export class ElectionLog {
   }
 
   #onRole({ role, leaderEpoch }: Observed): void {
-    if (role === "prospective" && !this.#isLooking) {
-      this.#isLooking = true;
+    if (role === "prospective" && !this.#isPreVoteLogged) {
+      this.#isPreVoteLogged = true;
       const reason = this.#reason();
       this.#logger.info("starting a pre-vote among the controllers", {
         epoch: leaderEpoch,
@@ -71,7 +72,7 @@ export class ElectionLog {
     if (this.#role !== "follower") {
       return leader === NO_NODE ? "no leader is known" : `node ${leader} is no longer the leader`;
     }
-    if (this.#isGone) return `the process of the leader, node ${leader}, has exited`;
+    if (this.#hasLeaderExited) return `the process of the leader, node ${leader}, has exited`;
     return this.#unreachable.has(leader)
       ? `most nodes cannot reach the leader, node ${leader}`
       : `timeout waiting for the leader, node ${leader}`;
@@ -84,8 +85,8 @@ export class ElectionLog {
     );
     if (isGranted) return this.#logger.info("voted for a controller", fields);
     const refused = `${replicaKey.id} ${replicaEpoch}`;
-    if (refused === this.#refused) return;
-    this.#refused = refused;
+    if (refused === this.#lastRejected) return;
+    this.#lastRejected = refused;
     const reason = replicaEpoch < raft.leaderEpoch
       ? `epoch ${raft.leaderEpoch} has begun`
       : raft.leaderId !== NO_NODE
@@ -96,7 +97,7 @@ export class ElectionLog {
 
   #onLeader(leader: NodeId, epoch: LeaderEpoch): void {
     if (leader === NO_NODE) return;
-    this.#isLooking = this.#isGone = false;
+    this.#isPreVoteLogged = this.#hasLeaderExited = false;
     this.#logger.info("the metadata quorum has a leader", { leader, epoch });
   }
 

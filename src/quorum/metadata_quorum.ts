@@ -1,6 +1,8 @@
 /**
  * A node's replica in the metadata quorum. It holds the replicated log and the latest committed metadata image. A
- * controller runs it as a voter, and a broker-only node as an observer.
+ * controller runs it as a voter (or an observer until it joins the voters), and a broker-only node as an observer. It
+ * repairs and opens the log, applies committed batches, publishes each new image to listeners, and triggers snapshots.
+ * The active controller writes metadata through {@link MetadataQuorum.append}.
  */
 
 import { Deque } from "../core/collections/deque.ts";
@@ -122,7 +124,7 @@ export class MetadataQuorum {
    *
    * Throws:
    * - `DiskError` if the disk fails.
-   * - `DecodeError` if the log is damaged.
+   * - `DecodeError` if the log is corrupt and cannot be repaired.
    * - `UsageError` if the log has lost committed records and no other controller exists.
    */
   static async open(options: QuorumOptions): Promise<MetadataQuorum> {
@@ -179,7 +181,7 @@ export class MetadataQuorum {
     this.#log.abandon();
   }
 
-  /** The number of requests and appends that wait for the quorum. */
+  /** The numbers of waiting requests, buffered fetch responses and queued events in the driver. */
   get held() {
     return this.#driver.held;
   }
@@ -252,7 +254,7 @@ export class MetadataQuorum {
     this.#driver.setUnreachable(ids);
   }
 
-  /** Sets the addresses of additional controllers that raft can query to find the leader. */
+  /** Replaces the bootstrap servers with the addresses of controllers that raft can query to find the leader. */
   lookAt(controllers: readonly Address[]): void {
     this.#driver.setServers(this.#peers.take(controllers));
   }
@@ -285,8 +287,9 @@ export class MetadataQuorum {
   }
 
   /**
-   * Appends records as the active leader, all or none; resolves when they are committed and applied. Rejects if `make`
-   * throws.
+   * Appends records as the active leader, all or none; resolves when they are committed and applied. If the append is
+   * refused or leadership is lost, resolves with `ok: false`. Rejects if `make` throws or its records contradict the
+   * image.
    */
   append(make: MakeRecords): Promise<AppendOutcome> {
     return new Promise((resolve, reject) => {

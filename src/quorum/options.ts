@@ -12,8 +12,8 @@ import type { MetaProperties } from "./files/meta_properties.ts";
 /** Sends requests to other controllers. */
 export interface QuorumTransport {
   /**
-   * Sends one request to a controller that listens at one of `endpoints`. Requests to the same peer keep their order.
-   * Rejects with `NetworkError` when no response came within `timeoutMs`.
+   * Sends one request to a controller that listens at one of `endpoints`. Requests to the same peer keep their order,
+   * except that others may overtake a Fetch. Rejects with `NetworkError` when no response came within `timeoutMs`.
    */
   send<A extends Api>(
     endpoints: readonly Endpoint[],

@@ -1,4 +1,7 @@
-/** Makes raft's configuration from the node's configs. */
+/**
+ * Makes raft's configuration from the node's configs. It parses the voters and bootstrap servers, and decides when a
+ * controller may become a voter automatically. A controller with neither list starts as the only voter.
+ */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { UsageError } from "../core/errors.ts";
@@ -25,7 +28,7 @@ export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage)
   const { config, meta, endpoints, canBeVoter, platform } = options;
   const localKey = { id: meta.nodeId, directoryId: meta.directoryId };
   const named = quorumVoters(config);
-  const isNamed = named.some(({ id }) => id === meta.nodeId);
+  const isConfiguredVoter = named.some(({ id }) => id === meta.nodeId);
   const servers = bootstrapServers(config);
   const areRolesSet = (config.statics.get("process.roles")?.origin ?? "node") !== "node";
   const isAlone = named.length === 0 && servers.length === 0 && canBeVoter;
@@ -41,12 +44,13 @@ export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage)
     // By default, a controller in the configured voter list joins the quorum automatically. This lets it become a voter
     // again after it has lost its disk.
     autoJoin: config.get("controller.quorum.auto.join.enable") ||
-      isNamed && !config.statics.has("controller.quorum.auto.join.enable"),
+      isConfiguredVoter && !config.statics.has("controller.quorum.auto.join.enable"),
     // A controller that was removed from the cluster never joins automatically. The limits on the number of voters do
-    // not apply to a controller in the configured voter list. A voter with a new disk takes its own place again.
+    // not apply to a controller in the configured voter list, or with an explicit `process.roles`. A former voter with
+    // a new disk also rejoins if the number of voters is even without it.
     mayJoin: (voters, hasReplacedDisk) =>
       !isRemoved(image(), meta.nodeId) &&
-      (isNamed || areRolesSet || hasReplacedDisk && voters.length % 2 === 0 ||
+      (isConfiguredVoter || areRolesSet || hasReplacedDisk && voters.length % 2 === 0 ||
         mayJoin(image(), voters, meta.nodeId)),
     bootstrapServerIds: servers.map((_, index) => (FIRST_BOOTSTRAP_ID - index) as NodeId),
     electionTimeoutMs: config.get("controller.quorum.election.timeout.ms"),
@@ -114,8 +118,8 @@ export function bootstrapEndpoint(config: BrokerConfig, id: NodeId): Endpoint | 
 const MAX_AUTOMATIC_VOTERS = 5;
 
 /**
- * Whether controller `id` may now become a voter automatically (KIP-1186). Used only if no list of voters is
- * configured.
+ * Whether controller `id` may now become a voter automatically (KIP-1186). Used only for a controller that is not in
+ * `controller.quorum.voters` and has no explicit `process.roles`.
  * - Live controllers join in the order of their ids, until there are five voters. The rest stay observers.
  * - They join in pairs, because an even number of voters tolerates no more failures than the odd number below it.
  * - A controller counts as live if the broker on the same node is unfenced. The controller's own registration cannot

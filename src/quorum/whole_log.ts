@@ -1,4 +1,7 @@
-/** Builds a metadata image from the whole metadata log, including records that may not be committed yet. */
+/**
+ * Builds a metadata image from the whole metadata log, including records that may not be committed yet. It serves
+ * callers that cannot wait for a quorum: a node that is starting, and tools that read a stopped node's directory.
+ */
 
 import { DecodeError } from "../core/errors.ts";
 import type { Offset } from "../core/ids.ts";

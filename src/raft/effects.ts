@@ -86,7 +86,7 @@ export type Effect =
   | { readonly type: "votersChanged"; readonly voters: readonly Voter[] }
   /** The snapshot is downloaded: verify and load it, and restart the log at its end. */
   | { readonly type: "installSnapshot"; readonly snapshotId: OffsetAndEpoch }
-  /** The replica has handed over leadership: the process may exit. */
+  /** The process may exit: the replica was not the leader, or its handover of leadership has ended or timed out. */
   | { readonly type: "shutdownComplete" };
 
 export type EffectOf<Type extends Effect["type"]> = Extract<Effect, { readonly type: Type }>;

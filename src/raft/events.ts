@@ -39,7 +39,7 @@ export type RaftEvent =
    * the flushed records were truncated in the meantime.
    */
   | { readonly type: "flushed"; readonly logEnd: OffsetAndEpoch }
-  /** The state machine wants to append `recordCount` records as one batch. */
+  /** The controller wants to append `recordCount` records as one batch. */
   | {
     readonly type: "propose";
     readonly token: number;

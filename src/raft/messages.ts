@@ -1,7 +1,8 @@
 /**
  * Requests and responses between replicas. They omit the cluster id, topic and partition; the driver adds and checks
  * those fields. Each type mirrors one Kafka message: Vote (52), BeginQuorumEpoch (53), EndQuorumEpoch (54), Fetch (1),
- * FetchSnapshot (59), AddRaftVoter (80), RemoveRaftVoter (81), UpdateRaftVoter (82).
+ * FetchSnapshot (59), AddRaftVoter (80), RemoveRaftVoter (81), UpdateRaftVoter (82). The exception is
+ * {@link UpgradeKRaftVersionRequest}, which comes from the local controller.
  */
 
 import type { LeaderEpoch, NodeId, Offset } from "../core/ids.ts";
@@ -15,7 +16,7 @@ import type {
   VotersAt,
 } from "./types.ts";
 
-/** Vote v2 (KIP-595, KIP-996). A pre-vote changes nothing at the receiver. */
+/** Vote v2 (KIP-595, KIP-996). A pre-vote is not binding: the receiver records no vote for it. */
 export interface VoteRequest {
   readonly type: "vote";
   readonly preVote: boolean;
@@ -131,7 +132,7 @@ interface QuorumEpochResponse extends LeaderInfo {
   readonly type: "beginQuorumEpoch" | "endQuorumEpoch";
 }
 
-interface FetchAnswer extends LeaderInfo {
+interface FetchResultFields extends LeaderInfo {
   readonly type: "fetch";
   /** The leader's high watermark; -1 if unknown. */
   readonly highWatermark: Offset;
@@ -150,7 +151,7 @@ interface FetchAnswer extends LeaderInfo {
 }
 
 /** The leader's reply to a Fetch, without the records. The driver adds them. */
-export interface FetchReply extends FetchAnswer {
+export interface FetchReply extends FetchResultFields {
   /**
    * The start of the offset range to send; `readTo` is its end. The raft driver reads this range from the log, as whole
    * batches, and adds it to the response. Null or an empty range means no records.
@@ -172,7 +173,7 @@ export interface FetchedRecords {
 }
 
 /** The response to a follower's Fetch. */
-export interface FetchResponse extends FetchAnswer {
+export interface FetchResponse extends FetchResultFields {
   readonly records: FetchedRecords | null;
 }
 

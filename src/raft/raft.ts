@@ -1,9 +1,9 @@
 /**
- * The Raft protocol of the metadata log as a pure step function. Each step takes an event and the time, and returns a
- * list of effects. The code uses no clock, timer, socket, disk, promise or randomness of its own, so any run can be
- * repeated and simulated.
+ * The Raft protocol of the metadata log as a deterministic state machine. Each step takes an event and the time,
+ * updates the replica's state in memory, and returns a list of effects. The code uses no clock, timer, socket, disk,
+ * promise or randomness of its own, so any run can be repeated and simulated.
  *
- * The driver, which calls the step function and does the I/O, must follow these rules:
+ * The driver (quorum/driver.ts), which calls the step function and does the I/O, must follow these rules:
  * - Carry out all effects of a step, in order, before the next step. Queue the events that arrive meanwhile. So no step
  *   runs while `persist` syncs or a snapshot is being loaded.
  * - Make `persist` durable before the next effect, so that a replica never forgets a vote or an epoch that it has sent
@@ -32,8 +32,8 @@
  * batch at the offset that `appendProposal` gives, and send `appended`. The batch is committed when `highWatermark`
  * passes it. It is lost if `leaderChanged` comes first and the log is then truncated.
  *
- * The state machine applies only records below the high watermark. After `leaderReady`, it first applies the log up to
- * the high watermark of that step. It then acts as the active controller until the next `leaderChanged`.
+ * The owner of the metadata applies only records below the high watermark. After `leaderReady`, it first applies the
+ * log up to the high watermark of that step. It then acts as the active controller until the next `leaderChanged`.
  *
  * Inputs and outputs are in types.ts, messages.ts, events.ts and effects.ts. The state is in replica.ts. The rules are
  * in transitions.ts, election.ts, follower.ts, leader.ts, membership.ts and log_changes.ts.
@@ -100,7 +100,7 @@ export class Raft {
     const replica = this.#replica;
     assert(nowMs >= replica.nowMs, () => `time never moves back: ${nowMs} after ${replica.nowMs}`);
     assert(this.#isStarted !== (event.type === "start"), "a replica is started once, before everything else");
-    if (this.#isStarted && nowMs - replica.nowMs > this.#touchMs) replica.resumedMs = nowMs;
+    if (this.#isStarted && nowMs - replica.nowMs > this.#maxSilenceMs) replica.resumedMs = nowMs;
     replica.nowMs = nowMs;
     replica.effects = [];
     replica.peers.expire(nowMs);
@@ -177,7 +177,8 @@ export class Raft {
 
   /**
    * Whether this replica is connected to the quorum, as far as it can tell. A follower is connected if it recently got
-   * a fetch response from the leader. A leader is connected if it recently got fetches from followers.
+   * a fetch response from the leader. A leader is connected if it recently got fetches from a majority of the voters,
+   * or is the only voter. In any other role the result is false.
    */
   isInTouch(nowMs: number): boolean {
     const replica = this.#replica;
@@ -189,11 +190,15 @@ export class Raft {
       : -Infinity;
     if (heardMs === Infinity) return true;
     // After this process was paused, the first messages that it reads may be old and do not prove a live connection. So
-    // the replica counts as disconnected for `#touchMs` after a pause.
-    return nowMs < heardMs + this.#touchMs && nowMs >= replica.resumedMs + this.#touchMs;
+    // the replica counts as disconnected for `#maxSilenceMs` after a pause.
+    return nowMs < heardMs + this.#maxSilenceMs && nowMs >= replica.resumedMs + this.#maxSilenceMs;
   }
 
-  /** When this replica last heard from a leader or, as the leader, from a majority. Unlike `isInTouch`, it proves nothing. */
+  /**
+   * When this replica last heard from a leader or, as the leader, from a majority. Infinity for a leader that is the
+   * only voter; -Infinity if no leader has responded yet. Unlike `isInTouch`, it ignores process pauses, so it is not
+   * for safety decisions.
+   */
   get lastContactMs(): number {
     const replica = this.#replica;
     return replica.state.role === "leader"
@@ -201,7 +206,7 @@ export class Raft {
       : replica.leaderRespondedMs;
   }
 
-  get #touchMs(): number {
+  get #maxSilenceMs(): number {
     return this.#replica.config.fetchMaxWaitMs * MAX_SILENCE_FACTOR;
   }
 
@@ -343,15 +348,18 @@ export class Raft {
     if (replica.state.role === "leader") becomeResigned(replica);
   }
 
-  /** Runs the due work of the current role, and repeats that after each role change. */
+  /**
+   * Runs the due work of the current role, and repeats that after each role change. Completes a requested shutdown,
+   * unless a former leader is still notifying the voters.
+   */
   #poll(): void {
     const replica = this.#replica;
     for (let transitions = 0; replica.pending === null && this.#pollRole(); transitions++) {
       assert(transitions < MAX_TRANSITIONS, `a step ends: still changing roles as ${replica.state.role}`);
     }
-    const isUnheld = replica.state.role !== "resigned" ||
+    const isHandoverOver = replica.state.role !== "resigned" ||
       replica.nowMs >= (replica.shutdownDeadlineMs ?? Infinity);
-    if (replica.shutdownDeadlineMs === null || !isUnheld || replica.pending !== null) return;
+    if (replica.shutdownDeadlineMs === null || !isHandoverOver || replica.pending !== null) return;
     replica.isClosed = true;
     replica.emit({ type: "shutdownComplete" });
   }

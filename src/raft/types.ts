@@ -127,8 +127,8 @@ export interface RaftConfig {
   /** The initial kraft.version: 1 if the voter set can change (KIP-853), or 0 if it is static. */
   readonly bootstrapKRaftVersion: number;
   /**
-   * If true, the first leader of a static quorum writes the voters' directory ids to the log, before any metadata. All
-   * voters must support kraft.version 1.
+   * If true, the first leader of a new static quorum of several voters upgrades to kraft.version 1 and writes the
+   * voters' directory ids to the log, before any metadata. All voters must support kraft.version 1.
    *
    * A voter that loses its disk gets a new directory id. The quorum then detects the change, and does not let that
    * voter vote with an empty log.

@@ -81,14 +81,14 @@ export function dispatch(
 }
 
 /** A handler and its arguments. */
-interface Called {
+interface HandlerCall {
   readonly handler: Handler;
   readonly context: RequestContext;
   readonly loop: Loop;
 }
 
 /** Decodes a long request in steps, and calls its handler. */
-function* decodeAndCall(reader: ByteReader, called: Called): Steps<unknown> {
+function* decodeAndCall(reader: ByteReader, called: HandlerCall): Steps<unknown> {
   const { handler: { api }, context } = called;
   const body = yield* stepwiseCodecOf(api.request, context.apiVersion).decode(reader);
   // If the connection has closed, the bytes of the request are no longer valid, so the handler is not called.
@@ -96,7 +96,7 @@ function* decodeAndCall(reader: ByteReader, called: Called): Steps<unknown> {
 }
 
 /** Calls the handler. If it fails, returns an error code in the API's own response, as Kafka does. */
-function callHandler(body: unknown, called: Called): unknown {
+function callHandler(body: unknown, called: HandlerCall): unknown {
   const { handler: { api, handle, overlap }, context, loop } = called;
   try {
     let result = handle(body, context);
@@ -108,10 +108,10 @@ function callHandler(body: unknown, called: Called): unknown {
         : runSteps(result, { loop, what: api.name });
     }
     return result instanceof Promise
-      ? result.catch((error) => answerFault(error, api, body, context))
+      ? result.catch((error) => errorResponseFor(error, api, body, context))
       : result;
   } catch (error) {
-    return answerFault(error, api, body, context);
+    return errorResponseFor(error, api, body, context);
   }
 }
 
@@ -119,12 +119,18 @@ function callHandler(body: unknown, called: Called): unknown {
  * Runs a generator that still reads the request from the connection's receive buffer. The connection does not start its
  * next request until the generator has finished.
  */
-function runWithRequest(steps: Steps<unknown>, { handler, context: { connection }, loop }: Called): unknown {
+function runWithRequest(
+  steps: Steps<unknown>,
+  { handler, context: { connection }, loop }: HandlerCall,
+): unknown {
   return runSteps(steps, { loop, what: handler.api.name, hold: () => connection.keepRequest?.() });
 }
 
-/** The error response for a failed handler. Rethrows the error if it must close the connection. */
-function answerFault(error: unknown, api: Api, body: unknown, { connection }: RequestContext): unknown {
+/**
+ * The error response for a failed handler. Rethrows the error if it must close the connection. That includes Produce
+ * with acks=0, which has no response.
+ */
+function errorResponseFor(error: unknown, api: Api, body: unknown, { connection }: RequestContext): unknown {
   const expectsNone = api.key === produce.key && (body as ProduceRequest).acks === 0;
   if (expectsNone || !connection.survives(error, api)) throw error;
   const errorCode = error instanceof DiskError

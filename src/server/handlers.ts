@@ -1,6 +1,7 @@
 /**
  * The handler table: one entry for each API that a listener serves, with its versions and its handler. ApiVersions is
- * built from these entries, so it advertises only what is served.
+ * built from these entries, so it advertises only what is served. This file also defines the contract of a handler, and
+ * the request context that it receives.
  */
 
 import { assert } from "../core/assert.ts";
@@ -13,7 +14,7 @@ import type { Principal } from "../security/principal.ts";
 import type { LoginGate } from "./access/login_gate.ts";
 import type { ConnectionActivity } from "./connection/connection_activity.ts";
 
-/** Sends responses that no request waits for. Only Sluice's own APIs have them. */
+/** Sends unsolicited responses (server push). Only Sluice's own APIs have them. */
 export interface Pushes {
   /**
    * Calls `task` when the code that runs now has ended and all earlier responses are written; never if the connection
@@ -26,7 +27,7 @@ export interface Pushes {
 
 /** The connection on which a request arrived. */
 export interface ConnectionInfo {
-  /** The connection id, unique within the process. */
+  /** The connection id, unique within its server. */
   readonly id: number;
   /** The listener's name, such as "PLAINTEXT" or "CONTROLLER". */
   readonly listener: string;
@@ -35,9 +36,9 @@ export interface ConnectionInfo {
   readonly remote: Address;
   /** The authenticated identity of the client. */
   readonly principal: Principal;
-  /** The SASL state of the connection; null on a listener without logins. */
+  /** The SASL state of the connection; null on a listener without authentications. */
   readonly gate: LoginGate | null;
-  /** Whether file data go to the socket directly, without a copy in memory. */
+  /** Whether a response may reference file ranges instead of holding their bytes. Some runtimes still copy them. */
   readonly sendsFiles: boolean;
   /**
    * The size in bytes that a fetch response should stay below, to limit the memory of unsent responses. Unlimited by
@@ -63,8 +64,8 @@ export interface ConnectionInfo {
    */
   keepRequest?(): () => void;
   /**
-   * Lets the pipelined requests of one API that have arrived together share a `task`. Returns false, and does nothing, if
-   * the current request has arrived alone or its handler has yielded. Only socket connections have this method.
+   * Lets the pipelined requests of one API that have arrived together share a `task`. Returns false, and does nothing,
+   * if the current request has arrived alone or its handler has yielded. Only socket connections have this method.
    *
    * The task runs once, synchronously after the last of these handlers has returned or yielded. Until then the bytes of
    * the requests stay valid, and their responses are not encoded, so the task can still change them.
@@ -119,7 +120,8 @@ export type Handle<A extends Api> = (
  *   generator ends. After that it may only wait, for example for replicas.
  * - "all": Any request may start. The handler must change nothing.
  *
- * "same" and "all" speed up clients that pipeline their requests.
+ * "same" and "all" speed up clients that pipeline their requests. On a listener that only the cluster's nodes use, all
+ * requests may overlap.
  */
 export type Overlap = "none" | "same" | "all";
 

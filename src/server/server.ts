@@ -1,6 +1,7 @@
 /**
  * Accepts connections on the listeners of a node, and enforces the connection limits. After an accept error, the server
- * retries with a back-off. During shutdown, it completes the requests that it has already received.
+ * retries with a back-off. During shutdown, it completes the requests that it has already started. It also closes idle
+ * connections, and owns the buffers and memory limits that its connections share.
  */
 
 import { assert } from "../core/assert.ts";
@@ -60,22 +61,23 @@ export interface ServerOptions {
 export interface ServeOptions {
   /**
    * Set for a listener that only the cluster's nodes use. It has two effects:
-   * - The connection limits do not apply.
+   * - The connection limits, the request memory limit and fair scheduling do not apply.
    * - The requests of one connection run concurrently, because a node sends them on behalf of many clients.
    */
   readonly unlimited?: boolean;
-  /** The SASL settings of the listener; by default there is no SASL login. */
+  /** The SASL settings of the listener; by default there is no SASL authentication. */
   readonly login?: ListenerLogin | null;
-  /** The principal of clients that do not log in; ANONYMOUS by default. */
+  /** The principal of clients that do not authenticate; ANONYMOUS by default. */
   readonly principal?: Principal;
   /** Maps client certificates to principals; none by default. */
   readonly name?: NameCertificate | null;
 }
 
-/** The maximum number of accepts, closes and login requests handled in one iteration of the event loop. */
+/** The maximum number of accepts, closes and authentication requests handled in one iteration of the event loop. */
 const NEWCOMERS_PER_TURN = 4;
 /**
- * The maximum number of failed logins and requests that a listener logs per second. Further failures are only counted.
+ * The maximum number of failed authentications and requests that a listener logs per second. Further failures are only
+ * counted.
  */
 const MAX_REFUSALS_PER_SECOND = 20;
 /** The limits of the connections to a node that is unavailable. Their clients have not authenticated. */
@@ -98,11 +100,11 @@ export class Server {
   readonly #perIp = new Map<string, number>();
   readonly #unlimited = new Set<string>();
   /** Connections that exceeded a connection rate limit. Each waits for a delay, and is then served or closed. */
-  readonly #held = new Set<Connection>();
+  readonly #delayed = new Set<Connection>();
   /** The connection rate quotas per client address; null if there are none. */
   connectionQuota: ConnectionQuota | null = null;
   /** The number of open connections on each listener that has connection limits. */
-  readonly #limited = new Map<string, number>();
+  readonly #countPerListener = new Map<string, number>();
   /** The listeners that accept connections before {@link serve}, each with the function that begins its service. */
   readonly #unserved = new Map<Listener, (shared: ConnectionShared | null) => void>();
   /** The connections that were only accepted to be told why the node is unavailable. */
@@ -146,8 +148,9 @@ export class Server {
   }
 
   /**
-   * Until {@link serve} is called, tells the clients of a listener why the node is unavailable. Such a connection is never
-   * served, because the dynamic security configs are not known yet. While `reason` returns null, clients wait.
+   * Until {@link serve} is called, tells the clients of a listener why the node is unavailable. Such a connection is
+   * never served, because the dynamic security configs are not known yet. If `reason` returns null for a new
+   * connection, that connection and all later ones wait for {@link serve}.
    */
   explainUntilServed(name: string, reason: () => string | null): void {
     const listener = this.#listeners.get(name);
@@ -229,8 +232,8 @@ export class Server {
   }
 
   /**
-   * Stops listening, completes the received requests, and closes. Connections still open after `graceMs` are closed by
-   * force.
+   * Stops listening, completes the requests in progress, and closes. Connections still open after `graceMs` are closed
+   * by force.
    */
   async stop(graceMs: number): Promise<void> {
     this.#stopping = true;
@@ -238,7 +241,7 @@ export class Server {
     this.#memory.close();
     this.#unsent?.close();
     for (const listener of this.#listeners.values()) listener.close();
-    for (const stream of [...this.#held, ...this.#turnedAway]) stream.close();
+    for (const stream of [...this.#delayed, ...this.#turnedAway]) stream.close();
     for (const begin of this.#unserved.values()) begin(null);
     for (const connection of this.#connections) connection.drain();
     if (this.#connections.size === 0) return;
@@ -291,9 +294,9 @@ export class Server {
     if (acceptRate === undefined || this.#unlimited.has(name)) return true;
     const waitMs = acceptRate.take(name, clock.monotonicMs());
     if (waitMs === 0) return true;
-    this.#held.add(stream);
+    this.#delayed.add(stream);
     await timers.sleep(waitMs);
-    this.#held.delete(stream);
+    this.#delayed.delete(stream);
     return !this.#stopping;
   }
 
@@ -306,7 +309,7 @@ export class Server {
     const waitMs = isLimited ? this.connectionQuota?.take(ip, nowMs) ?? 0 : 0;
     if (waitMs > 0) {
       limits.acceptRate?.giveBack(name, nowMs);
-      return this.#hold(stream, waitMs);
+      return this.#closeAfterDelay(stream, waitMs);
     }
     const admission = isLimited
       ? admissionOf(limits, { ip, fromIp, listener: name, ...this.#countWith(name) })
@@ -323,9 +326,9 @@ export class Server {
     const identity = { id: this.#nextId++, listener: name };
     const connection = admission.kind === "any"
       ? new ServerConnection(stream, identity, shared)
-      : this.#onlyBroker(stream, identity, { shared, refuse: () => refuse(admission.limit) });
+      : this.#admitIfBroker(stream, identity, { shared, refuse: () => refuse(admission.limit) });
     this.#connections.add(connection);
-    if (isLimited) this.#limited.set(name, this.#countWith(name).overListener);
+    if (isLimited) this.#countPerListener.set(name, this.#countWith(name).overListener);
     this.stats.connectionsOpened++;
     this.stats.connectionsOpen = this.#connections.size;
     void connection.run().then(() => this.#forget(connection, ip));
@@ -334,31 +337,31 @@ export class Server {
   /** Counts the connections for the limit checks, including one new connection on this listener. */
   #countWith(listener: string): { readonly overListener: number; readonly count: number } {
     let count = 1;
-    for (const open of this.#limited.values()) count += open;
-    return { overListener: (this.#limited.get(listener) ?? 0) + 1, count };
+    for (const open of this.#countPerListener.values()) count += open;
+    return { overListener: (this.#countPerListener.get(listener) ?? 0) + 1, count };
   }
 
   /**
    * Handles a connection that exceeds the connection limits. Such a connection is allowed only for a broker. It is
    * closed unless its first request arrives soon and comes from a broker.
    */
-  #onlyBroker(
+  #admitIfBroker(
     stream: Connection,
     identity: { readonly id: number; readonly listener: string },
     { shared, refuse }: { readonly shared: ConnectionShared; readonly refuse: () => void },
   ): ServerConnection {
-    let isKnown = false;
+    let isBroker = false;
     const mayStay = (frame: ByteReader) => {
-      isKnown = isFromBroker(frame);
-      return isKnown;
+      isBroker = isFromBroker(frame);
+      return isBroker;
     };
     const connection = new ServerConnection(stream, { ...identity, mayStay }, shared);
     const timer = this.#options.timers.after(FIRST_REQUEST_TIMEOUT_MS, () => {
-      if (!isKnown) connection.close();
+      if (!isBroker) connection.close();
     });
     connection.onClose(() => {
       timer.cancel();
-      if (!isKnown) refuse();
+      if (!isBroker) refuse();
     });
     return connection;
   }
@@ -367,11 +370,11 @@ export class Server {
    * Closes a connection that exceeds a quota, but only after `waitMs`. An immediate close would make its client
    * reconnect at once.
    */
-  #hold(stream: Connection, waitMs: number): void {
+  #closeAfterDelay(stream: Connection, waitMs: number): void {
     this.stats.connectionsRefused++;
-    this.#held.add(stream);
+    this.#delayed.add(stream);
     this.#options.timers.after(waitMs, () => {
-      this.#held.delete(stream);
+      this.#delayed.delete(stream);
       stream.close();
     });
   }
@@ -379,7 +382,9 @@ export class Server {
   #forget(connection: ServerConnection, ip: string): void {
     this.#connections.delete(connection);
     const { listener } = connection;
-    if (!this.#unlimited.has(listener)) this.#limited.set(listener, this.#limited.get(listener)! - 1);
+    if (!this.#unlimited.has(listener)) {
+      this.#countPerListener.set(listener, this.#countPerListener.get(listener)! - 1);
+    }
     this.stats.connectionsOpen = this.#connections.size;
     const left = (this.#perIp.get(ip) ?? 1) - 1;
     if (left === 0) this.#perIp.delete(ip);
@@ -398,8 +403,8 @@ export class Server {
       for (const connection of this.#connections) {
         // The idle timeout also applies to a client that is not reading its response. It does not apply while the
         // server is still handling the client's request.
-        const isAbsent = connection.idle || connection.isWriting;
-        if (isAbsent && connection.lastActiveMs < oldest) connection.close();
+        const isWaitingForClient = connection.idle || connection.isWriting;
+        if (isWaitingForClient && connection.lastActiveMs < oldest) connection.close();
       }
       if (!this.#stopping) this.#armSweep();
     });

@@ -27,7 +27,7 @@ export class ApiStats {
   responseBytes = 0;
   /** The total time of a request: from reading its last byte until the operating system has accepted the response. */
   readonly total = new Histogram();
-  /** The time that a request waited for earlier requests. */
+  /** The time before the handler was called, spent waiting for earlier requests, a quota or the event loop. */
   readonly queue = new Histogram();
   /** Time in the handler, until it returns a response or starts to wait. */
   readonly local = new Histogram();
@@ -75,7 +75,9 @@ export class ServerStats {
   connectionsRefused = 0;
   /** Connections closed because of an invalid request. */
   protocolErrors = 0;
-  /** The numbers of successful and failed logins, by SASL (including re-authentications) or by TLS certificate. */
+  /**
+   * The numbers of successful and failed authentications, by SASL (including re-authentications) or by TLS certificate.
+   */
   loginsAccepted = 0;
   loginsRefused = 0;
   readonly #apis: (ApiStats | undefined)[] = [];

@@ -24,7 +24,10 @@ function openLibrary(): OpenLibrary | undefined {
   return bun?.dlopen;
 }
 
-/** The file names of the C library, by `process.platform`. The second name for Linux is musl's. On Windows it is the system's own library. */
+/**
+ * The file names of the C library, by `process.platform`. The second name for Linux is musl's. On Windows it is the
+ * system's own library.
+ */
 export const C_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   linux: ["libc.so.6", "libc.so"],
   darwin: ["libSystem.B.dylib"],

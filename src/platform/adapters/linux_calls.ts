@@ -5,7 +5,7 @@
  * The calls never block: sockets are non-blocking, and file data is sent only if it is in the page cache.
  *
  * If {@link loadLibc} or the kernel does not support the calls, this module reports that no file data is in the page
- * cache. Callers then never use sendfile.
+ * cache. Callers then never use sendfile. The check assumes pages of 4 KiB.
  */
 
 import process from "node:process";

@@ -5,7 +5,8 @@
  * checksum in a separate `.seal` file.
  * - The main file changes only during a WAL checkpoint.
  * - The checksum is verified when the database is opened, and before each checkpoint.
- * - A crash during a checkpoint leaves a wrong checksum. The caller then rebuilds the database.
+ * - A crash during a checkpoint leaves a wrong checksum. The caller then rebuilds the database. A database that has
+ *   failed for any reason is deleted, with its directory, when it is closed.
  */
 
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -22,7 +23,7 @@ const PAGE_CACHE_KIB = 2_048;
  * A WAL checkpoint runs when the write-ahead log is larger than this size, and also larger than a quarter of the main
  * file.
  */
-const FOLD_BYTES = 16_777_216;
+const CHECKPOINT_BYTES = 16_777_216;
 const READ_BYTES = 1_048_576;
 const CHECKSUM_BYTES = 4;
 
@@ -62,7 +63,7 @@ class SqliteDatabase implements Database {
   /** The checksum of the main file. */
   #checksum = 0;
   #failure: DatabaseError | null = null;
-  #folding: Promise<void> = Promise.resolve();
+  #checkpointing: Promise<void> = Promise.resolve();
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -84,7 +85,7 @@ class SqliteDatabase implements Database {
       // Checks that the write-ahead log belongs to this database file. For this check, each commit copies the file's
       // checksum into SQLite's `user_version` field.
       if (![sealedVersion, this.#checksum].includes(this.#version())) {
-        throw this.#damage("its write-ahead log belongs to another file");
+        throw this.#corruptionError("its write-ahead log belongs to another file");
       }
       sqlite.exec("begin");
     } catch (error) {
@@ -131,27 +132,27 @@ class SqliteDatabase implements Database {
   }
 
   async commit(): Promise<void> {
-    await this.#folding;
+    await this.#checkpointing;
     this.#run(() => this.#sqlite!.exec(`pragma user_version = ${this.#checksum}; commit`));
-    if (sizeOf(`${this.#path}-wal`) > Math.max(FOLD_BYTES, sizeOf(this.#path) / 4)) {
+    if (sizeOf(`${this.#path}-wal`) > Math.max(CHECKPOINT_BYTES, sizeOf(this.#path) / 4)) {
       // Opens the next transaction before the WAL checkpoint starts, because callers may write during the checkpoint.
       // Inside a transaction their writes stay uncommitted, even if SQLite spills them to disk.
       this.#run(() => this.#sqlite!.exec("begin"));
-      this.#folding = this.#fold().catch((error) => void this.#fail(error));
-      await this.#folding;
+      this.#checkpointing = this.#checkpoint().catch((error) => void this.#fail(error));
+      await this.#checkpointing;
       this.#run(() => {});
     } else this.#run(() => this.#sqlite!.exec("begin"));
   }
 
   async close(): Promise<void> {
-    await this.#folding;
+    await this.#checkpointing;
     const sqlite = this.#sqlite;
     this.#sqlite = null;
-    const wasSound = this.#failure === null;
+    const wasHealthy = this.#failure === null;
     this.#failure ??= new DatabaseError(`${this.#path}: the database is closed`, false);
-    let isKept = wasSound;
+    let isKept = wasHealthy;
     try {
-      if (wasSound && sqlite !== null) {
+      if (wasHealthy && sqlite !== null) {
         sqlite.exec("rollback");
         const version = this.#version(sqlite);
         const isChanged = sizeOf(`${this.#path}-wal`) > 0;
@@ -175,7 +176,7 @@ class SqliteDatabase implements Database {
    * the checkpoint, and saves the new checksum afterwards. Skips the checkpoint if a caller writes to the database
    * during the verification.
    */
-  async #fold(): Promise<void> {
+  async #checkpoint(): Promise<void> {
     const sqlite = this.#sqlite!;
     const changes = () => sqlite.prepare("select total_changes() as n").get()!["n"];
     const before = changes();
@@ -193,14 +194,14 @@ class SqliteDatabase implements Database {
   async #readSeal(): Promise<number> {
     const path = `${this.#path}.seal`;
     const seal = /^(-?\d+) (-?\d+)\n$/.exec(sizeOf(path) > 0 ? readFileSync(path, "latin1") : "");
-    if (seal === null) throw this.#damage("its checksum is missing");
+    if (seal === null) throw this.#corruptionError("its checksum is missing");
     this.#checksum = Number(seal[1]);
     await this.#verify();
     return Number(seal[2]);
   }
 
   async #verify(): Promise<void> {
-    if (await checksumOf(this.#path) !== this.#checksum) throw this.#damage("checksum mismatch");
+    if (await checksumOf(this.#path) !== this.#checksum) throw this.#corruptionError("checksum mismatch");
   }
 
   async #seal(version: number): Promise<void> {
@@ -218,7 +219,7 @@ class SqliteDatabase implements Database {
       const found = stored[0]! | stored[1]! << 8 | stored[2]! << 16 | stored[3]! << 24;
       if (found === rowChecksum(key, value)) return value;
     }
-    throw this.#damage("checksum mismatch in a row");
+    throw this.#corruptionError("checksum mismatch in a row");
   }
 
   /**
@@ -242,10 +243,10 @@ class SqliteDatabase implements Database {
     if (error instanceof DatabaseError) return error;
     const reason = messageOf(error);
     const isDamage = /malformed|corrupt|not a database|ENOENT|EISDIR|ENOTDIR|EEXIST/.test(reason);
-    return isDamage ? this.#damage(reason) : new DatabaseError(`${this.#path}: ${reason}`, false);
+    return isDamage ? this.#corruptionError(reason) : new DatabaseError(`${this.#path}: ${reason}`, false);
   }
 
-  #damage(reason: string): DatabaseError {
+  #corruptionError(reason: string): DatabaseError {
     return new DatabaseError(`${this.#path} is corrupt: ${reason}`, true);
   }
 }

@@ -49,7 +49,10 @@ export function isLoopback(host: string): boolean {
 
 const KAFKA_PORT = 9092;
 
-/** Parses a comma-separated list of addresses. A missing port defaults to Kafka's 9092. */
+/**
+ * Parses a comma-separated list of addresses. A missing port defaults to Kafka's 9092, but an IPv6 address needs a
+ * port.
+ */
 export function parseAddresses(text: string): readonly Address[] {
   const parts = text.split(",").map((part) => part.trim()).filter((part) => part !== "");
   if (parts.length === 0) throw new UsageError(`invalid broker list "${text}"; expected HOST:PORT,...`);

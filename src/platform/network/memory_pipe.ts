@@ -53,7 +53,7 @@ export class Pipe {
     return length;
   }
 
-  /** Resolves with true when all `bytes` are in the pipe, or false when the reader has gone. */
+  /** Resolves with true when all `bytes` are in the pipe, or false if either side has ended. */
   async write(bytes: Uint8Array): Promise<boolean> {
     let done = 0;
     while (done < bytes.length) {

@@ -32,7 +32,7 @@ export interface Address {
   readonly port: number;
 }
 
-/** Part of a file that is in the operating system's cache ({@link DiskFile.isCached}). */
+/** Part of a file that is in the page cache ({@link DiskFile.isCached}). */
 export interface FileRange {
   readonly file: DiskFile;
   readonly position: number;
@@ -47,7 +47,7 @@ export interface Connection {
   readonly remote: Address;
   /**
    * Resolves after the TLS handshake. Only TLS connections have this promise, and the server side must await it before
-   * using the connection.
+   * using the connection, and check `distrust` in the result.
    *
    * Rejects with the code "tls" if the handshake fails. If the connection ends before the handshake, rejects with the
    * same error as a read.

@@ -1,5 +1,5 @@
 /**
- * The TLS interface of the platform. It takes the local certificate and the trusted authorities, and reports the
+ * The TLS interface of the platform. It takes the local certificate and the trusted CAs, and reports the
  * identity of the peer.
  */
 
@@ -13,7 +13,7 @@ export interface TlsMaterial {
   readonly key: string | null;
   /** The certificate chain: the certificate for `key`, followed by the certificates of its issuers. */
   readonly chain: string | null;
-  /** The certificates of the trusted authorities. Null selects the default trust store of the runtime. */
+  /** The certificates of the trusted CAs. Null selects the default trust store of the runtime. */
   readonly trusted: string | null;
   readonly minVersion: TlsVersion;
   readonly maxVersion: TlsVersion;

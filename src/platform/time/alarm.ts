@@ -3,8 +3,8 @@
 import type { Platform, Timer } from "../platform.ts";
 
 /**
- * Calls a task at the earliest of the deadlines that it was given. A later deadline is forgotten, which saves a timer for
- * each change. So the task must do no harm when it runs early, and must set its next deadline again.
+ * Calls a task at the earliest of the deadlines that it was given. A later deadline is forgotten, which saves a timer
+ * for each change. So the task must do no harm when it runs early, and must set its next deadline again.
  */
 export class Alarm {
   readonly #platform: Pick<Platform, "clock" | "timers">;

@@ -15,7 +15,10 @@ export const MAX_RETRY_MS = 1_000;
 /** The jitter: each back-off varies randomly by up to this fraction, up or down. */
 const JITTER = 0.2;
 
-/** The back-off before attempt `attempt`, in milliseconds; the first retry has number 1. */
+/**
+ * The back-off before attempt `attempt`, in milliseconds; the first retry has number 1. Jitter is applied last, so the
+ * result may exceed `maxMs`.
+ */
 export function backoffMs(attempt: number, { firstMs, maxMs }: BackoffOptions, random: Random): number {
   const wait = Math.min(firstMs * 2 ** Math.min(attempt - 1, 30), maxMs);
   return wait * (1 - JITTER + 2 * JITTER * random.next());

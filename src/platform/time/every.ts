@@ -4,7 +4,7 @@ import type { Timer, Timers } from "../platform.ts";
 
 /**
  * Calls `task` repeatedly until the returned timer is cancelled. Waits `intervalMs` before each call, including the
- * first.
+ * first. If `task` throws, it is not called again.
  */
 export function every(timers: Timers, intervalMs: number, task: () => void): Timer {
   let isCancelled = false;

@@ -8,7 +8,7 @@ export interface RetryOptions {
   readonly timeoutMs?: number;
   /** The first back-off, in milliseconds. */
   readonly backoffMs?: number;
-  /** The maximum back-off, in milliseconds. The default is the same as in Kafka's clients. */
+  /** The maximum back-off, in milliseconds. The default is the same as in Kafka clients. */
   readonly maxBackoffMs?: number;
 }
 

@@ -2,7 +2,8 @@
  * The commit mark is a file that stores the highest committed offset that this node has seen. It detects data loss: a
  * log that ends before this offset has lost committed records.
  *
- * - The node compares the offset with its log at startup, and before each truncation that a leader requests.
+ * - The node reads the offset once, at startup. It compares that value with its log then, and before each truncation
+ *   that a leader requests.
  * - The file is updated within a second of a commit. The offset in it never exceeds the flushed end of the log.
  * - The file is next to the metadata log's directory, and Kafka ignores it.
  */
@@ -72,7 +73,7 @@ export class CommitMark {
     this.#parts.disk.remove(this.path);
   }
 
-  /** Drops the pending write. */
+  /** Cancels the timer of the scheduled write. A later {@link save} still writes the latest offset. */
   cancel(): void {
     this.#timer?.cancel();
     this.#timer = null;
@@ -100,7 +101,8 @@ export class CommitMark {
  * Checks that a newly opened metadata log still has all records up to the committed offset saved in `mark`. If records
  * are missing, the result depends on the quorum:
  * - If another controller exists, only logs a warning. The node can fetch the records from that controller.
- * - Otherwise throws {@link UsageError}, because the node must not start without its newest topics.
+ * - Otherwise throws {@link UsageError}, because the node must not start without its newest topics. The exception is a
+ *   log directory that an operator has deleted: the commit mark is then removed.
  */
 export function checkCommitted(
   log: MetadataLog,
@@ -132,7 +134,7 @@ export function checkCommitted(
   );
 }
 
-/** The active controller does not continue the metadata in this node's log directory. */
+/** The active controller's log conflicts with this node's log, for example after a restore. The node must stop. */
 export class OtherHistoryError extends UsageError {
   constructor(directory: string, difference: string) {
     super(
@@ -145,8 +147,8 @@ export class OtherHistoryError extends UsageError {
 }
 
 /**
- * Throws {@link OtherHistoryError} if truncating to `endOffset` would remove committed records. A leader requests such a
- * truncation only if it has lost those records itself.
+ * Throws {@link OtherHistoryError} if truncating to `endOffset` would remove records that were committed before this
+ * node started. A leader requests such a truncation only if it has lost those records itself.
  */
 export function checkTruncation(endOffset: Offset, { found }: CommitMark, logDirectory: string): void {
   if (found === null || endOffset >= found.offset) return;

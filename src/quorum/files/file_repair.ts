@@ -1,6 +1,8 @@
 /**
- * Repairs the files beside the metadata log when a node starts. The records decide: a damaged snapshot gives way to an
- * older one and the log, or to the other controllers, and a lost `quorum-state` is derived from the log.
+ * Repairs the metadata log, its snapshots and `quorum-state` when a node starts. A corrupt snapshot is renamed, and an
+ * older snapshot plus the log replaces it. If the local files cannot rebuild the metadata, the node discards its log
+ * and later fetches it from the other controllers; the only controller refuses to start instead. A lost `quorum-state`
+ * is derived from the log.
  */
 
 import { DecodeError, messageOf, UsageError } from "../../core/errors.ts";
@@ -21,36 +23,39 @@ import { METADATA_LOG, MetadataLog } from "./metadata_log.ts";
 import type { QuorumStateFile } from "./quorum_state_file.ts";
 
 /**
- * Opens the metadata log, with a sound snapshot that the log follows on from. Throws DiskError, and {@link UsageError}
- * if there is no such snapshot and no other controller.
+ * Opens the metadata log, after renaming corrupt snapshots, and all segments if no valid snapshot reaches the log's
+ * start. Throws DiskError, and {@link UsageError} if there is such a gap and no other controller.
  */
 export async function openRepaired(options: QuorumOptions): Promise<MetadataLog> {
   const { platform, directory: dataDirectory, config, logger } = options;
   const directory = `${dataDirectory}/${METADATA_LOG}`;
-  if (platform.disk.exists(directory)) await setDamagedAside(directory, options);
+  if (platform.disk.exists(directory)) await quarantineCorruptFiles(directory, options);
   return await MetadataLog.open(platform, { dataDirectory, config, logger });
 }
 
-async function setDamagedAside(directory: string, options: QuorumOptions): Promise<void> {
+async function quarantineCorruptFiles(directory: string, options: QuorumOptions): Promise<void> {
   const { platform: { disk }, logger } = options;
-  const { damaged, soundTo } = checkSnapshots(disk, directory);
+  const { damaged, validSnapshotEnd } = checkSnapshots(disk, directory);
   const segments = disk.list(directory).flatMap(({ name }) => offsetOfName(name, LOG_SUFFIX) ?? []);
-  const isCutOff = segments.length > 0 && Math.min(...segments) > soundTo;
-  if (damaged.length === 0 && !isCutOff) return;
+  const hasGap = segments.length > 0 && Math.min(...segments) > validSnapshotEnd;
+  if (damaged.length === 0 && !hasGap) return;
   const reason = damaged.map(({ path, fault }) => `${path} is corrupt (${fault})`).join("; ") ||
     `the snapshot in ${directory} that reaches offset ${Math.min(...segments)} is missing`;
-  if (isCutOff) expectOthers(reason, options);
-  // The newest segment goes first, so that a crash in between leaves a log that is still cut off.
-  const useless = isCutOff ? segments.toSorted((a, b) => b - a) : [];
+  if (hasGap) requireOtherController(reason, options);
+  // The newest segment is renamed first, so that the next start still finds the gap after a crash in between.
+  const useless = hasGap ? segments.toSorted((a, b) => b - a) : [];
   const paths = useless.map((offset) => `${directory}/${offsetName(offset)}${LOG_SUFFIX}`);
   for (const path of [...paths, ...damaged.map(({ path }) => path)]) disk.rename(path, path + CUT_SUFFIX);
   await disk.syncDirectory(directory);
-  const source = isCutOff ? "the other controllers" : "the metadata log";
+  const source = hasGap ? "the other controllers" : "the metadata log";
   logger.warn(`repairing the metadata from ${source}`, { reason, kept: `${directory}/*${CUT_SUFFIX}` });
 }
 
-/** Throws {@link UsageError} unless another controller has the metadata that this node has lost for `reason`. */
-function expectOthers(reason: string, { canBeVoter, platform, directory, config }: QuorumOptions): void {
+/** Throws {@link UsageError} if this node is the only voter. It does not contact other nodes. */
+function requireOtherController(
+  reason: string,
+  { canBeVoter, platform, directory, config }: QuorumOptions,
+): void {
   const voters = readCommitMark(platform.disk, directory)?.voters ?? quorumVoters(config).length;
   if (!canBeVoter || voters > 1) return;
   throw new UsageError(
@@ -60,8 +65,9 @@ function expectOthers(reason: string, { canBeVoter, platform, directory, config 
 }
 
 /**
- * Summarizes the metadata log. Damaged records give way to the newest snapshot if it covers them, and otherwise to the
- * other controllers. Throws DiskError, and {@link UsageError} if neither has them.
+ * Summarizes the metadata log. If it is corrupt, first drops the records that the newest snapshot covers. If the rest
+ * is corrupt too, empties the log, so that the node fetches the records from other controllers. Throws DiskError, and
+ * {@link UsageError} if neither has them.
  */
 export async function summarizeRepaired(
   log: MetadataLog,
@@ -79,7 +85,7 @@ export async function summarizeRepaired(
       log.startAt(newest);
     } else {
       if (log.endOffset === newest.offset) throw error;
-      expectOthers(reason, options);
+      requireOtherController(reason, options);
       options.logger.warn("repairing the metadata from the other controllers", { reason });
       await log.restartAt(newest);
     }
@@ -87,28 +93,28 @@ export async function summarizeRepaired(
   }
 }
 
-/** Finds the newest sound snapshot. Returns its end offset, or 0 if there is none, and the damaged ones after it. */
+/** Finds the newest valid snapshot. Returns its end offset, or 0 if there is none, and the corrupt ones after it. */
 function checkSnapshots(disk: Disk, directory: string) {
   const damaged: { readonly path: string; readonly fault: string }[] = [];
   for (const id of listSnapshots(disk, directory).toReversed()) {
     const path = `${directory}/${snapshotName(id)}`;
     try {
       decodeSnapshot(disk.readFile(path));
-      return { damaged, soundTo: id.offset };
+      return { damaged, validSnapshotEnd: id.offset };
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       damaged.push({ path, fault: messageOf(error) });
     }
   }
-  return { damaged, soundTo: 0 };
+  return { damaged, validSnapshotEnd: 0 };
 }
 
 /**
  * Returns the saved quorum state, or a replacement if that is lost.
  *
  * The lost state may have held a vote, and a second vote in that epoch could elect a second leader. So the replacement
- * counts as having voted in the log's last epoch. A later epoch is not known, so a voter first waits until each election
- * that it may have voted in is over, and each leader that lost such an election has resigned.
+ * counts as having voted in the log's last epoch. A later epoch is not known, so a voter first waits until each
+ * election that it may have voted in is over, and each leader that lost such an election has resigned.
  */
 export async function savedQuorumState(
   file: QuorumStateFile,

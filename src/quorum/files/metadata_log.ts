@@ -53,7 +53,10 @@ export class MetadataLog {
     this.snapshots = snapshots;
   }
 
-  /** Opens the metadata log in `dataDirectory`, creating it if needed, and syncs its content to disk. */
+  /**
+   * Opens the metadata log in `dataDirectory`, creating it if needed, and syncs its content to disk. Empties the log if
+   * it does not continue the newest snapshot.
+   */
   static async open(
     machine: Pick<Platform, "disk" | "clock" | "timers" | "random">,
     options: { readonly dataDirectory: string; readonly config: BrokerConfig; readonly logger: Logger },
@@ -89,7 +92,7 @@ export class MetadataLog {
     await disk.syncDirectory(options.dataDirectory);
     if (log.topicId === null) await log.saveTopicId(METADATA_TOPIC_ID);
     const opened = new MetadataLog(log, snapshots, isNew);
-    if (newest !== undefined && !await opened.#leadsTo(newest)) await opened.restartAt(newest);
+    if (newest !== undefined && !await opened.#continuesSnapshot(newest)) await opened.restartAt(newest);
     // Syncs all segments, because a crashed process may have left data that is only in the operating system's page
     // cache.
     for (const segment of log.segments.list) await segment.withFile((file) => file.sync());
@@ -103,14 +106,14 @@ export class MetadataLog {
    * A follower stores the leader's snapshot first and deletes its old log afterwards. After a crash between these two
    * steps, the old log may be too short or may have diverged, and the result is false.
    */
-  async #leadsTo({ offset, epoch }: OffsetAndEpoch): Promise<boolean> {
+  async #continuesSnapshot({ offset, epoch }: OffsetAndEpoch): Promise<boolean> {
     if (this.endOffset < offset) return false;
     if (this.startOffset >= offset) return true;
     try {
       const bytes = await this.read((offset - 1) as Offset, { upTo: this.endOffset, maxBytes: 1 });
       return bytes.length === 0 || new BatchView(bytes).partitionLeaderEpoch === epoch;
     } catch (error) {
-      // The later records are kept. `summarize` meets the damage again, and its caller deals with it.
+      // The later records are kept. `summarize` finds the corruption again, and its caller deals with it.
       if (error instanceof DecodeError) return true;
       throw error;
     }
@@ -133,16 +136,17 @@ export class MetadataLog {
     return this.#log.offline;
   }
 
-  /** Summarizes the log for raft; reads all of it once. Throws `DecodeError` when a batch is damaged or missing. */
+  /** Summarizes the log for raft; reads all of it once. Throws `DecodeError` when a batch is corrupt or missing. */
   async summarize(snapshot: SnapshotContent | null): Promise<LogSummary> {
     const control = emptyControlSummary();
     const epochStarts: EpochStart[] = [];
     for (let at: number = this.startOffset; at < this.endOffset;) {
       const bytes = await this.read(at as Offset, { upTo: this.endOffset, maxBytes: READ_BYTES });
-      const isMissing = () => new DecodeError(`cannot read metadata log at ${at}: the batch is missing`);
-      if (bytes.length === 0) throw isMissing();
+      const missingBatchError = () =>
+        new DecodeError(`cannot read metadata log at ${at}: the batch is missing`);
+      if (bytes.length === 0) throw missingBatchError();
       for (const batch of batches(bytes)) {
-        if (batch.baseOffset > at) throw isMissing();
+        if (batch.baseOffset > at) throw missingBatchError();
         if (batch.isControl) summarizeControlBatch(batch, control);
         noteEpoch(epochStarts, batch);
         at = batch.nextOffset;
@@ -243,7 +247,7 @@ export class MetadataLog {
     return this.#log.truncateFullyAndStartAt(id.offset);
   }
 
-  /** Gives up the records that a snapshot covers, and keeps the later ones. */
+  /** Deletes the records that a snapshot covers, and keeps the later ones. */
   startAt({ offset }: OffsetAndEpoch): void {
     this.#log.raiseLogStartOffset(offset);
   }
@@ -282,9 +286,9 @@ export function checkFetched(bytes: Uint8Array, expectedOffset: Offset): Fetched
   let endOffset: number = expectedOffset;
   const cursor = new BatchCursor(bytes);
   while (cursor.next()) {
-    const isSound = verifyBatch(bytes, cursor.at) === null && cursor.baseOffset === endOffset &&
+    const isValid = verifyBatch(bytes, cursor.at) === null && cursor.baseOffset === endOffset &&
       cursor.partitionLeaderEpoch >= (epochStarts.at(-1)?.epoch ?? NO_EPOCH);
-    if (!isSound) return null;
+    if (!isValid) return null;
     if (cursor.isControl) summarizeControlBatch(cursor, summary);
     noteEpoch(epochStarts, cursor);
     endOffset = cursor.nextOffset;

@@ -21,7 +21,8 @@ export class QuorumStateFile {
 
   /**
    * Reads the saved quorum state. `logEpoch` is the newest epoch in the metadata log, or 0 if the log is empty. Returns
-   * the problem as text if the file is damaged, or if it is missing or outdated beside that log.
+   * the problem as text if the file is corrupt, if its epoch is below `logEpoch`, or if it is missing although the log
+   * has records.
    */
   read(logEpoch: number): QuorumState | string {
     if (!this.#disk.exists(this.#path)) {

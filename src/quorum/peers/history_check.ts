@@ -1,10 +1,13 @@
 /**
- * Stops a node whose leader has another history of the metadata.
+ * Detects that the leader's metadata log has different records at the same epochs and offsets as this node's log. It
+ * then throws {@link OtherHistoryError}, which stops the node. The raft driver sends every request through this class,
+ * and calls it before each truncation.
  *
- * Raft compares logs by epoch and offset, which is sound while no voter forgets. A controller that is restored from a
- * backup uses the epochs and offsets of the lost history again, and no other voter may be left to notice. So an observer
- * compares its last batch with the leader's before it fetches, and again whenever it has lost touch. A voter compares it
- * once after its start, because the others may have accepted a loss meanwhile; later comparisons would delay failovers.
+ * Raft compares logs by epoch and offset, which is safe only while no voter loses data. A controller that is restored
+ * from a backup uses the epochs and offsets of the lost history again, and no other voter may be left to notice. So an
+ * observer compares its last batch with the leader's before it fetches, and again after a failed or diverging fetch. A
+ * voter compares it once after its start, because the others may have been restored or recovered without its records
+ * meanwhile; later comparisons would delay failovers.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -34,7 +37,10 @@ export class HistoryCheck {
     this.#parts = parts;
   }
 
-  /** Sends a request to a peer. Rejects with {@link OtherHistoryError}, or as `ask` does. */
+  /**
+   * Sends a request to a peer. If a comparison is due, an extra Fetch for this node's last batch precedes a Fetch.
+   * Rejects with {@link OtherHistoryError}, or as `ask` does.
+   */
   async ask(effect: EffectOf<"send">): Promise<PeerResponse | null> {
     const { raft, ask } = this.#parts;
     const { request } = effect;
@@ -74,8 +80,8 @@ export class HistoryCheck {
   }
 
   /**
-   * A leader has all records of its own epoch, unless that epoch has had another leader. And the only voter has stored
-   * every epoch of this log, so it can lead an earlier one only after a restore.
+   * Throws if the leader reports divergence within its own epoch, because it wrote all records of that epoch. Also
+   * throws if the only voter leads an older epoch than this log has, which is possible only after a restore.
    */
   #checkEpoch(peer: number, { lastFetchedEpoch }: FetchRequest, answer: PeerResponse): PeerResponse {
     const { response } = answer;
@@ -95,7 +101,10 @@ export class HistoryCheck {
     );
   }
 
-  /** A batch of a later epoch proves nothing: this node's batch was then never committed, and Raft removes it. */
+  /**
+   * Throws if the CRC of the leader's batch differs from that of the local batch. A leader's batch of a later epoch is
+   * no conflict: this node's batch was then never committed, and Raft removes it.
+   */
   async #compare({ fetchOffset, lastFetchedEpoch }: FetchRequest, bytes: Uint8Array): Promise<void> {
     const { log } = this.#parts;
     const own = await this.#batchAt(fetchOffset);
@@ -113,7 +122,7 @@ export class HistoryCheck {
         await this.#parts.log.read(at, { upTo: this.#parts.log.endOffset, maxBytes: 1 }),
       );
     } catch (error) {
-      // A damaged batch proves nothing. The next start reports and repairs it.
+      // A corrupt batch proves nothing. The next start reports and repairs it.
       if (error instanceof DecodeError) return new BatchCursor(new Uint8Array(0));
       throw error;
     }

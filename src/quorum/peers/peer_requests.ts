@@ -1,4 +1,8 @@
-/** Converts Raft requests to Kafka protocol messages and sends them to other controllers. */
+/**
+ * Converts Raft requests to Kafka protocol messages and sends them to other controllers. It chooses each peer's
+ * address: after a network error or a response from the wrong node, the next request switches between the configured
+ * address and the address in the metadata log.
+ */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import type { NodeId } from "../../core/ids.ts";
@@ -14,23 +18,23 @@ import { askPeer, type PeerResponse } from "./wire.ts";
  * The first id for controllers that are discovered at run time. Further ids count down from here, so that they do not
  * collide with configured ids.
  */
-const FIRST_FOUND_ID = -1_000_000;
+const FIRST_DISCOVERED_ID = -1_000_000;
 
 export class PeerRequests {
   readonly #options: QuorumOptions;
   /** The addresses of controllers according to `controller.quorum.voters`. */
-  readonly #listed: ReadonlyMap<NodeId, readonly Endpoint[]>;
+  readonly #configured: ReadonlyMap<NodeId, readonly Endpoint[]>;
   /**
    * Controllers that were unreachable at their configured address; the addresses from the metadata log are used
    * instead.
    */
-  readonly #moved = new Set<NodeId>();
+  readonly #usesLogAddress = new Set<NodeId>();
   /** The endpoints of the controllers that were discovered at run time, by their temporary ids. */
-  readonly #found = new Map<NodeId, Endpoint>();
+  readonly #discovered = new Map<NodeId, Endpoint>();
 
   constructor(options: QuorumOptions) {
     this.#options = options;
-    this.#listed = new Map(quorumVoters(options.config).map(({ id, endpoints }) => [id, endpoints]));
+    this.#configured = new Map(quorumVoters(options.config).map(({ id, endpoints }) => [id, endpoints]));
   }
 
   /**
@@ -39,11 +43,11 @@ export class PeerRequests {
    */
   take(controllers: readonly Address[]): readonly NodeId[] {
     const name = controllerListener(this.#options.config);
-    this.#found.clear();
+    this.#discovered.clear();
     controllers.forEach(({ host, port }, index) =>
-      this.#found.set(FIRST_FOUND_ID - index as NodeId, { name, host, port })
+      this.#discovered.set(FIRST_DISCOVERED_ID - index as NodeId, { name, host, port })
     );
-    return [...this.#found.keys()];
+    return [...this.#discovered.keys()];
   }
 
   /**
@@ -64,10 +68,12 @@ export class PeerRequests {
         ...fetchSizes(config),
         gossipKeys,
       });
-      if (answer !== null && WRONG_NODE_ERRORS.includes(answer.response.errorCode)) this.#tryElsewhere(to);
+      if (answer !== null && WRONG_NODE_ERRORS.includes(answer.response.errorCode)) {
+        this.#toggleAddressSource(to);
+      }
       return answer;
     } catch (error) {
-      if (error instanceof NetworkError) this.#tryElsewhere(to);
+      if (error instanceof NetworkError) this.#toggleAddressSource(to);
       throw error;
     }
   }
@@ -80,15 +86,17 @@ export class PeerRequests {
    * not elect a leader, and without a leader they could not update the log.
    */
   #targets(to: NodeId, endpoints: readonly Endpoint[]): readonly Endpoint[] {
-    const bootstrap = this.#found.get(to) ??
+    const bootstrap = this.#discovered.get(to) ??
       (to < 0 ? bootstrapEndpoint(this.#options.config, to) : undefined);
     if (bootstrap !== undefined) return [bootstrap];
-    const listed = this.#listed.get(to);
-    return listed === undefined || (this.#moved.has(to) && endpoints.length > 0) ? endpoints : listed;
+    const listed = this.#configured.get(to);
+    return listed === undefined || (this.#usesLogAddress.has(to) && endpoints.length > 0)
+      ? endpoints
+      : listed;
   }
 
-  #tryElsewhere(to: NodeId): void {
-    if (!this.#moved.delete(to)) this.#moved.add(to);
+  #toggleAddressSource(to: NodeId): void {
+    if (!this.#usesLogAddress.delete(to)) this.#usesLogAddress.add(to);
   }
 }
 

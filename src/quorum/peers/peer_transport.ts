@@ -1,7 +1,7 @@
 /**
  * Sends requests to other controllers, with two connections to each. One connection is for Fetch, which waits at the
  * leader for new records. Other requests (votes, new leaders, voter changes) use the second, so that they do not wait
- * behind a Fetch.
+ * behind a Fetch. Only a peer's first endpoint is used, and nothing is retried here.
  */
 
 import type { ClientConnectionOptions } from "../../client/connection/connection.ts";
@@ -16,8 +16,11 @@ import type { QuorumTransport } from "../options.ts";
 
 export class PeerTransport implements QuorumTransport {
   readonly #connections: Connections;
-  /** The error of the last request to each address. Addresses that responded have no entry. */
-  readonly #troubles = new Map<string, string>();
+  /**
+   * The error of the last request to each address. An address that responded has no entry, unless it belongs to another
+   * cluster.
+   */
+  readonly #lastErrors = new Map<string, string>();
   #isClosed = false;
 
   constructor(options: ClientConnectionOptions) {
@@ -43,26 +46,26 @@ export class PeerTransport implements QuorumTransport {
       this.#note(address, response);
       return response;
     } catch (error) {
-      this.#troubles.set(address, messageOf(error));
+      this.#lastErrors.set(address, messageOf(error));
       throw error;
     }
   }
 
   /** The current connection problems, a sentence for each peer; empty when all peers answered. */
   get troubles(): readonly string[] {
-    return [...this.#troubles].map(([address, reason]) => `${address}: ${reason}`);
+    return [...this.#lastErrors].map(([address, reason]) => `${address}: ${reason}`);
   }
 
   /** Whether the last request to these endpoints has failed. */
   hasFailed([endpoint]: readonly Endpoint[]): boolean {
-    return endpoint !== undefined && this.#troubles.has(`${endpoint.host}:${endpoint.port}`);
+    return endpoint !== undefined && this.#lastErrors.has(`${endpoint.host}:${endpoint.port}`);
   }
 
   #note(address: string, response: unknown): void {
     const { errorCode } = response as { readonly errorCode?: number };
     if (errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID) {
-      this.#troubles.set(address, "it belongs to another cluster (INCONSISTENT_CLUSTER_ID)");
-    } else this.#troubles.delete(address);
+      this.#lastErrors.set(address, "it belongs to another cluster (INCONSISTENT_CLUSTER_ID)");
+    } else this.#lastErrors.delete(address);
   }
 
   /** Closes all connections; pending requests reject. */

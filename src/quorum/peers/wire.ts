@@ -1,4 +1,7 @@
-/** Converts raft's requests to Kafka's messages, and the responses back. The receiving side is in handlers/. */
+/**
+ * Converts raft's requests to Kafka's messages, and the responses back. A Fetch also requests the cluster's gossip keys
+ * and stores those that it receives. The receiving side is in controller/handlers/.
+ */
 
 import type { LeaderEpoch, NodeId, Offset } from "../../core/ids.ts";
 import { METADATA_TOPIC_ID } from "../../core/bytes/uuid.ts";

@@ -1,4 +1,7 @@
-/** Downloads a snapshot from the leader into a temporary file. The file is renamed when it is complete. */
+/**
+ * Collects the snapshot chunks that the raft driver receives from the leader in a temporary file. The file is renamed
+ * when it is complete.
+ */
 
 import { assert } from "../../core/assert.ts";
 import { DecodeError } from "../../core/errors.ts";
@@ -40,7 +43,7 @@ export class SnapshotDownload {
     if (position === this.#file.size) this.#file.write(bytes, position);
   }
 
-  /** Verifies the snapshot and renames it to its final name, durably. Throws {@link DecodeError} when it is damaged. */
+  /** Verifies the snapshot and renames it to its final name, durably. Throws {@link DecodeError} when it is corrupt. */
   async complete(id: OffsetAndEpoch): Promise<SnapshotContent> {
     const file = this.#file;
     if (file === null || snapshotName(id) !== this.#name) {

@@ -82,7 +82,7 @@ export function imageOfSnapshot(
 
 /**
  * Loads the newest snapshot of a log and its image. Without a snapshot, the image is empty. Throws `DecodeError` if the
- * snapshot is damaged.
+ * snapshot is corrupt.
  */
 export function loadNewestImage(
   clusterId: string,

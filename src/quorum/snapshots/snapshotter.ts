@@ -1,7 +1,8 @@
 /**
- * Writes a snapshot of the image (KIP-630) when the log has grown enough since the last snapshot. A restart then reads
- * little, and the start of the log can be removed. Snapshots are written one at a time, in steps that do not block the
- * event loop.
+ * Writes a snapshot of the image (KIP-630) when the log has grown enough since the last snapshot, or has grown at all
+ * and the snapshot interval has passed. There is no timer: the quorum checks `isDue` after each committed batch. A
+ * restart then reads little, and the start of the log can be removed. Snapshots are written one at a time, in steps
+ * that do not block the event loop.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -70,7 +71,10 @@ export class Snapshotter {
     }).finally(() => this.#isWriting = false);
   }
 
-  /** Removes old snapshots. If they cannot be deleted, they are kept for now. */
+  /**
+   * Removes old snapshots and log records, and returns the new log start offset or null. If they cannot be deleted,
+   * they are kept for now.
+   */
   #removeOld(): Offset | null {
     try {
       return this.#options.log.removeOld();

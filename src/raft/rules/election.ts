@@ -20,7 +20,7 @@ const YIELD_TO_CANDIDATE_MS = 80;
  * The maximum number of consecutive election retries that use a short back-off instead of the election timeout. The
  * short back-off is used when the leader is known to have resigned.
  */
-const MAX_QUICK_ELECTIONS = 8;
+const MAX_QUICK_RETRIES = 8;
 
 export function handleVoteRequest(replica: Replica, token: number, request: VoteRequest): void {
   const answer = (errorCode: number, voteGranted: boolean) =>
@@ -43,7 +43,7 @@ export function handleVoteRequest(replica: Replica, token: number, request: Vote
   const isUpToDate = replica.log.isUpToDate(end);
   if (request.preVote) {
     const isGranted = isUpToDate && grantsPreVote(replica);
-    if (isGranted) giveWay(replica, request.replicaKey);
+    if (isGranted) yieldToLowerId(replica, request.replicaKey);
     return answer(NONE, isGranted);
   }
   const isGranted = grantsVote(replica, request, isUpToDate);
@@ -55,7 +55,7 @@ export function handleVoteRequest(replica: Replica, token: number, request: Vote
  * Delays this replica's election if a replica with a lower id also requests pre-votes. Otherwise both replicas could
  * win their pre-votes and become candidates together, which would split the vote.
  */
-function giveWay(replica: Replica, other: ReplicaKey): void {
+function yieldToLowerId(replica: Replica, other: ReplicaKey): void {
   const { state, nowMs } = replica;
   if (state.role === "prospective" && other.id < replica.localKey.id) {
     state.standsAtMs = nowMs + YIELD_TO_CANDIDATE_MS;
@@ -86,7 +86,7 @@ function grantsVote(replica: Replica, request: VoteRequest, isUpToDate: boolean)
   return isUpToDate;
 }
 
-/** Counts a vote of the running election. Answers to earlier elections are ignored. */
+/** Counts a vote or pre-vote. The caller has already dropped the responses to earlier elections. */
 export function handleVoteResponse(replica: Replica, sent: Outstanding, response: VoteResponse): void {
   const state = replica.state;
   if (state.role !== "prospective" && state.role !== "candidate") return;
@@ -119,8 +119,8 @@ function pollUnattached(replica: Replica, electionDeadlineMs: number): boolean {
  * Returns the earliest time at which a replica that has won its pre-vote may become a candidate.
  *
  * An empty log cannot tell a new cluster from lost disks. A majority of empty replicas would begin a new history, and
- * push out the voter that has the old one. So an empty replica stands only if every voter agrees, or if no voter has
- * refused it for a while.
+ * push out the voter that has the old one. So an empty replica becomes a candidate only if every voter granted the
+ * pre-vote, or if `firstElectionWaitMs` has passed since its start and since the last rejection.
  */
 function standsAtMs(replica: Replica, { standsAtMs, tally }: ProspectiveState): number {
   if (replica.log.logEndOffset > 0 || tally.isUnanimous) return standsAtMs;
@@ -141,7 +141,7 @@ function pollProspective(replica: Replica, state: ProspectiveState): boolean {
       // The other replicas may not have known of the resignation when they refused the pre-vote, so a retry may
       // succeed.
       const isEnded = replica.endedEpoch === replica.epoch &&
-        replica.lostElections++ < MAX_QUICK_ELECTIONS;
+        replica.lostElections++ < MAX_QUICK_RETRIES;
       const waitMs = isEnded ? electionBackoffMs(replica) : replica.randomElectionTimeoutMs();
       becomeUnattached(replica, replica.epoch, replica.nowMs + waitMs);
     }
@@ -173,8 +173,9 @@ function pollCandidate(replica: Replica, state: CandidateState): boolean {
 }
 
 /**
- * A random back-off below a limit that doubles with each lost election (KIP-595). Two far candidates split the votes
- * again unless their back-offs differ by more than the way between them, so the limit begins at `roundTripMs`.
+ * A random back-off below a limit that doubles with each lost election (KIP-595). Two distant candidates split the
+ * votes again unless their back-offs differ by more than the network latency between them, so the limit begins at
+ * `roundTripMs`.
  */
 function electionBackoffMs(replica: Replica, roundTripMs = 0): number {
   const { retryBackoffMs, electionBackoffMaxMs, random } = replica.config;

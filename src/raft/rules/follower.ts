@@ -1,7 +1,9 @@
 /**
  * The rules for a follower. A follower finds the leader, fetches from it, and truncates diverging records. If the
- * leader has deleted records that the follower needs, the follower loads a snapshot (KIP-595, KIP-630). Voters and
- * observers follow the same rules.
+ * leader has deleted records that the follower needs, the follower loads a snapshot (KIP-595, KIP-630). This file also
+ * handles BeginQuorumEpoch and EndQuorumEpoch, and detects the loss of the leader. Voters and observers replicate
+ * alike, but after that loss a voter (`canStand`) starts a pre-vote, while an observer only searches for the new
+ * leader.
  */
 
 import { NO_NODE, type NodeId, type Offset, offset } from "../../core/ids.ts";
@@ -28,14 +30,14 @@ import { sameReplica } from "../state/voters.ts";
  */
 export function observeLeader(replica: Replica, info: Omit<LeaderInfo, "errorCode">): boolean {
   const leader = { id: info.leaderId, endpoints: info.leaderEndpoints };
-  const isNamed = info.leaderId >= 0 && info.leaderId !== replica.localKey.id;
+  const namesOtherLeader = info.leaderId >= 0 && info.leaderId !== replica.localKey.id;
   if (info.leaderEpoch > replica.epoch) {
-    if (isNamed) becomeFollower(replica, info.leaderEpoch, leader);
+    if (namesOtherLeader) becomeFollower(replica, info.leaderEpoch, leader);
     else becomeUnattached(replica, info.leaderEpoch);
     return false;
   }
   const isKnown = replica.leaderId !== NO_NODE || replica.endedEpoch === info.leaderEpoch;
-  if (!isNamed || isKnown || replica.state.role === "resigned") return true;
+  if (!namesOtherLeader || isKnown || replica.state.role === "resigned") return true;
   becomeFollower(replica, info.leaderEpoch, leader);
   return false;
 }
@@ -62,7 +64,7 @@ export function handleBeginQuorumEpoch(
 
 /**
  * Handles the leader's resignation. The first replica in the leader's list of successors starts an election at once,
- * the others a little later (KIP-595).
+ * the others a little later (KIP-595). A candidate, a leader or a resigned leader only acknowledges the request.
  */
 export function handleEndQuorumEpoch(replica: Replica, token: number, request: EndQuorumEpochRequest): void {
   const answer = (errorCode: number) =>
@@ -138,7 +140,7 @@ function continues(replica: Replica, records: FetchedRecords): boolean {
 function handleFetchError(replica: Replica, sent: Outstanding, response: LeaderInfo): void {
   if (response.errorCode === NOT_LEADER_OR_FOLLOWER && sent.to === replica.leaderId) {
     // The leader itself reports that it no longer leads this epoch, so there is no need to wait for the fetch timeout.
-    return leaderIsGone(replica);
+    return onLeaderResigned(replica);
   }
   replica.peers.backOff(sent.to, replica.nowMs);
 }
@@ -151,7 +153,7 @@ const LOSS_NOTICE_MS = 10;
 const ELECTION_STAGGER_MS = 40;
 
 /**
- * Called when the leader's process seems to have exited.
+ * Called when the leader refuses or resets a connection, or is silent while most nodes report it as unreachable.
  *
  * - An observer asks other nodes for the new leader.
  * - A voter starts to grant pre-votes, and soon requests pre-votes itself (KIP-996). Voters with higher ids wait longer
@@ -177,8 +179,8 @@ export function doubtLeader(replica: Replica, state: FollowerState): void {
   state.fetchDeadlineMs = Math.min(state.fetchDeadlineMs, soonMs);
 }
 
-/** Stops following and starts an election soon, after a random time so that candidates do not collide. */
-function leaderIsGone(replica: Replica): void {
+/** Stops following. A voter starts an election soon, after a random time so that candidates do not collide. */
+function onLeaderResigned(replica: Replica): void {
   replica.endedEpoch = replica.epoch;
   const soonMs = replica.config.random(Math.max(1, Math.floor(replica.config.electionTimeoutMs / 4)));
   becomeUnattached(replica, replica.epoch, replica.canStand ? replica.nowMs + soonMs : Infinity);
@@ -294,8 +296,8 @@ function isFlushed(replica: Replica): boolean {
 }
 
 /**
- * Queries a random voter or bootstrap server for the leader, preferring nodes whose last request did not fail. Every
- * response names the leader.
+ * Queries a random voter or bootstrap server for the leader, preferring nodes whose last request did not fail. The
+ * query is a Fetch, whose response names the leader if that node knows one.
  */
 export function pollLeaderSearch(replica: Replica): void {
   if (!isFlushed(replica) || replica.nowMs < replica.searchAtMs) return;
@@ -329,9 +331,9 @@ function searchTargets(
   const reachable = others.filter(({ id }) => !unreachable.has(id));
   // A voter that is marked as unreachable may be reachable again. So an observer also tries these voters once its
   // requests to all other voters have failed.
-  const isHopeful = reachable.some(({ id }) => canStand || !peers.hasFailed(id, nowMs));
+  const hasUsableVoter = reachable.some(({ id }) => canStand || !peers.hasFailed(id, nowMs));
   return [
-    ...(isHopeful ? reachable : others),
+    ...(hasUsableVoter ? reachable : others),
     ...replica.serverIds.map((id) => ({ id, endpoints: [] })),
   ];
 }

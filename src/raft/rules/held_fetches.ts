@@ -2,8 +2,8 @@
  * Holds fetch requests at the leader until they time out or there is something to return: records, a truncation, a
  * snapshot or a newer high watermark (KIP-1166).
  *
- * Checking every held fetch is costly, because a hundred brokers may be waiting. The leader checks them all only after
- * an event that affects them all, such as an append.
+ * Checking every held fetch is costly, because a hundred brokers may be waiting. The leader checks them all only when
+ * the earliest timeout expires, or when the log start, log end or high watermark has changed.
  */
 
 import { NONE, NOT_LEADER_OR_FOLLOWER } from "../error_codes.ts";
@@ -21,7 +21,7 @@ export class HeldFetches {
   /** The waiting fetches by replica key, at most one for each replica. */
   readonly #held = new Map<string, HeldFetch>();
   /** The replica keys of the fetches that arrived since the last check. */
-  #fresh: string[] = [];
+  #uncheckedKeys: string[] = [];
   #earliestMs = Infinity;
   #logEnd = -1;
   #logStart = -1;
@@ -43,16 +43,16 @@ export class HeldFetches {
     const waitMs = Math.min(request.maxWaitMs, replica.config.fetchMaxWaitMs);
     const deadlineMs = replica.nowMs + Math.max(0, waitMs);
     this.#held.set(text, { token, request, deadlineMs });
-    this.#fresh.push(text);
+    this.#uncheckedKeys.push(text);
     this.#earliestMs = Math.min(this.#earliestMs, deadlineMs);
   }
 
   /** Answers every fetch that has data or has timed out. */
   answerDue(replica: Replica): void {
     const { log, nowMs } = replica;
-    const hasNews = log.logEndOffset !== this.#logEnd || log.logStartOffset !== this.#logStart ||
+    const hasLogChanged = log.logEndOffset !== this.#logEnd || log.logStartOffset !== this.#logStart ||
       replica.highWatermark !== this.#highWatermark;
-    if (hasNews || nowMs >= this.#earliestMs) {
+    if (hasLogChanged || nowMs >= this.#earliestMs) {
       this.#logEnd = log.logEndOffset;
       this.#logStart = log.logStartOffset;
       this.#highWatermark = replica.highWatermark;
@@ -63,12 +63,12 @@ export class HeldFetches {
         }
       }
     } else {
-      for (const text of this.#fresh) {
+      for (const text of this.#uncheckedKeys) {
         const held = this.#held.get(text);
         if (held !== undefined) this.#answerIfDue(replica, text, held);
       }
     }
-    this.#fresh = [];
+    this.#uncheckedKeys = [];
   }
 
   /** Responds to all waiting fetches with NOT_LEADER_OR_FOLLOWER. */
@@ -78,11 +78,13 @@ export class HeldFetches {
     this.#held.clear();
   }
 
+  /** Returns true if it responded. A high watermark of -2 means that the request's version has no such field. */
   #answerIfDue(replica: Replica, text: string, held: HeldFetch): boolean {
     const { request } = held;
     const position = replica.log.positionOf(request.fetchOffset, request.lastFetchedEpoch);
-    const knowsLess = request.highWatermark !== -2 && request.highWatermark < replica.highWatermark;
-    const isDue = replica.nowMs >= held.deadlineMs || knowsLess || position.kind !== "valid" ||
+    const hasStaleHighWatermark = request.highWatermark !== -2 &&
+      request.highWatermark < replica.highWatermark;
+    const isDue = replica.nowMs >= held.deadlineMs || hasStaleHighWatermark || position.kind !== "valid" ||
       request.fetchOffset !== replica.log.logEndOffset;
     if (!isDue) return false;
     this.#held.delete(text);

@@ -1,6 +1,7 @@
 /**
  * The leader: tracks the other replicas, commits, serves fetches, and steps down when a majority is silent (KIP-595,
- * KIP-630).
+ * KIP-630). It also announces its epoch with BeginQuorumEpoch and, after resigning, sends EndQuorumEpoch. `Raft.step`
+ * calls the `poll` function of the current role after each event.
  */
 
 import { type LeaderEpoch, offset } from "../../core/ids.ts";
@@ -12,7 +13,12 @@ import {
   NOT_LEADER_OR_FOLLOWER,
   UNKNOWN_LEADER_EPOCH,
 } from "../error_codes.ts";
-import { changeDeadlineMs, pollEntries, pollNames, pollVoterChange } from "./membership.ts";
+import {
+  changeDeadlineMs,
+  pollInitialDirectoryIds,
+  pollVoterChange,
+  pollVoterUpdates,
+} from "./membership.ts";
 import { answerFetch, fetchReply } from "./held_fetches.ts";
 import type { FetchRequest, FetchSnapshotRequest } from "../messages.ts";
 import type { Replica } from "../state/replica.ts";
@@ -37,7 +43,8 @@ function leaderOnlyError(replica: Replica, epoch: LeaderEpoch): number {
 
 /**
  * Handles a Fetch: records the sender's position and adds the fetch to the waiting fetches. `pollLeader` then responds
- * at once or keeps it waiting.
+ * at once or keeps it waiting. A non-leader returns an error, and a sender without a replica id gets its response at
+ * once.
  */
 export function handleFetchRequest(replica: Replica, token: number, request: FetchRequest): void {
   // A voter that has lost records requests no votes, so only its search for the leader shows where its log ends.
@@ -108,7 +115,7 @@ export function handleFetchSnapshotRequest(
 /** Performs the leader's due work after an event or a timeout; true when the role has changed. */
 export function pollLeader(replica: Replica, leader: LeaderState): boolean {
   advanceCommit(replica, leader);
-  pollEntries(replica, leader);
+  pollVoterUpdates(replica, leader);
   if (pollVoterChange(replica, leader)) return true;
   if (replica.nowMs >= quorumDeadlineMs(replica, leader)) {
     // Resigns because a majority has been silent for too long and may follow another leader by now ("check quorum",
@@ -127,22 +134,24 @@ export function pollLeader(replica: Replica, leader: LeaderState): boolean {
  * only if the leader is a voter (KIP-853).
  *
  * The high watermark does not move until a majority has a record of the current epoch. Until then, a later leader could
- * still overwrite the records of earlier epochs (Raft section 5.4.2, figure 8).
+ * still overwrite the records of earlier epochs (Raft section 5.4.2, figure 8). `leaderReady` is emitted once per
+ * epoch, after that commit and, in a new static quorum, the commit of the directory ids.
  */
 function advanceCommit(replica: Replica, leader: LeaderState): void {
   const { others, isVoting } = voterProgress(replica, leader);
-  const areNamed = replica.voters.kraftVersion.version > 0;
-  // A voter does not count toward the majority while its directory id is unknown. Without that id, nobody would notice
-  // if the voter lost its disk. It could then help to elect a leader that lacks committed records.
+  const requiresDirectoryIds = replica.voters.kraftVersion.version > 0;
+  // With kraft.version 1, a voter does not count toward the majority while its directory id is unknown. Without that
+  // id, nobody would notice if the voter lost its disk. It could then help to elect a leader that lacks committed
+  // records.
   const ends = others.map(({ voter, progress }) =>
-    areNamed && voter.directoryId === ZERO_UUID ? offset(-1) : progress.logEndOffset
+    requiresDirectoryIds && voter.directoryId === ZERO_UUID ? offset(-1) : progress.logEndOffset
   );
   if (isVoting) ends.push(replica.log.flushedOffset);
   ends.sort((left, right) => right - left);
   const committed = ends[majorityOf(ends.length) - 1] ?? offset(-1);
   if (committed <= leader.epochStartOffset) return;
   replica.advanceHighWatermark(offset(Math.min(committed, replica.log.logEndOffset)));
-  if (leader.isReady || !pollNames(replica, leader)) return;
+  if (leader.isReady || !pollInitialDirectoryIds(replica, leader)) return;
   leader.isReady = true;
   replica.emit({ type: "leaderReady", leaderEpoch: replica.epoch });
 }

@@ -1,9 +1,10 @@
 /**
- * Changes the voter set (KIP-853, Raft thesis section 4.1). A new set takes effect as soon as it is in the log.
+ * Changes the voter set (KIP-853, Raft thesis section 4.1). A new set takes effect as soon as it is in the log. The
+ * leader uses this code to add, remove and update voters, and to upgrade kraft.version from 0 to 1.
  *
  * Three rules prevent two majorities without a common voter:
  * - Each change adds or removes only one voter.
- * - A change waits until the previous change is committed.
+ * - A change is rejected with REQUEST_TIMED_OUT until the previous change is committed.
  * - A new leader first commits a record of its own epoch.
  */
 
@@ -67,7 +68,7 @@ export function handleChangeVoter(replica: Replica, token: number, request: Chan
 
 /** Keeps the place of a removed voter for the same node, if that node is fetching with a new disk. */
 function noteReplacement(replica: Replica, leader: LeaderState, removed: ReplicaKey): void {
-  const successor = fetchingAs(replica, leader, removed).find(({ reportedKey }) =>
+  const successor = recentFetchersWithId(replica, leader, removed).find(({ reportedKey }) =>
     !sameReplica(reportedKey, removed)
   );
   if (successor === undefined) return;
@@ -75,7 +76,10 @@ function noteReplacement(replica: Replica, leader: LeaderState, removed: Replica
   leader.replacement = { key: successor.reportedKey, untilMs };
 }
 
-/** Refuses only automatic joins, which are the requests that do not wait for their commit (KIP-1186). */
+/**
+ * While a voter's place is reserved for a node with a new disk, rejects the automatic joins of other nodes. These are
+ * the requests that do not wait for their commit (KIP-1186).
+ */
 function replacementRefusal(
   replica: Replica,
   { replacement }: LeaderState,
@@ -90,7 +94,7 @@ function replacementRefusal(
 }
 
 /** The replicas with this node id that have fetched recently. */
-function fetchingAs(replica: Replica, leader: LeaderState, { id }: ReplicaKey): Progress[] {
+function recentFetchersWithId(replica: Replica, leader: LeaderState, { id }: ReplicaKey): Progress[] {
   return [...leader.replicas.values()].filter(({ key, lastFetchMs }) =>
     key.id === id && lastFetchMs >= 0 && replica.nowMs - lastFetchMs < replica.config.fetchTimeoutMs
   );
@@ -147,7 +151,7 @@ function addRefusal(replica: Replica, voter: Voter): Refusal | null {
  */
 function removeRefusal(replica: Replica, leader: LeaderState, key: ReplicaKey): Refusal | null {
   if (replica.voters.voters.length === 1) return [INVALID_REQUEST, "The last voter cannot be removed."];
-  const ofNode = fetchingAs(replica, leader, key);
+  const ofNode = recentFetchersWithId(replica, leader, key);
   const isLocal = key.id === replica.localKey.id;
   const isAlive = isLocal || ofNode.some((progress) => sameReplica(progress.reportedKey, key));
   const hasRival = ofNode.some((progress) =>
@@ -187,7 +191,7 @@ function upgradeRefusal(replica: Replica, leader: LeaderState, to: number): Refu
  * The leader learns each id from the voter's first fetch. If a voter has not fetched yet, its id is written later, and
  * the voter does not count toward a majority for commits until then.
  */
-export function pollNames(replica: Replica, leader: LeaderState): boolean {
+export function pollInitialDirectoryIds(replica: Replica, leader: LeaderState): boolean {
   const { log, voters, config } = replica;
   if (config.namesVoters !== true) return true;
   // The cluster is new if the log holds nothing but one LeaderChange record per epoch.
@@ -195,12 +199,12 @@ export function pollNames(replica: Replica, leader: LeaderState): boolean {
   if (voters.kraftVersion.version > 0 || voters.voters.length === 1 || !isNew) {
     return voters.latest.offset < replica.highWatermark;
   }
-  if (replica.pending === null) appendNames(replica, leader);
+  if (replica.pending === null) appendKRaftUpgrade(replica, leader);
   return false;
 }
 
 /** Appends the control records that start kraft.version 1: the version, and the voter set with its directory ids. */
-function appendNames(replica: Replica, leader: LeaderState): void {
+function appendKRaftUpgrade(replica: Replica, leader: LeaderState): void {
   const voters = votersWithDirectories(replica, leader);
   appendControl(replica, [{ type: "kraftVersion", kraftVersion: 1 }, { type: "voters", voters }]);
 }
@@ -209,13 +213,15 @@ function appendNames(replica: Replica, leader: LeaderState): void {
  * Starts an update of the voter set if the leader's own entry is outdated, or if a voter's directory id has become
  * known.
  */
-export function pollEntries(replica: Replica, leader: LeaderState): void {
+export function pollVoterUpdates(replica: Replica, leader: LeaderState): void {
   const { voters } = replica;
   if (leader.change !== null || !leader.isReady || voters.latest.offset >= replica.highWatermark) return;
-  const hasNewName = ({ id, directoryId }: Voter) =>
+  const hasNewDirectoryId = ({ id, directoryId }: Voter) =>
     directoryId !== ZERO_UUID && voters.voter(id)?.directoryId === ZERO_UUID;
   const voter = changedEntry(replica) ??
-    (voters.kraftVersion.version < 1 ? undefined : votersWithDirectories(replica, leader).find(hasNewName));
+    (voters.kraftVersion.version < 1
+      ? undefined
+      : votersWithDirectories(replica, leader).find(hasNewDirectoryId));
   if (voter === undefined) return;
   leader.change = {
     kind: "updateVoter",
@@ -283,7 +289,7 @@ function isCaughtUp(replica: Replica, leader: LeaderState, change: VoterChange):
 function appendChange(replica: Replica, leader: LeaderState, change: VoterChange): void {
   const { voter } = change;
   change.offset = replica.log.logEndOffset;
-  if (voter === null) return appendNames(replica, leader);
+  if (voter === null) return appendKRaftUpgrade(replica, leader);
   if (replica.voters.kraftVersion.version < 1) {
     // kraft.version 0 has no VotersRecord, so new endpoints are kept only in memory, for as long as this leader leads.
     replica.voters.replaceInMemory(voter);

@@ -1,4 +1,8 @@
-/** The transitions between roles. Each function first ends the old role and persists the new state. */
+/**
+ * The transitions between roles. Each `become` function sets the new role, forgets the outstanding requests, and emits
+ * effects to persist the election state and report a changed leader. A former leader also fails the requests that still
+ * wait for it. The driver performs the effects later.
+ */
 
 import { assert } from "../../core/assert.ts";
 import { type LeaderEpoch, leaderEpoch, NO_NODE, type NodeId, offset } from "../../core/ids.ts";
@@ -202,7 +206,7 @@ export function appendControl(replica: Replica, records: readonly ControlRecord[
   replica.emit({ type: "appendControl", baseOffset, leaderEpoch: replica.epoch, records });
 }
 
-/** Resigns and tells the voters, naming the most caught-up ones first as successors (KIP-595). */
+/** Resigns, and ranks the other voters as successors, most caught-up first (KIP-595). `pollResigned` notifies them. */
 export function becomeResigned(replica: Replica): void {
   const leader = replica.state;
   assert(leader.role === "leader", "only a leader resigns");

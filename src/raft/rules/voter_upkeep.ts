@@ -8,7 +8,7 @@ import type { RaftRequest } from "../messages.ts";
 import type { Replica } from "../state/replica.ts";
 import type { FollowerState } from "../state/role_state.ts";
 import { SUPPORTED_KRAFT_VERSIONS, type Voter } from "../types.ts";
-import { isNamedBy, keyOf, keyText, sameReplica } from "../state/voters.ts";
+import { isExactReplica, keyOf, keyText, sameReplica } from "../state/voters.ts";
 
 /** The entry that this replica should have in the voter set. */
 function localVoter(replica: Replica): Voter {
@@ -27,7 +27,8 @@ export function isSameEntry(left: Voter, right: Voter): boolean {
 
 /**
  * Returns this replica's updated voter entry if its endpoints or versions have changed. Returns undefined if nothing
- * has changed, or if the replica is not a voter.
+ * has changed, or if the replica is not a voter. As a side effect, sets `replica.hasJoined` once the entry is
+ * committed.
  */
 export function changedEntry(replica: Replica): Voter | undefined {
   const { config, localKey, voters } = replica;
@@ -36,7 +37,7 @@ export function changedEntry(replica: Replica): Voter | undefined {
   // Remembers that this replica has been a voter, so that it does not rejoin automatically after an administrator
   // removes it (KAFKA-19850).
   const isCommitted = voters.latest.offset < replica.highWatermark;
-  if (isCommitted && isNamedBy(entry, localKey)) replica.hasJoined = true;
+  if (isCommitted && isExactReplica(entry, localKey)) replica.hasJoined = true;
   // Copies the directory id from the existing entry. In a static voter set, entries have no directory id, and this
   // update must not add one.
   const changed = { ...localVoter(replica), directoryId: entry.directoryId };
@@ -79,8 +80,8 @@ export function pollUpkeep(replica: Replica, state: FollowerState): void {
   const { config: { autoJoin, canBeVoter, fetchTimeoutMs }, localKey, voters } = replica;
   // A controller that is waiting to become a voter retries more often, so that a new cluster becomes fault tolerant
   // sooner.
-  const wantsVote = autoJoin === true && canBeVoter && voters.voter(localKey.id) === undefined;
-  state.upkeepAtMs = replica.nowMs + fetchTimeoutMs / (wantsVote ? 20 : 4);
+  const wantsToJoin = autoJoin === true && canBeVoter && voters.voter(localKey.id) === undefined;
+  state.upkeepAtMs = replica.nowMs + fetchTimeoutMs / (wantsToJoin ? 20 : 4);
   if (request === null) return;
   const requestId = replica.peers.newRequestId();
   replica.emit({

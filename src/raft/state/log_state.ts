@@ -38,8 +38,8 @@ export class LogState {
   }
 
   /**
-   * If this log has lost committed records, for example through disk damage: the end offset and epoch of those records.
-   * Null if no records are missing. It becomes null again when the records have been fetched from the leader.
+   * If this log has lost committed records, for example through disk corruption: the end offset and epoch of those
+   * records. Null if no records are missing. It becomes null again when the records have been fetched from the leader.
    */
   get lostEnd(): Committed | null {
     return this.#committed !== null && this.#committed.offset > this.logEndOffset ? this.#committed : null;
@@ -169,7 +169,9 @@ export class LogState {
     return offset(Math.min(end.offset, divergingEpoch.offset));
   }
 
-  /** Notes where the log of another voter ends, as its request says. */
+  /**
+   * Notes where the log of another voter ends, as its request says. Ignored unless this log has lost committed records.
+   */
   sawVoter(id: NodeId, end: OffsetAndEpoch): void {
     if (this.lostEnd !== null) this.#otherEnds.set(id, end);
   }
@@ -177,8 +179,9 @@ export class LogState {
   /**
    * Whether a candidate's log is at least as up to date as this log (Raft section 5.4.1).
    *
-   * A log that has lost committed records may have reached beyond {@link lostEnd}, which is saved late. Any other voter
-   * may then have the only copy of a commit, so the candidate must also be as up to date as each of them.
+   * A log that has lost committed records may have reached beyond {@link lostEnd}, which is saved up to a second after
+   * a commit. Any other voter may then have the only copy of a commit, so the candidate must also be as up to date as
+   * each of them. The result is false until the log ends of all other voters are known.
    */
   isUpToDate(candidate: OffsetAndEpoch): boolean {
     const lost = this.lostEnd;

@@ -64,6 +64,7 @@ export class Peers {
     return outstanding.deadlineMs - requestTimeoutMs + Math.min(requestTimeoutMs, fetchTimeoutMs / 8);
   }
 
+  /** Also used directly for a follower's requests about its own voter entry, which are not tracked here. */
   newRequestId(): number {
     return this.#nextRequestId++;
   }
@@ -81,7 +82,7 @@ export class Peers {
    * role change.
    */
   answered(requestId: number): Outstanding | null {
-    const peer = this.#holding(requestId);
+    const peer = this.#peerAwaiting(requestId);
     if (peer === null) return null;
     const outstanding = peer.outstanding;
     peer.outstanding = null;
@@ -92,7 +93,7 @@ export class Peers {
 
   /** Removes and returns a failed request, and starts the back-off of its peer. */
   failed(requestId: number, nowMs: number): Outstanding | null {
-    const peer = this.#holding(requestId);
+    const peer = this.#peerAwaiting(requestId);
     if (peer === null) return null;
     const outstanding = peer.outstanding;
     peer.outstanding = null;
@@ -100,12 +101,15 @@ export class Peers {
     return outstanding;
   }
 
-  /** Starts a back-off for the peer `id`, after an error response or a response that could not be used. */
+  /**
+   * Starts a back-off for the peer `id`, after an error response or a response that could not be used. Every response
+   * resets the failure count, so repeated error responses do not lengthen the back-off.
+   */
   backOff(id: NodeId, nowMs: number): void {
     this.#backOff(this.#peer(id), nowMs);
   }
 
-  /** Drops requests that have timed out. */
+  /** Drops requests that have timed out. A timeout does not count as a failure, and starts no back-off. */
   expire(nowMs: number): void {
     for (const peer of this.#peers.values()) {
       if (peer.outstanding !== null && peer.outstanding.deadlineMs <= nowMs) peer.outstanding = null;
@@ -123,7 +127,7 @@ export class Peers {
     return peer;
   }
 
-  #holding(requestId: number): Peer | null {
+  #peerAwaiting(requestId: number): Peer | null {
     for (const peer of this.#peers.values()) {
       if (peer.outstanding?.requestId === requestId) return peer;
     }
@@ -136,8 +140,8 @@ export class Peers {
    */
   #backOff(peer: Peer, nowMs: number): void {
     const { retryBackoffMs, fetchTimeoutMs, random } = this.#config;
-    const mostMs = Math.max(retryBackoffMs, fetchTimeoutMs / 4);
-    const waitMs = Math.min(mostMs, retryBackoffMs * 2 ** Math.min(peer.failures, 16));
+    const maxWaitMs = Math.max(retryBackoffMs, fetchTimeoutMs / 4);
+    const waitMs = Math.min(maxWaitMs, retryBackoffMs * 2 ** Math.min(peer.failures, 16));
     peer.failures++;
     peer.retryAtMs = nowMs + waitMs - random(Math.floor(waitMs / 2) + 1);
   }

@@ -89,6 +89,7 @@ export function reindexProgress(replica: Replica, leader: LeaderState): void {
   }
 }
 
+/** Builds the content of DescribeQuorum. The lists of voters and observers are empty unless this replica leads. */
 export function describeQuorum(replica: Replica): QuorumDescription {
   const leader = replica.state;
   const base = {

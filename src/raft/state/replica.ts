@@ -42,7 +42,10 @@ export class Replica {
    * out of date.
    */
   endedEpoch: LeaderEpoch = NO_EPOCH;
-  /** How many times in a row this replica has given up on a leader. Any response from a leader resets the count. */
+  /**
+   * How many times in a row this replica, as an observer, has given up on a leader. A successful fetch from a leader
+   * resets the count.
+   */
   lostLeaders = 0;
   /**
    * After losing its leader, an observer waits until this time before it asks other nodes for the new leader. The delay
@@ -66,13 +69,13 @@ export class Replica {
   resumedMs = -Infinity;
   /** The earliest time at which a follower may start another pre-vote because its leader seems unreachable. */
   nextDoubtMs = 0;
-  /** When this replica was started, or when a voter last refused it a vote. */
+  /** When this replica was started, or when a voter with an epoch above 0 last refused it a vote. */
   refusedMs = 0;
 
   nowMs = 0;
   effects: Effect[] = [];
   /** The log end offset at the time when this replica was started. */
-  readonly #firstEndOffset: Offset;
+  readonly #endOffsetAtStart: Offset;
   #persisted: string;
   #persistedVote: string;
   #announced = "";
@@ -80,7 +83,7 @@ export class Replica {
   constructor(config: RaftConfig, saved: QuorumState, log: LogSummary) {
     this.config = config;
     this.log = new LogState(log);
-    this.#firstEndOffset = this.log.logEndOffset;
+    this.#endOffsetAtStart = this.log.logEndOffset;
     this.voters = new VoterHistory(
       [{ offset: offset(-1), voters: config.bootstrapVoters }, ...log.voterSets],
       [{ offset: offset(-1), version: config.bootstrapKRaftVersion }, ...log.kraftVersions],
@@ -125,7 +128,7 @@ export class Replica {
   }
 
   /**
-   * Asks the caller of this state machine to write the file `quorum-state`.
+   * Asks the caller of this state machine to write the file `quorum-state`, if its content has changed.
    *
    * The caller must finish the write before it performs any later action. A server may respond only after its term and
    * vote are durable (Raft section 5.1).
@@ -142,7 +145,7 @@ export class Replica {
     this.#persisted = text;
     this.#persistedVote = voteText(state);
     let first = this.effects.length;
-    while (first > 0 && isPrivate(this.effects[first - 1]!)) first--;
+    while (first > 0 && isLocalOnly(this.effects[first - 1]!)) first--;
     const replaced = this.effects.splice(first);
     // Merging the writes may also have removed a pending `leaderChanged` effect. Resetting `#announced` makes
     // `announceLeader` emit that effect again.
@@ -197,7 +200,7 @@ export class Replica {
     this.highWatermark = to;
     // Checks every voter set up to the new high watermark, not only the latest. This replica may have been added and
     // removed again since the last check.
-    if (this.voters.hadBetween(this.#firstEndOffset, to, this.localKey)) this.hasJoined = true;
+    if (this.voters.hadBetween(this.#endOffsetAtStart, to, this.localKey)) this.hasJoined = true;
     this.voters.trimBelow(to);
     this.emit({ type: "highWatermark", offset: to });
     return true;
@@ -236,7 +239,7 @@ export class Replica {
  * Whether an effect (an action that raft asks its caller to perform) is invisible to other nodes. Such an effect may be
  * dropped when a newer effect replaces it.
  */
-function isPrivate(effect: Effect): boolean {
+function isLocalOnly(effect: Effect): boolean {
   return effect.type === "persist" || effect.type === "leaderChanged";
 }
 

@@ -51,7 +51,7 @@ export interface FollowerState {
   fetchDeadlineMs: number;
   /**
    * Whether the leader has responded to a fetch in this epoch. If so, the leader counts as alive, and pre-votes are
-   * rejected.
+   * rejected. Reset when the follower suspects that the leader has failed.
    */
   hasFetched: boolean;
   /** The leader's last known high watermark; -1 when unknown. */
@@ -66,7 +66,7 @@ export interface VoterChange {
   readonly kind: ChangeVoterResponse["type"];
   /** The token of the request that awaits a reply; null if no reply is pending. */
   token: number | null;
-  /** The voter to add, remove or update. Null if the change only writes the current voter set to the log. */
+  /** The voter to add, remove or update. Null for an upgrade of kraft.version. */
   readonly voter: Voter | null;
   readonly ackWhenCommitted: boolean;
   readonly deadlineMs: number;
@@ -83,7 +83,10 @@ export interface LeaderState {
   readonly replicas: Map<string, Progress>;
   voters: VoterProgress | null;
   readonly held: HeldFetches;
-  /** A node with a new disk whose old voter entry was removed. No other node joins in its place before `untilMs`. */
+  /**
+   * A node with a new disk whose old voter entry was removed. No other node automatically joins in its place before
+   * `untilMs`.
+   */
   replacement?: { readonly key: ReplicaKey; readonly untilMs: number };
   /** The time at which to remove the observers that no longer fetch. */
   sweepAtMs: number;

@@ -21,7 +21,7 @@ export function sameReplica(left: ReplicaKey, right: ReplicaKey): boolean {
  * Whether `entry` and `key` have exactly the same node id and directory id. An unknown directory id in `entry` is not a
  * wildcard here, because the node may have got a new disk since the entry was written.
  */
-export function isNamedBy(entry: ReplicaKey, key: ReplicaKey): boolean {
+export function isExactReplica(entry: ReplicaKey, key: ReplicaKey): boolean {
   return entry.id === key.id && entry.directoryId === key.directoryId;
 }
 
@@ -71,7 +71,10 @@ export class VoterHistory {
     return this.voters.find((voter) => voter.id === id);
   }
 
-  /** Returns whether the replica is a voter. Both its node id and its directory id must match. */
+  /**
+   * Returns whether the replica is a voter. The node id must match, and so must the directory id unless it is unknown
+   * on either side.
+   */
   includes(key: ReplicaKey): boolean {
     return this.voters.some((voter) => sameReplica(voter, key));
   }
@@ -89,7 +92,7 @@ export class VoterHistory {
   /** Whether the replica is in any voter set whose record offset is in [`from`, `to`). */
   hadBetween(from: Offset, to: Offset, key: ReplicaKey): boolean {
     return this.#sets.some((set) =>
-      set.offset >= from && set.offset < to && set.voters.some((voter) => isNamedBy(voter, key))
+      set.offset >= from && set.offset < to && set.voters.some((voter) => isExactReplica(voter, key))
     );
   }
 

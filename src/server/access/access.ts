@@ -1,6 +1,7 @@
 /**
  * Checks permissions, as in `access.allows(context, TopicRight.READ, name)`. Without an authorizer, everybody may do
- * everything, and a check costs one comparison. Each denial is logged, up to a rate limit.
+ * everything, and a check costs one comparison. The internal principal NODE is always allowed. `allows` logs each
+ * denial, up to a rate limit; `has` logs nothing.
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
@@ -52,7 +53,10 @@ function rulesOf(config: BrokerConfig): AuthorizerRules | null {
   return { superUsers: new Set(superUsers), allowsUnruled: config.get("allow.everyone.if.no.acl.found") };
 }
 
-/** Whether a permission is needed on a transactional id that a node chose. ALTER on the cluster includes these. */
+/**
+ * Whether the resource is a transactional id that a node generated for a REST client that it impersonates. ALTER on the
+ * cluster grants access to these ids.
+ */
 function isRestTransaction({ principal }: Client, { resourceType }: Right, name: string): boolean {
   return resourceType === ResourceType.TRANSACTIONAL_ID && principal.via !== undefined &&
     name.startsWith(REST_TRANSACTION_PREFIX);

@@ -1,7 +1,8 @@
 /**
- * The audit log: one line for each request that changed something, with the principal, the request and the resources.
- * It has no rate limit, because a flood of changes could otherwise hide one. Requests of anonymous clients are logged
- * only if an authorizer is configured.
+ * The audit log: a line in the node's log for each administrative request that changed something, with the principal,
+ * the request and the resources. It has no rate limit, because a flood of changes could otherwise hide one. Requests of
+ * anonymous clients are logged only if an authorizer is configured. The internal principal NODE and routine work, such
+ * as a group member's offset commits, are not logged.
  */
 
 import type { Logger } from "../../core/logger.ts";
@@ -34,7 +35,7 @@ interface AuditParts {
 export class AuditLog {
   readonly #access: Access;
   readonly #parts: AuditParts;
-  /** The group of the last logged commit on each connection of another Kafka client than Sluice's. */
+  /** The group of the last logged commit on each connection, except those of the Sluice client. */
   readonly #committedGroups = new WeakMap<ConnectionInfo, string>();
 
   constructor(access: Access, parts: AuditParts) {

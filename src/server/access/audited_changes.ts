@@ -1,4 +1,7 @@
-/** Describes what a Kafka request has changed, for the audit log. */
+/**
+ * Describes what a Kafka request has changed, for the audit log. The tables are keyed by API key; keys from 1000 on are
+ * Sluice's own APIs. Requests of other APIs are not audited.
+ */
 
 import { baseName } from "../../config/listeners/listener_prefix.ts";
 import { brokerTable, definitionIn } from "../../config/table.ts";
@@ -30,7 +33,7 @@ function done<T extends Item>(items: readonly T[], nameOf: (item: T, index: numb
 }
 
 /** Lists the partitions that succeeded, each as `topic-partition`. APIs have different names for the same fields. */
-function donePartitions(topics: readonly Any[] | undefined, metadata: AuditMetadata): string[] {
+function succeededPartitions(topics: readonly Any[] | undefined, metadata: AuditMetadata): string[] {
   return (topics ?? []).flatMap((topic) => {
     // A refused topic may have neither a name nor an id.
     const name = () => topic.name || topic.topicName || topic.topic || metadata.topicName(topic.topicId);
@@ -42,7 +45,7 @@ function donePartitions(topics: readonly Any[] | undefined, metadata: AuditMetad
 }
 
 const groupOffsets: Changed = ({ groupId }, { topics, responses }, metadata) =>
-  donePartitions(topics ?? responses, metadata).map((partition) => `${partition} of ${groupId}`);
+  succeededPartitions(topics ?? responses, metadata).map((partition) => `${partition} of ${groupId}`);
 
 const configs: Changed = ({ resources }, { responses }) =>
   done(responses, (_, index) => {
@@ -63,9 +66,10 @@ export const CHANGED_RESOURCES: Readonly<Record<number, Changed>> = {
   8: groupOffsets,
   19: (_, { topics }) => done(topics, ({ name }: Item & { name: string }) => name),
   20: (_, { responses }) => done(responses, ({ name }: Item & { name: string }) => name),
-  21: (_, { topics }, metadata) => donePartitions(topics, metadata),
+  21: (_, { topics }, metadata) => succeededPartitions(topics, metadata),
   22: ({ transactionalId }, response) => done([response], () => transactionalId),
-  27: (_, { markers }, metadata) => markers.flatMap(({ topics }: Any) => donePartitions(topics, metadata)),
+  27: (_, { markers }, metadata) =>
+    markers.flatMap(({ topics }: Any) => succeededPartitions(topics, metadata)),
   30: ({ creations }, { results }) =>
     done(results, (_, index) => {
       const { resourcePatternType, ...acl } = creations[index];
@@ -76,7 +80,7 @@ export const CHANGED_RESOURCES: Readonly<Record<number, Changed>> = {
       (matchingAcls ?? []).map(aclText)
     ),
   33: configs,
-  34: (_, { results }, metadata) => donePartitions(results, metadata),
+  34: (_, { results }, metadata) => succeededPartitions(results, metadata),
   37: (_, { results }) => done(results, ({ name }: Item & { name: string }) => name),
   38: (_, response) =>
     done(
@@ -86,9 +90,9 @@ export const CHANGED_RESOURCES: Readonly<Record<number, Changed>> = {
   39: (_, response) => done([response], () => "a token"),
   40: (_, response) => done([response], () => "a token"),
   42: (_, { results }) => done(results, ({ groupId }: Item & { groupId: string }) => groupId),
-  43: (_, { replicaElectionResults }, metadata) => donePartitions(replicaElectionResults, metadata),
+  43: (_, { replicaElectionResults }, metadata) => succeededPartitions(replicaElectionResults, metadata),
   44: configs,
-  45: (_, { responses }, metadata) => donePartitions(responses, metadata),
+  45: (_, { responses }, metadata) => succeededPartitions(responses, metadata),
   47: groupOffsets,
   49: (_, { entries }) =>
     done(

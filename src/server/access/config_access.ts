@@ -45,7 +45,10 @@ const needs: Readonly<Record<number, Need>> = {
   32: { rights: GroupRight, error: failed(ErrorCode.GROUP_AUTHORIZATION_FAILED, "Group"), isNamed: true },
 };
 
-/** Returns the authorization error, or null if the client has the permission. */
+/**
+ * Returns the authorization error, or null if the client has the permission. Also returns null for an unknown resource
+ * type, which the caller must reject.
+ */
 export function configsError(
   access: Access,
   asker: Asker,

@@ -37,7 +37,7 @@ export function describeClient(
 export class ForwardedConnection implements ConnectionInfo {
   readonly principal: Principal;
   readonly remote: Address;
-  /** No login is needed here, because the client has already logged in to the forwarding broker. */
+  /** No authentication is needed here, because the client has already authenticated to the forwarding broker. */
   readonly gate = null;
   readonly #carrier: ConnectionInfo;
 

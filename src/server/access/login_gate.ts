@@ -1,6 +1,8 @@
 /**
- * Allows only SASL requests on a connection until its client has logged in. The state machine `stepLogin` makes the
- * decisions; this class connects it to the socket, the clock and the SASL mechanisms.
+ * Allows only SASL requests, and ApiVersions before them, on a connection until its client has authenticated. It also
+ * handles re-authentication and session expiry (KIP-368), and closes a connection that does not authenticate in time.
+ * The state machine `stepLogin` makes the decisions; this class connects it to the socket, the clock and the SASL
+ * mechanisms.
  */
 
 import type { ByteReader } from "../../core/bytes/bytes.ts";
@@ -34,10 +36,10 @@ import type { ServerStats } from "../stats.ts";
 
 /** The SASL settings of a listener. */
 export interface ListenerLogin extends LoginRules {
-  /** The largest request before the login is complete, in bytes (`sasl.server.max.receive.size`). */
+  /** The largest request before the authentication is complete, in bytes (`sasl.server.max.receive.size`). */
   readonly maxTokenBytes: number;
   /**
-   * The delay of the response to a failed login, to slow down password guessing
+   * The delay of the response to a failed authentication, to slow down password guessing
    * (`connection.failed.authentication.delay.ms`).
    */
   readonly refusalDelayMs: number;
@@ -49,11 +51,11 @@ export interface GateTools {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly stats: ServerStats;
-  /** The rate-limited log of failed logins. */
+  /** The rate-limited log of failed authentications. */
   readonly refusals: WarningLimiter;
 }
 
-/** How long a client may take to log in, in milliseconds. */
+/** How long a client may take to authenticate, in milliseconds. */
 const LOGIN_TIMEOUT_MS = 30_000;
 const EMPTY = new Uint8Array(0);
 
@@ -64,7 +66,9 @@ export class LoginGate {
   readonly #deadline: Timer;
   #state = FIRST_LOGIN;
   #exchange: SaslExchange | null = null;
-  /** Why the login is going to fail, until that is logged. Some clients never send the message that ends it. */
+  /**
+   * Why the authentication is going to fail, until that is logged. Some clients never send the message that ends it.
+   */
   #failure: string | null = null;
 
   constructor(connection: ServerConnection, listener: ListenerLogin, tools: GateTools) {
@@ -81,30 +85,30 @@ export class LoginGate {
     });
   }
 
-  /** Whether the client is in the middle of a login. */
+  /** Whether the client is in the middle of an authentication. */
   get isUnderWay(): boolean {
     return this.#state.phase === "exchange";
   }
 
-  /** Dispatches a frame if the state of the login allows it. Throws `DecodeError` to close the connection. */
+  /** Dispatches a frame if the state of the authentication allows it. Throws `DecodeError` to close the connection. */
   dispatch(apis: HandlerTable, frame: ByteReader, origin: Origin): Dispatched {
     const { phase, isBare, endsMs } = this.#state;
-    if (phase === "exchange" && isBare) return this.#takeBare(apis, frame);
+    if (phase === "exchange" && isBare) return this.#handleRawToken(apis, frame);
     const { position } = frame;
     const apiKey = frame.readInt16();
     frame.position = position;
     const isLogin = apiKey === saslHandshake.key || apiKey === saslAuthenticate.key;
-    // Fast path: the client has logged in, and its session does not expire.
+    // Fast path: the client has authenticated, and its session does not expire.
     if (isLogin || (phase === "open" && endsMs === null)) return dispatch(apis, frame, origin);
     const nowMs = origin.receivedMs;
     if (phase !== "greeting" || apiKey !== apiVersions.key) {
       const api = apis.get(apiKey)?.api.name ?? `API key ${apiKey}`;
-      this.#pass({ type: "request", api, nowMs });
+      this.#applyEvent({ type: "request", api, nowMs });
       return dispatch(apis, frame, origin);
     }
     const dispatched = dispatch(apis, frame, origin);
     const { errorCode } = dispatched.result as ApiVersionsResponse;
-    this.#pass({ type: "versions", isServed: errorCode === ErrorCode.NONE });
+    this.#applyEvent({ type: "versions", isServed: errorCode === ErrorCode.NONE });
     return dispatched;
   }
 
@@ -113,10 +117,13 @@ export class LoginGate {
     { mechanism }: SaslHandshakeRequest,
     { apiVersion, receivedMs }: RequestContext,
   ): SaslHandshakeResponse | Promise<SaslHandshakeResponse> {
-    const effect = this.#pass({ type: "handshake", mechanism, version: apiVersion, nowMs: receivedMs });
+    const effect = this.#applyEvent({ type: "handshake", mechanism, version: apiVersion, nowMs: receivedMs });
     const mechanisms = [...this.#listener.mechanisms];
     if (effect.type === "mechanisms") {
-      return this.#leave({ errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms }, effect.reason);
+      return this.#rejectAndClose(
+        { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms },
+        effect.reason,
+      );
     }
     if (effect.type !== "begin") return { errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] };
     this.#exchange = this.#listener.begin(effect.mechanism);
@@ -138,22 +145,25 @@ export class LoginGate {
     }
     if (effect.type === "refuse") {
       const errorCode = ErrorCode.SASL_AUTHENTICATION_FAILED;
-      return this.#leave({ errorCode, errorMessage: effect.message, authBytes: EMPTY }, effect.reason);
+      return this.#rejectAndClose(
+        { errorCode, errorMessage: effect.message, authBytes: EMPTY },
+        effect.reason,
+      );
     }
     return UNASKED;
   }
 
   /**
-   * Handles a raw SASL token (after SaslHandshake v0). Responds with a raw token, or closes the connection if the login
-   * fails.
+   * Handles a raw SASL token (after SaslHandshake v0). Responds with a raw token, or closes the connection if the
+   * authentication fails.
    */
-  #takeBare(apis: HandlerTable, frame: ByteReader): Dispatched {
+  #handleRawToken(apis: HandlerTable, frame: ByteReader): Dispatched {
     const handler = apis.get(saslAuthenticate.key)!;
     const token = new Uint8Array(frame.readView(frame.remaining));
     const answer = async () => {
       const effect = await this.#evaluate(token, this.#tools.clock.monotonicMs());
       if (effect.type === "answer") return { errorCode: ErrorCode.NONE, authBytes: effect.token };
-      return this.#leave(
+      return this.#rejectAndClose(
         NO_RESPONSE,
         effect.type === "refuse" ? effect.reason : "the request is out of sequence",
       );
@@ -162,11 +172,16 @@ export class LoginGate {
   }
 
   async #evaluate(token: Uint8Array, nowMs: number): Promise<LoginEffect> {
-    const effect = this.#pass({ type: "token", nowMs });
+    const effect = this.#applyEvent({ type: "token", nowMs });
     if (effect.type !== "evaluate") return effect;
     const step = await this.#exchange!.step(token);
     const { clock, stats } = this.#tools;
-    const decided = this.#pass({ type: "step", step, nowMs: clock.monotonicMs(), wallMs: clock.wallMs() });
+    const decided = this.#applyEvent({
+      type: "step",
+      step,
+      nowMs: clock.monotonicMs(),
+      wallMs: clock.wallMs(),
+    });
     if (step.type === "challenge") this.#failure = step.failure ?? null;
     else this.#exchange = null;
     const { phase, login } = this.#state;
@@ -178,8 +193,8 @@ export class LoginGate {
     return decided;
   }
 
-  /** Applies an event to the state of the login. Throws `DecodeError` to close the connection. */
-  #pass(event: LoginEvent): LoginEffect {
+  /** Applies an event to the state of the authentication. Throws `DecodeError` to close the connection. */
+  #applyEvent(event: LoginEvent): LoginEffect {
     const { state, effect } = stepLogin(this.#state, event, this.#listener);
     this.#state = state;
     if (effect.type === "close") {
@@ -189,8 +204,11 @@ export class LoginGate {
     return effect;
   }
 
-  /** Rejects a login: logs it, returns `answer` after a delay, and closes the connection once the response is sent. */
-  async #leave<Answer>(answer: Answer, reason: string): Promise<Answer> {
+  /**
+   * Rejects an authentication: logs it, returns `answer` after a delay, and closes the connection once the response is
+   * sent.
+   */
+  async #rejectAndClose<Answer>(answer: Answer, reason: string): Promise<Answer> {
     this.#tools.stats.loginsRefused++;
     this.#report(reason);
     // Waits one microtask, so that the connection first adds this request to its requests in progress. Otherwise

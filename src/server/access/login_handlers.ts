@@ -1,6 +1,6 @@
 /**
- * The SaslHandshake (17) and SaslAuthenticate (36) handlers of all listeners. When no login is expected, they return
- * ILLEGAL_SASL_STATE, as in Kafka.
+ * The SaslHandshake (17) and SaslAuthenticate (36) handlers of all listeners. When no authentication is expected, they
+ * return ILLEGAL_SASL_STATE, as in Kafka.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -11,7 +11,7 @@ import {
 } from "../../protocol/messages/36_sasl_authenticate.ts";
 import { type Handler, handler } from "../handlers.ts";
 
-/** The error response to a SaslAuthenticate request that arrives when no login is in progress. */
+/** The error response to a SaslAuthenticate request that arrives when no authentication is in progress. */
 export const UNASKED: SaslAuthenticateResponse = {
   errorCode: ErrorCode.ILLEGAL_SASL_STATE,
   errorMessage: "SaslAuthenticate request received after successful authentication",

@@ -39,8 +39,8 @@ export class BufferPool {
   }
 
   /**
-   * Returns a buffer to the pool. If the pool is full, the memory is freed immediately, because waiting for the garbage
-   * collector would waste many megabytes.
+   * Returns a buffer to the pool. An oversized buffer is freed immediately, and so is the oldest buffer of a full pool,
+   * because waiting for the garbage collector would waste many megabytes.
    */
   releaseBuffer(buffer: Uint8Array<ArrayBuffer>): void {
     if (buffer.length > KEPT_BYTES) return void buffer.buffer.transfer(0);

@@ -1,7 +1,7 @@
 /**
  * One client connection. {@link RequestReader} reads the frames. This class decides when each request may start, and
  * calls its handler. {@link ResponseQueue} writes the responses in request order. Reading pauses while `maxInFlight`
- * requests are in progress, so a slow client delays only itself.
+ * requests are in progress, so a slow client delays only itself. {@link Obstacle} lists the other reasons for a pause.
  */
 
 import type { ByteReader } from "../../core/bytes/bytes.ts";
@@ -27,7 +27,7 @@ import { type PendingResponse, ResponseQueue, type ResponseTools } from "./respo
 
 /** The maximum number of requests in progress on a connection whose client is not reading its responses fast enough. */
 const MAX_IN_FLIGHT_UNREAD = 4;
-/** The maximum time that a closing connection waits for a login in progress, in milliseconds. */
+/** The maximum time that a closing connection waits for an authentication in progress, in milliseconds. */
 const LOGIN_GRACE_MS = 500;
 
 /** The reason why the next request of a connection has to wait. */
@@ -40,7 +40,7 @@ type Obstacle =
   | "reading"
   /** Earlier requests must finish first, so that this request sees their effects. */
   | "order"
-  /** Other clients are ahead in the login queue. */
+  /** Other clients are ahead in the authentication queue. */
   | "login"
   /** Other connections have used up the time budget of this event loop iteration. */
   | "turn";
@@ -48,11 +48,14 @@ type Obstacle =
 /** The services that all connections of a listener share. */
 export interface ConnectionShared extends ReaderTools, ResponseTools, FailureTools {
   readonly apis: HandlerTable;
-  /** The SASL settings of the listener; null if it requires no SASL login. */
+  /** The SASL settings of the listener; null if it requires no SASL authentication. */
   readonly login: ListenerLogin | null;
   /** Maps client certificates to principals; null if the listener does not authenticate clients by certificate. */
   readonly name?: NameCertificate | null;
-  /** Limits how many clients log in or disconnect in one iteration of the event loop. If omitted, there is no limit. */
+  /**
+   * Limits how many clients authenticate or disconnect in one iteration of the event loop. If omitted, there is no
+   * limit.
+   */
   readonly newcomers?: TurnGate;
   /** Limits how many connections are served in one iteration of the event loop. If omitted, there is no limit. */
   readonly fairTurns?: FairTurns | null;
@@ -64,7 +67,7 @@ export interface ConnectionShared extends ReaderTools, ResponseTools, FailureToo
    * earlier requests of its connection have finished.
    */
   readonly isShared: boolean;
-  /** The principal of clients without a login; ANONYMOUS unless set. */
+  /** The principal of clients without an authentication; ANONYMOUS unless set. */
   readonly principal?: Principal;
 }
 
@@ -85,7 +88,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   readonly gate: LoginGate | null;
   readonly activity: ConnectionActivity;
   closed = false;
-  /** Whether the connection will close after it has responded to the requests already received. */
+  /** Whether the connection will close after it has responded to the requests already started. */
   isDraining = false;
   readonly #stream: Connection;
   readonly #shared: ConnectionShared;
@@ -95,33 +98,33 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   readonly #responses: ResponseQueue;
   /**
    * The number of running requests that can make later requests wait. These running requests all have the API key
-   * {@link #awaitedKey}.
+   * {@link #blockingApiKey}.
    */
-  #awaited = 0;
-  #awaitedKey = -1;
+  #blockingRequests = 0;
+  #blockingApiKey = -1;
   /** The reason why the reader is waiting; null if it is not waiting. */
   #obstacle: Obstacle | null = null;
   /**
    * Set when the connection has waited in a queue and may now start its next request; null otherwise. "login" is the
-   * queue of clients that are logging in. "turn" is the queue of connections that wait for event loop time.
+   * queue of clients that are authenticating. "turn" is the queue of connections that wait for event loop time.
    */
   #granted: "login" | "turn" | null = null;
-  /** Whether the client has yet to log in. */
+  /** Whether the client has yet to authenticate. */
   #isLoggingIn: boolean;
   /** Whether the client has sent a request before. */
-  #isKnown = false;
-  /** Whether to close as soon as the client has logged in. */
+  #hasSentRequest = false;
+  /** Whether to close as soon as the client has authenticated. */
   #closesAfterLogin = false;
   /**
    * The number of handlers that are still reading the current request from the receive buffer. The request stays in the
-   * buffer until they finish. `#isDropLate` is true while the request still has to be removed from the buffer.
+   * buffer until they finish. `#isDropPending` is true while the request still has to be removed from the buffer.
    */
   #requestReaders = 0;
-  #isDropLate = false;
+  #isDropPending = false;
   /** Whether requests of one API that arrived together are being started, and the task that runs after the last one. */
   #isPipelined = false;
   #deferred: (() => void) | null = null;
-  #onRoom: (() => void) | undefined;
+  #wakeReader: (() => void) | undefined;
   /** The throttle that a quota imposes; undefined when there is none. */
   #muted: { readonly untilMs: number; readonly timer: Timer } | undefined;
   readonly #closeTasks = new Set<() => void>();
@@ -169,7 +172,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /**
-   * Starts all complete requests in the receive buffer.
+   * Starts the complete requests in the receive buffer, in order.
    *
    * Returns false if the next request must wait, for example for a quota. The caller must then await {@link room} and
    * call this method again.
@@ -187,9 +190,9 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   #startRequests(): boolean {
-    if (this.#isDropLate && !this.closed) {
+    if (this.#isDropPending && !this.closed) {
       if (this.#requestReaders > 0) return this.#waitFor("reading");
-      this.#isDropLate = false;
+      this.#isDropPending = false;
       this.#reader.dropFrame();
     }
     // All connections share a time budget in each event loop iteration. Only the first request of this call is checked
@@ -199,7 +202,9 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
       if (this.#responses.size >= this.#maxInFlight) return this.#waitFor("answers");
       if (this.#muted !== undefined) return this.#waitFor("quota");
       if (!this.#received.nextFrame()) break;
-      if (this.#awaited > 0 && !this.#mayOverlap(this.#received.frame)) return this.#waitFor("order");
+      if (this.#blockingRequests > 0 && !this.#mayOverlap(this.#received.frame)) {
+        return this.#waitFor("order");
+      }
       if (this.#isLoggingIn && !this.#mayLogIn()) return this.#waitFor("login");
       if (!hasTurn && !this.#takeTurn()) return this.#waitFor("turn");
       hasTurn = true;
@@ -209,7 +214,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
       this.#handleFrame(this.#received.frame);
       if (!isSameApiNext) this.#endPipelined();
       if (this.#requestReaders > 0) {
-        this.#isDropLate = true;
+        this.#isDropPending = true;
         return this.#waitFor("reading");
       }
       if (this.#deferred === null) this.#reader.dropFrame();
@@ -240,10 +245,13 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     const { position } = frame;
     const apiKey = frame.readInt16();
     frame.position = position;
-    return apiKey === this.#awaitedKey && this.#shared.apis.get(apiKey)?.overlap === "same";
+    return apiKey === this.#blockingApiKey && this.#shared.apis.get(apiKey)?.overlap === "same";
   }
 
-  /** Whether a client that is logging in may start a request now. If not, the connection waits in the login queue. */
+  /**
+   * Whether a client that is authenticating may start a request now. If not, the connection waits in the authentication
+   * queue.
+   */
   #mayLogIn(): boolean {
     if (this.#granted !== null) return true;
     const turn = this.#shared.newcomers!.pass();
@@ -257,9 +265,10 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
    */
   #takeTurn(): boolean {
     if (this.#granted === "turn") return true;
-    const isFirst = this.#isKnown && this.idle && this.#received.frameLength <= FREE_REQUEST_BYTES;
-    this.#isKnown = true;
-    return this.#shared.fairTurns!.mayServe(this.#times.nowMs, isFirst, () => this.#grant("turn"));
+    const isHighPriority = this.#hasSentRequest && this.idle &&
+      this.#received.frameLength <= FREE_REQUEST_BYTES;
+    this.#hasSentRequest = true;
+    return this.#shared.fairTurns!.mayServe(this.#times.nowMs, isHighPriority, () => this.#grant("turn"));
   }
 
   #handleFrame(frame: ByteReader): void {
@@ -308,14 +317,14 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
 
   #awaitResult(pending: PendingResponse, result: Promise<unknown>): void {
     const { handler } = pending;
-    const holdsUp = handler.overlap !== "all" && !this.#shared.isShared;
-    if (holdsUp) {
-      this.#awaited++;
-      this.#awaitedKey = handler.api.key;
+    const blocksLaterRequests = handler.overlap !== "all" && !this.#shared.isShared;
+    if (blocksLaterRequests) {
+      this.#blockingRequests++;
+      this.#blockingApiKey = handler.api.key;
     }
     result.then((body) => {
       if (this.closed) return;
-      if (holdsUp && --this.#awaited === 0) this.#end("order");
+      if (blocksLaterRequests && --this.#blockingRequests === 0) this.#end("order");
       this.#responses.answer(pending, body);
     }, (error) => this.fail(error));
   }
@@ -324,7 +333,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
    * Called when a request handler has thrown `error`. Returns true, and logs the error, if the connection stays open.
    *
    * The connection must close in these cases:
-   * - The request is invalid, or a login is in progress. Kafka does the same.
+   * - The request is invalid, or an authentication is in progress. Kafka does the same.
    * - The broker is shutting down. After a disconnect the client tries another broker; after an error code it would
    *   give up.
    */
@@ -343,7 +352,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   room(): Promise<void> {
     this.#responses.flush();
     if (this.closed || this.#obstacle === null) return Promise.resolve();
-    return new Promise((resolve) => this.#onRoom = resolve);
+    return new Promise((resolve) => this.#wakeReader = resolve);
   }
 
   #grant(permission: "login" | "turn"): void {
@@ -358,8 +367,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   #end(obstacle: Obstacle): void {
     if (this.#obstacle !== obstacle) return;
     this.#obstacle = null;
-    this.#onRoom?.();
-    this.#onRoom = undefined;
+    this.#wakeReader?.();
+    this.#wakeReader = undefined;
   }
 
   /** Called when responses were sent or dropped. */
@@ -414,8 +423,9 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /**
-   * Closes the connection after responding to all received requests. A login in progress may finish first, because
-   * kafkajs treats a disconnect during the login as a wrong password and never retries.
+   * Closes the connection after responding to the requests in progress. Buffered requests that have not started are
+   * dropped. An authentication in progress may finish first, because kafkajs treats a disconnect during the
+   * authentication as a wrong password and never retries.
    */
   drain(): void {
     if (this.gate?.isUnderWay === true && !this.#closesAfterLogin) {
@@ -445,13 +455,13 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     this.closed = true;
     this.#muted?.timer.cancel();
     this.#stream.close();
-    this.#onRoom?.();
+    this.#wakeReader?.();
     this.#reader.close();
     for (const task of this.#closeTasks) task();
     this.#closeTasks.clear();
   }
 
-  /** Whether the client has logged in at least once. Always true on a listener that requires no login. */
+  /** Whether the client has authenticated at least once. Always true on a listener that requires no authentication. */
   get isLoggedIn(): boolean {
     return this.gate === null || this.principal !== ANONYMOUS;
   }

@@ -1,5 +1,6 @@
 /**
  * Logs why a request failed or a connection was closed. Client errors are logged as warnings, server errors as errors.
+ * A lost connection is logged only at debug level.
  */
 
 import { messageOf } from "../../core/errors.ts";

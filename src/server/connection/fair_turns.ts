@@ -29,14 +29,14 @@ const TURN_FRACTION = 4;
 
 export class FairTurns {
   readonly #parts: { readonly clock: Clock; readonly timers: Pick<Timers, "yield"> };
-  readonly #waiting = new Deque<() => void>();
+  readonly #lowPriority = new Deque<() => void>();
   /** The high-priority queue: small requests from clients that have read all their responses. */
-  readonly #first = new Deque<() => void>();
+  readonly #highPriority = new Deque<() => void>();
   /** The start time of the current event loop iteration, and the number of connections served in it. */
   #startMs = -Infinity;
   #served = 0;
-  /** Whether {@link #countTurns} is currently running. */
-  #isCounting = false;
+  /** Whether {@link #wakeQueued} is currently running. */
+  #isWaking = false;
 
   constructor(parts: { readonly clock: Clock; readonly timers: Pick<Timers, "yield"> }) {
     this.#parts = parts;
@@ -45,37 +45,39 @@ export class FairTurns {
   /**
    * Returns true if a connection may be served now. Otherwise queues the connection, and calls `wake` later.
    *
-   * `isFirst` selects the high-priority queue. Set it for a small request from an established client that has read all
-   * its responses.
+   * `isHighPriority` selects the high-priority queue. Set it for a small request from an established client that has
+   * read all its responses.
    */
-  mayServe(nowMs: number, isFirst: boolean, wake: () => void): boolean {
-    if (!this.#isCounting) {
+  mayServe(nowMs: number, isHighPriority: boolean, wake: () => void): boolean {
+    if (!this.#isWaking) {
       if (nowMs - this.#startMs < CHECK_INTERVAL_MS) return true;
       this.#startMs = nowMs;
-      void this.#countTurns();
+      void this.#wakeQueued();
     }
     if (nowMs - this.#startMs < MAX_TURN_MS || this.#served < MIN_CONNECTIONS_PER_TURN) {
       this.#served++;
       return true;
     }
-    (isFirst ? this.#first : this.#waiting).pushLast(wake);
+    (isHighPriority ? this.#highPriority : this.#lowPriority).pushLast(wake);
     return false;
   }
 
   /**
    * Wakes a limited number of queued connections in each iteration of the event loop, until no connection is queued.
    */
-  async #countTurns(): Promise<void> {
-    this.#isCounting = true;
+  async #wakeQueued(): Promise<void> {
+    this.#isWaking = true;
     let share = 0;
     do {
       this.#served = 0;
       await this.#parts.timers.yield(true);
       this.#startMs = this.#parts.clock.monotonicMs();
       share = Math.max(share, Math.ceil(this.#served / TURN_FRACTION));
-      for (let left = share; left > 1; left--) (this.#first.takeFirst() ?? this.#waiting.takeFirst())?.();
-      (this.#waiting.takeFirst() ?? this.#first.takeFirst())?.();
-    } while (this.#first.size + this.#waiting.size > 0);
-    this.#isCounting = false;
+      for (let left = share; left > 1; left--) {
+        (this.#highPriority.takeFirst() ?? this.#lowPriority.takeFirst())?.();
+      }
+      (this.#lowPriority.takeFirst() ?? this.#highPriority.takeFirst())?.();
+    } while (this.#highPriority.size + this.#lowPriority.size > 0);
+    this.#isWaking = false;
   }
 }

@@ -6,7 +6,7 @@
  * large frame before all its space is allocated, so a false length cannot waste much memory.
  *
  * Some network implementations deliver data in chunks that they allocate themselves ({@link ReceiveBuffer.accept}).
- * Frames are then read directly from the chunk. Only a frame that spans two chunks is copied.
+ * Frames are then read directly from the chunk. Only small chunks and frames that span chunks are copied.
  */
 
 import { ByteReader } from "../../core/bytes/bytes.ts";
@@ -43,7 +43,7 @@ export class ReceiveBuffer {
   /** The memory that holds the received frames: the reusable buffer, or a chunk from the network. */
   bytes: Uint8Array<ArrayBuffer> = EMPTY;
   /** Holds the connection's reusable buffer while {@link bytes} points to a chunk from the network. Otherwise null. */
-  #own: Uint8Array<ArrayBuffer> | null = null;
+  #reusable: Uint8Array<ArrayBuffer> | null = null;
   /** Reads the frame that {@link nextFrame} has found. */
   readonly frame: ByteReader = new ByteReader(EMPTY);
   readonly #pool: BufferPool;
@@ -79,7 +79,7 @@ export class ReceiveBuffer {
     const held = this.#to - this.#from;
     const offered = chunk.length - from;
     if (held === 0 && chunk.length > COPIED_BYTES) {
-      this.#own ??= this.#spare();
+      this.#reusable ??= this.#spare();
       this.bytes = chunk;
       this.#from = from;
       this.#to = chunk.length;
@@ -99,24 +99,24 @@ export class ReceiveBuffer {
    * Stops using the current network chunk, by copying its unhandled bytes to the connection's reusable buffer. Returns
    * false if the caller may free the chunk, which is the normal case.
    *
-   * Set `isHeldBack` if reading from the socket is paused. This has two effects:
+   * Set `isPaused` if reading from the socket is paused. This has two effects:
    * - No space is allocated for the missing part of an incomplete frame.
    * - If more than half of the chunk is unhandled, the chunk itself becomes the reusable buffer. The method then
    *   returns true, and the caller must not free the chunk.
    */
-  leaveChunk(isHeldBack = false): boolean {
-    if (this.#own === null) return false;
+  leaveChunk(isPaused = false): boolean {
+    if (this.#reusable === null) return false;
     const rest = this.bytes.subarray(this.#from, this.#to);
-    if (isHeldBack && rest.length > this.bytes.length / 2) {
-      if (this.#own.length > NORMAL_BYTES) this.#pool.releaseBuffer(this.#own);
-      this.#own = null;
+    if (isPaused && rest.length > this.bytes.length / 2) {
+      if (this.#reusable.length > NORMAL_BYTES) this.#pool.releaseBuffer(this.#reusable);
+      this.#reusable = null;
       return true;
     }
-    const wanted = rest.length === 0 || isHeldBack
+    const wanted = rest.length === 0 || isPaused
       ? rest.length
-      : this.#wantedBytes(rest.length, Math.max(this.#own.length, INITIAL_BYTES));
-    this.bytes = this.#own;
-    this.#own = null;
+      : this.#wantedBytes(rest.length, Math.max(this.#reusable.length, INITIAL_BYTES));
+    this.bytes = this.#reusable;
+    this.#reusable = null;
     this.#from = this.#to = 0;
     if (wanted > this.bytes.length) this.#resize(wanted);
     this.bytes.set(rest);
@@ -191,7 +191,9 @@ export class ReceiveBuffer {
       bytes[next + 4] === bytes[first + 4] && bytes[next + 5] === bytes[first + 5];
   }
 
-  /** Moves on to the second frame. The bytes of the first one stay valid until a frame is dropped or more bytes arrive. */
+  /**
+   * Moves on to the second frame. The bytes of the first one stay valid until a frame is dropped or more bytes arrive.
+   */
   skipFrame(): void {
     this.#from += 4 + this.frameLength;
     this.#hasSkipped = true;
@@ -205,7 +207,7 @@ export class ReceiveBuffer {
     if (debugging.overwritesRequests) this.bytes.fill(OVERWRITTEN, from, this.#from);
     if (this.#from !== this.#to) return;
     this.#from = this.#to = 0;
-    if (this.#own === null && this.bytes.length > BufferPool.keptBytes) this.#free();
+    if (this.#reusable === null && this.bytes.length > BufferPool.keptBytes) this.#free();
   }
 
   /** Releases the buffer of a very large request immediately, because the client may then be idle for a long time. */
@@ -217,10 +219,10 @@ export class ReceiveBuffer {
 
   /** Returns the buffer to the pool when the connection has closed. */
   release(): void {
-    const own = this.#own ?? this.bytes;
+    const own = this.#reusable ?? this.bytes;
     if (own.length > NORMAL_BYTES) this.#pool.releaseBuffer(own);
     this.bytes = EMPTY;
-    this.#own = null;
+    this.#reusable = null;
     this.frame.restart(EMPTY, 0, 0);
   }
 
@@ -245,8 +247,8 @@ export class ReceiveBuffer {
     if (this.#lastReadFilled && capacity < BUSY_BYTES) {
       return capacity < NORMAL_BYTES ? Math.min(capacity * 4, NORMAL_BYTES) : BUSY_BYTES;
     }
-    const isCalm = this.#lastRead < NORMAL_BYTES && held < NORMAL_BYTES && frameBytes <= NORMAL_BYTES;
-    return capacity > NORMAL_BYTES && isCalm ? NORMAL_BYTES : capacity;
+    const isTrafficLight = this.#lastRead < NORMAL_BYTES && held < NORMAL_BYTES && frameBytes <= NORMAL_BYTES;
+    return capacity > NORMAL_BYTES && isTrafficLight ? NORMAL_BYTES : capacity;
   }
 
   #compact(target: Uint8Array<ArrayBuffer>): void {

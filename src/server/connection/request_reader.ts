@@ -71,7 +71,7 @@ export class RequestReader implements Sender {
   #chunkAt = 0;
   /** The memory reservation for the request being received; null for a small request, which needs none. */
   #claim: MemoryClaim | null = null;
-  #whenClaimed: (() => void) | undefined;
+  #onMemoryGranted: (() => void) | undefined;
   /** The time at which reading last resumed, in monotonic milliseconds. Infinity while reading is paused. */
   #readsSinceMs = -Infinity;
 
@@ -122,9 +122,10 @@ export class RequestReader implements Sender {
    */
   close(): void {
     this.#releaseMemory();
-    this.#whenClaimed?.();
+    this.#onMemoryGranted?.();
   }
 
+  /** Called by {@link RequestMemory} to close a stalled connection whose memory other requests need. */
   giveUp(heldBytes: number): void {
     // Keeps the connection open if the request has fully arrived. Its client is not stalled; the request is only
     // waiting for earlier requests.
@@ -143,7 +144,7 @@ export class RequestReader implements Sender {
       if (count === 0) break;
       this.#onFilled(count);
       if (!this.#handler.handleFrames()) await this.#handleRest();
-      if (this.#lacksMemory()) await this.#memory();
+      if (this.#lacksMemory()) await this.#waitForMemory();
     }
   }
 
@@ -153,8 +154,10 @@ export class RequestReader implements Sender {
         await this.#handleRest();
         this.#handleChunk(this.#chunk);
       }
-      if (this.#lacksMemory()) await this.#memory();
-      if (this.#isLargeMissing) await runSteps(this.#takeLarge(), { loop: this.#tools, what: "receiving" });
+      if (this.#lacksMemory()) await this.#waitForMemory();
+      if (this.#shouldReadDirectly) {
+        await runSteps(this.#readLargeFrame(), { loop: this.#tools, what: "receiving" });
+      }
     }
   }
 
@@ -169,7 +172,8 @@ export class RequestReader implements Sender {
     try {
       this.#onReceived();
       this.#handleChunk(chunk);
-      return this.#chunk === null && !this.#handler.closed && !this.#isLargeMissing && !this.#lacksMemory();
+      return this.#chunk === null && !this.#handler.closed && !this.#shouldReadDirectly &&
+        !this.#lacksMemory();
     } catch (error) {
       this.#handler.fail(error);
       return false;
@@ -194,15 +198,15 @@ export class RequestReader implements Sender {
   }
 
   /** Whether to read the rest of a frame directly into its buffer. */
-  get #isLargeMissing(): boolean {
+  get #shouldReadDirectly(): boolean {
     return this.#stream.readNow !== undefined && this.#received.missingBytes >= DIRECT_READ_BYTES;
   }
 
   /**
    * Reads the available bytes of a large frame directly into the receive buffer, which avoids copying them from chunks.
    */
-  *#takeLarge(): Steps<void> {
-    while (!this.#handler.closed && !this.#handler.isDraining && this.#isLargeMissing) {
+  *#readLargeFrame(): Steps<void> {
+    while (!this.#handler.closed && !this.#handler.isDraining && this.#shouldReadDirectly) {
       const space = this.#received.space();
       const count = this.#stream.readNow!(
         space.length > MAX_READ_BYTES ? space.subarray(0, MAX_READ_BYTES) : space,
@@ -210,7 +214,7 @@ export class RequestReader implements Sender {
       if (count === 0) return;
       this.#onFilled(count);
       if (!this.#handler.handleFrames()) yield this.#handleRest();
-      if (this.#lacksMemory()) yield this.#memory();
+      if (this.#lacksMemory()) yield this.#waitForMemory();
       // Yields to the event loop only if the rest of the request needs more than one read. For smaller requests a yield
       // costs too much: on Bun, it delays the next chunks until the next event loop iteration.
       if (this.#received.missingBytes > MAX_READ_BYTES) yield;
@@ -241,20 +245,20 @@ export class RequestReader implements Sender {
     this.#times.lastActiveMs = this.#times.nowMs = this.#times.receivedMs = nowMs;
   }
 
-  /** Whether the rest of a large request has to wait for memory. */
+  /** Reserves memory for an incomplete large request, once. Returns true while that reservation is not granted. */
   #lacksMemory(): boolean {
     const { missingBytes } = this.#received;
     const { memory } = this.#tools;
     if (missingBytes === 0 || memory === undefined || memory === null || this.#handler.closed) return false;
     const { frameLength } = this.#received;
     if (frameLength <= FREE_REQUEST_BYTES) return false;
-    this.#claim ??= memory.claim(frameLength, this, () => this.#whenClaimed?.());
+    this.#claim ??= memory.claim(frameLength, this, () => this.#onMemoryGranted?.());
     return this.#claim.wake !== null;
   }
 
   /** Waits until the memory for the current request is granted, or the connection has closed. */
-  async #memory(): Promise<void> {
-    await new Promise<void>((resolve) => this.#whenClaimed = resolve);
+  async #waitForMemory(): Promise<void> {
+    await new Promise<void>((resolve) => this.#onMemoryGranted = resolve);
     this.#readsSinceMs = this.#tools.clock.monotonicMs();
   }
 

@@ -1,7 +1,8 @@
 /**
  * The response queue of one connection. Responses are written in request order, even if a later handler finishes first.
- * A response is encoded only when the socket can accept more data. So a client that stops reading does not fill the
- * server's memory with encoded responses.
+ * A response is encoded only after the previous write has completed. So a client that stops reading does not fill the
+ * server's memory with encoded responses. The queue also sends the unsolicited responses of Sluice's own APIs
+ * ({@link Pushes}).
  */
 
 import { assert } from "../../core/assert.ts";
@@ -71,7 +72,9 @@ export class ResponseQueue implements Pushes {
     return this.#pending.length;
   }
 
-  /** Whether a response is partly sent, because the client has not read all of it. */
+  /**
+   * Whether a response is partly sent, because the client has not read all of it, or a long response is being encoded.
+   */
   get isWriting(): boolean {
     return this.#writing;
   }

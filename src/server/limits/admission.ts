@@ -3,7 +3,7 @@
  *
  * Other brokers must still be able to connect, or their replicas would fall out of sync. But only the first request
  * shows whether a connection comes from a broker. So the server accepts a few extra connections, and closes those that
- * turn out to be from clients.
+ * turn out to be from clients. A broker is recognized only by its client id, which is not authenticated.
  */
 
 import type { ByteReader } from "../../core/bytes/bytes.ts";

@@ -1,7 +1,8 @@
 /**
  * Enforces the quotas of clients for produce, fetch and request time. The response is sent immediately and contains the
- * throttle time. During that time, the server reads nothing from the connection. So the quota also works if the client
- * ignores the throttle time (KIP-219).
+ * throttle time. During that time, the server starts no further request of the connection. So the quota also works if
+ * the client ignores the throttle time (KIP-219). Follower fetches, WriteTxnMarkers, Impersonate and the internal
+ * principal NODE are exempt.
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
@@ -26,7 +27,7 @@ import { type Handler, NO_RESPONSE, type RequestContext } from "../handlers.ts";
 export type QuotaMap = { readonly size: number; values(): Iterable<QuotaEntity> };
 
 /** A finished request. */
-interface Done {
+interface FinishedRequest {
   readonly api: Api;
   readonly context: RequestContext;
   /** Bytes of records that the client has sent. */
@@ -40,7 +41,7 @@ const EMPTY: QuotaMap = new Map();
 export class ClientQuotas {
   readonly produced: RateMeters;
   readonly consumed: RateMeters;
-  /** Meters for the request time quota, in percent of one processor. */
+  /** Meters for the request time quota, in percent of one CPU. */
   readonly requestTime: RateMeters;
   readonly connections: ConnectionQuota;
   readonly #clock: Pick<Clock, "monotonicMs">;
@@ -99,15 +100,15 @@ export class ClientQuotas {
       return isSteps(work) ? yield* work : work;
     };
     const result = yield* timed(steps(), this.#clock, (tookMs) => void (busyMs += tookMs));
-    const settle = (body: unknown) => this.#settle({ api, context, sentBytes, busyMs }, body);
+    const settle = (body: unknown) => this.#recordAndThrottle({ api, context, sentBytes, busyMs }, body);
     return result instanceof Promise ? result.then(settle) : settle(result);
   }
 
   /** Counts a request and its response against the quotas, and mutes the connection if one is exceeded. */
-  #settle({ api, context, sentBytes, busyMs }: Done, body: unknown): unknown {
+  #recordAndThrottle({ api, context, sentBytes, busyMs }: FinishedRequest, body: unknown): unknown {
     const nowMs = this.#clock.monotonicMs();
     const client = clientOf(context);
-    // The request quota is a percentage of one processor. Dividing `busyMs` by 10 converts it to percent of a second.
+    // The request quota is a percentage of one CPU. Dividing `busyMs` by 10 converts it to percent of a second.
     // The resulting throttle time is capped at the length of one quota window.
     const waitForTimeMs = Math.min(
       this.requestTime.record(client, busyMs / 10, nowMs),
@@ -120,8 +121,10 @@ export class ClientQuotas {
       : 0;
     // The response may already contain a throttle time, for example from the controller mutation quota. The longest
     // time wins.
-    const { throttleTimeMs: toldMs = 0 } = body === NO_RESPONSE ? {} : body as { throttleTimeMs?: number };
-    const waitMs = Math.max(waitForTimeMs, waitForBytesMs, toldMs);
+    const { throttleTimeMs: existingThrottleMs = 0 } = body === NO_RESPONSE
+      ? {}
+      : body as { throttleTimeMs?: number };
+    const waitMs = Math.max(waitForTimeMs, waitForBytesMs, existingThrottleMs);
     if (waitMs === 0) return body;
     context.connection.mute(waitMs);
     return body === NO_RESPONSE ? body : { ...body as object, throttleTimeMs: Math.min(waitMs, 0x7fffffff) };

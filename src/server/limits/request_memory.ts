@@ -2,6 +2,7 @@
  * Limits the memory for large requests that are being received (`queued.max.request.bytes`).
  *
  * - At the limit, new requests wait in a queue, and their sockets are not read. Smaller requests are admitted sooner.
+ *   The limit is soft: a request of any size is admitted while its size class is below its budget.
  * - While requests are waiting, a client that stalls in the middle of a request is disconnected.
  * - Some memory is reserved for requests of up to about 1 MiB, so that very large requests cannot block them.
  */

@@ -1,7 +1,8 @@
 /**
  * Limits the memory of responses that clients have not read yet (`queued.max.response.bytes`). This protects the server
- * from hundreds of slow readers. There are three stages:
- * - As memory use approaches the limit, responses contain fewer records.
+ * from hundreds of slow readers. The last remaining response is never dropped, however large it is. There are three
+ * stages:
+ * - As memory use approaches the limit, `answerBytes` shrinks, and fetch handlers return fewer records.
  * - Above the limit, a connection is closed if its response has been unsent for several seconds.
  * - Above twice the limit, the connections with the oldest unsent responses are closed immediately.
  */

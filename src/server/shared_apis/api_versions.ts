@@ -1,6 +1,7 @@
 /**
- * The ApiVersions handler (18). It is built from the handler table, so it advertises exactly the served APIs. See
- * KIP-35, KIP-511 (client name and version), KIP-584 (features) and KIP-1242 (clients that reached the wrong node).
+ * The ApiVersions handler (18). It is built from the handler table, so it advertises only served APIs. It omits those
+ * that are not offered at present, and shows Sluice's own APIs only to the Sluice client. See KIP-35, KIP-511 (client
+ * name and version), KIP-584 (features) and KIP-1242 (clients that reached the wrong node).
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -49,12 +50,13 @@ function versionsErrorCode(
   servedBy: ServedBy | null,
 ): number {
   const { clientSoftwareName, clientSoftwareVersion, clusterId, nodeId } = request;
-  const isNamed = SOFTWARE_NAME.test(clientSoftwareName) && SOFTWARE_NAME.test(clientSoftwareVersion);
-  const isWhole = (clusterId === null) === (nodeId === -1);
-  if (apiVersion >= 3 && !(isNamed && isWhole)) return ErrorCode.INVALID_REQUEST;
-  const isMeant = clusterId === null || servedBy === null ||
+  const hasValidSoftware = SOFTWARE_NAME.test(clientSoftwareName) &&
+    SOFTWARE_NAME.test(clientSoftwareVersion);
+  const hasBothIdsOrNone = (clusterId === null) === (nodeId === -1);
+  if (apiVersion >= 3 && !(hasValidSoftware && hasBothIdsOrNone)) return ErrorCode.INVALID_REQUEST;
+  const isIntendedNode = clusterId === null || servedBy === null ||
     (clusterId === servedBy.clusterId && nodeId === servedBy.nodeId);
-  return isMeant ? ErrorCode.NONE : ErrorCode.REBOOTSTRAP_REQUIRED;
+  return isIntendedNode ? ErrorCode.NONE : ErrorCode.REBOOTSTRAP_REQUIRED;
 }
 
 /**

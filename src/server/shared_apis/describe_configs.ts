@@ -48,7 +48,7 @@ export interface ConfigSource {
 /** The client, and the version of its request. */
 export type DescribeAsker = Asker & { readonly apiVersion: number };
 
-/** The result for each requested resource. */
+/** Returns one result for each distinct resource in the request, after checking the client's permission on it. */
 export function* describeConfigsOf(
   source: ConfigSource,
   request: DescribeConfigsRequest,
@@ -66,10 +66,10 @@ function describer(source: ConfigSource, request: DescribeConfigsRequest, asker:
     const { resourceType, resourceName, configurationKeys } = resource;
     const error = configsError(source.access, asker, { ...resource, operation: "DESCRIBE_CONFIGS" });
     if (error !== null) return { resourceType, resourceName, configs: [], ...error };
-    const isPlain = resourceType === ResourceType.TOPIC && source.hasTopic(resourceName) &&
+    const isDefaultTopic = resourceType === ResourceType.TOPIC && source.hasTopic(resourceName) &&
       source.configsOf(resourceType, resourceName).size === 0;
-    const kind = isPlain ? JSON.stringify(configurationKeys) : "";
-    let configs = isPlain ? shared.get(kind) : undefined;
+    const kind = isDefaultTopic ? JSON.stringify(configurationKeys) : "";
+    let configs = isDefaultTopic ? shared.get(kind) : undefined;
     if (configs === undefined) {
       const rows = rowsOf(source, resource);
       if (!Array.isArray(rows)) return { resourceType, resourceName, configs: [], ...rows };
@@ -78,7 +78,7 @@ function describer(source: ConfigSource, request: DescribeConfigsRequest, asker:
       configs = rows
         .filter((row) => wanted === null || wanted.has(row.name))
         .map((row) => describeRow(row, { ...request, apiVersion }));
-      if (isPlain) shared.set(kind, configs);
+      if (isDefaultTopic) shared.set(kind, configs);
     }
     return { errorCode: ErrorCode.NONE, errorMessage: "", resourceType, resourceName, configs };
   };
@@ -88,12 +88,13 @@ function describeRow(
   row: ConfigRow,
   request: DescribeConfigsRequest & { readonly apiVersion: number },
 ): Result["configs"][number] {
-  const hasRoom = isFlexible(describeConfigs.response, request.apiVersion);
+  const allowsLongStrings = isFlexible(describeConfigs.response, request.apiVersion);
   /**
    * Replaces a value with null if it is too long for the int16 string length of the older DescribeConfigs versions.
    * Such a long value can come from a config file or from an older node.
    */
-  const shown = (value: string | null) => value === null || hasRoom || fitsString(value) ? value : null;
+  const shown = (value: string | null) =>
+    value === null || allowsLongStrings || fitsString(value) ? value : null;
   return {
     name: row.name,
     value: shown(row.value),

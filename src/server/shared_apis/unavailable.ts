@@ -6,8 +6,9 @@ import { apiVersions } from "../../protocol/messages/18_api_versions.ts";
 import { handler, HandlerTable } from "../handlers.ts";
 
 /**
- * Kafka's response has no field for a reason, and some clients take an error code in it for a very old broker. So only a
- * client that asks for the reason gets a response. The others wait, as they do for any node that is starting.
+ * Kafka's response has no field for a reason, and some clients take an error code in it for a very old broker. So only
+ * a client that asks for the reason gets a response. The others get no response, and wait until they time out or the
+ * server closes the connection.
  */
 export function unavailableApis(unavailableReason: string): HandlerTable {
   const response = { errorCode: ErrorCode.BROKER_NOT_AVAILABLE, apiKeys: [], unavailableReason };

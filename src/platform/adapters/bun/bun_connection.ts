@@ -32,13 +32,14 @@ export class BunConnection implements Connection {
   readonly #unread = new Deque<Uint8Array<ArrayBuffer>>();
   #unreadBytes = 0;
   #paused = false;
+  /** "ended": the peer closed cleanly. "cut": the connection failed. "closed": this side closed it. */
   #state: "open" | "ended" | "cut" | "closed" = "open";
   /** True if no more writes are possible, because this side has shut down writing or the socket is closed. */
   protected writeEnded = false;
   #shutDown = false;
   #failure: Error | null = null;
   /** If set, this callback gets each chunk as soon as it arrives, without buffering. */
-  #receiver: ((chunk: Uint8Array<ArrayBuffer>) => boolean) | null = null;
+  #onChunk: ((chunk: Uint8Array<ArrayBuffer>) => boolean) | null = null;
   #wakeReader: (() => void) | null = null;
   #wakeWriter: (() => void) | null = null;
 
@@ -58,9 +59,9 @@ export class BunConnection implements Connection {
 
   onData(bytes: Uint8Array<ArrayBuffer>): void {
     if (this.#state === "closed") return;
-    if (this.#receiver !== null) {
-      if (this.#receiver(bytes)) return;
-      this.#receiver = null;
+    if (this.#onChunk !== null) {
+      if (this.#onChunk(bytes)) return;
+      this.#onChunk = null;
       return this.#wake();
     }
     this.#unread.pushLast(bytes);
@@ -115,10 +116,10 @@ export class BunConnection implements Connection {
         if (!take(bytes)) return true;
       }
       if (this.#hasEnded()) return false;
-      this.#receiver = take;
+      this.#onChunk = take;
       await new Promise<void>((resolve) => this.#wakeReader = resolve);
-      if (this.#receiver === null) return true;
-      this.#receiver = null;
+      if (this.#onChunk === null) return true;
+      this.#onChunk = null;
     }
   }
 

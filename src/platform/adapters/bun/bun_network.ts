@@ -93,10 +93,10 @@ export function bunNetwork(bun: BunSockets): Network {
         const listener = tls === undefined
           ? bun.listen({
             ...place,
-            data: { connection: null, onOpen: waitIn(queue) },
+            data: { connection: null, onOpen: pauseAndQueue(queue) },
             socket: handler,
           })
-          : bun.listen({ ...place, data: null, socket: secureAccepts(tls, queue) });
+          : bun.listen({ ...place, data: null, socket: tlsAcceptHandler(tls, queue) });
         return new BunListener(listener, queue);
       } catch (error) {
         // Bun reports a failed name resolution as an error without a code. All its other errors have a code.
@@ -113,14 +113,14 @@ export function bunNetwork(bun: BunSockets): Network {
   };
 }
 
-function waitIn(queue: AcceptQueue): TcpData["onOpen"] {
+function pauseAndQueue(queue: AcceptQueue): TcpData["onOpen"] {
   return (connection) => {
     connection.wait();
     queue.offer(connection);
   };
 }
 
-function secureAccepts(tls: () => TlsServerSide, queue: AcceptQueue): BunSocketHandler<null> {
+function tlsAcceptHandler(tls: () => TlsServerSide, queue: AcceptQueue): BunSocketHandler<null> {
   return carrier((socket) => {
     const { context, clientAuth } = tls();
     queue.offer(upgrade(socket, context, { clientAuth }));

@@ -1,5 +1,6 @@
 /**
- * A plaintext connection that reads and writes with direct system calls, bypassing Bun. That is not possible with TLS.
+ * A plaintext Bun connection with two fast paths that call Linux directly: `readNow` receives into the caller's buffer,
+ * and `writeFile` uses sendfile. Neither is possible with TLS. All other reads and writes go through Bun.
  */
 
 import { readSync } from "node:fs";
@@ -61,16 +62,16 @@ export class BunTcpConnection extends BunConnection {
       sendUnpaced(this.socket.fd);
     }
     return file.withDescriptor(async (descriptor) => {
-      const onPage = this.#isLocal ? withFirstBytes(descriptor, range, before) : before;
-      if (onPage === null) throw this.#changed();
+      const prefix = this.#isLocal ? withFirstBytes(descriptor, range, before) : before;
+      if (prefix === null) throw this.#fileChangedError();
       // Corks the socket, so that the end of the file and the bytes after it arrive together.
       if (!this.writeEnded && behind.length > 0) cork(this.socket.fd, true);
-      const sent = this.writeEnded || onPage.length === 0 ? 0 : sendBefore(this.socket.fd, onPage);
-      if (sent < onPage.length) {
+      const sent = this.writeEnded || prefix.length === 0 ? 0 : sendBefore(this.socket.fd, prefix);
+      if (sent < prefix.length) {
         if (!this.writeEnded) cork(this.socket.fd, false);
-        await this.write(onPage.subarray(sent));
+        await this.write(prefix.subarray(sent));
       }
-      for (let done = onPage.length - before.length; done < range.byteLength;) {
+      for (let done = prefix.length - before.length; done < range.byteLength;) {
         done += await this.#sendSome(descriptor, range, done);
       }
       if (behind.length === 0) return;
@@ -88,14 +89,14 @@ export class BunTcpConnection extends BunConnection {
    * `write` was incomplete. So before it waits, the method sends a few more bytes with `write`.
    */
   async #sendSome(descriptor: number, range: FileRange, done: number): Promise<number> {
-    if (!range.isIntact()) throw this.#changed();
+    if (!range.isIntact()) throw this.#fileChangedError();
     const position = range.position + done;
     const length = range.byteLength - done;
     const sent = this.writeEnded ? 0 : sendFile(this.socket.fd, descriptor, position, length);
     if (sent === length) return sent;
     const wanted = Math.min(PROBE_BYTES, length - sent);
     const read = readPart(descriptor, range, { from: position + sent, into: probe.subarray(0, wanted) });
-    if (read < wanted) throw this.#changed();
+    if (read < wanted) throw this.#fileChangedError();
     const wrote = this.writeEnded ? -1 : this.socket.write(probe, 0, read);
     if (wrote < 0) throw this.error("write to");
     if (wrote < read) {
@@ -109,7 +110,7 @@ export class BunTcpConnection extends BunConnection {
    * The error for a file that changed while it was being sent. The response length was already sent, so the response
    * cannot be completed correctly.
    */
-  #changed(): NetworkError {
+  #fileChangedError(): NetworkError {
     return networkError("write to", this.remote, systemError("ECONNRESET"));
   }
 }

@@ -1,4 +1,7 @@
-/** TLS over a Bun socket. Bun buffers writes until the handshake is complete. */
+/**
+ * TLS over a Bun socket. Bun buffers writes until the handshake is complete. `secured` can resolve with an untrusted
+ * certificate, so the caller must check `distrust` and the host name.
+ */
 
 import { net } from "../builtins.ts";
 import type { Address } from "../../network/network.ts";
@@ -9,7 +12,7 @@ import type { SystemTlsContext } from "../network/tls_context.ts";
 import { distrustOf, endedError, handshakeError } from "../network/tls_errors.ts";
 
 class BunTlsConnection extends BunConnection {
-  readonly #agreement = Promise.withResolvers<TlsSession>();
+  readonly #handshake = Promise.withResolvers<TlsSession>();
 
   constructor(socket: BunSocket<SocketData>) {
     super(socket);
@@ -20,16 +23,16 @@ class BunTlsConnection extends BunConnection {
   }
 
   get secured(): Promise<TlsSession> {
-    return this.#agreement.promise;
+    return this.#handshake.promise;
   }
 
   onHandshake(socket: BunTlsSocket<SocketData>, isDone: boolean, error: Error | null): void {
     const isOtherHost = (error as { code?: unknown } | null)?.code === "ERR_TLS_CERT_ALTNAME_INVALID";
     // Ignores Bun's host name check, which always reports a mismatch here. Sluice checks the host name itself after the
     // handshake.
-    if (!isDone && !isOtherHost) return this.#agreement.reject(handshakeError(this.remote, error));
+    if (!isDone && !isOtherHost) return this.#handshake.reject(handshakeError(this.remote, error));
     const peer = socket.getPeerCertificate()?.raw ?? null;
-    this.#agreement.resolve({
+    this.#handshake.resolve({
       version: socket.getTLSVersion(),
       cipher: socket.getCipher()?.name ?? "",
       peer,
@@ -38,7 +41,7 @@ class BunTlsConnection extends BunConnection {
   }
 
   override onClose(error: Error | undefined): void {
-    this.#agreement.reject(
+    this.#handshake.reject(
       error === undefined ? endedError(this.remote) : handshakeError(this.remote, error),
     );
     super.onClose(error);

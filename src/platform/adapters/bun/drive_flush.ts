@@ -1,7 +1,7 @@
 /**
- * Makes a drive write its cache. On macOS, fsync and fdatasync only hand the data to the drive, and a power cut loses
- * them. Node and Deno call fcntl(F_FULLFSYNC) instead, and Bun does not. That call takes milliseconds, so it has a
- * thread of its own.
+ * Flushes a drive's write cache, for Bun on macOS. The disk adapter calls this after each sync. On macOS, fsync and
+ * fdatasync only hand the data to the drive, and a power cut loses them. Node and Deno call fcntl(F_FULLFSYNC) instead,
+ * and Bun does not. That call takes milliseconds, so it has a thread of its own.
  */
 
 import * as fs from "node:fs";

@@ -1,6 +1,7 @@
 /**
- * Finds the processes of a command that leads a session. On Linux these are the members of that session, and of the
- * sessions that their children have begun. Other systems show only the command's process group.
+ * Finds and signals all processes of a user's command, which was started as a session leader (setsid). On Linux these
+ * are the members of that session, and of the sessions that their children have created. Without /proc, this reaches
+ * only the command's process group.
  */
 
 import fs from "node:fs";

@@ -2,8 +2,9 @@
  * Starts a command as the leader of a new session, so that Ctrl-C does not interrupt it.
  *
  * `node:child_process` has two faults on Linux. It reports a real-time signal as a success, or throws on Deno. And its
- * streams are sockets, which a command cannot open as /dev/stdin or /dev/stderr. A shell in between mends both, but
- * costs three more processes. So Bun, which has better calls, does without it.
+ * streams are sockets, which a command cannot open as /dev/stdin or /dev/stderr. On Node and Deno, a wrapper shell
+ * works around both at the cost of three more processes; it is skipped if a tool that it needs is missing. Bun uses
+ * `Bun.spawn` with a real pipe instead.
  */
 
 import { spawn } from "node:child_process";
@@ -84,7 +85,7 @@ function spawnOnNode([program, ...args]: readonly string[], options: CommandOpti
  * signal appears as 128 plus its number.
  */
 function spawnBelowShell(command: readonly string[], options: CommandOptions): Child {
-  // A shell drops variables with names such as `a.b`, so they pass it under other names.
+  // A shell drops variables with names such as `a.b`, so they are passed under other names, and `env` restores them.
   const odd = Object.entries(options.environment).filter(([name]) => !/^[a-z_]\w*$/i.test(name));
   const carriers = odd.map((pair, index) => [`SLUICE_CARRIED_${index}`, pair.join("=")]);
   const restore = odd.length === 0

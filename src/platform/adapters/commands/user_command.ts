@@ -1,4 +1,4 @@
-/** Runs a command of the user. No shell interprets its words. */
+/** Runs a user's command for a job of `sluice work`. No shell interprets its arguments. */
 
 import { hasProcessGroups } from "../process/child_signals.ts";
 import { withInterpreter } from "./executables.ts";
@@ -7,8 +7,8 @@ import { type CommandOptions, spawnCommand } from "./spawn.ts";
 
 export interface RunningCommand {
   /**
-   * Resolves with the command's exit code, or with the name of the signal that ended it. Rejects if the command cannot
-   * be started.
+   * Resolves with the command's exit code, or with the name of the signal that ended it. On Node and Deno under Linux,
+   * a signal usually appears as the code 128 plus its number. Rejects if the command cannot be started.
    */
   readonly ended: Promise<number | string>;
   /** Sends a signal to the command, and also to its children if the system has process groups. */

@@ -14,10 +14,10 @@ import { tellReady } from "../process/service_manager.ts";
 import { systemTraits } from "../process/system_traits.ts";
 import { makeTemporaryDirectory } from "../disk/temporary_directory.ts";
 
-const isTyped = Deno.stdin.isTerminal();
+const isStdinTerminal = Deno.stdin.isTerminal();
 
 const stdin: InputStream = {
-  isTerminal: isTyped,
+  isTerminal: isStdinTerminal,
   async read(target) {
     assert(target.length > 0, "a read needs room for at least one byte");
     try {
@@ -27,7 +27,7 @@ const stdin: InputStream = {
     }
   },
   setRaw: (isRaw) => Deno.stdin.setRaw(isRaw),
-  isLost: () => isTyped && !Deno.stdin.isTerminal(),
+  isLost: () => isStdinTerminal && !Deno.stdin.isTerminal(),
 };
 
 /** Writes to one of the process's streams, one call after the other. */

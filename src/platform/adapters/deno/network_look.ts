@@ -16,8 +16,8 @@ export class NetworkLook {
   #turnsLeft = 0;
 
   /**
-   * Calls `task` after the next network poll. Tasks run in the order of the calls, each in its own iteration of the
-   * event loop.
+   * Calls `task` after the next network poll. Tasks run in the order of the calls, each in its own `setImmediate`
+   * callback. A task that is added during a countdown shares that countdown.
    */
   readonly after = (task: () => void): void => {
     if (this.#waiting.push(task) > 1) return;

@@ -1,5 +1,6 @@
 /**
- * Runs long tasks in small steps. Each step waits for a later iteration of the event loop, in FIFO order.
+ * Implements `Timers.yield` on all runtimes: a long task awaits `next()` between its steps. Each step waits for a later
+ * iteration of the event loop, in FIFO order.
  *
  * After a few milliseconds of work, the queue pauses until the event loop has polled the network. Without this pause,
  * network I/O would starve:
@@ -32,7 +33,7 @@ export class TurnQueue {
    */
   #startMs: number | null = null;
   /** True while all queued steps are paused until the next network poll. */
-  #isResting = false;
+  #isPaused = false;
 
   constructor(parts: TurnQueueParts) {
     this.#parts = parts;
@@ -55,17 +56,17 @@ export class TurnQueue {
     if (this.#startMs === null) {
       this.#startMs = nowMs();
       nextTurn(this.#watch);
-    } else if (this.#isResting || nowMs() - this.#startMs >= MAX_WORK_MS) {
-      if (!this.#isResting) afterNetwork(this.#endRest);
-      this.#isResting = true;
+    } else if (this.#isPaused || nowMs() - this.#startMs >= MAX_WORK_MS) {
+      if (!this.#isPaused) afterNetwork(this.#endPause);
+      this.#isPaused = true;
       return afterNetwork(this.#step);
     }
     (this.#short.takeFirst() ?? this.#waiting.takeFirst())!();
   };
 
   /** Ends the pause. Called after the network was polled, and before the postponed steps run. */
-  readonly #endRest = (): void => {
-    this.#isResting = false;
+  readonly #endPause = (): void => {
+    this.#isPaused = false;
     this.#startMs = null;
   };
 
@@ -74,7 +75,7 @@ export class TurnQueue {
    * next step gets a new time budget.
    */
   readonly #watch = (): void => {
-    if (this.#isResting) return;
+    if (this.#isPaused) return;
     if (this.#waiting.size + this.#short.size === 0) this.#startMs = null;
     else this.#parts.nextTurn(this.#watch);
   };

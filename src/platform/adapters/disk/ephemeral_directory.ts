@@ -10,7 +10,7 @@ const PREFIX = "sluice-ephemeral-";
 
 /**
  * Creates an empty temporary directory for one broker's data. Also removes the temporary directories of processes that
- * were killed.
+ * were killed. Disables syncs in the new directory. The caller must delete it.
  */
 export function makeEphemeralDirectory(disk: Disk): string {
   const path = makeTemporaryDirectory(PREFIX);

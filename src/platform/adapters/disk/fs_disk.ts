@@ -1,4 +1,8 @@
-/** The disk over node:fs, which Deno, Bun and Node share. Only the directory lock differs between runtimes. */
+/**
+ * The disk over node:fs, which Deno, Bun and Node share. Each runtime supplies its directory lock, and optionally a
+ * page cache check and a drive cache flush. Methods whose names end in `Aside` run off the main thread, except for
+ * `setFilesAside`, which reserves spare file descriptors.
+ */
 
 import * as fs from "node:fs";
 import { dirname, join, resolve as resolvePath } from "node:path";
@@ -41,7 +45,7 @@ function openFilesLimit(): number {
   }
 }
 
-/** macOS begins with 256. Whatever the limit says, a process gets at most 10,240 on some of its releases. */
+/** The soft limit on macOS, capped at 10,240, because some releases allow no more whatever the limit says. */
 function darwinFilesLimit(): number {
   const RLIMIT_NOFILE = 8;
   const OPEN_MAX = 10_240;
@@ -62,7 +66,7 @@ function bootId(): string | undefined {
 }
 
 /** Creates a directory. Returns false if the name already exists or the parent is missing. */
-function isMade(path: string): boolean {
+function tryMakeDirectory(path: string): boolean {
   try {
     fs.mkdirSync(path);
     return true;
@@ -95,13 +99,13 @@ export class FsDisk implements Disk, FileTools {
 
   readonly isCached: IsCached | null;
   readonly flushDrive: FlushDrive | null;
-  #together: SharedFlush | null = null;
+  #fileSystemSync: SharedFlush | null = null;
   /**
    * The device ids of the file systems that are synced as a whole, instead of file by file; see {@link syncTogether}.
    * There may be several, because the metadata log may be on its own device.
    */
   #sharedDevices: readonly number[] = [];
-  readonly #unsynced: string[] = [];
+  readonly #noSyncDirectories: string[] = [];
   readonly #spare = new SpareFiles();
   readonly #scarce = new ScarceFiles(this.#spare);
 
@@ -120,19 +124,20 @@ export class FsDisk implements Disk, FileTools {
   }
 
   /**
-   * Up to this much stays unwritten in each busy file. With larger pieces, a thousand partitions would leave so much that
-   * the kernel writes it all at once. Without writes of ranges, each write-back is a sync, which costs far more.
+   * The minimum size of a write-back, and so the amount of dirty data that each busy file may keep. With a larger size,
+   * a thousand partitions would keep so much that the kernel writes it all at once. Without sync_file_range(2), each
+   * write-back is a full sync, so it is done far less often.
    */
   get writeBackBytes(): number {
     return this.ranges.isAvailable ? 32 * 1024 : 8 * 1024 * 1024;
   }
 
   skipSyncsIn(path: string): void {
-    this.#unsynced.push(path);
+    this.#noSyncDirectories.push(path);
   }
 
   mustSync(path: string): boolean {
-    return !this.#unsynced.some((directory) => path.startsWith(directory));
+    return !this.#noSyncDirectories.some((directory) => path.startsWith(directory));
   }
 
   onScarceFiles(close: () => boolean): () => void {
@@ -245,7 +250,7 @@ export class FsDisk implements Disk, FileTools {
     onDisk("make directory", path, () => {
       // Tries a non-recursive mkdir first. The parents nearly always exist, and a recursive mkdir costs several system
       // calls.
-      if (isMade(path)) return;
+      if (tryMakeDirectory(path)) return;
       if (fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() === false) {
         throw new DiskError(
           "not-a-directory",
@@ -292,7 +297,7 @@ export class FsDisk implements Disk, FileTools {
 
   async syncDirectory(path: string): Promise<void> {
     if (!this.mustSync(path)) return;
-    const isShared = this.#together !== null && this.#sharedDevices.includes(deviceOf(path));
+    const isShared = this.#fileSystemSync !== null && this.#sharedDevices.includes(deviceOf(path));
     if (isShared && await this.syncShared()) return;
     await this.#scarce.openAside(() => this.#syncDirectory(path));
   }
@@ -315,7 +320,7 @@ export class FsDisk implements Disk, FileTools {
 
   async syncTogether(paths: readonly string[], atOnce: number): Promise<boolean> {
     if (process.platform !== "linux" || !paths.some((path) => this.mustSync(path))) return false;
-    this.#together = new SharedFlush(() => syncFileSystems(paths));
+    this.#fileSystemSync = new SharedFlush(() => syncFileSystems(paths));
     if (!await this.syncShared()) return false;
     this.#sharedDevices = paths.map(deviceOf);
     this.#scarce.raiseLimit(atOnce);
@@ -323,9 +328,9 @@ export class FsDisk implements Disk, FileTools {
   }
 
   async syncShared(): Promise<boolean> {
-    if (this.#together === null) return false;
+    if (this.#fileSystemSync === null) return false;
     try {
-      await this.#together.flush();
+      await this.#fileSystemSync.flush();
       return true;
     } catch {
       // The caller now syncs each file separately. This succeeds if the `sync` command was missing, or had no file

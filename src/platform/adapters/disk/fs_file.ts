@@ -18,10 +18,10 @@ import { settled, writtenTo } from "./fs_calls.ts";
 import type { RangeWriter } from "./range_writer.ts";
 import { SharedFlush } from "./shared_flush.ts";
 
-/** Whether a range of an open file is in the system's cache. */
+/** Whether a range of an open file is in the page cache. */
 export type IsCached = (descriptor: number, position: number, length: number) => boolean;
 
-/** Makes the drive of an open file write its cache. */
+/** Flushes the write cache of the drive that holds an open file. */
 export type FlushDrive = (descriptor: number) => Promise<void>;
 
 /** The functions that a disk provides to its open files. */
@@ -94,7 +94,7 @@ export class FsFile implements DiskFile {
         done += wrote;
       }
     } catch (error) {
-      if (end > this.#size) this.#cutBack();
+      if (end > this.#size) this.#undoPartialWrite();
       throw diskError("write", this.path, error);
     }
     if (end > this.#size) this.#size = end;
@@ -111,12 +111,12 @@ export class FsFile implements DiskFile {
     } catch (error) {
       throw diskError("write", this.path, error);
     } finally {
-      this.#settle();
+      this.#endOperation();
     }
   }
 
   /** Truncates the file after a failed write, so that it does not end with an incomplete part. */
-  #cutBack(): void {
+  #undoPartialWrite(): void {
     try {
       fs.ftruncateSync(this.#descriptor, this.#size);
     } catch {
@@ -151,7 +151,7 @@ export class FsFile implements DiskFile {
       }
       return done;
     } finally {
-      this.#settle();
+      this.#endOperation();
     }
   }
 
@@ -177,7 +177,7 @@ export class FsFile implements DiskFile {
     try {
       await task(this.#descriptor);
     } finally {
-      this.#settle();
+      this.#endOperation();
     }
   }
 
@@ -196,7 +196,7 @@ export class FsFile implements DiskFile {
     } catch (error) {
       throw diskError("truncate", this.path, error);
     } finally {
-      this.#settle();
+      this.#endOperation();
     }
   }
 
@@ -206,10 +206,14 @@ export class FsFile implements DiskFile {
     try {
       await this.#flushes.flush();
     } finally {
-      this.#settle();
+      this.#endOperation();
     }
   }
 
+  /**
+   * Writes a range of dirty pages to the disk, or syncs the file if that is unsupported. Returns the milliseconds
+   * taken.
+   */
   async writeBack(from: number, length: number): Promise<number> {
     this.#mustBeOpen("write");
     if (!this.#tools.mustSync(this.path)) return 0;
@@ -225,7 +229,7 @@ export class FsFile implements DiskFile {
       await this.#flushes.flush();
       return performance.now() - beganMs;
     } finally {
-      this.#settle();
+      this.#endOperation();
     }
   }
 
@@ -244,7 +248,7 @@ export class FsFile implements DiskFile {
     }
   }
 
-  #settle(): void {
+  #endOperation(): void {
     this.#pending--;
     if (this.#closed && this.#pending === 0) this.#release();
   }

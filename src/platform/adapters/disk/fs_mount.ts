@@ -2,7 +2,7 @@
  * File access for mounts that may hang, such as NFS, implemented with node:fs.
  *
  * The number of concurrent operations is limited, so that other disks still get I/O threads. Each hanging operation
- * blocks one thread, and runtimes have few: Node has 4, Deno has 32, and Bun has one per processor (at least 2).
+ * blocks one thread, and runtimes have few: Node has 4, Deno has 32, and Bun has one per CPU (at least 2).
  */
 
 import * as fs from "node:fs";
@@ -15,16 +15,19 @@ import { diskError } from "./disk_errors.ts";
 import { opened, resultOf, settled, writtenTo } from "./fs_calls.ts";
 import { systemTimers } from "../system_time.ts";
 
-const THREADS = availableParallelism() < 4 ? 1 : 2;
-const ANSWER_MS = 30_000;
+const MAX_CONCURRENT = availableParallelism() < 4 ? 1 : 2;
+const TIMEOUT_MS = 30_000;
 
 export class FsMount implements Mount {
-  readonly #answerMs: number;
-  readonly #threads = new LimitedRuns(THREADS);
+  readonly #timeoutMs: number;
+  readonly #threads = new LimitedRuns(MAX_CONCURRENT);
 
-  /** An operation times out after `answerMs`, including the time that it waits in the queue. */
-  constructor(answerMs = ANSWER_MS) {
-    this.#answerMs = answerMs;
+  /**
+   * An operation times out after `timeoutMs`, including the time that it waits in the queue. A timeout does not cancel
+   * a running system call, which keeps its slot and may still take effect.
+   */
+  constructor(timeoutMs = TIMEOUT_MS) {
+    this.#timeoutMs = timeoutMs;
   }
 
   async exists(path: string): Promise<boolean> {
@@ -111,7 +114,7 @@ export class FsMount implements Mount {
     return this.#run(
       "make directory",
       path,
-      // A store holds backups of the metadata, which other local users must not read.
+      // A tiered storage directory holds backups of the metadata, which other local users must not read.
       () => settled((done) => fs.mkdir(path, { recursive: true, mode: 0o770 }, (error) => done(error))),
     );
   }
@@ -154,9 +157,9 @@ export class FsMount implements Mount {
   ): Promise<T> {
     return new Promise((resolve, reject) => {
       let isLate = false;
-      const timer = systemTimers.after(this.#answerMs, () => {
+      const timer = systemTimers.after(this.#timeoutMs, () => {
         isLate = true;
-        reject(new DiskError("io", path, `${action} ${path}: no response for ${this.#answerMs / 1000} s`));
+        reject(new DiskError("io", path, `${action} ${path}: no response for ${this.#timeoutMs / 1000} s`));
       });
       void this.#threads.run(async () => {
         if (isLate && options.always !== true) return;

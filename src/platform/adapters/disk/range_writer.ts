@@ -1,6 +1,7 @@
 /**
  * Writes ranges of files to their disk with Linux's sync_file_range(2), which needs no commit of the file system's
- * journal. The call blocks, and Bun has no asynchronous FFI, so threads make it.
+ * journal. The call blocks, and Bun has no asynchronous FFI, so it runs in worker threads. It limits the dirty pages in
+ * the page cache, and does not make the data durable.
  */
 
 import process from "node:process";
@@ -14,7 +15,7 @@ type Range = readonly [number, number, number];
 /** What a thread reports of its ranges. */
 interface Report {
   readonly tookMs: number;
-  /** For each range, whether the disk has refused it. The kernel reports that only once, so no later sync will. */
+  /** For each range, whether its write failed. The kernel reports that only once, so no later sync will. */
   readonly failed: readonly boolean[];
 }
 
@@ -48,7 +49,7 @@ parentPort.on("message", (ranges) => {
 export class RangeWriter {
   /** The threads without work. Each batch has its own thread, so that a slow disk holds up no other. */
   readonly #idle: Worker[] = [];
-  /** The ranges of the running turn, which share one message. */
+  /** The ranges requested before the next microtask, which share one message. */
   #batch: { readonly ranges: Range[]; readonly report: Promise<Report | null> } | null = null;
   #isAvailable: boolean | undefined;
 

@@ -3,13 +3,13 @@
  * that memory blocks the thread that received it.
  *
  * The table shows the p99 delay of other tasks on the main thread, and the total work time of the main thread. It was
- * measured on two processors, with 2 GB in responses of 2 MiB.
+ * measured on two CPUs, with 2 GB in responses of 2 MiB.
  *
  *              in the main thread       in a separate thread
  *     Bun        1.1 ms, 0.38 s           0.1 ms, 0.10 s
  *     Deno       3.5 ms, 1.9 s            0.1 ms, 0.05 s
  *
- * On Linux the receiving thread has a lower priority, so that it does not take the processor from the main thread.
+ * On Linux the receiving thread has a lower priority, so that it does not take the CPU from the main thread.
  */
 
 import { Worker } from "node:worker_threads";

@@ -3,7 +3,7 @@
 import { rootCertificates } from "node:tls";
 import { directRequest } from "./direct_request.ts";
 
-/** Deno's HTTP clients, cached by their trusted authorities, so that connections are reused. */
+/** Deno's HTTP clients, cached by their trusted CAs, so that connections are reused. */
 const denoClients = new Map<string, Deno.HttpClient>();
 
 /**

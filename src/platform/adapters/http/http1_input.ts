@@ -28,7 +28,7 @@ export interface RequestHead {
   /** The request target (path and query), exactly as it was received. */
   readonly target: string;
   readonly headers: Headers;
-  /** Whether the client wants to keep the connection open (keep-alive). */
+  /** Whether the client wants to keep the connection open (keep-alive). Always false for HTTP/1.0. */
   readonly isKept: boolean;
   readonly isHttp10: boolean;
 }

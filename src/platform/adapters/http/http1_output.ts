@@ -1,4 +1,7 @@
-/** Writes HTTP/1.1 responses (RFC 9112). */
+/**
+ * Writes HTTP/1.1 responses (RFC 9112). A body that is available at once as a single part gets a Content-Length. Any
+ * other body is streamed: chunked, or unframed for HTTP/1.0.
+ */
 
 import { Buffer } from "node:buffer";
 import type { Connection } from "../../network/network.ts";

@@ -1,6 +1,7 @@
 /**
- * An HTTP/1.1 server over a {@link Network}, for every runtime. Bun's own server cannot handle pipelining. It closes
- * the connection if a second request arrives while the first is still being processed.
+ * An HTTP/1.1 server over a {@link Network}, used on Bun and Node, and for TLS on Deno. Each connection handles its
+ * requests one at a time. Bun's own server is not used, because it cannot handle pipelining. It closes the connection
+ * if a second request arrives while the first is still being processed.
  */
 
 import { formatAddress } from "../../network/address.ts";
@@ -40,14 +41,15 @@ class ServedConnection {
   readonly #input: Http1Input;
   /** Cancels the response that is being streamed; null if there is none. */
   #cancel: (() => void) | null = null;
-  #hasLeft = false;
+  #isDisconnected = false;
   /** True while the connection waits for the next request. */
   isIdle = true;
   #isWatched = false;
   /**
-   * The time at which bytes were last sent or received, in monotonic milliseconds; null while the handler is working.
+   * The start of the idle timeout, in monotonic milliseconds: when the wait for a request or the response began, or the
+   * last part was sent. Null, for no timeout, while the handler runs and during an event stream.
    */
-  #movedMs: number | null = systemClock.monotonicMs();
+  #lastProgressMs: number | null = systemClock.monotonicMs();
 
   constructor(connection: Connection, serving: Serving) {
     this.#connection = connection;
@@ -72,27 +74,27 @@ class ServedConnection {
     // A closed connection stays in the server's list until its pending read fails. It must not look idle meanwhile, or
     // the server could choose it again when it closes idle connections.
     this.isIdle = false;
-    this.#onLeft();
+    this.#onDisconnect();
     this.#connection.close();
   }
 
-  #onLeft(): void {
-    this.#hasLeft = true;
+  #onDisconnect(): void {
+    this.#isDisconnected = true;
     this.#cancel?.();
   }
 
-  isStuck(nowMs: number): boolean {
-    return this.#movedMs !== null && nowMs - this.#movedMs > IDLE_MS;
+  isTimedOut(nowMs: number): boolean {
+    return this.#lastProgressMs !== null && nowMs - this.#lastProgressMs > IDLE_MS;
   }
 
-  #onMoved = (): void => {
-    if (this.#movedMs !== null) this.#movedMs = systemClock.monotonicMs();
+  #onProgress = (): void => {
+    if (this.#lastProgressMs !== null) this.#lastProgressMs = systemClock.monotonicMs();
   };
 
   /** Reads one request and sends its response. Returns true if the connection stays open for another request. */
   async #answerNext(): Promise<boolean> {
     this.isIdle = this.#input.waitingBytes === 0;
-    this.#movedMs = systemClock.monotonicMs();
+    this.#lastProgressMs = systemClock.monotonicMs();
     let head: RequestHead | null = null;
     let body: RequestBody;
     try {
@@ -106,16 +108,16 @@ class ServedConnection {
       return await this.#linger();
     }
     this.isIdle = false;
-    const incoming = new Incoming(body, () => this.#allowBody(head));
-    this.#movedMs = null;
+    const incoming = new Incoming(body, () => this.#sendContinue(head));
+    this.#lastProgressMs = null;
     const response = await this.#handle(head, incoming);
     const isKept = head.isKept && incoming.isRead && response.headers.get("connection") !== "close" &&
       !this.#serving.isStopping();
-    if (!isEventStream(response)) this.#movedMs = systemClock.monotonicMs();
+    if (!isEventStream(response)) this.#lastProgressMs = systemClock.monotonicMs();
     await this.#send(response, head, isKept, (cancel) => {
       this.#cancel = cancel;
-      if (this.#hasLeft) cancel();
-      else if (incoming.isRead) void this.#awaitLeaving();
+      if (this.#isDisconnected) cancel();
+      else if (incoming.isRead) void this.#watchForDisconnect();
     });
     this.#cancel = null;
     return isKept || (!incoming.isRead && await this.#linger());
@@ -150,11 +152,11 @@ class ServedConnection {
       isHttp10: head?.isHttp10 === true,
       isKept,
       onStreaming,
-      onSent: this.#onMoved,
+      onSent: this.#onProgress,
     });
   }
 
-  async #allowBody({ headers, isHttp10 }: RequestHead): Promise<void> {
+  async #sendContinue({ headers, isHttp10 }: RequestHead): Promise<void> {
     if (
       !isHttp10 && headers.get("expect")?.toLowerCase() === "100-continue" && this.#input.waitingBytes === 0
     ) {
@@ -163,7 +165,7 @@ class ServedConnection {
   }
 
   /** Aborts a streaming response when its client closes the connection. */
-  async #awaitLeaving(): Promise<void> {
+  async #watchForDisconnect(): Promise<void> {
     if (this.#isWatched) return;
     this.#isWatched = true;
     try {
@@ -175,7 +177,7 @@ class ServedConnection {
     } catch {
       // A read error is handled as if the client had closed the connection.
     }
-    this.#onLeft();
+    this.#onDisconnect();
   }
 
   /**
@@ -236,7 +238,7 @@ class Http1Server implements HttpServer {
     const base = `${scheme}://${formatAddress(this.address)}`;
     this.#serving = { handler, base, isStopping: () => this.#isStopping };
     void this.#accept();
-    this.#look();
+    this.#closeTimedOut();
   }
 
   async #accept(): Promise<void> {
@@ -250,10 +252,10 @@ class Http1Server implements HttpServer {
     }
   }
 
-  #look(): void {
+  #closeTimedOut(): void {
     const nowMs = systemClock.monotonicMs();
-    for (const one of this.#connections) if (one.isStuck(nowMs)) one.close();
-    this.#timer = systemTimers.after(CHECK_INTERVAL_MS, () => this.#look());
+    for (const one of this.#connections) if (one.isTimedOut(nowMs)) one.close();
+    this.#timer = systemTimers.after(CHECK_INTERVAL_MS, () => this.#closeTimedOut());
   }
 
   closeIdle(): boolean {

@@ -1,6 +1,7 @@
 /**
- * Sends part of a file through buffers that all connections share. This is used if the system cannot copy a file to a
- * socket directly. If a client stops reading, it holds only one small buffer, even for a very long response.
+ * Sends part of a file through buffers that all connections share. The Deno adapter uses this instead of sendfile. If a
+ * client stops reading, it holds only one buffer, even for a very long response. After a partial write, that is a small
+ * one.
  */
 
 import { readSync } from "node:fs";
@@ -41,35 +42,35 @@ export interface FileParts {
  * Limits the total bytes sent in one iteration of the event loop. Without a limit, hundreds of connections could each
  * fill their whole socket buffer in the same iteration.
  */
-class TurnShare {
+class SendBudget {
   readonly #waiting = new Deque<() => void>();
   #leftBytes = TURN_BYTES;
-  #isCounting = false;
+  #isRefillScheduled = false;
 
   /**
    * Takes `bytes` from the budget of this event loop iteration. Returns null if budget is left, otherwise a promise
    * that resolves in a later iteration.
    */
   take(bytes: number): Promise<void> | null {
-    if (!this.#isCounting) this.#count();
+    if (!this.#isRefillScheduled) this.#scheduleRefill();
     if (this.#leftBytes <= 0) return new Promise((resolve) => this.#waiting.pushLast(resolve));
     this.#leftBytes -= bytes;
     return null;
   }
 
   /** Schedules the next refill of the byte budget. It uses a timer, so that the event loop polls the network first. */
-  #count(): void {
-    this.#isCounting = true;
-    setTimeout(() => this.#onTurn(), 0);
+  #scheduleRefill(): void {
+    this.#isRefillScheduled = true;
+    setTimeout(() => this.#refill(), 0);
   }
 
-  #onTurn(): void {
-    this.#isCounting = false;
+  #refill(): void {
+    this.#isRefillScheduled = false;
     this.#leftBytes = this.#waiting.size >= BUSY_CONNECTIONS ? BUSY_TURN_BYTES : TURN_BYTES;
     for (; this.#waiting.size > 0 && this.#leftBytes > 0; this.#leftBytes -= BURST_BYTES) {
       this.#waiting.takeFirst()!();
     }
-    if (this.#waiting.size > 0) this.#count();
+    if (this.#waiting.size > 0) this.#scheduleRefill();
   }
 }
 
@@ -94,7 +95,7 @@ class SharedBuffers {
 
 const bursts = new SharedBuffers(BURST_BYTES);
 const probes = new SharedBuffers(PROBE_BYTES);
-const share = new TurnShare();
+const share = new SendBudget();
 
 /**
  * Sends all `parts` by calling `write` repeatedly. `write` returns how many bytes the system accepted, at least one.

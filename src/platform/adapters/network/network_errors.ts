@@ -73,7 +73,8 @@ export function networkError(action: string, address: Address, cause: unknown): 
 
 /**
  * Creates the error for an HTTP request that got no response. Extracts the real reason, which the runtime puts either
- * in `cause` or inside a longer message. Returns {@link NotSentError} if the request has not arrived.
+ * in `cause` or inside a longer message. Returns {@link NotSentError} only if the request certainly did not reach the
+ * server.
  */
 export function fetchError(thrown: unknown): Error {
   const cause = (Object(thrown) as { cause?: unknown }).cause ?? thrown;

@@ -49,7 +49,7 @@ export class SystemTlsContext implements TlsContext {
     return trusted.replace(/\s/g, "").includes(`-${Buffer.from(certificate).toString("base64")}-`);
   }
 
-  /** Starts TLS as a server on a stream. */
+  /** Starts TLS as a server on a stream. The caller must check whether the client's certificate is trusted. */
   accept(stream: Duplex, clientAuth: ClientAuth): tls.TLSSocket {
     return new tls.TLSSocket(stream, {
       isServer: true,

@@ -1,4 +1,7 @@
-/** UDP over node:dgram, which Deno, Bun and Node all have. */
+/**
+ * UDP over node:dgram, which Deno, Bun and Node all have. Gossip uses it. Sending is best effort, and host names are
+ * resolved in the background and cached.
+ */
 
 import * as dgram from "node:dgram";
 import * as dns from "node:dns";
@@ -11,7 +14,7 @@ import { type ResolvedSeries, StallSender } from "./stall_sender.ts";
 /** How long the resolved address of a name is cached, in milliseconds. */
 const ADDRESS_CACHE_MS = 30_000;
 
-interface Known {
+interface CachedLookup {
   /** The resolved IP address; null until the lookup has succeeded. */
   address: string | null;
   readonly untilMs: number;
@@ -21,7 +24,7 @@ class NodeDatagramSocket implements DatagramSocket {
   readonly address: Address;
   readonly #socket: dgram.Socket;
   readonly #family: 4 | 6;
-  readonly #names = new Map<string, Known>();
+  readonly #names = new Map<string, CachedLookup>();
   #isClosed = false;
   #stallSender: StallSender | null = null;
   #series: readonly StallSeries[] = [];
@@ -43,6 +46,7 @@ class NodeDatagramSocket implements DatagramSocket {
     }
   }
 
+  /** Sets the datagrams that a worker thread sends while the event loop is blocked. Only the first `onSent` is kept. */
   sendInStalls(series: readonly StallSeries[], onSent: () => void): void {
     if (this.#isClosed) return;
     this.#series = series;
@@ -68,11 +72,11 @@ class NodeDatagramSocket implements DatagramSocket {
       const host = this.#addressOf(name);
       return host === null || port === 0 ? [] : [{ host, port, datagrams }];
     });
-    const isKnown = resolved.length === this.#resolved.length &&
+    const isUnchanged = resolved.length === this.#resolved.length &&
       this.#resolved.every(({ host, datagrams }, at) =>
         host === resolved[at]!.host && datagrams === resolved[at]!.datagrams
       );
-    return isKnown ? this.#resolved : this.#resolved = resolved;
+    return isUnchanged ? this.#resolved : this.#resolved = resolved;
   }
 
   /** Returns null if this socket cannot reach the host, or not yet. */
@@ -87,7 +91,10 @@ class NodeDatagramSocket implements DatagramSocket {
   #resolve(name: string): string | null {
     const known = this.#names.get(name);
     if (known !== undefined && performance.now() < known.untilMs) return known.address;
-    const asked: Known = { address: known?.address ?? null, untilMs: performance.now() + ADDRESS_CACHE_MS };
+    const asked: CachedLookup = {
+      address: known?.address ?? null,
+      untilMs: performance.now() + ADDRESS_CACHE_MS,
+    };
     this.#names.set(name, asked);
     dns.lookup(name, { family: this.#family === 4 ? 4 : 0 }, (error, address) => {
       if (error === null) asked.address = address;

@@ -1,4 +1,6 @@
-/** The directory lock for Bun and Node: a lock of the system on the file `.lock`, which ends with its process. */
+/**
+ * The directory lock for Bun and Node: an operating system lock on the file `.lock`, released when the process exits.
+ */
 
 import * as fs from "node:fs";
 import { join } from "node:path";
@@ -10,7 +12,7 @@ import { tryFlock } from "./flock.ts";
 import { tryWindowsLock } from "./windows_lock.ts";
 
 /**
- * Node cannot call the system, and only Linux has flock(1). Elsewhere a flag of open takes the lock: O_EXLOCK with
+ * Node has no FFI, and only Linux has flock(1). Elsewhere a flag of open takes the lock: O_EXLOCK with
  * O_NONBLOCK on macOS, and libuv's UV_FS_O_EXLOCK on Windows.
  */
 const LOCK_FLAGS = "Bun" in globalThis
@@ -25,7 +27,7 @@ export function nodeLockDirectory(path: string): DirectoryLock {
   try {
     unlock = onDisk("lock", path, () => tryLock(descriptor, file));
     if (unlock === false) throw lockedError(path, holderOf(descriptor));
-    onDisk("lock", path, () => sign(descriptor));
+    onDisk("lock", path, () => writeHolder(descriptor));
   } catch (error) {
     if (unlock !== false) unlock();
     fs.closeSync(descriptor);
@@ -51,7 +53,7 @@ function openLockFile(file: string, directory: string): number {
   }
 }
 
-/** Returns false if the lock is held, and else what releases it, besides closing the descriptor. */
+/** Returns false if the lock is already held. Otherwise returns a function to call after closing the descriptor. */
 function tryLock(descriptor: number, file: string): (() => void) | false {
   const nothing = () => {};
   if (LOCK_FLAGS !== 0) return nothing;
@@ -70,7 +72,7 @@ function holderOf(descriptor: number): Uint8Array {
   }
 }
 
-function sign(descriptor: number): void {
+function writeHolder(descriptor: number): void {
   fs.ftruncateSync(descriptor, 0);
   try {
     fs.writeSync(descriptor, holderText(), 0, null, 0);

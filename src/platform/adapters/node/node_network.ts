@@ -55,7 +55,8 @@ interface TcpBinding {
 
 /**
  * Returns a TCP handle that is bound to the address, so that `listen` can be synchronous. `server.listen(port, host)`
- * is not synchronous: it first resolves the host, even if that is an IP address, and reports the result only later.
+ * is not synchronous: it first resolves the host, even if that is an IP address, and reports the result only later. The
+ * host must therefore be an IP address or "localhost".
  */
 function boundHandle({ host, port }: Address): TcpHandle {
   const literal = host === "localhost" ? "127.0.0.1" : host;

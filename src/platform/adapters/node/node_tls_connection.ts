@@ -28,10 +28,10 @@ class NodeTlsConnection extends NodeConnection {
   constructor(
     carrier: Connection,
     context: SystemTlsContext,
-    speak: (stream: ConnectionStream) => tls.TLSSocket,
+    startTls: (stream: ConnectionStream) => tls.TLSSocket,
   ) {
     const stream = new ConnectionStream(carrier);
-    const socket = speak(stream);
+    const socket = startTls(stream);
     super(socket, carrier);
     stream.room = () => this.#room();
     this.secured = new Promise((resolve, reject) => {
@@ -79,17 +79,20 @@ function sessionOf(socket: tls.TLSSocket, context: SystemTlsContext): TlsSession
   const shown = socket.getPeerCertificate() as Partial<tls.PeerCertificate> | null;
   const peer = shown?.raw ?? null;
   // Checks the expiry date here, because Deno has no separate error for an expired certificate.
-  const isLate = Date.parse(shown?.valid_to ?? "") < Date.now();
-  const distrust = peer === null ? null : distrustOf(isLate ? "CERT_HAS_EXPIRED" : handle.verifyError());
+  const isExpired = Date.parse(shown?.valid_to ?? "") < Date.now();
+  const distrust = peer === null ? null : distrustOf(isExpired ? "CERT_HAS_EXPIRED" : handle.verifyError());
   return {
     version: socket.getProtocol() ?? "",
     cipher: socket.getCipher()?.name ?? "",
     peer,
-    distrust: distrust !== null && !isLate && context.hasTrusted(peer!) ? null : distrust,
+    distrust: distrust !== null && !isExpired && context.hasTrusted(peer!) ? null : distrust,
   };
 }
 
-/** Starts TLS with a new client. The context must come from this platform. */
+/**
+ * Starts TLS with a new client. The context must come from this platform. The caller must await `secured` and check
+ * `distrust`, because an untrusted certificate may pass the handshake.
+ */
 export function acceptSecurely(carrier: Connection, { context, clientAuth }: TlsServerSide): Connection {
   const own = context as SystemTlsContext;
   return new NodeTlsConnection(carrier, own, (stream) => own.accept(stream, clientAuth));

@@ -1,6 +1,8 @@
 /**
- * Sends prepared datagrams from a second thread while the main thread is stalled: by a disk, by a collection of garbage,
- * or by other programs on its processor. A process that is frozen or gone sends nothing.
+ * Sends prepared gossip datagrams ("I am alive") from a worker thread while the main thread is stalled by disk I/O,
+ * garbage collection or CPU contention, so that other nodes do not declare this node dead. The main thread increments a
+ * shared heartbeat counter in each round. From the second round without a heartbeat, the worker sends each recipient
+ * one datagram per round until they run out. A process that is suspended or has exited sends nothing.
  */
 
 import { Worker } from "node:worker_threads";
@@ -20,7 +22,7 @@ export interface StallSenderParts {
   readonly onSent: () => void;
 }
 
-/** The thread starts after this many beats, so that it delays no start of a node. */
+/** The thread starts after this many heartbeats, so that it does not delay the node's startup. */
 const BEATS_BEFORE_START = 20;
 
 /**

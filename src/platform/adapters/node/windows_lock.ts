@@ -28,12 +28,15 @@ const GENERIC_READ = 0x80000000;
 const SHARE_ALL = 7;
 const OPEN_EXISTING = 3;
 const INVALID_HANDLE = -1;
-/** Nobody can read a locked range, so it is far behind the id of the holder. Deno's lock covers it too. */
+/**
+ * Nobody can read a locked range, so the locked byte is far beyond the process id in the file. Deno's lock covers it
+ * too.
+ */
 const LOCKED_BYTE = 1 << 30;
 
 /**
  * Locks an existing file. Returns the function that unlocks it, false if another process holds the lock, or null if the
- * runtime cannot call the system.
+ * runtime has no FFI.
  */
 export function tryWindowsLock(path: string): (() => void) | false | null {
   const calls = loadLibc<Calls>(SIGNATURES);

@@ -1,4 +1,4 @@
-/** The memory and processor time of the process, as Deno, Bun and Node report them. */
+/** The memory and CPU time of the process, as Deno, Bun and Node report them. */
 
 import process from "node:process";
 import type { CpuUse, MemoryUse } from "../../process.ts";
@@ -10,7 +10,7 @@ export function memoryOf(
   return { residentBytes: rss, heapUsedBytes: heapUsed, heapTotalBytes: heapTotal, externalBytes: external };
 }
 
-/** The processor time of the process until now. */
+/** The CPU time of the process until now. */
 export function cpuUsed(): CpuUse {
   const { user, system } = process.cpuUsage();
   return { userMs: user / 1000, systemMs: system / 1000 };

@@ -23,7 +23,7 @@ function textOf(path: string): string {
 }
 
 /**
- * How many processors the control groups of Linux allow, rounded up; Infinity without a quota. `docker run --cpus`, the
+ * How many CPUs the control groups of Linux allow, rounded up; Infinity without a quota. `docker run --cpus`, the
  * limit of a pod and systemd's `CPUQuota` set one. Each group above the process's own may have it.
  */
 export function processorQuota(read: (path: string) => string): number {

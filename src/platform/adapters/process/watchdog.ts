@@ -1,6 +1,7 @@
 /**
- * Ends this process if its code hangs, if it uses too much memory, or if its parent process has ended. The checks run
- * in a separate thread, so they work while the main thread is busy.
+ * Kills this process if its code hangs or uses too much memory. It guards child processes, not brokers: deployed stream
+ * applications ({@link watchThisProcess}), which also stop when their parent exits, and schema helpers
+ * ({@link watchJobs}). The checks run in a separate thread, so they work while the main thread is busy.
  */
 
 import * as fs from "node:fs";
@@ -12,7 +13,7 @@ import { killGroup } from "./child_signals.ts";
 export interface WatchLimits {
   /** The memory limit of the process, in bytes. */
   readonly maxMemoryBytes: number;
-  /** How much processor time code may use without yielding, in milliseconds. */
+  /** How much CPU time code may use without yielding, in milliseconds. */
   readonly maxBusyMs: number;
 }
 
