@@ -36,7 +36,7 @@ export interface ConnectionInfo {
   readonly remote: Address;
   /** The authenticated identity of the client. */
   readonly principal: Principal;
-  /** The SASL state of the connection; null on a listener without authentications. */
+  /** The SASL state of the connection; null on a listener without SASL. */
   readonly gate: LoginGate | null;
   /** Whether a response may reference file ranges instead of holding their bytes. Some runtimes still copy them. */
   readonly sendsFiles: boolean;

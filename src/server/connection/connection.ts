@@ -67,7 +67,7 @@ export interface ConnectionShared extends ReaderTools, ResponseTools, FailureToo
    * earlier requests of its connection have finished.
    */
   readonly isShared: boolean;
-  /** The principal of clients without an authentication; ANONYMOUS unless set. */
+  /** The principal of unauthenticated clients; ANONYMOUS unless set. */
   readonly principal?: Principal;
 }
 
