@@ -69,10 +69,11 @@ export async function loginOf(
 /**
  * Caches passwords, because one CLI command may log in twice: to the brokers and to a schema registry. A user may have
  * different passwords for the two logins, so the cache key includes `sasl.password.command` as well as the user name.
+ * It also includes the config file, so that the password of one context is not sent to the cluster of another.
  */
 const knownPasswords = new WeakMap<CliContext["process"], Map<string, string>>();
 
-/** Parses `sasl.jaas.config`, and adds the password if it is missing. Prompts at most once for each user name. */
+/** Parses `sasl.jaas.config`, and adds the password if it is missing. Prompts once for each user and config file. */
 export async function jaasWithPassword(
   config: ClientConfig,
   options: AccessOptions,
@@ -84,11 +85,14 @@ export async function jaasWithPassword(
   if (user === undefined || jaas.options.has("password")) return jaas;
   const known = knownPasswords.get(context.process) ?? new Map<string, string>();
   const command = options.passwordFile === undefined ? config.get("sasl.password.command") : null;
-  const key = JSON.stringify([user, command]);
+  const key = JSON.stringify([user, command, options.clientConfig]);
+  const place = placeOfPassword(user, options);
+  // A later prompt may be for another cluster, so it names the config file.
+  const question = known.size > 0 && options.clientConfig !== undefined
+    ? `Password of ${user} for ${options.clientConfig}: `
+    : place.question;
   const password = known.get(key) ??
-    await (command === null
-      ? readPassword(placeOfPassword(user, options), context)
-      : passwordFromCommand(command));
+    await (command === null ? readPassword({ ...place, question }, context) : passwordFromCommand(command));
   knownPasswords.set(context.process, known.set(key, password));
   return { ...jaas, options: new Map([...jaas.options, ["password", password]]) };
 }

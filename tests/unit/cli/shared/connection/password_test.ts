@@ -1,4 +1,7 @@
 import assert from "node:assert/strict";
+import type { AccessOptions } from "../../../../../src/cli/shared/connection/access_flags.ts";
+import { jaasOfUser, jaasWithPassword } from "../../../../../src/cli/shared/connection/login.ts";
+import { ClientConfig } from "../../../../../src/config/client_config.ts";
 import { readPassword } from "../../../../../src/cli/shared/connection/password.ts";
 import { FakeProcess, platformWith } from "../../fake_process.ts";
 
@@ -21,4 +24,16 @@ Deno.test("passwords on standard input are lines, however they were saved", asyn
 
 Deno.test("a password on standard input that is no text is refused, not changed", async () => {
   await assert.rejects(passwordsIn(new Uint8Array([0x70, 0xe4, 0x73, 0x73]), 1), /neither UTF-8 nor UTF-16/);
+});
+
+Deno.test("a password is reused only for the same context", async () => {
+  const process = new FakeProcess({ args: [], input: "first\nsecond\n" });
+  const context = { process, platform: platformWith(), command: "sluice" };
+  const config = new ClientConfig(new Map([["sasl.jaas.config", jaasOfUser("ann")]]));
+  const found = [];
+  for (const clientConfig of ["production", "staging", "production"]) {
+    const options = { clientConfig, passwordFile: "-" } as AccessOptions;
+    found.push((await jaasWithPassword(config, options, context))!.options.get("password"));
+  }
+  assert.deepEqual(found, ["first", "second", "first"]);
 });
