@@ -83,10 +83,12 @@ function tlsSettings({ config, listen, http }: NodeOptions, file: string): [stri
     ["ssl.keystore.location", file],
     ["ssl.truststore.location", file],
     ["ssl.client.auth", "required"],
-    // Enables TLS for HTTP only if --http gives a non-loopback address.
-    ["http.tls", String(http !== undefined && !/^(127\.|localhost:|\[::1\]|off$)/i.test(http))],
     ["listener.security.protocol.map", "CONTROLLER:SSL,SSL:SSL,SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT"],
   ];
+  // Enables TLS for HTTP only if --http gives a non-loopback address.
+  if (http !== undefined && !/^(127\.|localhost:|\[::1\]|off$)/i.test(http)) {
+    settings.push(["http.tls", "true"]);
+  }
   if (config === undefined && listen === undefined) settings.push(["listeners", "SSL://127.0.0.1:9092"]);
   return settings;
 }

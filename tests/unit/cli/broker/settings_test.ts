@@ -92,3 +92,10 @@ Deno.test("the line that says it serves has the real addresses", () => {
     /serves on 127\.0\.0\.1:4322 \(controllers only\) as node 1/,
   );
 });
+
+Deno.test("--tls never turns off TLS for HTTP", async () => {
+  const line = "--tls node.pem --listen 127.0.0.1:0 --config server.properties";
+  assert.equal((await settings(line, {}, "http.tls=true")).get("http.tls"), true);
+  assert.equal((await settings(line)).get("http.tls"), false);
+  assert.equal((await settings(`${line} --http 0.0.0.0:8080`)).get("http.tls"), true);
+});
