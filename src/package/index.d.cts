@@ -8,8 +8,8 @@ export interface BrokerOptions {
   /** The port to listen on; any free port by default. */
   readonly port?: number;
   /**
-   * The data directory, which is kept after the broker stops. By default, the broker uses a temporary directory and
-   * removes it when it stops.
+   * The data directory, which is kept after the broker stops. It overrides `log.dirs` and `log.dir` in `configs`.
+   * Without any of them, the broker uses a temporary directory and removes it when it stops.
    */
   readonly dataDir?: string;
   /** Kafka broker configs, keyed by config name. */

@@ -28,11 +28,12 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
     ...options.configs,
   };
   const flags = Object.entries(settings).map(([name, value]): [string, string] => [name, String(value)]);
-  const temporary = options.dataDir === undefined ? makeEphemeralDirectory(platform.disk) : null;
+  const dataDir = options.dataDir ?? options.configs?.["log.dirs"] ?? options.configs?.["log.dir"];
+  const temporary = dataDir === undefined ? makeEphemeralDirectory(platform.disk) : null;
   const cleanUp = () => {
     if (temporary !== null) platform.disk.remove(temporary);
   };
-  flags.push(["log.dirs", temporary ?? String(options.dataDir)]);
+  flags.push(["log.dirs", temporary ?? String(dataDir)]);
   try {
     const { config } = await loadConfig({ flags, environment: {} });
     if (config.get("broker.cores") !== "1") {
