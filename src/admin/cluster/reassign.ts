@@ -37,9 +37,14 @@ export const reassignPartitions = changeOperation({
     await listTopics(cluster, [...new Set(partitions.map(({ topic }) => topic))]);
     const { brokers } = await describeCluster(cluster, { fenced: true });
     checkBrokers(new Set(partitions.flatMap(({ replicas }) => replicas)), brokers.map(({ id }) => id));
-    const moves = (await movesTo(cluster, partitions)).filter(({ topic, partition, to }) =>
-      cluster.known(topic)?.partitions[partition]?.replicas.join() !== to.join()
-    );
+    const wanted = await movesTo(cluster, partitions);
+    const current = wanted.map(({ topic, partition }) => cluster.known(topic)?.partitions[partition]);
+    // The metadata also lists the replicas that a running reassignment will remove.
+    const { moves: running } = await client.movesAmong(cluster, current.flatMap((one) => one ?? []));
+    const moves = wanted.filter((move, index) => {
+      const removing = running.get(keyOf(move))?.removing ?? [];
+      return removing.length > 0 || current[index]?.replicas.join() !== move.to.join();
+    });
     for (const { topic, partition } of moves.filter(({ from }) => from.length === 0)) {
       const last = (cluster.known(topic)?.partitions.length ?? 0) - 1;
       throw new OperationError(

@@ -1,6 +1,7 @@
 /** The commands that look after a cluster, against one: what they do, what they say, how they end. */
 
 import assert from "node:assert/strict";
+import { connect } from "../../../src/package/client/client.ts";
 import { listGroups } from "../../../src/admin/groups/describe.ts";
 import { describeConfigs, ResourceType } from "../../../src/client/admin/configs.ts";
 import { describeLogDirs } from "../../../src/client/admin/cluster.ts";
@@ -445,6 +446,20 @@ cluster("drain waits for a move away from its broker that runs already", async (
   await draining;
   await eventually(async () => assert.equal(await replicasOf(nodes, "orders"), "2"));
   await untilValuesAre(nodes, "orders", values);
+});
+
+cluster("a reassignment can keep the replica that a running one removes", async () => {
+  await using nodes = await startCluster({ configs: STILL });
+  await done(nodes, "topic create orders -p 1 -r 1");
+  await done(nodes, "cluster reassign -p orders:0=3 --execute --wait");
+  await nodes.kill(2);
+  await eventually(async () => assert.equal((await overviewOf(nodes)).brokers[1]!.state, "fenced"));
+  await done(nodes, "cluster reassign -p orders:0=2 --execute");
+  await eventually(async () => assert.equal(await replicasOf(nodes, "orders"), "2,3"));
+  await using kafka = await connect(nodes.bootstrap);
+  await kafka.admin.reassignPartitions({ partitions: [{ topic: "orders", partition: 0, replicas: [2, 3] }] });
+  const { reassignments } = await kafka.admin.listReassignments({});
+  assert.deepEqual(reassignments.map(({ removing }) => removing), [[]]);
 });
 
 cluster("balance gives a new broker its share", async () => {
