@@ -14,7 +14,7 @@ import { changeOperation } from "../operation.ts";
 import { OperationError } from "../errors.ts";
 import { boolean, list, struct, withDefault } from "../schema.ts";
 import { needing, planOf, type Step, step } from "../plan.ts";
-import { checkBrokers, runningBrokers } from "./brokers.ts";
+import { checkBrokers, otherBrokers, runningBrokers } from "./brokers.ts";
 import {
   moveOf,
   moveSteps,
@@ -116,7 +116,11 @@ export const cancelDrain = changeOperation({
   needs: [ClusterRight.ALTER_CONFIGS],
   input: { broker: brokerId },
   async plan(cluster, { broker }) {
-    checkBrokers([broker], await runningBrokers(cluster, undefined));
+    const running = await runningBrokers(cluster, undefined);
+    if (!running.includes(broker)) {
+      checkBrokers([broker], [...running, ...await otherBrokers(cluster, running)]);
+      throw new OperationError("missing", `broker ${broker} is not running`, "Start it and try again.");
+    }
     return planOf(cordonStep(cluster, broker, false));
   },
 });

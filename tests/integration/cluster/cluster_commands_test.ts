@@ -518,6 +518,9 @@ cluster("what only a dead broker has is not given up without being told", async 
   await fill(nodes, "orders");
   await nodes.kill(3);
   await eventually(async () => assert.equal((await overviewOf(nodes)).brokers[2]!.state, "fenced"));
+  await eventually(async () =>
+    assert.match((await run(nodes, "cluster drain 3 --cancel")).stderr, /broker 3 is not running/)
+  );
   const refused = await run(nodes, "cluster remove 3");
   assert.equal(refused.code, 1);
   assert.match(
