@@ -53,9 +53,12 @@ export class ShareMembership {
     this.#hasLeft = true;
     this.#heartbeats.stop();
     try {
-      if (this.#epoch === JOIN_EPOCH) return;
+      // A member without an epoch may have joined with a pending heartbeat. It tries once, if it knows the coordinator.
+      const isJoining = this.#epoch === JOIN_EPOCH;
+      if (isJoining && this.#coordinator.nodeId < 0) return;
+      const timeoutMs = isJoining ? 0 : LEAVE_TIMEOUT_MS;
       const request = { groupId, memberId: this.memberId, memberEpoch: LEAVE_EPOCH };
-      const left = this.#coordinator.ask(shareGroupHeartbeat, request, { timeoutMs: LEAVE_TIMEOUT_MS });
+      const left = this.#coordinator.ask(shareGroupHeartbeat, request, { timeoutMs });
       // The search for the coordinator alone may take longer.
       await within(this.#cluster.options.timers, LEAVE_TIMEOUT_MS, left);
     } catch (error) {
@@ -78,6 +81,7 @@ export class ShareMembership {
         memberEpoch: this.#epoch,
         subscribedTopicNames: [topic],
       }, { timeoutMs: 0 });
+      if (this.#hasLeft) return null;
       // A new group may be lost in a power cut, and an operator may have deleted one whose members had timed out.
       const isGone = errorCode === ErrorCode.GROUP_ID_NOT_FOUND && this.#epoch !== JOIN_EPOCH;
       if (

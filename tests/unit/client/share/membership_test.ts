@@ -46,3 +46,13 @@ Deno.test("a share member retries a heartbeat after UNKNOWN_SERVER_ERROR", async
   await until(() => started.epochs.length > 1 || started.failures.length > 0, "a retry or a failure");
   assert.deepEqual(started.failures, []);
 });
+
+Deno.test("a share member that closes during its first heartbeat leaves the group", async () => {
+  const response = Promise.withResolvers<number>();
+  await using started = startMember(response.promise);
+  await until(() => started.epochs.length > 0, "the first heartbeat");
+  const left = started.member.leave();
+  response.resolve(ErrorCode.NONE);
+  await left;
+  assert.deepEqual(started.epochs, [0, -1]);
+});
