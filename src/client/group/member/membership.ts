@@ -433,7 +433,7 @@ export class Membership {
         this.#warnings.warn("the group coordinator does not respond", { reason: messageOf(error) });
       }
     }
-    if (this.#generationId !== NO_GENERATION) this.#startHeartbeats();
+    if (this.#generationId !== NO_GENERATION && this.#failure === null) this.#startHeartbeats();
   }
 
   #loseGeneration(code: number): void {
@@ -445,7 +445,7 @@ export class Membership {
 
   #fail(code: number, detail: string | null): void {
     this.#stopHeartbeats();
-    this.#failure = new BrokerError(`cannot join group "${this.#parts.options.groupId}"`, code, detail);
+    this.#failure ??= new BrokerError(`cannot join group "${this.#parts.options.groupId}"`, code, detail);
     this.#parts.onAttention();
   }
 }

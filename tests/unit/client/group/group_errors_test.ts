@@ -264,3 +264,10 @@ groupTest(
     assert.deepEqual(member.read, ["t-0@0=a", "t-1@0=a"]);
   },
 );
+
+for (const type of ["syncGroup", "heartbeat"] as const) {
+  groupTest(`a fenced instance id in ${type} is explained`, async (groups, start) => {
+    groups.inject(type, ErrorCode.FENCED_INSTANCE_ID);
+    assert.match((await start().fails()).message, /fenced by another member/);
+  });
+}
