@@ -17,9 +17,9 @@ export interface Feature {
 /** Returns the cluster's features, sorted by name. Throws if any broker does not respond. */
 export async function describeFeatures(cluster: Cluster): Promise<Feature[]> {
   await cluster.refresh([]);
-  const { clientId: clientSoftwareName, softwareVersion: clientSoftwareVersion } = cluster.options;
+  const request = { clientSoftwareName: "sluice", clientSoftwareVersion: cluster.options.softwareVersion };
   const answers = await Promise.all([...cluster.brokers.keys()].map(async (id) => {
-    const answer = await cluster.send(id, apiVersions, { clientSoftwareName, clientSoftwareVersion });
+    const answer = await cluster.send(id, apiVersions, request);
     mustSucceed(`cannot describe the features of broker ${id}`, answer);
     return answer;
   }));

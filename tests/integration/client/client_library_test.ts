@@ -1,6 +1,7 @@
 /** `sluice/client` against Sluice. tests/interop/console/kafka_test.ts runs the common cases against Apache Kafka. */
 
 import assert from "node:assert/strict";
+import { describeFeatures } from "../../../src/client/admin/features.ts";
 import { CoordinatorClient } from "../../../src/client/group/coordinator_client.ts";
 import { fetchOffsets } from "../../../src/client/group/group_offsets.ts";
 import { GroupConsumer } from "../../../src/client/group/member/group_consumer.ts";
@@ -474,4 +475,9 @@ Deno.test("client: a worker and a consumer go on when a broker is killed", async
   await Promise.race([worker.done, until(() => worked.size === 120, "all jobs")]);
   await reading;
   assert.equal(slots.most, 2);
+});
+
+Deno.test("client: features are described with any client id", async () => {
+  using cluster = clientOf([shared.address], { clientId: "order_service" });
+  assert.ok((await describeFeatures(cluster)).some(({ name }) => name === "metadata.version"));
 });
