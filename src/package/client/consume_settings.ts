@@ -13,7 +13,7 @@ import { keyOf } from "../../client/group/topic_partitions.ts";
 import { UsageError } from "../../core/errors.ts";
 import { checkOptions } from "../../core/input/options.ts";
 import { ANY, BOOLEAN, FUNCTION, oneOf, type Rule, TEXT } from "../../core/input/rules.ts";
-import { timeoutMsOf } from "./durations.ts";
+import { durationMsOf, timeoutMsOf } from "./durations.ts";
 import { ON_UNREADABLE, SIGNAL } from "./calls.ts";
 import { positionOf, START } from "./places.ts";
 import { LOOKUP_INTERVAL_MS, type Subscription } from "./subscription.ts";
@@ -73,7 +73,7 @@ export function checkConsumeOptions(options: Options): void {
 export function outageTimeoutMsOf(
   { outageTimeout = defaultFetcherOptions.outageTimeoutMs }: Options,
 ): number {
-  return outageTimeout === Infinity ? Infinity : timeoutMsOf(outageTimeout, "consume: outageTimeout");
+  return outageTimeout === Infinity ? Infinity : durationMsOf(outageTimeout, "consume: outageTimeout", 1);
 }
 
 function timeoutsOf(options: Options) {

@@ -13,9 +13,9 @@ export function durationMsOf(duration: Duration, what: string, least = 0): numbe
   return msOf(typeof duration === "number" && duration > 0 ? Math.ceil(duration) : duration, what, least);
 }
 
-/** Like {@link durationMsOf}, for a time limit. `Infinity` becomes about 23 days. Finite values are not capped. */
+/** Like {@link durationMsOf}, for a time limit. It accepts `Infinity`, and caps the result at about 23 days. */
 export function timeoutMsOf(timeout: Duration, what: string, least = 1): number {
-  return timeout === Infinity ? LONGEST_TIMEOUT_MS : durationMsOf(timeout, what, least);
+  return Math.min(timeout === Infinity ? Infinity : durationMsOf(timeout, what, least), LONGEST_TIMEOUT_MS);
 }
 
 /** Returns the milliseconds from `nowMs` to the end of a delay; 0 if it has passed, as with `dueMs - Date.now()`. */

@@ -16,7 +16,7 @@ import { WarningLimiter } from "../../core/warning_limiter.ts";
 import { checkOptions, checkValue } from "../../core/input/options.ts";
 import { ANY, FUNCTION, integer, type Rule, TEXT } from "../../core/input/rules.ts";
 import { Alarm } from "../../platform/time/alarm.ts";
-import { durationMsOf, timeoutMsOf } from "./durations.ts";
+import { durationMsOf } from "./durations.ts";
 import { ON_UNREADABLE, onAbort, SIGNAL, throwPublic } from "./calls.ts";
 import { type JobRunner, runJob } from "./job_run.ts";
 import { JobTimeouts } from "./job_timeouts.ts";
@@ -61,7 +61,7 @@ export function startWorker<V, K>(
   checkValue("work: the handler", parts.handle, NO_GENERATOR);
   const serdes = parts.formats.serdes(options, "deserialize");
   const { timeout = Infinity, onUnreadable = "throw" } = options;
-  const timeoutMs = timeout === Infinity ? null : timeoutMsOf(timeout, "work: timeout");
+  const timeoutMs = timeout === Infinity ? null : durationMsOf(timeout, "work: timeout", 1);
   const timeouts = timeoutMs === null ? null : new JobTimeouts(parts.cluster, timeoutMs);
   const { clock, logger } = parts.cluster;
   let cluster = new Cluster(parts.identity.pinned());
