@@ -72,16 +72,12 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
         return outcome;
       },
     });
-    // These handlers kill the running jobs on a second signal. They must be registered before the call of
-    // `listenForInterrupts`, whose own handler exits the process on a second signal.
-    const releases = (["SIGINT", "SIGTERM"] as const)
-      .map((signal) => context.process.onSignal(signal, () => interrupts.asked && jobs.kill()));
     const interrupts = listenForInterrupts(context, () => {
       worker.stop();
       jobs.stop();
       sayOnTerminal(context, "Finishing the running jobs. Press Ctrl-C again to kill them.").catch(() => {});
-    });
-    releases.push(...listenForPauses(worker, context));
+    }, () => jobs.kill());
+    const releases = listenForPauses(worker, context);
     try {
       await worker.run();
     } finally {

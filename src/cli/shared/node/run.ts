@@ -15,6 +15,7 @@ import { withLocalRoutes } from "../../../platform/network/local_routes.ts";
 import { LogOutput } from "../../../platform/log_output.ts";
 import type { Program } from "../../../stream/deploy/programs.ts";
 import { type CliContext, ExitCode } from "../../context.ts";
+import { SAME_SIGNAL_MS } from "../terminal/interrupt.ts";
 import type { Ready } from "../../../node/ready.ts";
 import { needsSeveral } from "../../../node/cores/core_count.ts";
 import { SupervisedBroker } from "../../../node/cores/supervised_broker.ts";
@@ -157,12 +158,6 @@ function withEphemeralDirectory(config: BrokerConfig, { platform }: CliContext):
 function withDataIn(directory: string, config: BrokerConfig): BrokerConfig {
   return withSettings(config, { "log.dirs": directory, "metadata.log.dir": null });
 }
-
-/**
- * Signals that arrive within this time count as one signal. The same signal can arrive twice: once through the process
- * group, and once more because `timeout` or npx forwards it.
- */
-const SAME_SIGNAL_MS = 250;
 
 /**
  * Installs the handlers for stop signals. The first signal stops the node gracefully; a second signal exits

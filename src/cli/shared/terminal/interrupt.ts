@@ -5,6 +5,12 @@
 
 import { type CliContext, ExitCode } from "../../context.ts";
 
+/**
+ * Signals that arrive within this time count as one signal. The same signal can arrive twice: once through the process
+ * group, and once more because `timeout` or npx forwards it.
+ */
+export const SAME_SIGNAL_MS = 250;
+
 export interface Interrupts {
   /** Whether the command was asked to stop. */
   readonly asked: boolean;
@@ -21,20 +27,29 @@ export interface Interrupts {
 
 /**
  * Calls `onAsked` when the command is asked to stop: by the user (SIGINT), by the system (SIGTERM), or by a closed
- * terminal (SIGHUP). A command under nohup(1) keeps running when its terminal closes.
+ * terminal (SIGHUP). A command under nohup(1) keeps running when its terminal closes. Calls `onForced` just before a
+ * second signal exits the process.
  */
-export function listenForInterrupts({ process }: CliContext, onAsked: () => void = () => {}): Interrupts {
+export function listenForInterrupts(
+  { process, platform: { clock } }: CliContext,
+  onAsked: () => void = () => {},
+  onForced: () => void = () => {},
+): Interrupts {
   let asked = false;
+  let askedMs = 0;
   let stopWaiting = () => {};
   const ask = () => {
     if (asked) return;
     asked = true;
+    askedMs = clock.monotonicMs();
     stopWaiting();
     onAsked();
   };
   const askOrExit = () => {
-    if (asked) process.exit(ExitCode.INTERRUPTED);
-    ask();
+    if (!asked) return ask();
+    if (clock.monotonicMs() - askedMs < SAME_SIGNAL_MS) return;
+    onForced();
+    process.exit(ExitCode.INTERRUPTED);
   };
   const releases = [process.onSignal("SIGINT", askOrExit), process.onSignal("SIGTERM", askOrExit)];
   // SIGHUP may come from both the terminal and the shell, so a second SIGHUP does not force an exit.
