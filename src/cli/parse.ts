@@ -35,8 +35,14 @@ export function parseOptions(command: Command, words: readonly string[]): unknow
 /** The placeholders of values that may be any text. */
 const FREE_TEXT: ReadonlySet<string> = new Set(["TEXT", "TEMPLATE"]);
 
-/** Clients without an id have the empty one, and an empty path means no file of client configs. */
-const MAY_BE_EMPTY: ReadonlySet<string> = new Set(["--client-id", "-c", "--config", "--command-config"]);
+/** An empty value means a client without an id, no file of client configs, or no groups to mirror. */
+const MAY_BE_EMPTY: ReadonlySet<string> = new Set([
+  "--client-id",
+  "-c",
+  "--config",
+  "--command-config",
+  "--groups",
+]);
 
 /**
  * Rejects an option whose value is missing, as after an unset shell variable. Without quotes, the option would take the

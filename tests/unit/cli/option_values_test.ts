@@ -48,7 +48,7 @@ Deno.test("no option takes a missing value, and no bad value becomes an argument
           refuses(name, changes ? "--dry-run" : name);
           refuses(name, "--");
         }
-        if (changes && !["--client-id", "--config", "--command-config"].includes(name)) {
+        if (changes && !["--client-id", "--config", "--command-config", "--groups"].includes(name)) {
           refuses(name, "");
           refuses(`${name}=`);
         }
@@ -87,4 +87,8 @@ Deno.test("an option of another tool becomes an argument only where it names the
     await parsedLine("produce --topic a --value -orders"),
     await parsedLine("produce a --value -orders"),
   );
+});
+
+Deno.test("a mirror accepts an empty list of groups", async () => {
+  assert.deepEqual((await parsedLine("mirror alter old --groups "))?.["groups"], [[""]]);
 });
