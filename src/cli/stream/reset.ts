@@ -12,7 +12,7 @@ import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
 import { print } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { argument, message, string, toggle } from "../shared/values/options.ts";
-import { checkedApplicationId, defaultStateDir } from "./instance.ts";
+import { checkedApplicationId, defaultStateDir, withStreamConfig } from "./instance.ts";
 import { stateDirFlag } from "./run_command.ts";
 import { runPlan, sayPreviewWarnings } from "../shared/change.ts";
 import { findGroup, listGroups } from "../../admin/groups/describe.ts";
@@ -33,7 +33,8 @@ export const resetCommand = defineCommand({
     ["sluice stream reset orders --dry-run", "Show what would be deleted"],
     ["sluice stream reset orders", "Reprocess all input"],
   ],
-  async run(options, context) {
+  async run(given, context) {
+    const { options, config } = await withStreamConfig(given, context);
     const id = checkedApplicationId(options.application, "APPLICATION");
     await withCluster(options, context, async (cluster) => {
       const group = await findGroup(cluster, id);
@@ -57,7 +58,7 @@ export const resetCommand = defineCommand({
         ]);
       }
       await runPlan(plan, { cluster, context, said: ({ kind, name }) => `deleted ${kind} ${name}` });
-      const root = options.stateDir ?? defaultStateDir(context);
+      const root = options.stateDir ?? config["state.dir"] ?? defaultStateDir(context);
       if (root !== null) StateDirectory.clear(context.process.absolutePath(root), id, context.platform.disk);
     });
   },

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { alterTopic } from "../../../src/admin/topics/change.ts";
 import { changesIn } from "../../../src/admin/plan.ts";
 import { stream, table } from "../../../src/stream/index.ts";
-import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
+import { bootstrapOf, sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { asUser, clientOf } from "../../harness/client.ts";
 import { type CommandOptions, runCommand } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
@@ -165,4 +165,16 @@ Deno.test("apply says what stays although the file lacks it", async () => {
   const { stderr } = await sluice("apply - --plan", { input: "topics: { tuned: {} }" });
   assert.ok(stderr.startsWith(`${kept}1 config (segment.ms of tuned)`), stderr);
   assert.equal((await sluice("apply - --prune --yes", acls("read"))).stderr.includes(kept), false);
+});
+
+Deno.test("stream reset deletes the stores in state.dir", async () => {
+  await sluice("topic create stored-in");
+  await sluice("group reset stored --topic stored-in --to start");
+  const root = temporaryDirectory();
+  const task = `${root}/stored/0/0_0`;
+  Deno.mkdirSync(task, { recursive: true });
+  await sluice(`stream reset stored --set state.dir=${root}`, {
+    env: { SLUICE_STATE_DIR: `${root}/default` },
+  });
+  assert.throws(() => Deno.statSync(task), Deno.errors.NotFound);
 });
