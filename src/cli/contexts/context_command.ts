@@ -12,6 +12,7 @@ import {
   contextNames,
   currentContext,
   mustExist,
+  savedContext,
   useContext,
 } from "../shared/connection/context_files.ts";
 import type { CliContext } from "../context.ts";
@@ -131,7 +132,7 @@ export const removeCommand = defineCommand({
     mustExist(options.name, context);
     context.platform.disk.remove(contextFile(options.name, context));
     forgetBrokers(options.name, context);
-    if (currentContext(context) === options.name) useContext("", context);
+    if (savedContext(context) === options.name) useContext("", context);
     return Promise.resolve();
   },
 });

@@ -96,3 +96,15 @@ Deno.test("context: what no command could use is refused when it is set", async 
   assert.equal(missing.code, 2);
   assert.match(missing.stderr, /the password cannot be read from none\.txt/);
 });
+
+Deno.test("context: remove clears the saved choice regardless of SLUICE_CONTEXT", async () => {
+  const home = temporaryDirectory();
+  const run = (line: string, SLUICE_CONTEXT = "") =>
+    done(["context", ...line.split(" ")], { cwd: home, env: { HOME: home, SLUICE_CONTEXT } });
+  const saved = () => Deno.readTextFileSync(`${home}/.config/sluice/current`).trim();
+  for (const name of ["a", "b"]) await run(`set ${name} -b 127.0.0.1:1`);
+  await run("remove a", "a");
+  assert.equal(saved(), "b");
+  await run("remove b", "a");
+  assert.equal(saved(), "");
+});

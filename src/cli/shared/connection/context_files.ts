@@ -54,8 +54,11 @@ export function mustExist(name: string, context: CliContext): void {
  * The current context: the value of SLUICE_CONTEXT, or else the context that was chosen last. Null if there is none.
  */
 export function currentContext(context: CliContext): string | null {
-  const named = context.process.env("SLUICE_CONTEXT");
-  if (named) return named;
+  return context.process.env("SLUICE_CONTEXT") || savedContext(context);
+}
+
+/** The context that was chosen last, or null. */
+export function savedContext(context: CliContext): string | null {
   const directory = contextDirectory(context);
   const path = `${directory}/${CURRENT}`;
   const { disk } = context.platform;
