@@ -80,15 +80,21 @@ export class HttpLoad {
 
   /**
    * Creates a response from text; `pause` lets other work run between two chunks. Throws a {@link Problem} when there
-   * is no memory for the response.
+   * is no memory for the response, unless `isReceipt` says that it reports stored records: their sender would retry
+   * and duplicate them.
    */
-  answer(text: string | readonly Piece[], init: ResponseInit, pause?: () => Promise<void>): Response {
+  answer(
+    text: string | readonly Piece[],
+    { isReceipt = false, ...init }: ResponseInit & { readonly isReceipt?: boolean },
+    pause?: () => Promise<void>,
+  ): Response {
     const pieces = typeof text === "string" ? [text] : text;
     const total = pieces.reduce((sum, piece) => sum + sizeOf(piece), 0);
     if (total <= FREE_BYTES && pieces.every((piece) => typeof piece === "string")) {
       return new Response(pieces.join(""), init);
     }
-    this.checkMemory();
+    if (isReceipt) this.#abortStalled();
+    else this.checkMemory();
     return new Response(this.#streamOf(pieces.toReversed(), total, pause), init);
   }
 
@@ -160,6 +166,17 @@ export class HttpLoad {
    * Only memory that is already in use is counted, so the next body or response may take the total above the limit.
    */
   checkMemory(): void {
+    this.#abortStalled();
+    if (this.#bytes < this.#maxBytes) return;
+    throw new Problem(
+      503,
+      `the server is busy: other requests and responses use ${this.#bytes} bytes, and ` +
+        `http.max.queued.bytes is ${this.#maxBytes}; try again later`,
+    );
+  }
+
+  /** Aborts stalled responses if the memory limit is reached. */
+  #abortStalled(): void {
     if (this.#bytes < this.#maxBytes) return;
     const oldestMs = this.#clock.monotonicMs() - STALLED_MS;
     for (const holding of [...this.#reservations]) {
@@ -167,11 +184,5 @@ export class HttpLoad {
       holding.giveUp();
       this.#free(holding, holding.bytes);
     }
-    if (this.#bytes < this.#maxBytes) return;
-    throw new Problem(
-      503,
-      `the server is busy: other requests and responses use ${this.#bytes} bytes, and ` +
-        `http.max.queued.bytes is ${this.#maxBytes}; try again later`,
-    );
   }
 }

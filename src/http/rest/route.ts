@@ -47,6 +47,8 @@ export interface RouteDefinition<P extends Shape, Q extends Shape, B, R> {
   /** If true, an empty request body is accepted and read as `{}`. */
   readonly isBodyOptional?: boolean;
   readonly rawBody?: RawBody;
+  /** Whether the route stores records. Its response is then sent even if `http.max.queued.bytes` is used up. */
+  readonly storesRecords?: boolean;
   /**
    * Whether the route changes users, quotas or broker configs. Such a change can grant or revoke access to the cluster.
    */

@@ -188,7 +188,7 @@ function missing(schema: Schema<unknown>): unknown {
 }
 
 async function responseOf(
-  { success }: Route,
+  { success, storesRecords = false }: Route,
   reply: Reply<unknown>,
   { load, ...work }: { readonly loop: Loop; readonly what: string; readonly load: HttpLoad },
 ): Promise<Response> {
@@ -198,6 +198,7 @@ async function responseOf(
   return load.answer([...await runSteps(jsonPieceSteps(reply.body as object), work), "\n"], {
     status,
     headers: NO_STORE,
+    isReceipt: storesRecords,
   }, () => work.loop.timers.yield());
 }
 

@@ -22,6 +22,7 @@ import {
   tryProduce,
 } from "../../harness/requests.ts";
 import { WireClient } from "../../harness/wire.ts";
+import { Rest } from "../../harness/rest.ts";
 
 /** The error of CreateTopics with the broker's own defaults. */
 async function createByDefault(client: WireClient, name: string): Promise<number> {
@@ -203,6 +204,10 @@ Deno.test("HTTP refuses large bodies while others take its memory, and small one
     return /^503 .*http\.max\.queued\.bytes/.test(await produce(100_000));
   }, true);
   assert.match(await produce(1_000), /^200 /);
+  // A small body can have a large response. Its records are stored, so a refusal would cause duplicates.
+  const records = Array(3_000).fill({ value: 1 });
+  const stored = await new Rest({ host, port }).done("POST", "/topics/t/produce", { records });
+  assert.ok(JSON.stringify(stored).length > 65_536);
 });
 
 Deno.test("a stop that may take no time leaves its logs to be checked by the next start, and says so", async () => {

@@ -84,6 +84,7 @@ export const produceRoute = route({
     ),
     partitioner: partitionerChoice,
   },
+  storesRecords: true,
   rawBody: {
     contentTypes: {
       [JSON_TYPE]: either("a record or records", [newRecord, newRecords]),

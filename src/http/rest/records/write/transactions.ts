@@ -71,6 +71,7 @@ interface TopicRecord {
 export const transactionRoute = route({
   ...declaredBy(produceAtomically),
   query: { partitioner: partitionerChoice },
+  storesRecords: true,
   rawBody: { contentTypes: { [JSON_TYPE]: newTransaction } },
   success: { status: 200, description: "Everything is stored.", schema: committed },
   problems: [404, 413, 422],
