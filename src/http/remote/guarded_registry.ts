@@ -42,7 +42,12 @@ export function guardedRegistry(registry: RemoteRegistry, cluster: Cluster): Rem
       const isList = !isChange && /^\/(subjects|schemas)\/?$|^\/schemas\/.*\/(subjects|versions)$/.test(path);
       if (isList) return await filterVisible(await registry.ask(method, address, body) as unknown[]);
       if (schema !== undefined && !isChange) {
-        const subjects = await registry.ask("GET", `${schema}/subjects?deleted=true`) as unknown[];
+        // The parameter `subject` selects the context, and each context has its own ids.
+        const query = new URLSearchParams({ deleted: "true" });
+        for (const one of new URLSearchParams(address.slice(path.length)).getAll("subject")) {
+          query.append("subject", one);
+        }
+        const subjects = await registry.ask("GET", `${schema}/subjects?${query}`) as unknown[];
         if ((await filterVisible(subjects)).length === 0) {
           throw new Problem(403, "this user may not see this schema");
         }

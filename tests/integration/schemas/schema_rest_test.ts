@@ -6,6 +6,8 @@ import { bootstrapOf } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { type RestNode, startRestNode } from "../../harness/rest.ts";
+import { guardedRegistry } from "../../../src/http/remote/guarded_registry.ts";
+import { clientOf } from "../../harness/client.ts";
 
 const schemas = {
   AVRO:
@@ -289,4 +291,16 @@ Deno.test("rest: an answer ends early where schemas make very much of few bytes"
   const events = await (await rest.request("GET", "/topics/t/stream?from=earliest&limit=12")).text();
   const offsets = [...events.matchAll(/"offset":(\d+)/g)].map(([, offset]) => Number(offset));
   assert.deepEqual(offsets, records.map((_, index) => index));
+});
+
+Deno.test("the dashboard authorizes a schema id in the context that the request names", async () => {
+  await using node = await startRestNode();
+  using cluster = clientOf([node.address]);
+  const { id } = await register(node, ":.team:orders-value", "AVRO");
+  const guarded = guardedRegistry({
+    exists: () => Promise.resolve(true),
+    ask: (method, path) => node.rest.done(method, path),
+  }, cluster);
+  const path = `/schemas/ids/${id}?subject=:.team:`;
+  assert.deepEqual(await guarded.ask("GET", path), await node.rest.done("GET", path));
 });
