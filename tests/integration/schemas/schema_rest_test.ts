@@ -304,3 +304,14 @@ Deno.test("the dashboard authorizes a schema id in the context that the request 
   const path = `/schemas/ids/${id}?subject=:.team:`;
   assert.deepEqual(await guarded.ask("GET", path), await node.rest.done("GET", path));
 });
+
+Deno.test("rest: produce follows the alias of a subject", async () => {
+  await using node = await startRestNode();
+  const { rest } = node;
+  await register(node, "orders-value", "AVRO");
+  await rest.done("PUT", "/config/short", { alias: "orders-value" });
+  const path = "/topics/orders/produce";
+  await rest.done("POST", path, { value: { id: 1, state: "paid" }, valueSchema: { subject: "short" } });
+  const body = { value: "text", valueSchema: { subject: "short", schema: `"string"` } };
+  await rest.refused(409, "POST", path, { body });
+});

@@ -108,8 +108,8 @@ async function localSchema(
 /** Finds a registered schema; it must match everything that the request specifies. Throws `RegistryError`. */
 async function find(choice: SchemaChoice, registry: Registry, sender: Sender): Promise<StoredSchema> {
   const { id, subject, version, type } = choice;
-  const wanted = subject === undefined ? undefined : subjectText(parseSubject(subject));
   const versionIn = (state: RegistryState) => {
+    const wanted = subject === undefined ? undefined : state.behind(subjectText(parseSubject(subject)));
     const all = id === undefined
       ? state.versions(wanted!, "without")
       : state.byId(id, contextOf(wanted ?? ""));
@@ -139,7 +139,8 @@ async function registerSchema(
   }
   const name = subject ?? `${topic}-${part}`;
   if (!isValidSubject(name)) throw refusals.invalidSubject(name);
-  const canonicalSubject = subjectText(parseSubject(name));
+  const { state } = await registry.newest();
+  const canonicalSubject = state.behind(subjectText(parseSubject(name)));
   demandChange(sender, canonicalSubject);
   const sent = plainSchema({ subject: canonicalSubject, schema, schemaType: type ?? "AVRO" });
   return (await registry.change((basis) => register(sent, basis), sender.onSchemaChange)).version;
