@@ -804,3 +804,11 @@ Deno.test("requests under way are answered when the node stops, and what was ack
   const { endOffset } = await second.rest.done("GET", "/topics/t/partitions/0");
   assert.ok(endOffset >= answers.filter((one) => one === 200).length);
 });
+
+Deno.test("a stream resumes at Last-Event-ID even if its first offset is out of range", async () => {
+  const topic = await newTopic();
+  await done("POST", `/topics/${topic}/produce`, { records: [{ value: "first" }, { value: "second" }] });
+  const path = `/topics/${topic}/stream?partition=0&from=5&limit=1`;
+  const response = await node.rest.request("GET", path, { headers: { "last-event-id": "0-1" } });
+  assert.match(await response.text(), /"second"/);
+});

@@ -54,8 +54,11 @@ export async function streamStart(
   const places = wanted.map((index) => ({ topic, partition: index }));
   const lastTopicId = /(?:^|,)topic=([^,]+)/.exec(lastEventId)?.[1];
   const isNewTopic = lastTopicId !== undefined && isKnownId(topicId) && lastTopicId !== topicId;
+  // An overridden `from` is not checked, because retention may have passed it since the first request.
+  const lastOffsets = offsetsOfId(lastEventId);
+  const isOverridden = wanted.every((index) => lastOffsets.has(index));
   // An id with a topic id is complete, so a partition that it lacks was added later.
-  const from = isNewTopic || (lastTopicId !== undefined && partition === undefined)
+  const from = isNewTopic || isOverridden || (lastTopicId !== undefined && partition === undefined)
     ? { at: "start" } as const
     : asked;
   if (from.at === "offset") {
@@ -69,7 +72,7 @@ export async function streamStart(
   }
   const points = await checkedPoints(cluster, places, from, isolation);
   const offsets = new Map(points.map((one) => [one.partition, one.offset]));
-  const last = [...offsetsOfId(lastEventId)].filter(([index]) => offsets.has(index));
+  const last = [...lastOffsets].filter(([index]) => offsets.has(index));
   if (isNewTopic) {
     const resets = last.map(([partition, from]) => ({
       partition,
