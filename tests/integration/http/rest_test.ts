@@ -812,3 +812,16 @@ Deno.test("a stream resumes at Last-Event-ID even if its first offset is out of 
   const response = await node.rest.request("GET", path, { headers: { "last-event-id": "0-1" } });
   assert.match(await response.text(), /"second"/);
 });
+
+Deno.test("explicit member ids override those that a node remembers for a consumerId", async () => {
+  const topic = await newTopic();
+  const group = "/consumer-groups/moved";
+  await done("POST", `${group}/register`, { topics: [topic], consumerId: "c" });
+  await done("POST", `${group}/leave`, { consumerId: "c" });
+  // The node does not remember this registration, like one through another node.
+  const { memberId, generationId } = await done("POST", `${group}/register`, { topics: [topic] });
+  const ids = { consumerId: "c", memberId, generationId };
+  await done("POST", `${group}/heartbeat`, ids);
+  await done("POST", `${group}/topics/${topic}/partitions/0/commit`, { ...ids, offset: 0 });
+  await done("POST", `${group}/leave`, { consumerId: "c", memberId });
+});

@@ -117,7 +117,7 @@ export const registerMemberRoute = route({
     const { memberships } = rest;
     // Rejects topics that the sender may not describe. A broker would accept the member and assign it nothing.
     await mustSeeTopics(rest.reading, body.topics ?? []);
-    const known = memberships.find(group, body.consumerId);
+    const { memberId = "" } = memberships.idsOf(group, body);
     const membership = await joinOnOwnClient(group, async (cluster) => {
       // Describes the group first, to fail quickly if there is no coordinator. The join requests have much longer
       // timeouts.
@@ -126,7 +126,7 @@ export const registerMemberRoute = route({
         ...defaultMembershipOptions,
         groupId: group,
         topics: new Set(body.topics ?? []),
-        memberId: body.memberId ?? known?.memberId ?? "",
+        memberId,
         groupInstanceId: body.groupInstanceId ?? null,
         assignors: [body.assignor],
         sessionTimeoutMs: body.sessionTimeoutMs,
@@ -199,7 +199,7 @@ export const heartbeatRoute = route({
   },
   problems: [404, 409, 422],
   async handle({ params: { group }, body }, { grouping, memberships }) {
-    const { memberId, generationId } = memberships.find(group, body.consumerId) ?? body;
+    const { memberId, generationId } = memberships.idsOf(group, body);
     if (memberId === undefined || generationId === undefined) throw unknownMember(group, body.consumerId);
     const coordinator = new CoordinatorClient(grouping, group, { shared: true });
     const { errorCode } = await coordinator.ask(heartbeat, {
@@ -228,7 +228,7 @@ export const leaveGroupRoute = route({
   success: { status: 204, description: "The member is not in the group any more." },
   problems: [404, 409, 422],
   async handle({ params: { group }, body }, { grouping, memberships }) {
-    const { memberId } = memberships.find(group, body.consumerId) ?? body;
+    const { memberId } = memberships.idsOf(group, body);
     if (memberId === undefined) throw unknownMember(group, body.consumerId);
     const coordinator = new CoordinatorClient(grouping, group, { shared: true });
     const { errorCode, members = [] } = await coordinator.ask(leaveGroup, {
@@ -269,7 +269,7 @@ export const commitRoute = route({
   problems: [404, 409, 413, 422],
   async handle({ params: { group, topic, partition }, body, sender }, { grouping, memberships }) {
     const coordinator = new CoordinatorClient(grouping, group, { shared: true });
-    const membership = memberships.find(group, body.consumerId) ?? body;
+    const membership = memberships.idsOf(group, body);
     const committer = {
       groupId: group,
       memberId: membership.memberId ?? "",

@@ -12,14 +12,22 @@ export interface Membership {
   readonly generationId: number;
 }
 
+interface GivenIds {
+  readonly consumerId?: string | undefined;
+  readonly memberId?: string | null | undefined;
+  readonly generationId?: number | null | undefined;
+}
+
 /** The maximum number of remembered members; the oldest registration is evicted first. */
 const MAX_MEMBERSHIPS = 10_000;
 
 export class Memberships {
   readonly #memberships = new Map<string, Membership>();
 
-  find(group: string, name: string | undefined): Membership | undefined {
-    return name === undefined ? undefined : this.#memberships.get(keyOf(group, name));
+  /** Returns the ids that a request gives. Those it omits come from the entry of its `consumerId`. */
+  idsOf(group: string, { consumerId, memberId, generationId }: GivenIds) {
+    const known = consumerId === undefined ? undefined : this.#memberships.get(keyOf(group, consumerId));
+    return { memberId: memberId ?? known?.memberId, generationId: generationId ?? known?.generationId };
   }
 
   keep(group: string, name: string | undefined, { memberId, generationId }: Membership): void {
