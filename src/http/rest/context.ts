@@ -62,7 +62,7 @@ export class RestContext {
     this.#stopTasks = shared.stopTasks;
     this.#client = client;
     this.producers = new Producers(
-      () => this.#open(),
+      { open: () => this.#open(), close: (cluster) => this.#close(cluster) },
       http.config.get("auto.create.topics.enable"),
     );
   }
@@ -135,6 +135,11 @@ export class RestContext {
     const cluster = this.#newCluster("sluice-rest");
     this.#opened.add(cluster);
     return cluster;
+  }
+
+  #close(cluster: Cluster): void {
+    this.#opened.delete(cluster);
+    cluster.close();
   }
 
   #newCluster(clientId: string): Cluster {

@@ -5,7 +5,8 @@ import { FakeCluster } from "../../client/fake_cluster.ts";
 Deno.test("a producer makes way for a new one after 1,000 topics, and both store records", async () => {
   const fake = new FakeCluster();
   const cluster = fake.client();
-  const producers = new Producers(() => cluster, false);
+  let closed = 0;
+  const producers = new Producers({ open: () => cluster, close: () => closed++ }, false);
   const record = { key: null, value: new Uint8Array(1), headers: [] };
   const store = (topic: string) =>
     producers.use({ topic, acks: "all" }, [record], async (producer) => {
@@ -21,6 +22,7 @@ Deno.test("a producer makes way for a new one after 1,000 topics, and both store
   }
   assert.equal(first.topicCount, 1_001);
   assert.notEqual(await store("t0"), first);
+  assert.equal(closed, 1, "the client of the first producer is closed");
   assert.equal(fake.topics.get("t0")?.partitions[0]?.batches.length, 2);
   cluster.close();
   fake.close();
@@ -29,7 +31,10 @@ Deno.test("a producer makes way for a new one after 1,000 topics, and both store
 Deno.test("a request whose schema check is slow shares its connection with no other topic", () => {
   const fake = new FakeCluster();
   const clients: ReturnType<typeof fake.client>[] = [];
-  const producers = new Producers(() => clients[clients.push(fake.client()) - 1]!, false);
+  const producers = new Producers({
+    open: () => clients[clients.push(fake.client()) - 1]!,
+    close: (client) => client.close(),
+  }, false);
   /** Returns the producer of a request that never ends. */
   const hold = (topic: string, value: Uint8Array) => {
     let used: unknown;

@@ -44,8 +44,8 @@ const options: Partial<ProducerOptions> = {
 };
 
 /**
- * A producer is replaced once it has written to more than this many topics and has no buffered records, because it
- * keeps state for every topic.
+ * A producer is replaced once it has written to more than this many topics and is idle, because it keeps state
+ * for every topic.
  */
 const MAX_TOPICS = 1_000;
 
@@ -69,8 +69,14 @@ interface ProducerSlot {
 
 const newSlot = (): ProducerSlot => ({ open: null, topic: "", requests: 0 });
 
+/** Opens and closes the Kafka clients of the producers. */
+interface Clients {
+  open(): Cluster;
+  close(cluster: Cluster): void;
+}
+
 export class Producers {
-  readonly #open: () => Cluster;
+  readonly #clients: Clients;
   readonly #createsTopics: boolean;
   /**
    * The producers for each acks setting: one (`plain`) for records without a schema id, and a pool (`slots`) for
@@ -80,8 +86,8 @@ export class Producers {
     acksNames.map((acks) => [acks, { plain: newSlot(), slots: Array.from({ length: MAX_SLOTS }, newSlot) }]),
   );
 
-  constructor(open: () => Cluster, createsTopics: boolean) {
-    this.#open = open;
+  constructor(clients: Clients, createsTopics: boolean) {
+    this.#clients = clients;
     this.#createsTopics = createsTopics;
   }
 
@@ -115,10 +121,14 @@ export class Producers {
 
   #producerOf(slot: ProducerSlot, acks: AcksName): NonNullable<ProducerSlot["open"]> {
     const { open } = slot;
-    if (open !== null && (open.producer.topicCount <= MAX_TOPICS || open.producer.bufferedBytes > 0)) {
-      return open;
+    if (open !== null) {
+      // The count includes the calling request.
+      const isBusy = slot.requests > 1 || open.producer.bufferedBytes > 0;
+      if (isBusy || open.producer.topicCount <= MAX_TOPICS) return open;
+      open.producer.abort();
+      this.#clients.close(open.cluster);
     }
-    const cluster = this.#open();
+    const cluster = this.#clients.open();
     const producer = new Producer(cluster, {
       ...options,
       acks: acksOf[acks],
