@@ -178,10 +178,13 @@ function partitionCountOf(groups: readonly GroupSample[]): number {
 function mostLagging(groups: readonly GroupSample[], limit: number): GroupPartition[] {
   const count = partitionCountOf(groups);
   const least = count <= limit ? -Infinity : leastLagShown(groups, count, limit);
+  // Partitions with exactly the lag `least` get the room that those with a larger lag leave.
+  let room = limit;
+  for (const { partitions } of groups) for (const { lag } of partitions) if (lag > least) room--;
   const shown: GroupPartition[] = [];
   for (const { groupId, partitions } of groups) {
     for (const sample of partitions) {
-      if (sample.lag >= least && shown.length < limit) shown.push({ ...sample, groupId });
+      if (sample.lag > least || (sample.lag === least && room-- > 0)) shown.push({ ...sample, groupId });
     }
   }
   return shown;

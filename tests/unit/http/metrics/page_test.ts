@@ -100,3 +100,9 @@ Deno.test("others have their turn every few milliseconds, however much text is h
   assert.ok(length > 1_000_000, `${length} characters`);
   assert.ok(longestMs < 5, `a turn took ${longestMs} ms`);
 });
+
+Deno.test("partitions with equal lags do not displace one with a larger lag", async () => {
+  const groups = () => [groupOf("g", 0, 0, 900)];
+  const { samples } = await pageOf({ groups }, { "metrics.max.group.partitions": 2 });
+  assert.deepEqual(valuesOf(samples, "sluice_group_partition_lag_records", "partition"), ["0 0", "2 900"]);
+});
