@@ -67,6 +67,7 @@ const visits = ({ isKafka }: Target): readonly Visit[] => [
   ["#/quorum", /Leader\s*Node 1/, /not visible/],
   ["#/manual", /searching/, /searching/],
   ["#/manual/searching", /operators/, /operators/],
+  ["#/manual/searching/filters", /operators/, /operators/],
   // Only `sluice demo` has a laboratory; dashboard_test.ts checks it there.
   ["#/laboratory", /does not exist/, /does not exist/],
 ];

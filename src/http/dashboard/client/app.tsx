@@ -69,6 +69,7 @@ const screens: Readonly<Record<PageName, (name: string) => VNode>> = {
   "quorum": () => <Quorum />,
   "manual": () => <Manual />,
   "manual/*": () => <Manual />,
+  "manual/*/*": () => <Manual />,
   "laboratory": () => session.value.demo ? <Laboratory /> : <NotFound />,
 };
 

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { hrefOf, parseRoute } from "../../../../src/http/dashboard/client/state/route.ts";
+import { pageAt } from "../../../../src/http/dashboard/client/state/pages.ts";
 
 Deno.test("a place survives its way through the address bar", () => {
   const { path, query } = parseRoute(hrefOf(["groups", "a/b ?#ü"], { partition: "3" }));
@@ -13,4 +14,8 @@ Deno.test("nothing and nonsense lead somewhere", () => {
   assert.deepEqual(parseRoute("").path, []);
   assert.deepEqual(parseRoute("#/").path, []);
   assert.deepEqual(parseRoute("#/topics/%zz").path, ["topics", "%zz"]);
+});
+
+Deno.test("a link to a section of the manual has a page", () => {
+  assert.equal(pageAt(parseRoute("#/manual/searching/filters").path), "manual/*/*");
 });

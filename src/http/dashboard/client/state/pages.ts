@@ -27,6 +27,7 @@ export const PAGES = [
   "quorum",
   "manual",
   "manual/*",
+  "manual/*/*",
   "laboratory",
 ] as const;
 
