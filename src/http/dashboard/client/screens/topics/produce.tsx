@@ -5,6 +5,7 @@ import { type Signal, useSignal } from "@preact/signals";
 import { messageOf } from "../../../../../core/errors.ts";
 import { parseGiven } from "../../../../../core/text/exact_json.ts";
 import { KEY_PLACEMENTS } from "../../../../../core/text/key_placements.ts";
+import { visible } from "../../../../../core/text/visible.ts";
 import { path, request } from "../../api.ts";
 import { FormDialog } from "../../parts/dialog.tsx";
 import { Note } from "../../parts/basics.tsx";
@@ -20,6 +21,7 @@ interface Stored {
   readonly offset: number | null;
   /** The topic's partitioner, if the server has used it and it is neither Java's nor the user's choice. */
   readonly partitioner?: keyof typeof KEY_PLACEMENTS;
+  readonly warning?: string;
 }
 
 /** The name or value of a header. It is a text area, because a browser removes the line ends of an input. */
@@ -172,6 +174,7 @@ export function ProduceDialog(
             ` The key was partitioned by ${KEY_PLACEMENTS[stored.value.partitioner]}.`}
         </Note>
       )}
+      {stored.value?.warning && <Note tone="warn">Warning: {visible(stored.value.warning)}.</Note>}
     </FormDialog>
   );
 }
