@@ -64,7 +64,7 @@ const visits = ({ isKafka }: Target): readonly Visit[] => [
   ["#/access/quotas", /onerror.*5,000/, REFUSED],
   ["#/access/check?resource=topic:pages", /allow bob read topic:pages.*onerror/, REFUSED],
   ["#/flow", /As a table.*pages.*onerror/, /As a table.*pages.*onerror/],
-  ["#/quorum", /Leader\s*Node 1/, /not visible/],
+  ["#/quorum", /Leader\s*Node 1/, /not visible.*The quorum is not visible/],
   ["#/manual", /searching/, /searching/],
   ["#/manual/searching", /operators/, /operators/],
   ["#/manual/searching/filters", /operators/, /operators/],

@@ -17,6 +17,7 @@ function QuorumTable() {
   const { value: now } = pulse;
   const quorum = now?.quorum ?? null;
   if (now === null) return <Empty title="Loading" />;
+  if (now.isQuorumHidden) return <Empty title="The quorum is not visible" />;
   if (quorum === null) {
     return (
       <div class="body">
