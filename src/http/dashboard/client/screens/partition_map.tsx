@@ -2,7 +2,7 @@
 /** A map of partitions and brokers: a row for each topic, a column for each broker, and an icon for each replica. */
 
 import { plural } from "../format.ts";
-import { Empty, Panel } from "../parts/basics.tsx";
+import { Empty, Note, Panel } from "../parts/basics.tsx";
 import { Check } from "../parts/fields.tsx";
 import { Gate, roleOf, roles } from "../parts/gate.tsx";
 import { ColumnTable } from "../parts/table.tsx";
@@ -79,6 +79,11 @@ export function PartitionMap() {
             ]}
           />
         )}
+      {topics.length > MAX_TOPICS && (
+        <div class="body">
+          <Note>Only the first {MAX_TOPICS} of {plural(topics.length, "topic")} are shown.</Note>
+        </div>
+      )}
     </Panel>
   );
 }
