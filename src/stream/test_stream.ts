@@ -157,12 +157,13 @@ export async function startTest(
     read<V, K>(topic: string) {
       const records = written.get(topic) ?? [];
       written.delete(topic);
-      const { keySerde, valueSerde } = serdesOf(
-        topic,
-        program.nodes.find(({ sink, source, serdes }) =>
-          serdes !== undefined && source === undefined && (sink?.name ?? topic) === topic
-        )?.serdes,
+      const writers = program.nodes.filter(({ source, serdes }) =>
+        serdes !== undefined && source === undefined
       );
+      // A writer without a `sink` chooses the topic for each record.
+      const writer = writers.find(({ sink }) => sink?.name === topic) ??
+        writers.find(({ sink }) => sink === undefined);
+      const { keySerde, valueSerde } = serdesOf(topic, writer?.serdes);
       return records.map(({ key, value, timestamp, headers, exactSerdes }): TestOutput<V, K> => ({
         key: decode(topic, key, keySerde, exactSerdes?.keySerde),
         value: decode(topic, value, valueSerde, exactSerdes?.valueSerde),

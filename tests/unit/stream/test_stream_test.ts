@@ -185,3 +185,12 @@ Deno.test("an aggregate drops a record that is older than its history, and repor
     assert.equal(app.lateRecords, 1);
   }
 });
+
+Deno.test("a test reads a topic with the serde of the sink that names it", async () => {
+  const app = await testStream(() => {
+    stream<string>("other").to(() => "elsewhere", { value: "text" });
+    stream("in").to("out");
+  });
+  await app.send("in", { value: { id: 1 } });
+  assert.deepEqual(app.read("out").map(({ value }) => value), [{ id: 1 }]);
+});
