@@ -77,3 +77,8 @@ Deno.test("an argument that must be a function is named when the program starts"
     "reduce: argument 2 has the type undefined; expected a function",
   ]);
 });
+
+Deno.test("a join with a table refuses options as such", async () => {
+  const declare = () => void untyped(stream("in")).join(table("rows"), () => 1, { grace: "1m" });
+  await assert.rejects(tolerantRun(declare), /a join with a table takes no options/);
+});

@@ -114,6 +114,9 @@ export function joinTable(
   other: KTable<never, unknown> | GlobalKTable<never, unknown>,
   { isLeft, how }: TableJoinOptions,
 ): StreamParts {
+  if (typeof how[1] === "object") {
+    throw new UsageError("join: a join with a table takes no options; remove the argument after the joiner");
+  }
   const isGlobal = how.length === 2;
   const table = other[parts];
   // Only a global table can be joined by a key other than the record's own. In a partitioned table, the matching row
