@@ -87,7 +87,7 @@ async function trusted(configs: StoreConfigs): Promise<string | null> {
   const store = configs.get("ssl.truststore.password") || null;
   return await withConfigName(`ssl.truststore.location: "${path}"`, async () => {
     const bytes = checkStoreType(configs.readFile(path), configs.get("ssl.truststore.type"));
-    return certificatesOf(await openStore(bytes, { store, key: null }));
+    return certificatesOf(await openStore(bytes, { store }));
   });
 }
 

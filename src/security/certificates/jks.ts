@@ -34,7 +34,8 @@ export function readJks(bytes: Uint8Array, passwords: StorePasswords): StoreCont
     }
   }
   try {
-    return readEntries(new ByteReader(body), passwords.key ?? passwords.store);
+    const keyPassword = passwords.key === undefined ? null : passwords.key ?? passwords.store;
+    return readEntries(new ByteReader(body), keyPassword);
   } catch (error) {
     if (error instanceof DecodeError) throw new UsageError("the file is corrupt");
     throw error;

@@ -134,3 +134,11 @@ Deno.test("ssl.protocol is the newest version, and a store of trusted certificat
     /the store type is set to PEM, but the file is not a PEM/,
   );
 });
+
+Deno.test("a JKS key store whose key has its own password is also a trust store", async () => {
+  const { content } = stores.find((one) => one.name === "EC-JKS")!;
+  const settings = { "ssl.truststore.location": "a", "ssl.truststore.password": password };
+  const readFile = () => new Uint8Array(Buffer.from(content, "base64"));
+  const { trusted } = await tlsMaterial({ ...configsOf(settings), readFile });
+  assert.match(trusted!, /BEGIN CERTIFICATE/);
+});
