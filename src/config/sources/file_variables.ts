@@ -7,6 +7,7 @@
 import { UsageError } from "../../core/errors.ts";
 import { anyText } from "../../core/text/text_file.ts";
 import { baseName } from "../listeners/listener_prefix.ts";
+import { isPluginStorage } from "./plugin_storage.ts";
 import { parseProperties } from "./properties_file.ts";
 import { brokerTable, definitionIn } from "../table.ts";
 import { parseList } from "../values.ts";
@@ -58,7 +59,7 @@ export function withVariables(
         const setting = providers.get(provider);
         if (setting === undefined) return whole;
         // Variables are not resolved in settings that have no effect.
-        if (definitionIn(brokerTable, baseName(name))?.acts !== true) return whole;
+        if (definitionIn(brokerTable, baseName(name))?.acts !== true && !isPluginStorage(name)) return whole;
         const className = (entries.get(setting) ?? "").trim();
         const valueOf = classes.get(className);
         const value = valueOf?.({ path: path ?? "", key }, sources);

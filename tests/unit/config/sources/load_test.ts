@@ -343,3 +343,16 @@ Deno.test("a broker without remote storage reads the AWS variables only if mirro
     assert.deepEqual([config.get("remote.storage.region"), warnings], [region, []]);
   }
 });
+
+Deno.test("variables are resolved in the storage configs of Aiven's plugin", async () => {
+  const content = [
+    "config.providers=env",
+    "config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider",
+    "rsm.config.storage.aws.secret.access.key=${env:SECRET}",
+  ].join("\n");
+  const { config } = await loadConfig({
+    file: { name: "server.properties", content },
+    environment: { SECRET: "s3" },
+  });
+  assert.equal(config.get("remote.storage.secret.access.key"), "s3");
+});
