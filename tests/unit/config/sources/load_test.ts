@@ -356,3 +356,11 @@ Deno.test("variables are resolved in the storage configs of Aiven's plugin", asy
   });
   assert.equal(config.get("remote.storage.secret.access.key"), "s3");
 });
+
+Deno.test("the flush scheduler's interval does not remove a lower layer's flush interval", async () => {
+  const { config } = await loadConfig({
+    ...yaml("log.flush.interval.ms: 1000\n"),
+    flags: [["log.flush.scheduler.interval.ms", "60000"]],
+  });
+  assert.equal(config.topic()["flush.ms"], 1000);
+});
