@@ -38,8 +38,11 @@ function scaled(text: string, factors: Readonly<Record<string, number>>): number
   if (match === null) return null;
   const suffix = match[2] ?? "";
   if (!Object.hasOwn(factors, suffix)) return null;
-  const value = Number(match[1]) * (factors[suffix] ?? 0);
-  return Number.isSafeInteger(value) ? value : null;
+  const amount = Number(match[1]);
+  const factor = factors[suffix]!;
+  // The product may have a rounding error, as for 1.1h. The division shows whether the nearest integer is meant.
+  const value = Math.round(amount * factor);
+  return Number.isSafeInteger(value) && value / factor === amount ? value : null;
 }
 
 /**

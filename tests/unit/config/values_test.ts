@@ -96,3 +96,9 @@ Deno.test("properties: what is written is read again as it was", () => {
   ]);
   assert.deepEqual(parseProperties(formatProperties(settings)), settings);
 });
+
+Deno.test("decimal durations and sizes are exact", () => {
+  assert.equal(parseDuration("1.1h"), 3_960_000);
+  assert.equal(parseSize("4.1GB"), 4_100_000_000);
+  assert.equal(parseSize("1.1KiB"), null);
+});
