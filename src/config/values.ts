@@ -73,7 +73,10 @@ function numberComplaint(definition: Definition, value: number): string | null {
   const { min, max, orElse } = definition;
   if (value === orElse) return null;
   const outside = (min !== undefined && value < min) || (max !== undefined && value > max);
-  if (outside && orElse !== undefined) return `Value must be between ${min} and ${max} or equal to ${orElse}`;
+  if (outside && orElse !== undefined) {
+    const range = max === undefined ? `at least ${min}` : `between ${min} and ${max}`;
+    return `Value must be ${range} or equal to ${orElse}`;
+  }
   if (min !== undefined && value < min) return `Value must be at least ${min}`;
   if (max !== undefined && value > max) return `Value must be no more than ${max}`;
   return null;

@@ -102,3 +102,10 @@ Deno.test("decimal durations and sizes are exact", () => {
   assert.equal(parseSize("4.1GB"), 4_100_000_000);
   assert.equal(parseSize("1.1KiB"), null);
 });
+
+Deno.test("the error for a range without a maximum names only the minimum", () => {
+  assert.deepEqual(parseValue("rate", long("", 1, { min: 1, orElse: -1 }), "0"), {
+    ok: false,
+    problem: "Invalid value 0 for configuration rate: Value must be at least 1 or equal to -1",
+  });
+});
