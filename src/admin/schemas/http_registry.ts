@@ -117,7 +117,9 @@ function jsonOf(text: string): unknown {
 /** Returns the registry credentials from `basic.auth.user.info`; null if the login for the brokers should be used. */
 export function basicAuthOf(config: ClientConfig): Login | null {
   const text = config.get("basic.auth.user.info");
-  if (text === null || config.get("basic.auth.credentials.source") === "SASL_INHERIT") return null;
+  if (text === null || config.get("basic.auth.credentials.source").toUpperCase() === "SASL_INHERIT") {
+    return null;
+  }
   const at = text.indexOf(":");
   if (at < 1) throw new UsageError("basic.auth.user.info: invalid value; expected NAME:PASSWORD");
   return { user: text.slice(0, at), password: text.slice(at + 1) };

@@ -5,6 +5,8 @@ import { CommandError } from "../../../../src/cli/exit.ts";
 import { RegistryClient } from "../../../../src/cli/shared/schemas/registry_client.ts";
 import type { Platform } from "../../../../src/platform/platform.ts";
 import { runningTime } from "../../../harness/running_time.ts";
+import { basicAuthOf } from "../../../../src/admin/schemas/http_registry.ts";
+import { ClientConfig } from "../../../../src/config/client_config.ts";
 
 function clientOf(response: Response): RegistryClient {
   const platform = { timers: runningTime, http: { fetch: () => Promise.resolve(response) } };
@@ -36,4 +38,12 @@ Deno.test("the client of a registry waits 30 s for a response, or for a longer -
     const client = new RegistryClient(access, { timers, http: { fetch } } as unknown as Platform);
     await assert.rejects(client.ask("GET", "/schemas"), new RegExp(`no response within ${waitMs} ms`));
   }
+});
+
+Deno.test("SASL_INHERIT overrides basic.auth.user.info in lower case too", () => {
+  const config = new ClientConfig([
+    ["basic.auth.credentials.source", "sasl_inherit"],
+    ["basic.auth.user.info", "ann:secret"],
+  ]);
+  assert.equal(basicAuthOf(config), null);
 });
