@@ -46,7 +46,7 @@ export const sluiceConfigs = {
   "rebalance.throttle.bytes.per.second": long(
     "The bytes per second that a broker fetches for new replicas; -1 sets no limit.",
     52_428_800,
-    { min: 1, orElse: -1, update: "cluster-wide", acts: true, own: true },
+    { min: 1, orElse: -1, unit: "bytes", update: "cluster-wide", acts: true, own: true },
   ),
   "controller.quorum.first.election.wait.ms": long(
     "How long controllers without metadata wait for a listed voter that does not respond, before a majority of " +

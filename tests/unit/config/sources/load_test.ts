@@ -364,3 +364,8 @@ Deno.test("the flush scheduler's interval does not remove a lower layer's flush 
   });
   assert.equal(config.topic()["flush.ms"], 1000);
 });
+
+Deno.test("the rebalance throttle takes a size", async () => {
+  const { config } = await loadConfig({ flags: [["rebalance.throttle.bytes.per.second", "5MiB"]] });
+  assert.equal(config.get("rebalance.throttle.bytes.per.second"), 5_242_880);
+});
