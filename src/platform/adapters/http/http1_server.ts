@@ -60,7 +60,9 @@ class ServedConnection {
   /** Handles the connection's requests one at a time, until the client or the server closes the connection. */
   async run(): Promise<void> {
     try {
-      await this.#connection.secured;
+      const session = await this.#connection.secured;
+      // An untrusted client certificate can pass the handshake.
+      if (session && session.distrust !== null) return;
       while (await this.#answerNext() && !this.#serving.isStopping());
     } catch {
       // The client has closed the connection, or sending a response has failed. The only way to report a failed

@@ -5,6 +5,7 @@ import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
 import { http1 } from "../../../../src/platform/adapters/http/http1_server.ts";
 import type { HttpHandler } from "../../../../src/platform/http.ts";
 import { exchange } from "../../../harness/raw_http.ts";
+import { TestAuthority } from "../../../harness/certificates.ts";
 
 /** What a server answers to a text, and the bodies that its handler has read. */
 async function answered(text: string, handler?: HttpHandler) {
@@ -128,4 +129,35 @@ Deno.test("an idle connection is closed once: a caller that lacks files repeats 
   const isClosedAgain = server.closeIdle();
   await server.stop(0);
   assert.equal(isClosedAgain, false);
+});
+
+Deno.test("HTTPS does not serve a client with an expired or foreign certificate", async () => {
+  const { network, tls } = denoPlatform();
+  const authority = await TestAuthority.make();
+  const context = await tls!.context(authority.material(await authority.issue("server")));
+  const clients = {
+    valid: await authority.issue("valid"),
+    expired: await authority.issue("expired", { days: -2 }),
+    foreign: await (await TestAuthority.make("Others")).issue("foreign"),
+  };
+  const served: string[] = [];
+  const handler: HttpHandler = ({ url }) => {
+    served.push(new URL(url).pathname);
+    return Promise.resolve(new Response("ok"));
+  };
+  const server = await http1(network).serve({ host: "127.0.0.1", port: 0 }, handler, {
+    side: () => ({ context, clientAuth: "required" }),
+    onChange() {},
+  });
+  for (const [name, identity] of Object.entries(clients)) {
+    const side = { context: await tls!.context(authority.material(identity)), checksHost: true };
+    const connection = await network.connect(server.address, { tls: side });
+    // A rejected client may get a connection reset.
+    await connection.write(new TextEncoder().encode(post(`/${name}`, ""))).then(() =>
+      connection.read(new Uint8Array(1024))
+    ).catch(() => {});
+    connection.close();
+  }
+  await server.stop(0);
+  assert.deepEqual(served, ["/valid"]);
 });
