@@ -16,6 +16,7 @@ import { systemClock, systemTimers } from "../system_time.ts";
 /** The server closes a connection that has been idle for this long, in milliseconds. */
 const IDLE_MS = 120_000;
 const CHECK_INTERVAL_MS = 10_000;
+const ACCEPT_RETRY_MS = 100;
 /**
  * How long the server discards incoming data before it closes a connection with an unread request. The delay lets the
  * client receive the response.
@@ -244,7 +245,7 @@ class Http1Server implements HttpServer {
   }
 
   async #accept(): Promise<void> {
-    for (let one = await this.#listener.accept(); one !== null; one = await this.#listener.accept()) {
+    for (let one = await this.#nextConnection(); one !== null; one = await this.#nextConnection()) {
       const connection = new ServedConnection(one, this.#serving);
       this.#connections.add(connection);
       void connection.run().then(() => {
@@ -252,6 +253,19 @@ class Http1Server implements HttpServer {
         if (this.#connections.size === 0) this.#onEmpty?.();
       });
     }
+  }
+
+  /** Waits for the next connection. Returns null when the server stops. */
+  async #nextConnection(): Promise<Connection | null> {
+    while (!this.#isStopping) {
+      try {
+        return await this.#listener.accept();
+      } catch {
+        // The usual cause is too many open files, which ends when other connections close.
+        await systemTimers.sleep(ACCEPT_RETRY_MS);
+      }
+    }
+    return null;
   }
 
   #closeTimedOut(): void {

@@ -161,3 +161,18 @@ Deno.test("HTTPS does not serve a client with an expired or foreign certificate"
   await server.stop(0);
   assert.deepEqual(served, ["/valid"]);
 });
+
+Deno.test("the server accepts connections again after an accept has failed", async () => {
+  const { network } = denoPlatform();
+  const listener = network.listen({ host: "127.0.0.1", port: 0 });
+  const accept = listener.accept.bind(listener);
+  let calls = 0;
+  listener.accept = () => calls++ === 0 ? Promise.reject(new Error("too many open files")) : accept();
+  const server = await http1({ ...network, listen: () => listener }).serve(
+    listener.address,
+    () => Promise.resolve(new Response("ok")),
+  );
+  const answer = await exchange(`http://127.0.0.1:${server.address.port}`, LAST);
+  await server.stop(0);
+  assert.ok(answer.startsWith("HTTP/1.1 200"));
+});
