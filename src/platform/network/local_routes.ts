@@ -4,7 +4,7 @@
  */
 
 import { isSameAddress } from "./address.ts";
-import type { Datagrams } from "./datagrams.ts";
+import type { Datagrams, DatagramSocket } from "./datagrams.ts";
 import type { Address, Network } from "./network.ts";
 import type { Platform } from "../platform.ts";
 
@@ -51,11 +51,16 @@ export function withLocalRoutes(platform: Platform, routes: () => readonly Local
   const datagrams: Datagrams | undefined = direct && {
     async open(address, onMessage) {
       const socket = await direct.open(address, onMessage);
-      return {
+      const routed: DatagramSocket = {
         address: socket.address,
         send: (bytes, to) => socket.send(bytes, localOf(to) ?? to),
         close: () => socket.close(),
       };
+      if (socket.sendInStalls !== undefined) {
+        routed.sendInStalls = (series, onSent) =>
+          socket.sendInStalls!(series.map((one) => ({ ...one, to: localOf(one.to) ?? one.to })), onSent);
+      }
+      return routed;
     },
   };
   return { ...platform, network, ...(datagrams && { datagrams }) };
