@@ -309,7 +309,7 @@ const upkeep: readonly Mutation[] = [
   {
     name: "delete records: save no log start offset",
     in: "deleteRecordsHandler",
-    find: "if (!deleted || (yield* waitFor(broker.replicas.saveLogStartOffsets()))) return { topics };",
+    find: "if (yield* waitFor(broker.replicas.saveLogStartOffsets(deleted))) return { topics };",
     replace: "return { topics };",
   },
 ];

@@ -404,9 +404,14 @@ export class LogManager {
     return saved !== undefined && hadRecords(saved) ? saved : undefined;
   }
 
-  /** Saves a checkpoint file of every directory. Throws DiskError. */
-  async checkpoint(kind: "recoveryPoints" | "logStartOffsets" | "highWatermarks"): Promise<void> {
-    await writeCheckpoints(this.#present(), kind);
+  /** Saves a checkpoint file of every directory that works or that holds one of `required`. Throws DiskError. */
+  async checkpoint(
+    kind: "recoveryPoints" | "logStartOffsets" | "highWatermarks",
+    required: readonly PartitionLog[] = [],
+  ): Promise<void> {
+    const holders = new Set(required.map((log) => this.#logs.directoryOf(log)));
+    const directories = this.#present().filter((each) => holders.has(each) || !this.#logs.failed.has(each));
+    await writeCheckpoints(directories, kind);
   }
 
   /**

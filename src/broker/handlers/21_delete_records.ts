@@ -46,10 +46,10 @@ export function deleteRecordsHandler(broker: BrokerContext): Handler {
       partitions: byTopic.get(topic) ?? [],
     }));
     // Saves the new log start offsets before responding, so that deleted records do not reappear after a crash.
-    const deleted = topics.some(({ partitions }) =>
-      partitions.some((one) => one.errorCode === ErrorCode.NONE)
-    );
-    if (!deleted || (yield* waitFor(broker.replicas.saveLogStartOffsets()))) return { topics };
+    const deleted = places.filter((_, at) => answers[at]!.errorCode === ErrorCode.NONE)
+      .map(({ topic, partitionIndex }) => ({ topic: topic.name, index: partitionIndex }));
+    if (deleted.length === 0) return { topics };
+    if (yield* waitFor(broker.replicas.saveLogStartOffsets(deleted))) return { topics };
     return { topics: topics.map(({ name, partitions }) => ({ name, partitions: partitions.map(notSaved) })) };
   });
 }

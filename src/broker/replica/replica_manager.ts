@@ -184,11 +184,12 @@ export class ReplicaManager {
 
   /**
    * Writes the log start offsets of all partitions to a checkpoint, so that they survive a crash. Resolves with false
-   * on a disk error.
+   * on a disk error. An offline directory is skipped, unless it holds one of the `changed` partitions.
    */
-  async saveLogStartOffsets(): Promise<boolean> {
+  async saveLogStartOffsets(changed: readonly { topic: string; index: number }[]): Promise<boolean> {
+    const logs = changed.flatMap(({ topic, index }) => this.logs.get(topic, index) ?? []);
     try {
-      await this.logs.checkpoint("logStartOffsets");
+      await this.logs.checkpoint("logStartOffsets", logs);
       return true;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;

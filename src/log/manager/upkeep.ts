@@ -2,6 +2,7 @@
 
 import { runSteps } from "../../core/work/runner.ts";
 import type { PlainSteps } from "../../core/work/steps.ts";
+import { DiskError } from "../../platform/disk.ts";
 import type { Clock } from "../../platform/platform.ts";
 import type { LogContext } from "../log_context.ts";
 import type { CheckpointKind, LogDirectory } from "../log_directory.ts";
@@ -125,7 +126,8 @@ async function saveLogStartOffsets(
   scheduler: LogScheduler,
   directories: readonly LogDirectory[],
 ): Promise<void> {
-  for (const directory of directories) {
+  await forEachDirectory(directories, async (directory) => {
+    if (scheduler.stopped) return;
     if (!directory.isAdopted && directory.unopened.size === 0) {
       const unsaved = [...directory.logs.values()].filter((log) => log.inventory.isUnsaved);
       for (const log of unsaved) if (!log.isBusy) await scheduler.forLog(log, () => log.inventory.save());
@@ -133,18 +135,32 @@ async function saveLogStartOffsets(
     }
     if (scheduler.stopped) return;
     await directory.writeCheckpoint("logStartOffsets");
-  }
+  });
 }
 
-/**
- * Saves a checkpoint file of every directory, in order. Throws the first DiskError, and then skips the remaining
- * directories.
- */
+/** Saves a checkpoint file of every directory, in order. Throws DiskError. */
 export async function writeCheckpoints(
   directories: Iterable<LogDirectory>,
   kind: CheckpointKind,
 ): Promise<void> {
-  for (const directory of directories) await directory.writeCheckpoint(kind);
+  await forEachDirectory(directories, (directory) => directory.writeCheckpoint(kind));
+}
+
+/** Runs `task` for every directory, even if a disk fails. Throws the first DiskError at the end. */
+async function forEachDirectory(
+  directories: Iterable<LogDirectory>,
+  task: (directory: LogDirectory) => Promise<void>,
+): Promise<void> {
+  let failure: DiskError | null = null;
+  for (const directory of directories) {
+    try {
+      await task(directory);
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      failure ??= error;
+    }
+  }
+  if (failure !== null) throw failure;
 }
 
 /** The time since the last flush of a log; -1 if the log has no unflushed records or is offline. */

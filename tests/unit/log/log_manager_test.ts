@@ -712,3 +712,26 @@ Deno.test("recovery points are saved before their interval once enough closed se
   assert.equal(await savedAfterRolls(7), saved);
   assert.ok(log.recoveryPoint > saved);
 });
+
+Deno.test("a failed directory does not stop the checkpoints of the others", async () => {
+  const { manager, disk, time, create } = await open({ directories: ["/a", "/b"] });
+  const failed = create("a");
+  const healthy = create("b");
+  assert.deepEqual([manager.directoryOf(failed), manager.directoryOf(healthy)], ["/a", "/b"]);
+  for (const log of [failed, healthy]) {
+    fill(log, 2);
+    await log.flush();
+    log.highWatermark = 2;
+    log.raiseLogStartOffset(1);
+  }
+  const error = new DiskError("io", "/a", "the disk has failed");
+  disk.onOperation = (_operation, path) => {
+    if (path.startsWith("/a")) throw error;
+  };
+  failed.fail(error);
+  time.advance(5000);
+  await settle();
+  assert.equal(readOffsetCheckpoint(disk, `/b/${HIGH_WATERMARK_CHECKPOINT}`).get("b-0"), 2);
+  await manager.checkpoint("logStartOffsets", [healthy]);
+  await assert.rejects(manager.checkpoint("logStartOffsets", [failed]), { code: "io" });
+});
