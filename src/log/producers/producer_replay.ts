@@ -10,6 +10,7 @@ import { InvariantError } from "../../core/assert.ts";
 import { partitionPoint } from "../../core/collections/lists.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Steps } from "../../core/work/steps.ts";
+import { DiskError } from "../../platform/disk.ts";
 import { type BatchView, NO_PRODUCER_ID, verifyBatch } from "../../records/batch.ts";
 import { offsetOfName, offsetPath, SNAPSHOT_SUFFIX } from "../files/file_names.ts";
 import type { TxnIndexEntry } from "../inspect/index_entries.ts";
@@ -47,7 +48,7 @@ export function removeSnapshots(context: LogContext, directory: string, offsets:
 
 /**
  * Loads the newest readable snapshot into `producers`, and returns its offset. If there is none, clears `producers` and
- * returns 0. Deletes unreadable snapshots.
+ * returns 0. Deletes unreadable snapshots. Throws DiskError instead if the read error is temporary.
  */
 export function loadNewestSnapshot(
   context: LogContext,
@@ -61,7 +62,7 @@ export function loadNewestSnapshot(
       producers.load(context.disk.readFile(path), context.clock.wallMs(), context.producerIdExpirationMs);
       return offset;
     } catch (error) {
-      if (error instanceof InvariantError) throw error;
+      if (error instanceof InvariantError || (error instanceof DiskError && error.isPassing)) throw error;
       context.disk.remove(path);
       const message = `removed ${path}: ${messageOf(error)}`;
       context.report({ kind: "rebuilt", log: baseName(directory), message });

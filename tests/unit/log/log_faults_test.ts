@@ -15,6 +15,7 @@ import {
   readAll,
   retentionAt,
 } from "../../harness/log_world.ts";
+import { loadNewestSnapshot, snapshotsIn } from "../../../src/log/producers/producer_replay.ts";
 
 const leader = { leaderEpoch: 0 };
 
@@ -361,4 +362,19 @@ Deno.test("a log that goes offline in the middle of a flush has the next recover
     const firstUnfinished = log.segments.list[at]!;
     assert.ok(log.recoveryPoint <= firstUnfinished.baseOffset, `moment ${moment}: ${log.recoveryPoint}`);
   }
+});
+
+Deno.test("a producer snapshot is kept when too many files are open to read it", async () => {
+  const disk = new CrashDisk();
+  const { log } = await openTinyLog(disk);
+  appended(log.append(batchOf(["a"], { producerId: 7, producerEpoch: 0, baseSequence: 0 }), leader));
+  await log.close();
+  const { context, directory, producers } = log;
+  disk.readFile = (path) => {
+    throw new DiskError("too-many-files", path, "too many open files");
+  };
+  assert.throws(() => loadNewestSnapshot(context, directory, { producers, snapshots: [1] }), {
+    code: "too-many-files",
+  });
+  assert.deepEqual(snapshotsIn(context, directory), [1]);
 });
