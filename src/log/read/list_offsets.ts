@@ -162,10 +162,12 @@ function largestInBatch(batch: BatchView, startOffset: number): Long {
   return largest;
 }
 
+/** Finds the first matching record in a segment. Skips the batches up to and including `searched`. */
 function* findInSegment(
   log: PartitionLog,
   segment: Segment,
   timestampMs: Long,
+  searched: { readonly baseOffset: number } | null = null,
 ): Steps<TimestampSearch> {
   const from = yield* positionBefore(log, segment, timestampMs);
   let found: TimestampSearch = null;
@@ -180,6 +182,7 @@ function* findInSegment(
     ) => (log.repair.noteDamage(`a timestamp lookup found ${fault}`, segment.baseOffset), false),
     onBatch: (batch, _position, wholeBatch) => {
       if (batch.maxTimestamp < timestampMs || batch.lastOffset < log.logStartOffset) return true;
+      if (searched !== null && batch.baseOffset <= searched.baseOffset) return true;
       const record = wholeBatch
         ? firstRecordAt(batch, { timestampMs, startOffset: log.logStartOffset })
         : "large";
@@ -188,7 +191,10 @@ function* findInSegment(
       return found === null && large === null;
     },
   });
-  return large === null ? found : yield* waitFor(findInLargeBatch(log, large, timestampMs));
+  if (large === null) return found;
+  // The matching records of the large batch may all be below the log start offset.
+  return (yield* waitFor(findInLargeBatch(log, large, timestampMs))) ??
+    (yield* findInSegment(log, segment, timestampMs, large));
 }
 
 async function findInLargeBatch(

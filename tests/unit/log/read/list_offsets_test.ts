@@ -98,3 +98,18 @@ Deno.test("a search by time waits for an index that is being built", async () =>
   assert.deepEqual(await offsetForTimestamp(log, 1001), { timestampMs: 1001, offset: 1, leaderEpoch: 2 });
   await built;
 });
+
+Deno.test("the search continues after a large batch whose matching records are deleted", async () => {
+  const { log } = await openTinyLog(new CrashDisk(), {
+    config: { segmentBytes: 1 << 24, maxMessageBytes: 1 << 24 },
+  });
+  const builder = new BatchBuilder();
+  for (const timestamp of [3000, 1000]) {
+    builder.append({ timestamp, key: null, value: new Uint8Array(1_000_000) });
+  }
+  appended(log.append(builder.build(), { leaderEpoch: 0 }));
+  appended(log.append(batchOf(["a"], { timestamp: 2500 }), { leaderEpoch: 0 }));
+  log.highWatermark = 3;
+  log.raiseLogStartOffset(1);
+  assert.deepEqual(await offsetForTimestamp(log, 2000), { timestampMs: 2500, offset: 2, leaderEpoch: 0 });
+});
