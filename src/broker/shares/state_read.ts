@@ -45,6 +45,8 @@ export async function readState(
   if (isAssigned === false) return stored;
   if (isAssigned === null || !isWanted()) return stateError(ErrorCode.COORDINATOR_NOT_AVAILABLE);
   const startOffset = partition.toldStartOffset;
+  // The client retries until the remote segments are listed. Storing -1 would apply `share.auto.offset.reset`.
+  if (startOffset < 0) return stateError(ErrorCode.COORDINATOR_NOT_AVAILABLE);
   // Groups use epochs from 1 on, so this replaces no state that the group has made meanwhile.
   const made = await states.ask(key, { type: "initialize", stateEpoch: 0, startOffset }, isWanted);
   if (made.errorCode !== ErrorCode.NONE) return made;

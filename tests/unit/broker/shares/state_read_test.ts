@@ -1,0 +1,18 @@
+import assert from "node:assert/strict";
+import { readState } from "../../../../src/broker/shares/state_read.ts";
+import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
+
+Deno.test("lost share state is not replaced until the log start offset is known", async () => {
+  const starts: number[] = [];
+  const ask = (_key: unknown, request: { type: string; startOffset: number }) => {
+    if (request.type === "initialize") starts.push(request.startOffset);
+    return { errorCode: starts.length === 0 ? ErrorCode.INVALID_REQUEST : ErrorCode.NONE };
+  };
+  const shares = { states: { ask }, leaders: { isAssigned: () => true } };
+  const partition = { toldStartOffset: -1, log: { logEndOffset: 9, epochs: { entries: [] } } };
+  const read = () => readState(shares as never, { partition, error: null, warn() {} } as never, 0);
+  assert.equal((await read()).errorCode, ErrorCode.COORDINATOR_NOT_AVAILABLE);
+  partition.toldStartOffset = 3;
+  assert.equal((await read()).errorCode, ErrorCode.NONE);
+  assert.deepEqual(starts, [3]);
+});
