@@ -120,7 +120,10 @@ export class DeadLetterWriter {
         this.#broker.shares.counters.deadLetterFailures++;
         this.#share.warn(`failed to write dead letters; ${outcome}`, { reason: messageOf(error) });
         if (retries) await timers.sleep(backoffMs(attempt++, RETRY, random));
-        else this.#archive(pending.map(({ first }) => first));
+        else {
+          this.#archive(pending.map(({ first }) => first));
+          attempt = 1;
+        }
       }
     }
     this.#isRunning = false;
