@@ -23,6 +23,8 @@ export interface DiskGuardParts {
 interface Guarded {
   readonly directory: string;
   isFull: boolean;
+  /** Whether the last check failed. */
+  isUnreadable: boolean;
   /** How many more bytes producers may append before the free space must be checked again. */
   bytesUntilCheck: number;
   totalBytes: number | null;
@@ -42,7 +44,7 @@ export class DiskGuard {
   constructor(parts: DiskGuardParts, directories: readonly string[]) {
     this.#parts = parts;
     for (const directory of directories) {
-      const guarded = { directory, isFull: false, bytesUntilCheck: 0, totalBytes: null };
+      const guarded = { directory, isFull: false, isUnreadable: false, bytesUntilCheck: 0, totalBytes: null };
       this.#directories.set(directory, guarded);
       this.#checkFreeSpace(guarded);
     }
@@ -91,6 +93,7 @@ export class DiskGuard {
     try {
       const { totalBytes, freeBytes } = disk.space(directory);
       const reserved = reserveOf(reservedBytes(), totalBytes);
+      guarded.isUnreadable = false;
       guarded.totalBytes = totalBytes;
       // Until the next check, producers may fill half of the unreserved free space. They always get at least a quarter
       // of the reserved space, so that checks do not become too frequent.
@@ -103,6 +106,8 @@ export class DiskGuard {
       if (guarded.isFull) logger.warn("the disk is nearly full: produce requests are rejected", fields);
       else logger.info("the disk has free space again: produce requests are accepted", fields);
     } catch (error) {
+      if (guarded.isUnreadable) return;
+      guarded.isUnreadable = true;
       logger.warn("failed to read the disk usage", { directory, reason: messageOf(error) });
     }
   }

@@ -5,6 +5,7 @@ import { DiskGuard } from "../../../../src/broker/disks/disk_guard.ts";
 import { BrokerConfig } from "../../../../src/config/broker_config.ts";
 import { silentLogger } from "../../../../src/core/logger.ts";
 import type { Timers } from "../../../../src/platform/platform.ts";
+import { ManualTime } from "../../../harness/log_world.ts";
 
 const MiB = 1024 * 1024;
 
@@ -79,4 +80,19 @@ Deno.test("log.reserved.disk.bytes changes while a broker runs", () => {
   config.setClusterDefaults(new Map([["log.reserved.disk.bytes", String(200 * MiB)]]));
   look();
   assert.equal(guard.admits("/data", 100), false);
+});
+
+Deno.test("unreadable disk usage is logged once for each outage", () => {
+  const timers = new ManualTime();
+  let fails = true;
+  let warnings = 0;
+  const space = () => {
+    if (fails) throw new Error("I/O error");
+    return { totalBytes: MiB, freeBytes: MiB };
+  };
+  const logger = { ...silentLogger, warn: () => void warnings++ };
+  const guard = new DiskGuard({ disk: { space }, timers, logger, reservedBytes: () => 0 }, ["/data"]);
+  for (fails of [true, true, false, true, true]) timers.advance(250);
+  guard.stop();
+  assert.equal(warnings, 2);
 });
