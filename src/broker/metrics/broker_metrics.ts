@@ -173,7 +173,7 @@ export class BrokerMetrics {
     nowMs: number,
   ): { lag: number; lagSeconds: number } {
     const partition = this.broker.replicas.find(topic, index);
-    const isLocal = partition !== undefined && this.#knowsOffsets(partition);
+    const isLocal = partition !== undefined && this.knowsOffsets(partition);
     const remote = isLocal ? undefined : this.remoteEnd(topic, index);
     const bounds = isLocal ? partition : remote;
     if (bounds === undefined) return { lag: -1, lagSeconds: -1 };
@@ -204,7 +204,7 @@ export class BrokerMetrics {
    * Whether a local replica has the same start and end offsets as its leader. A follower that is out of sync has an old
    * end offset, and a follower of a tiered topic knows only the start of its local log.
    */
-  #knowsOffsets({ toldStartOffset, state: { leader, isr } }: Partition): boolean {
+  knowsOffsets({ toldStartOffset, state: { leader, isr } }: Partition): boolean {
     return toldStartOffset >= 0 && leader >= 0 && isr.includes(this.broker.nodeId);
   }
 

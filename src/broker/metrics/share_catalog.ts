@@ -68,7 +68,7 @@ export const shareMetrics: Metrics<BrokerView> = [
  * Computes each share group's lag from the share coordinator's stored state. Partition leaders cannot provide the lag,
  * because they keep no state for a group without active consumers.
  */
-function lagsByGroup({ broker, metrics }: BrokerView): Map<string, number> {
+export function lagsByGroup({ broker, metrics }: BrokerView): Map<string, number> {
   const lags = new Map<string, number>();
   for (const runner of broker?.shares.coordinator.shards ?? []) {
     if (!runner.isLoaded) continue;
@@ -78,8 +78,9 @@ function lagsByGroup({ broker, metrics }: BrokerView): Map<string, number> {
     ) {
       const topic = broker!.metadata.topicById(topicId)?.name;
       if (topic === undefined || startOffset === -1) continue;
-      const end = (broker!.replicas.find(topic, partition) ?? metrics!.remoteEnd(topic, partition))
-        ?.highWatermark;
+      const local = broker!.replicas.find(topic, partition);
+      const isCurrent = local !== undefined && metrics!.knowsOffsets(local);
+      const end = (isCurrent ? local : metrics!.remoteEnd(topic, partition) ?? local)?.highWatermark;
       if (end === undefined) continue;
       const lag = Math.max(0, end - startOffset - Math.max(0, deliveryCompleteCount));
       lags.set(groupId, (lags.get(groupId) ?? 0) + lag);
