@@ -8,6 +8,7 @@
  */
 
 import type { NodeId } from "../../core/ids.ts";
+import { isRemoved } from "../../metadata/removed_nodes.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { SUPPORTED_KRAFT_VERSIONS } from "../../raft/types.ts";
 import type { ReplicaProgress } from "../../raft/types.ts";
@@ -69,10 +70,12 @@ export class VoterCount implements UpkeepTask {
   }
 
   /**
-   * Whether an observer of the quorum may become a voter. It must be a registered controller that has fetched recently.
+   * Whether an observer of the quorum may become a voter. It must be a registered controller that has fetched recently
+   * and was not removed from the cluster.
    */
   #mayVote({ id, lastFetchMs }: ReplicaProgress, nowMs: number): boolean {
-    return this.#controller.quorum.image.controllers.has(id) &&
+    const { image } = this.#controller.quorum;
+    return image.controllers.has(id) && !isRemoved(image, id) &&
       nowMs - lastFetchMs < MAX_SUCCESSOR_SILENCE_MS;
   }
 

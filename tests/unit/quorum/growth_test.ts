@@ -12,6 +12,7 @@ import { brokerHeartbeat } from "../../../src/protocol/messages/63_broker_heartb
 import { addRaftVoter } from "../../../src/protocol/messages/80_add_raft_voter.ts";
 import { removeRaftVoter } from "../../../src/protocol/messages/81_remove_raft_voter.ts";
 import { Cluster } from "./cluster.ts";
+import { unregisterBroker } from "../../../src/protocol/messages/64_unregister_broker.ts";
 
 function voters(cluster: Cluster, id = cluster.active!): number[] {
   return cluster.node(id).quorum.voters.map((voter) => Number(voter.id));
@@ -212,5 +213,25 @@ Deno.test("the seat of a controller that is gone for long is given to another no
   await cluster.startNode(3);
   await cluster.pass(5_000);
   await untilVoters(cluster, [1, 2, 4], [1, 2, 3, 4]);
+  await cluster.stop();
+});
+
+Deno.test("a removed node that still runs does not replace an unreachable voter", async () => {
+  const cluster = new Cluster({
+    "controller.quorum.auto.join.enable": true,
+    "controller.seat.timeout.ms": 10_000,
+  });
+  await cluster.startNode(1);
+  await cluster.until(() => cluster.active !== null);
+  for (const id of [2, 3, 4]) {
+    await cluster.startNode(id);
+    await registerBroker(cluster, id);
+  }
+  await untilVoters(cluster, [1, 2, 3]);
+  const { errorCode } = await cluster.ask(cluster.active!, unregisterBroker, { brokerId: 4, staysOut: true });
+  assert.equal(errorCode, ErrorCode.NONE);
+  cluster.crash(3);
+  await cluster.pass(14_000);
+  assert.deepEqual(voters(cluster), [1, 2, 3]);
   await cluster.stop();
 });
