@@ -116,7 +116,7 @@ export class ClusterView {
   isUncleanElectionEnabled(topic: string): boolean {
     const name = "unclean.leader.election.enable";
     const text = this.#setting(topic, name);
-    return text === undefined ? this.#config.get(name) : text === "true";
+    return text === undefined ? this.#config.get(name) : text.trim().toLowerCase() === "true";
   }
 
   /** Calls `change` for each partition of the cluster, and collects up to `max` of the returned records. */

@@ -60,7 +60,7 @@ Deno.test("leaderless partitions get a leader when unclean elections are allowed
   await brokers.setIsr("t", 0, [2]);
   await world.heartbeat(2, brokers.epochs.get(2)!, { wantFence: true });
   assert.equal(world.partition("t").leader, -1);
-  const config = { name: "unclean.leader.election.enable", configOperation: 0, value: "true" };
+  const config = { name: "unclean.leader.election.enable", configOperation: 0, value: "True" };
   await world.ask(incrementalAlterConfigs, {
     resources: [{ resourceType: 2, resourceName: "t", configs: [config] }],
     validateOnly: false,
