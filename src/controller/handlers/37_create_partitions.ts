@@ -90,11 +90,17 @@ export function* planPartitions(
   if (added > MAX_PARTITIONS_PER_REQUEST) {
     return refuse(ErrorCode.POLICY_VIOLATION, "Excessively large number of partitions per request.");
   }
-  const replicationFactor = topic.partitions[0]!.replicas.length;
+  const replicationFactor = replicationFactorOf(topic);
   const replicas = request.assignments === null
     ? place(view, { count: added, replicationFactor }, random)
     : assigned(view, topic, request.assignments, added);
   return isRefusal(replicas) ? replicas : yield* newPartitions(view, topic.id, { first: before, replicas });
+}
+
+/** The number of replicas of the first partition, without those that a running reassignment removes. */
+function replicationFactorOf({ partitions }: TopicImage): number {
+  const { replicas, removingReplicas } = partitions[0]!;
+  return replicas.length - removingReplicas.length;
 }
 
 function assigned(
@@ -109,7 +115,7 @@ function assigned(
       `Attempted to add ${added} additional partition(s), but only ${assignments.length} assignment(s) were specified.`,
     );
   }
-  const replicationFactor = topic.partitions[0]!.replicas.length;
+  const replicationFactor = replicationFactorOf(topic);
   for (const { brokerIds } of assignments) {
     const problem = assignmentProblem(view, brokerIds, { replicationFactor });
     if (problem !== null) return problem;

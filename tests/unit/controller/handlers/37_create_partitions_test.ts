@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import { createPartitions } from "../../../../src/protocol/messages/37_create_partitions.ts";
 import { World } from "../world.ts";
+import { alterPartitionReassignments } from "../../../../src/protocol/messages/45_alter_partition_reassignments.ts";
 
 function growTo(name: string, count: number, assignments: number[][] | null = null) {
   return { name, count, assignments: assignments?.map((brokerIds) => ({ brokerIds })) ?? null };
@@ -49,5 +50,23 @@ Deno.test("a topic cannot shrink, be named twice, or get assignments that do not
   assert.equal(await errorOf(growTo("t", 2 ** 31 - 1)), ErrorCode.POLICY_VIOLATION);
   await world.ask(createPartitions, { topics: [growTo("u", 2)], timeoutMs: 1000, validateOnly: true });
   assert.equal(world.controller.image.topics.byName.get("u")?.partitions.length, 1);
+  await world.controller.shutdown();
+});
+
+Deno.test("a running reassignment does not raise the replication factor of new partitions", async () => {
+  const world = await World.start();
+  await world.addBroker(1);
+  await world.addBroker(2);
+  await world.createTopic("t", { assignments: [[1]] });
+  await world.ask(alterPartitionReassignments, {
+    timeoutMs: 1000,
+    allowReplicationFactorChange: true,
+    topics: [{ name: "t", partitions: [{ partitionIndex: 0, replicas: [2] }] }],
+  });
+  for (const topic of [growTo("t", 2), growTo("t", 3, [[1]])]) {
+    await world.ask(createPartitions, { topics: [topic], timeoutMs: 1000, validateOnly: false });
+  }
+  const { partitions } = world.controller.image.topics.byName.get("t")!;
+  assert.deepEqual(partitions.map(({ replicas }) => replicas.length), [2, 1, 1]);
   await world.controller.shutdown();
 });
