@@ -96,11 +96,13 @@ export class Rebalancer implements UpkeepTask {
     // There is no plan if this controller is no longer active, or if the set of brokers has changed since planning. A
     // change of the brokers schedules a new run by itself.
     if (plan === null) return null;
-    if (plan.length > 0) {
+    const planned = plan.length;
+    if (planned > 0) {
       await this.#controller.write((at) => ({ records: this.#nextMoves(at, plan), result: null }));
     }
     if (this.#plan?.length === 0) this.#plan = null;
-    return null;
+    // A full write may have only reordered replicas. Then no reassignment finishes, which would schedule the next run.
+    return this.#plan !== null && planned - plan.length >= MAX_MOVES_PER_WRITE ? PAUSE_MS : null;
   }
 
   *#planSteps({ view }: PlanPoint): Generator<void, Plan<null>> {

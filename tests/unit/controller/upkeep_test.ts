@@ -255,3 +255,15 @@ Deno.test("brokers tell how large partitions are when one joins, and it gets its
   assert.equal(here.filter((index) => sizeOf(index) > 10).length, 2, `broker 2 has ${here}`);
   await world.controller.shutdown();
 });
+
+Deno.test("a rebalance finishes when it reorders more partitions than one write holds", async () => {
+  const brokers = await Brokers.start(2);
+  const { world } = brokers;
+  await world.createTopic("t", { assignments: Array.from({ length: 2400 }, () => [1, 2]) });
+  await world.addBroker(3);
+  await world.ask(unregisterBroker, { brokerId: 3, staysOut: false });
+  await brokers.pass(30_000);
+  const { partitions } = world.controller.image.topics.byName.get("t")!;
+  assert.equal(partitions.filter(({ replicas }) => replicas[0] === 2).length, 1200);
+  await world.controller.shutdown();
+});
