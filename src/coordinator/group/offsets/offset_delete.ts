@@ -154,7 +154,7 @@ export function stepTopicsDeleted(
 }
 
 /** Returns the records whose appends to the log are not committed yet, keyed by group id. */
-function recordsInFlight(shard: GroupShardState): Map<string, GroupRecord[]> {
+export function recordsInFlight(shard: GroupShardState): Map<string, GroupRecord[]> {
   const byGroup = new Map<string, GroupRecord[]>();
   for (const { records } of shard.inFlight) {
     for (const record of records) {

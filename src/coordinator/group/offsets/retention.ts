@@ -13,7 +13,7 @@
 
 import type { OffsetCommitValue } from "../../../protocol/records/groups/offsets.ts";
 import { type Group, isOfType, type RetentionStart } from "../group.ts";
-import { deleteEmptyGroup } from "./offset_delete.ts";
+import { deleteEmptyGroup, recordsInFlight } from "./offset_delete.ts";
 import { offsetTombstone } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { GroupRecord } from "../types.ts";
@@ -28,6 +28,7 @@ const NEXT_SLICE_MS = 1;
  */
 export function onRetentionDeadline(shard: GroupShardState): void {
   shard.sweep ??= shard.groups.values();
+  const inFlight = recordsInFlight(shard);
   let budget = SLICE;
   while (budget > 0) {
     const next = shard.sweep.next();
@@ -36,7 +37,9 @@ export function onRetentionDeadline(shard: GroupShardState): void {
       shard.armIn(shard.retention, shard.config.offsetsRetentionCheckIntervalMs);
       return;
     }
-    budget -= 1 + expireOffsets(shard, next.value);
+    budget--;
+    // A tombstone would also delete a commit that is still in flight.
+    if (!inFlight.has(next.value.groupId)) budget -= expireOffsets(shard, next.value);
   }
   shard.armIn(shard.retention, NEXT_SLICE_MS);
 }

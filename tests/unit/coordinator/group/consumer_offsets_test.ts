@@ -78,3 +78,22 @@ Deno.test("consumer offsets: an old producer hears of a stale epoch as of an old
   });
   assert.deepEqual(answers, [ErrorCode.ILLEGAL_GENERATION, ErrorCode.STALE_MEMBER_EPOCH]);
 });
+
+Deno.test("consumer offsets: a commit that is in flight during the retention sweep is kept", () => {
+  const world = new ConsumerWorld(topicsOf({ a: 1 }), {
+    offsetsRetentionMs: 500,
+    offsetsRetentionCheckIntervalMs: 1000,
+  });
+  const { driver } = world;
+  const one = new Member("one", ["a"]);
+  world.beat(one);
+  world.ask(one.request({ memberEpoch: -1 }));
+  driver.step({ type: "offsetCommit", token: world.newToken(), context: contextOf(9), request: commitOf(3) });
+  driver.advance(900);
+  driver.autoAppend = false;
+  const token = world.newToken();
+  driver.step({ type: "offsetCommit", token, context: contextOf(9), request: commitOf(7) });
+  driver.advance(200);
+  driver.appendAll();
+  assert.deepEqual([errorOf(world, token), committed(world)], [ErrorCode.NONE, 7]);
+});
