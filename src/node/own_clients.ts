@@ -7,11 +7,13 @@
 import { Cluster, type ClusterOptions } from "../client/cluster.ts";
 import { VERSION } from "../core/version.ts";
 import { isAlive, type MetadataImage } from "../metadata/image.ts";
+import { peerEndpoint } from "../metadata/machines.ts";
 import { MEMORY_HOST } from "../platform/network/compose_networks.ts";
 import type { Address } from "../platform/network/network.ts";
 import { NODE } from "../security/principal.ts";
 import type { HandlerTable } from "../server/handlers.ts";
 import type { Server } from "../server/server.ts";
+import { interBrokerListener } from "./login/peer_login.ts";
 import type { NodeContext } from "./node_context.ts";
 
 /** The in-process listener of the node's broker, which only these clients can reach. */
@@ -57,7 +59,9 @@ export class OwnClients {
   }
 
   #bootstrap(): readonly Address[] {
-    if (this.#broker === null) return aliveBrokers(this.#context.image());
+    if (this.#broker === null) {
+      return aliveBrokers(this.#context.image(), interBrokerListener(this.#context.config));
+    }
     if (this.#address === null) {
       const { server, apis } = this.#broker;
       this.#address = server.bind(LISTENER, { host: MEMORY_HOST, port: 0 });
@@ -67,9 +71,9 @@ export class OwnClients {
   }
 }
 
-function aliveBrokers(image: MetadataImage): Address[] {
+function aliveBrokers(image: MetadataImage, listener: string): Address[] {
   return [...image.brokers.values()].filter(({ id }) => isAlive(image, id)).flatMap(({ endpoints }) => {
-    const [first] = endpoints;
-    return first === undefined ? [] : [{ host: first.host, port: first.port }];
+    const endpoint = peerEndpoint({ endpoints }, listener);
+    return endpoint === undefined ? [] : [{ host: endpoint.host, port: endpoint.port }];
   });
 }
