@@ -6,7 +6,7 @@ import { enforceRetention } from "../../../src/log/retention/retention.ts";
 import { setBaseOffset } from "../../../src/records/batch.ts";
 import { txnMarkerBatch } from "../../../src/records/txn_marker.ts";
 import { INDEXES, LOG, MANIFEST, SUMMARY } from "../../../src/tier/catalogue/object_keys.ts";
-import type { ObjectStore } from "../../../src/tier/store/object_store.ts";
+import { contentOf, type ObjectStore } from "../../../src/tier/store/object_store.ts";
 import type { PartitionTier } from "../../../src/tier/partition_tier.ts";
 import { StoreLayer } from "../../../src/tier/store/store_layer.ts";
 import { TIER_TIMES } from "../../../src/tier/tier_times.ts";
@@ -15,6 +15,10 @@ import { until } from "../../harness/eventually.ts";
 import { appended, batchOf } from "../../harness/log_world.ts";
 import { MemoryStore } from "../../harness/memory_store.ts";
 import { fillLog, logOf, readStored, sweep, tierOn, time, work } from "../../harness/tier_world.ts";
+import { recoverPartition } from "../../../src/tier/cluster/rebuild/recovered_partition.ts";
+import { History } from "../../../src/tier/history/history.ts";
+import { FolderStore } from "../../../src/tier/store/folder_store.ts";
+import { readStoredTopic } from "../../../src/tier/stored_partition.ts";
 
 const range = (from: number, to: number) => Array.from({ length: to - from }, (_, index) => from + index);
 
@@ -295,4 +299,17 @@ Deno.test("tier: a new leader's requests do not grow with the store, and it find
   await assert.rejects(readStored(tier, 70, 80));
   await work(tier);
   assert.match(tier.sample.failure!, /^offsets 70 to 79 /);
+});
+
+Deno.test("tier: a rebuild scans the last segment if its index object is truncated", async () => {
+  const disk = new CrashDisk();
+  const store = new FolderStore(disk, "/store");
+  const log = await logOf(2);
+  await work(tierOn(disk, log, store));
+  const folder = (await store.folders())[0]!;
+  const { key } = (await store.list(`${folder}/`)).find(({ key }) => key.endsWith(INDEXES))!;
+  await store.put(key, contentOf(new Uint8Array(1)));
+  const [stored] = await readStoredTopic(store, folder, History.ANY);
+  const { endOffset, missing } = await recoverPartition(store, stored!, log.context);
+  assert.deepEqual([endOffset, missing], [10, []]);
 });

@@ -114,11 +114,12 @@ async function transactionsAtEnd(
   },
 ): Promise<Transactions> {
   const key = segmentKey(stored, segment.baseOffset, segment.id);
+  const sizeBytes = stored.objects.segments.get(key)?.[INDEXES]?.sizeBytes ?? Infinity;
   const read = (part: IndexPart) => {
     const range = segment.indexes[part];
-    return range === null || range.byteLength === 0
-      ? new Uint8Array(0)
-      : getIfPresent(store, key + INDEXES, range);
+    if (range === null || range.byteLength === 0) return new Uint8Array(0);
+    const isTruncated = range.position + range.byteLength > sizeBytes;
+    return isTruncated ? null : getIfPresent(store, key + INDEXES, range);
   };
   const snapshot = await read("producerSnapshot");
   const index = await read("transaction");
