@@ -55,7 +55,15 @@ export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Pr
     partition,
     isEncoded: parts.isEncoding,
     newId: (lastCrc) => stored.newId(lastCrc),
-    isWanted: () => parts.isLeader() && clock.monotonicMs() < untilMs,
+    isWanted: () => {
+      if (!parts.isLeader()) return false;
+      if (clock.monotonicMs() < untilMs) return true;
+      throw new StoreError(
+        `the upload of a segment of ${log.name} took longer than ${parts.times.copyMs / 1000} s; ` +
+          "check the connection to remote storage",
+        { isTransient: true },
+      );
+    },
     // Removes the objects of an abandoned upload. If this node may not remove objects right now, they stay until a
     // later cleanup.
     remove: async (key, reason) => {

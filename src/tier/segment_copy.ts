@@ -35,7 +35,10 @@ export interface SegmentCopy {
   /** Whether the store may compress or encrypt the segment. */
   readonly isEncoded: boolean;
   readonly brokerId: NodeId;
-  /** Returns whether the upload should still be completed. It is checked before the manifest is stored. */
+  /**
+   * Returns whether the upload should still be completed. It is checked before the manifest is stored, and may throw
+   * StoreError to fail the upload.
+   */
   readonly isWanted: () => boolean;
   /** Removes the objects of a failed or abandoned upload. */
   readonly remove: (key: string, reason: string) => Promise<void>;

@@ -313,3 +313,11 @@ Deno.test("tier: a rebuild scans the last segment if its index object is truncat
   const { endOffset, missing } = await recoverPartition(store, stored!, log.context);
   assert.deepEqual([endOffset, missing], [10, []]);
 });
+
+Deno.test("tier: an upload that exceeds its time limit is discarded and reported", async () => {
+  const store = new MemoryStore();
+  const times = { ...TIER_TIMES, copyMs: 0 };
+  const tier = tierOn(new CrashDisk(), await logOf(2), store, undefined, undefined, { times });
+  await assert.rejects(work(tier), /took longer than/);
+  assert.deepEqual([...store.objects.keys()].filter((key) => key.endsWith(LOG)), []);
+});
