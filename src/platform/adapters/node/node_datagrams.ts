@@ -4,7 +4,7 @@
  */
 
 import * as dgram from "node:dgram";
-import * as dns from "node:dns";
+import dns from "node:dns";
 import { isIP } from "node:net";
 import type { Datagrams, DatagramSocket, StallSeries } from "../../network/datagrams.ts";
 import type { Address } from "../../network/network.ts";
@@ -17,7 +17,7 @@ const ADDRESS_CACHE_MS = 30_000;
 interface CachedLookup {
   /** The resolved IP address; null until the lookup has succeeded. */
   address: string | null;
-  readonly untilMs: number;
+  untilMs: number;
 }
 
 class NodeDatagramSocket implements DatagramSocket {
@@ -98,7 +98,8 @@ class NodeDatagramSocket implements DatagramSocket {
     this.#names.set(name, asked);
     dns.lookup(name, { family: this.#family === 4 ? 4 : 0 }, (error, address) => {
       if (error === null) asked.address = address;
-      else this.#names.delete(name);
+      // The last known address stays in use, and the next datagram repeats the lookup.
+      else asked.untilMs = 0;
     });
     return asked.address;
   }
