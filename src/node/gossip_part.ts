@@ -87,6 +87,7 @@ export class GossipPart {
   readonly #deadMs = new Map<NodeId, number>();
   #brokers: MetadataImage["brokers"] | null = null;
   #controllers: MetadataImage["controllers"] | null = null;
+  #voterIds = "";
   /** The UDP socket. It is null until the cluster has another node. */
   #socket: DatagramSocket | null = null;
   #isOpening = false;
@@ -129,7 +130,10 @@ export class GossipPart {
   }
 
   #onImage(image: MetadataImage): void {
-    if (this.#isStopped || image.brokers === this.#brokers && image.controllers === this.#controllers) return;
+    const voterIds = this.#place.member.quorum.voters.map(({ id }) => id).join();
+    const hasSameNodes = image.brokers === this.#brokers && image.controllers === this.#controllers;
+    if (this.#isStopped || hasSameNodes && voterIds === this.#voterIds) return;
+    this.#voterIds = voterIds;
     this.#brokers = image.brokers;
     this.#controllers = image.controllers;
     const { id, listener } = this.#place;
