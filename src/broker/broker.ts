@@ -324,6 +324,7 @@ export class Broker {
     const { nodeId, platform, config, logger, logs, ...options } = this.#options;
     const { clock, timers } = platform;
     const diskGuard = new DiskGuard({
+      clock: platform.clock,
       disk: platform.disk,
       timers,
       logger,

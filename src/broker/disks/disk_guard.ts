@@ -4,16 +4,15 @@
  */
 
 import { reserveOf } from "../../config/disk_reserve.ts";
-import type { Logger } from "../../core/logger.ts";
 import { messageOf } from "../../core/errors.ts";
+import { WarningLimiter, type WarningLimiterParts } from "../../core/warning_limiter.ts";
 import type { Disk } from "../../platform/disk.ts";
 import { every } from "../../platform/time/every.ts";
 import type { Timer, Timers } from "../../platform/platform.ts";
 
-export interface DiskGuardParts {
+export interface DiskGuardParts extends WarningLimiterParts {
   readonly disk: Pick<Disk, "space">;
   readonly timers: Timers;
-  readonly logger: Logger;
   /** `log.reserved.disk.bytes`, read at each check because it can change; 0 turns the guard off. */
   readonly reservedBytes: () => number;
   /** Called when a disk becomes nearly full, and when it has free space again. */
@@ -23,8 +22,6 @@ export interface DiskGuardParts {
 interface Guarded {
   readonly directory: string;
   isFull: boolean;
-  /** Whether the last check failed. */
-  isUnreadable: boolean;
   /** How many more bytes producers may append before the free space must be checked again. */
   bytesUntilCheck: number;
   totalBytes: number | null;
@@ -40,11 +37,13 @@ export class DiskGuard {
   readonly #parts: DiskGuardParts;
   readonly #directories = new Map<string, Guarded>();
   readonly #timer: Timer;
+  readonly #warnings: WarningLimiter;
 
   constructor(parts: DiskGuardParts, directories: readonly string[]) {
     this.#parts = parts;
+    this.#warnings = new WarningLimiter(parts);
     for (const directory of directories) {
-      const guarded = { directory, isFull: false, isUnreadable: false, bytesUntilCheck: 0, totalBytes: null };
+      const guarded = { directory, isFull: false, bytesUntilCheck: 0, totalBytes: null };
       this.#directories.set(directory, guarded);
       this.#checkFreeSpace(guarded);
     }
@@ -93,7 +92,7 @@ export class DiskGuard {
     try {
       const { totalBytes, freeBytes } = disk.space(directory);
       const reserved = reserveOf(reservedBytes(), totalBytes);
-      guarded.isUnreadable = false;
+      this.#warnings.clear({ key: directory });
       guarded.totalBytes = totalBytes;
       // Until the next check, producers may fill half of the unreserved free space. They always get at least a quarter
       // of the reserved space, so that checks do not become too frequent.
@@ -106,9 +105,8 @@ export class DiskGuard {
       if (guarded.isFull) logger.warn("the disk is nearly full: produce requests are rejected", fields);
       else logger.info("the disk has free space again: produce requests are accepted", fields);
     } catch (error) {
-      if (guarded.isUnreadable) return;
-      guarded.isUnreadable = true;
-      logger.warn("failed to read the disk usage", { directory, reason: messageOf(error) });
+      const fields = { directory, reason: messageOf(error) };
+      this.#warnings.warn("failed to read the disk usage", fields, { key: directory });
     }
   }
 }

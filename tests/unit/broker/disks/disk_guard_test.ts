@@ -26,8 +26,8 @@ function guardOver(disk: { totalBytes: number; freeBytes: number }, reserved: nu
     return { ...disk };
   };
   const reservedBytes = typeof reserved === "number" ? () => reserved : reserved;
-  const parts = { disk: { space }, timers, logger: silentLogger, reservedBytes };
-  const guard = new DiskGuard(parts, ["/data"]);
+  const parts = { disk: { space }, clock: timers, timers, logger: silentLogger, reservedBytes };
+  const guard = new DiskGuard({ ...parts, clock: new ManualTime() }, ["/data"]);
   return { guard, look: () => task(), looks: () => looks };
 }
 
