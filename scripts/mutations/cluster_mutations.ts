@@ -297,7 +297,7 @@ const replication: readonly Mutation[] = [
     exactly: ["restored-backup", "restart"],
     seconds: 20,
     in: "registrationRecords",
-    find: "hasEverything(before, request.previousBrokerEpoch)",
+    find: "restartedWithoutLoss(before, request.previousBrokerEpoch)",
     replace: "request.previousBrokerEpoch >= 0",
     and: [{ in: "LogRepair.onOpened", find: "integrity.isEndProven = false;", replace: "" }],
   },

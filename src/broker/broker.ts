@@ -273,7 +273,7 @@ export class Broker {
       shares,
       {
         onMetadata: ({ brokers }) => this.#replication.onBrokers(brokers),
-        onIsrWish: (partition) => isr.onWish(partition),
+        onAlterPartitionNeeded: (partition) => isr.onWish(partition),
         onRole: (partition) => this.#follow(partition),
         onGone: (partition) => fetchers.onGone(partition),
         onExpired: (partition) => fetchers.onExpired(partition),

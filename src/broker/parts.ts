@@ -16,7 +16,7 @@ export class Parts implements Required<Part> {
   /** The components. Events are dispatched in list order, and the components are stopped in reverse order. */
   list: readonly Part[] = [];
 
-  readonly onIsrWish = this.#event("onIsrWish");
+  readonly onAlterPartitionNeeded = this.#event("onAlterPartitionNeeded");
   readonly onRole = this.#event("onRole");
   readonly onLateRole = this.#event("onRole", "onLateRole");
   readonly onLate = this.#event("onRole", "onLateRole", "onLate");

@@ -221,7 +221,7 @@ export class LogFlusher {
       // flush is retried only in these cases:
       // - The sync succeeded, and a later step failed with a temporary error.
       // - A file could not be opened because too many files are open.
-      if (isSynced ? error.isPassing : error.code === "too-many-files") this.#retryLater();
+      if (isSynced ? error.isTransient : error.code === "too-many-files") this.#retryLater();
       else this.#log.fail(error);
     }
   }

@@ -210,7 +210,7 @@ export class LogRepair {
   /** Called when batches of a compacted log were copied from `source`. */
   onCopiedFrom(source: BatchSource): void {
     const { compaction, logEndOffset } = this.#parts.state;
-    if (this.#log.mayLackDeletions) compaction.onSparse(source, Math.min(logEndOffset, source.highWatermark));
+    if (this.#log.mayBeCompacted) compaction.onSparse(source, Math.min(logEndOffset, source.highWatermark));
   }
 
   /** Marks all records as stale: they stay readable until a repair has replaced them with the leader's. */

@@ -210,12 +210,12 @@ export class PartitionLog {
    * Whether compaction may have removed records, including tombstones and transaction markers. That still holds after
    * the topic has changed to another cleanup policy.
    */
-  get mayLackDeletions(): boolean {
+  get mayBeCompacted(): boolean {
     return this.config.cleanupCompact || this.compaction.replacementsEnd > this.logStartOffset;
   }
   /** Whether compaction or a repair may have left batches without records. */
   get mayHaveEmptyBatches(): boolean {
-    return this.mayLackDeletions || this.integrity.ranges.length > 0;
+    return this.mayBeCompacted || this.integrity.ranges.length > 0;
   }
   /** Counts truncations, so that a read in progress can detect that the log was truncated. */
   get truncations(): number {
@@ -374,7 +374,7 @@ export class PartitionLog {
       for (const segment of segments) if (!segment.deleted) segment.checkFile();
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      if (!error.isPassing) this.fail(error);
+      if (!error.isTransient) this.fail(error);
     }
   }
 
@@ -450,13 +450,13 @@ export class PartitionLog {
    * Prepares this log to replace `log`, by copying all state that is not stored in the batches. This log must already
    * have all batches of `log`.
    */
-  succeed(log: PartitionLog): void {
+  takeOverFrom(log: PartitionLog): void {
     assert(this.logEndOffset === log.logEndOffset, "a log succeeds another when it has everything");
     const { epochs, producers, flusher, integrity } = this.#parts;
     for (const { epoch, startOffset } of log.epochs.entries) {
       if (epoch > epochs.latestEpoch) epochs.assign(epoch, startOffset);
     }
-    producers.succeed(log.#parts.producers);
+    producers.takeOverFrom(log.#parts.producers);
     flusher.onFileCreated({ newDirectory: true });
     this.highWatermark = log.highWatermark;
     this.raiseLogStartOffset(log.logStartOffset);
@@ -578,7 +578,7 @@ export class PartitionLog {
     try {
       yield saveStart();
     } catch (error) {
-      if (!(error instanceof DiskError && error.isPassing)) throw error;
+      if (!(error instanceof DiskError && error.isTransient)) throw error;
       if (this.#closed) return;
       // On a full disk, the segments must be removed anyway. The leader epoch file is deleted too, because recovery
       // would take its old start offset as proof of lost segments.

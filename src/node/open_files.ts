@@ -31,11 +31,11 @@ const RESERVED_FOR_LOGS = { files: 64, share: 1 / 16 };
  * Returns true if most file descriptors are in use; the HTTP server must then close idle connections. As a side effect,
  * refills the spare descriptors that are kept for partition logs.
  */
-export function isCrowded(disk: Pick<Disk, "openFilesLimit" | "setFilesAside">): boolean {
+export function isCrowded(disk: Pick<Disk, "openFilesLimit" | "reserveDescriptors">): boolean {
   const { openFilesLimit = 0 } = disk;
   if (openFilesLimit === 0) return false;
   const spare = Math.min(RESERVED_FOR_LOGS.files, Math.floor(openFilesLimit * RESERVED_FOR_LOGS.share));
-  return (disk.setFilesAside?.(spare) ?? 0) >= openFilesLimit * CROWDED_SHARE;
+  return (disk.reserveDescriptors?.(spare) ?? 0) >= openFilesLimit * CROWDED_SHARE;
 }
 
 /** Logs a warning if the open-file limit is low. */

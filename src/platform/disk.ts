@@ -29,7 +29,7 @@ export class DiskError extends Error {
   }
 
   /** True for a temporary error: too many open files, or a full disk. */
-  get isPassing(): boolean {
+  get isTransient(): boolean {
     return this.code === "too-many-files" || this.code === "no-space";
   }
 }
@@ -124,7 +124,7 @@ export interface Disk {
    *
    * Returns a lower bound for the number of open files and connections.
    */
-  setFilesAside?(count: number): number;
+  reserveDescriptors?(count: number): number;
   /**
    * Identifies the current boot of the operating system, if known. If the id has not changed, the machine has not
    * restarted. Even unsynced writes of an earlier process are then intact.

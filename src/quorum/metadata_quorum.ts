@@ -255,7 +255,7 @@ export class MetadataQuorum {
   }
 
   /** Replaces the bootstrap servers with the addresses of controllers that raft can query to find the leader. */
-  lookAt(controllers: readonly Address[]): void {
+  setBootstrapServers(controllers: readonly Address[]): void {
     this.#driver.setServers(this.#peers.take(controllers));
   }
 

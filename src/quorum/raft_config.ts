@@ -39,7 +39,7 @@ export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage)
     canBeVoter,
     bootstrapVoters: isAlone ? [{ ...localKey, endpoints, ...SUPPORTED_KRAFT_VERSIONS }] : named,
     bootstrapKRaftVersion: named.length > 0 ? 0 : 1,
-    namesVoters: named.length > 0,
+    writesVoterDirectoryIds: named.length > 0,
     firstElectionWaitMs: config.get("controller.quorum.first.election.wait.ms"),
     // By default, a controller in the configured voter list joins the quorum automatically. This lets it become a voter
     // again after it has lost its disk.

@@ -133,7 +133,7 @@ export interface RaftConfig {
    * A voter that loses its disk gets a new directory id. The quorum then detects the change, and does not let that
    * voter vote with an empty log.
    */
-  readonly namesVoters?: boolean;
+  readonly writesVoterDirectoryIds?: boolean;
   /**
    * How long a replica with an empty log waits for a voter that does not respond, before a majority is enough to elect
    * it (controller.quorum.first.election.wait.ms). Default: 0.

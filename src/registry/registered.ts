@@ -118,7 +118,7 @@ async function findOrRegisterVersion(
   }
   if (!isValidSubject(question.subject)) throw refusals.invalidSubject(question.subject);
   const { state } = await registry.newest();
-  const subject = state.behind(subjectText(parseSubject(question.subject)));
+  const subject = state.resolveAlias(subjectText(parseSubject(question.subject)));
   if (text === null ? !rights.maySee(topicOf(subject)) : !rights.mayChange(topicOf(subject))) {
     throw new RegistryError(
       40301,

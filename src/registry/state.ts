@@ -209,7 +209,7 @@ export class RegistryState {
   }
 
   /** Returns the target subject if `name` is configured as an alias; otherwise returns `name`. */
-  behind(name: string): string {
+  resolveAlias(name: string): string {
     return subjectBehind(name, this.config(name));
   }
 

@@ -85,7 +85,7 @@ export async function replicaOn(
     timers: time,
     counters: new BrokerCounters(),
     compactedElsewhere: () => Promise.resolve(Infinity),
-    onIsrWish: () => void replica.wishes++,
+    onAlterPartitionNeeded: () => void replica.wishes++,
     onDamaged() {},
     onLateRole: () => void replica.lateRoles++,
     onExpired() {},

@@ -339,7 +339,7 @@ function withoutName(answer: string, login: string): string {
 }
 
 /** Kafka's own topics come into being with their first use, and those to be deleted go at any time. */
-function isPassing(
+function isTransient(
   value: { readonly name?: unknown; readonly topic?: unknown } | null,
   api: number,
 ): boolean {
@@ -360,7 +360,7 @@ function summaryOf(
   one: Pick<RightsCase, "api"> & { readonly isUncertain: boolean },
 ): unknown {
   if (Array.isArray(value)) {
-    const items = value.filter((item) => !isPassing(item, one.api)).map((item) => summaryOf(item, one))
+    const items = value.filter((item) => !isTransient(item, one.api)).map((item) => summaryOf(item, one))
       .filter((item) => item !== undefined).map((item) => JSON.stringify(item));
     return items.length === 0 ? undefined : items.sort().map((item) => JSON.parse(item));
   }

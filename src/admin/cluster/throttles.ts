@@ -1,6 +1,6 @@
 /**
  * Removes the throttle after reassignments or moves between disks, and restores the operator's earlier settings. A
- * command calls `throttleEnding` before it starts the moves, to record those settings. Afterwards it passes the result
+ * command calls `readEarlierThrottles` before it starts the moves, to record those settings. Afterwards it passes the result
  * through `splitRemoval` to the operation `removeThrottles`.
  */
 
@@ -174,7 +174,7 @@ export interface ThrottleEnding {
  * Settings that belong to a running move are not an operator's own, so they are removed and not restored. Changes
  * nothing. `isThrottled` says whether the new moves will set a throttle of their own.
  */
-export async function throttleEnding(
+export async function readEarlierThrottles(
   cluster: Cluster,
   scope: { readonly topics: readonly string[] } | { readonly brokers: readonly number[] },
   { isThrottled }: { readonly isThrottled: boolean },

@@ -274,7 +274,7 @@ function describe(
     readableTo: reader.endOf(partition),
     highWatermark: partition.highWatermark,
     lastStableOffset: partition.lastStableOffset,
-    logStartOffset: reader.isReplica ? partition.log.logStartOffset : partition.toldStartOffset,
+    logStartOffset: reader.isReplica ? partition.log.logStartOffset : partition.reportedStartOffset,
     divergingEpoch: undefined,
     preferredReadReplica: NO_NODE,
     isStored: false,

@@ -256,7 +256,7 @@ class FollowerReader implements FetchReader {
   }
 
   mustCopyAgain({ log, leading }: Partition, wanted: FetchedPartition): boolean {
-    return log.mayLackDeletions && !wanted.isStale && leading?.mustCopyAgain(this.#id, wanted, log) === true;
+    return log.mayBeCompacted && !wanted.isStale && leading?.mustCopyAgain(this.#id, wanted, log) === true;
   }
 
   /**

@@ -204,8 +204,8 @@ export class BrokerMetrics {
    * Whether a local replica has the same start and end offsets as its leader. A follower that is out of sync has an old
    * end offset, and a follower of a tiered topic knows only the start of its local log.
    */
-  knowsOffsets({ toldStartOffset, state: { leader, isr } }: Partition): boolean {
-    return toldStartOffset >= 0 && leader >= 0 && isr.includes(this.broker.nodeId);
+  knowsOffsets({ reportedStartOffset, state: { leader, isr } }: Partition): boolean {
+    return reportedStartOffset >= 0 && leader >= 0 && isr.includes(this.broker.nodeId);
   }
 
   /** Returns the age in seconds of the open transaction that blocks read_committed consumers, or 0 if there is none. */

@@ -201,7 +201,7 @@ export class DamagedReplicas {
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       if (partition.closed || isAboutRemoved(error)) return;
-      if (!error.isPassing) log.fail(error);
+      if (!error.isTransient) log.fail(error);
       repair.warnings.warn("failed to repair a log; retrying", { log: log.name, reason: error.message });
     }
   }

@@ -174,7 +174,7 @@ export function showsLoss(
 ): boolean {
   const isKnown = lacksRecords || isLossAccepted ||
     log.integrity.hasGivenUp({ from: batch.baseOffset, to: batch.nextOffset });
-  return isPlaceholder(batch, { needsMark: log.mayLackDeletions && !isKnown });
+  return isPlaceholder(batch, { needsMark: log.mayBeCompacted && !isKnown });
 }
 
 /** The epoch of the last record; -1 when unknown. */

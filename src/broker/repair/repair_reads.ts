@@ -67,7 +67,7 @@ export async function answerRepair(
   if (read.kind !== "records" || log.isBusy) return refuse(ErrorCode.KAFKA_STORAGE_ERROR);
   const { highWatermark, logStartOffset, logEndOffset, epochs } = log;
   const answer = { partitionIndex: index, errorCode: ErrorCode.NONE, highWatermark, logStartOffset };
-  const deletionsEnd = log.mayLackDeletions ? log.compaction.deletionsEnd : 0;
+  const deletionsEnd = log.mayBeCompacted ? log.compaction.deletionsEnd : 0;
   const compaction = { compactedTo, deletionsEnd };
   return {
     ...refuse(ErrorCode.NONE),

@@ -25,7 +25,7 @@ export function mayReviveKeys(log: PartitionLog, range: OffsetRange, other: Repl
   const isApplied = range.to <= log.firstDirtyOffset || range.from <= log.logStartOffset;
   const lacksDeletions = !isApplied && theirs > Math.max(range.from, compactedTo);
   const hasDeletedRecords = Math.max(range.from, cleanTo) < deletionsEnd;
-  return log.mayLackDeletions && (lacksDeletions || hasDeletedRecords);
+  return log.mayBeCompacted && (lacksDeletions || hasDeletedRecords);
 }
 
 /**

@@ -146,7 +146,7 @@ export class Partition {
    * - The list of remote segments is not loaded yet.
    * - This broker is a follower, which knows only its local log.
    */
-  get toldStartOffset(): number {
+  get reportedStartOffset(): number {
     const isKnown = this.tier?.isLoaded ?? (this.isLeader || this.log.config.tier === null);
     return isKnown || this.log.logStartOffset === 0 ? this.startOffset : -1;
   }
@@ -384,7 +384,7 @@ export class Partition {
         ? ErrorCode.NOT_LEADER_OR_FOLLOWER
         : ErrorCode.UNKNOWN_LEADER_EPOCH;
     }
-    if (leading.mayExpand(fetch.replicaId, point)) this.#context.onIsrWish(this);
+    if (leading.mayExpand(fetch.replicaId, point)) this.#context.onAlterPartitionNeeded(this);
     this.#confirmDeletions();
     if (this.highWatermark < fetch.fetchOffset) this.#advance();
     return ErrorCode.NONE;
@@ -404,7 +404,7 @@ export class Partition {
     const leading = this.#leading;
     if (leading === null || !this.isLeader) return;
     const point = this.#point;
-    if (leading.mayShrink(point) || leading.mayExpandToAny(point)) this.#context.onIsrWish(this);
+    if (leading.mayShrink(point) || leading.mayExpandToAny(point)) this.#context.onAlterPartitionNeeded(this);
     this.#requestStartRecording();
     this.#confirmDeletions();
     // A follower that is about to join the ISR also holds back the high watermark. If that follower has fallen behind
@@ -460,7 +460,9 @@ export class Partition {
   }
 
   #requestStartRecording(): void {
-    if (this.isLeader && hasUnrecordedStart(this.log, this.#state)) this.#context.onIsrWish(this);
+    if (this.isLeader && hasUnrecordedStart(this.log, this.#state)) {
+      this.#context.onAlterPartitionNeeded(this);
+    }
   }
 
   /** Deletes the records below `offset`, which an earlier leader has deleted without this replica. */
@@ -581,7 +583,7 @@ export class Partition {
     else this.#leading ??= new LeaderState(this.#context, state, at);
     const wishes = state.leaderRecoveryState !== 0 ||
       this.#leading?.mayExpandToAny(at) === true;
-    if (wishes) this.#context.onIsrWish(this);
+    if (wishes) this.#context.onAlterPartitionNeeded(this);
     this.#requestStartRecording();
     this.#confirmDeletions();
     this.#advance();

@@ -40,7 +40,7 @@ export interface PartitionContext extends LeaderContext {
    * Called when the leader needs an AlterPartition request: to change the ISR, to report its recovery, or to record its
    * log start offset. {@link Partition.proposeIsr} returns the new ISR.
    */
-  readonly onIsrWish: (partition: Partition) => void;
+  readonly onAlterPartitionNeeded: (partition: Partition) => void;
   /**
    * Called when this replica starts or stops acting as leader or follower without any change in the metadata. For
    * example, a log repair suspends the replica's role and later resumes it.

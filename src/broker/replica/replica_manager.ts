@@ -61,7 +61,7 @@ export interface ReplicaManagerParts extends Pick<Platform, "clock" | "timers"> 
 /** The callbacks through which the replica manager reports partition events to the rest of the broker. */
 export interface ReplicaEvents {
   /** Called when a partition's leader needs an AlterPartition request, usually to change its ISR. */
-  readonly onIsrWish: (partition: Partition) => void;
+  readonly onAlterPartitionNeeded: (partition: Partition) => void;
   /** Called when a partition is added or its state changes. */
   readonly onRole: (partition: Partition) => void;
   /**
@@ -153,7 +153,8 @@ export class ReplicaManager {
     this.#parts = parts;
     this.logs = parts.logs;
     this.events = parts.events;
-    const { nodeId, clock, config, events: { onIsrWish, onLateRole, onDamaged, onExpired } } = parts;
+    const { nodeId, clock, config, events: { onAlterPartitionNeeded, onLateRole, onDamaged, onExpired } } =
+      parts;
     this.quotas = replicationQuotas(config, clock);
     this.#context = {
       nodeId,
@@ -166,7 +167,7 @@ export class ReplicaManager {
       heardMs: (id) => this.#heardMs.get(id) ?? -Infinity,
       brokerEpochOf: (id) => parts.metadata.image.brokers.get(id)?.epoch ?? -1,
       compactedElsewhere: parts.compactedElsewhere,
-      onIsrWish,
+      onAlterPartitionNeeded,
       onLateRole,
       onDamaged,
       onExpired,

@@ -183,7 +183,7 @@ export class FollowedPartition {
   #appendRestOfLoss(records: Uint8Array): AppendResult | null {
     const { log, log: { logEndOffset: from } } = this.partition;
     const first = new BatchView(records);
-    if (!isPlaceholder(first, { needsMark: log.mayLackDeletions })) return null;
+    if (!isPlaceholder(first, { needsMark: log.mayBeCompacted })) return null;
     if (first.baseOffset >= from || first.nextOffset <= from) return null;
     return log.appendAsFollower(placeholderFor({ from, to: first.nextOffset }, first.partitionLeaderEpoch));
   }

@@ -115,7 +115,7 @@ export class DeadLetterWriter {
         attempt = 1;
       } catch (error) {
         const isRetriable = error instanceof LetterError && error.isRetriable;
-        const retries = this.#share.config.hasWholeLetters || (isRetriable && attempt < MAX_ATTEMPTS);
+        const retries = this.#share.config.copiesWholeRecords || (isRetriable && attempt < MAX_ATTEMPTS);
         const outcome = retries ? "the write will be retried" : "the records are dropped";
         this.#broker.shares.counters.deadLetterFailures++;
         this.#share.warn(`failed to write dead letters; ${outcome}`, { reason: messageOf(error) });
@@ -177,7 +177,7 @@ export class DeadLetterWriter {
     const warn = (outcome: string) =>
       share.warn(`a dead letter is ${isTooLarge ? "too large" : "refused"}; ${outcome}`, { offset, reason });
     shares.counters.deadLetterFailures++;
-    if (share.config.hasWholeLetters) {
+    if (share.config.copiesWholeRecords) {
       warn("the write will be retried");
       this.#retryLater(offset);
     } else if (isTooLarge && (key !== null || value !== null)) {

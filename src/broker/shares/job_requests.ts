@@ -82,7 +82,7 @@ export function* changeJob(
   action: "cancel" | "runNow",
   offset: number,
 ): Steps<RequestError> {
-  const isInLog = offset >= share.partition.toldStartOffset && offset < share.readableEnd;
+  const isInLog = offset >= share.partition.reportedStartOffset && offset < share.readableEnd;
   const batches = isInLog ? yield* readAt(share, offset) : [];
   if ("errorCode" in batches) return batches;
   const [batch] = batches;

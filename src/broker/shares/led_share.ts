@@ -149,7 +149,7 @@ export class LedShare {
    */
   get stateToFetch(): SharePartition | null {
     const state = this.#phase === "serving" ? this.state : null;
-    const deleted = state?.onLogStart(this.partition.toldStartOffset) ?? 0;
+    const deleted = state?.onLogStart(this.partition.reportedStartOffset) ?? 0;
     if (deleted === 0) return state;
     this.onDeleted(deleted, "retention or a trim");
     this.flush();

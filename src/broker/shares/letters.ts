@@ -35,7 +35,8 @@ export function letterOf(
   { first: offset, count, isRejected, reason }: GivenUp,
   original?: Original,
 ): Letter {
-  const { key: { groupId, partition }, partition: { topic, topicId }, config: { hasWholeLetters } } = share;
+  const { key: { groupId, partition }, partition: { topic, topicId }, config: { copiesWholeRecords } } =
+    share;
   const message = isRejected ? "Offset rejected by client." : "Offset delivery count exceeded the threshold.";
   const facts = {
     topic,
@@ -44,8 +45,8 @@ export function letterOf(
     group: groupId,
     deliveryCount: count,
     message,
-    ...hasWholeLetters && original && { origin: `${topicId} ${original.record.timestamp}` },
-    ...hasWholeLetters && reason !== null && { reason },
+    ...copiesWholeRecords && original && { origin: `${topicId} ${original.record.timestamp}` },
+    ...copiesWholeRecords && reason !== null && { reason },
   };
   const headers = Object.entries(facts).map(([name, value]) => ({
     key: DeadLetterHeader[name as keyof typeof DeadLetterHeader],
@@ -58,7 +59,7 @@ export function letterOf(
       timestamp: share.now().wallMs,
       key,
       value,
-      headers: hasWholeLetters ? [...own, ...headers] : headers,
+      headers: copiesWholeRecords ? [...own, ...headers] : headers,
     },
     compression: original?.compression ?? "none",
   };

@@ -28,7 +28,7 @@ export function shareConfigOf(
 ): ShareConfig {
   const group = { config, overrides };
   const deadLetterTopic = groupValue(group, DeadLetterConfig.topic);
-  const hasWholeLetters = groupValue(group, "errors.deadletterqueue.whole.record.enable");
+  const copiesWholeRecords = groupValue(group, "errors.deadletterqueue.whole.record.enable");
   return {
     lockMs: groupValue(group, "share.record.lock.duration.ms"),
     deliveryLimit: groupValue(group, "share.delivery.attempts") ||
@@ -43,7 +43,7 @@ export function shareConfigOf(
     readCommitted: groupValue(group, "share.isolation.level") === "read_committed",
     reset: groupValue(group, "share.auto.offset.reset"),
     deadLetterTopic,
-    copiesRecords: hasWholeLetters || groupValue(group, "errors.deadletterqueue.copy.record.enable"),
-    hasWholeLetters,
+    copiesRecords: copiesWholeRecords || groupValue(group, "errors.deadletterqueue.copy.record.enable"),
+    copiesWholeRecords,
   };
 }

@@ -44,7 +44,7 @@ export async function readState(
   const isAssigned = await leaders.isAssigned(key);
   if (isAssigned === false) return stored;
   if (isAssigned === null || !isWanted()) return stateError(ErrorCode.COORDINATOR_NOT_AVAILABLE);
-  const startOffset = partition.toldStartOffset;
+  const startOffset = partition.reportedStartOffset;
   // The client retries until the remote segments are listed. Storing -1 would apply `share.auto.offset.reset`.
   if (startOffset < 0) return stateError(ErrorCode.COORDINATOR_NOT_AVAILABLE);
   // Groups use epochs from 1 on, so this replaces no state that the group has made meanwhile.

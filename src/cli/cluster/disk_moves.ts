@@ -13,7 +13,7 @@ import { complain, ExitCode, warn } from "../context.ts";
 import { runPlan } from "../shared/change.ts";
 import type { Moving } from "../shared/moves/move_partitions.ts";
 import { waitForEnd } from "../shared/moves/waiting.ts";
-import { throttleEnding } from "../../admin/cluster/throttles.ts";
+import { readEarlierThrottles } from "../../admin/cluster/throttles.ts";
 import { endThrottle, laterAdvice } from "../shared/moves/throttles.ts";
 
 /**
@@ -26,7 +26,7 @@ export async function moveReplicas(moves: readonly DirectoryMove[], moving: Movi
   const brokers = [...new Set(moves.map((one) => one.brokerId))];
   const ending = throttle === undefined
     ? { input: null, warnings: [] }
-    : await throttleEnding(cluster, { brokers }, { isThrottled: true });
+    : await readEarlierThrottles(cluster, { brokers }, { isThrottled: true });
   await warn(context, ending.warnings);
   const code = await runPlan(await moveBetweenDisks.plan(cluster, { moves, throttle }), moving);
   if (dryRun || (!wait && throttle === undefined)) return code;

@@ -5,7 +5,7 @@ import { defineCommand } from "../command.ts";
 import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { outputFlags } from "../shared/terminal/output.ts";
-import { drainFlags, takeOut } from "../shared/moves/drain.ts";
+import { decommissionNode, drainFlags } from "../shared/moves/drain.ts";
 import { dryRunFlag, runChange } from "../shared/change.ts";
 
 const flags = {
@@ -35,6 +35,10 @@ export const removeCommand = defineCommand({
     const { node, fewerReplicas, throttle, yes: acceptLoss, dryRun } = options;
     if (options.cancel) return await runChange(readmitNode, { node }, { options, context });
     const input = { node, fewerReplicas, throttle, acceptLoss };
-    return await withCluster(options, context, (cluster) => takeOut(input, { cluster, context, dryRun }));
+    return await withCluster(
+      options,
+      context,
+      (cluster) => decommissionNode(input, { cluster, context, dryRun }),
+    );
   },
 });

@@ -154,7 +154,7 @@ function areOthersKnown(
   const before = quorum.image.brokers.get(id);
   const isReturning = before !== undefined && !before.fenced &&
     before.incarnationId !== request.incarnationId &&
-    hasEverything(before, request.previousBrokerEpoch);
+    restartedWithoutLoss(before, request.previousBrokerEpoch);
   if (!isReturning) return true;
   heartbeats.noteReturn(id);
   return heartbeats.knowsOthers(id);
@@ -236,7 +236,7 @@ function registrationRecords(
       `Another running broker is registered with id ${request.brokerId}.`,
     );
   }
-  const stoppedCleanly = before !== undefined && hasEverything(before, request.previousBrokerEpoch);
+  const stoppedCleanly = before !== undefined && restartedWithoutLoss(before, request.previousBrokerEpoch);
   const isOldCopy = !isSameProcess && !stoppedCleanly && request.previousBrokerEpoch >= 0 &&
     request.previousBrokerEpoch < (before?.epoch ?? -1);
   if (isOldCopy) {
@@ -310,7 +310,7 @@ function warnOfOnlyReplicas({ logger }: ControllerContext, image: MetadataImage,
  * - `previousEpoch` equals `inheritedEpoch`. This happens if the broker started after the clean shutdown, registered,
  *   and exited before it received its new epoch. It served no partition in that run, so its logs are unchanged.
  */
-function hasEverything({ epoch, inheritedEpoch }: BrokerImage, previousEpoch: number): boolean {
+function restartedWithoutLoss({ epoch, inheritedEpoch }: BrokerImage, previousEpoch: number): boolean {
   return previousEpoch >= 0 && (previousEpoch === epoch || previousEpoch === inheritedEpoch);
 }
 

@@ -14,7 +14,7 @@ import { leaderBalance } from "./leader_balance.ts";
 import { Rebalancer } from "./rebalancer.ts";
 import { TaskRunner } from "./task.ts";
 import { uncleanElections } from "./unclean_elections.ts";
-import { VoterCount } from "./voter_count.ts";
+import { VoterReplacement } from "./voter_replacement.ts";
 import { NewBrokers } from "./new_brokers.ts";
 
 export class Upkeep {
@@ -33,7 +33,7 @@ export class Upkeep {
       idleRecords(controller),
       expiredTokens(controller),
       kraftUpgrade(controller),
-      new VoterCount(controller),
+      new VoterReplacement(controller),
     ].map((task) => new TaskRunner(controller, task));
   }
 

@@ -66,7 +66,7 @@ export interface ShareSettings {
    * If true, a dead letter also contains the original headers and the consumer's failure reason, and the record waits
    * until that copy is written.
    */
-  readonly hasWholeLetters: boolean;
+  readonly copiesWholeRecords: boolean;
   /** The back-off after the first delivery, doubled after each further delivery; 0 for none. */
   readonly backoffMs: number;
   readonly maxBackoffMs: number;
@@ -83,6 +83,6 @@ export interface ShareSettings {
  * Returns whether records can be held back by a back-off, a delay, ordering by key or their dead letter. The start
  * offset can then stay far behind the delivered records.
  */
-export function hasWaiting({ backoffMs, delays, ordersKeys, hasWholeLetters }: ShareSettings): boolean {
-  return backoffMs > 0 || delays || ordersKeys || hasWholeLetters;
+export function hasWaiting({ backoffMs, delays, ordersKeys, copiesWholeRecords }: ShareSettings): boolean {
+  return backoffMs > 0 || delays || ordersKeys || copiesWholeRecords;
 }

@@ -141,7 +141,7 @@ async function withoutAlias(
 ): Promise<Call["params"]> {
   if (params["subject"] === undefined || !path.includes("/subjects/")) return params;
   const { state } = await registry.newest();
-  return { ...params, subject: state.behind(subjectText(parseSubject(params["subject"]))) };
+  return { ...params, subject: state.resolveAlias(subjectText(parseSubject(params["subject"]))) };
 }
 
 /**

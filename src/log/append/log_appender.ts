@@ -166,7 +166,7 @@ export class LogAppender {
         duplicate: false,
       });
     }
-    const checked = checkFollowerBatches(records, logEndOffset, { isCompacted: this.#log.mayLackDeletions });
+    const checked = checkFollowerBatches(records, logEndOffset, { isCompacted: this.#log.mayBeCompacted });
     if ("error" in checked) return checked;
     const { baseOffset, lastOffset, maxTimestamp } = checked;
     // A segment stores offsets as 32-bit distances from its base offset. Compaction on the leader can leave an offset
@@ -319,7 +319,7 @@ export function refuseFailure(log: PartitionLog, error: unknown): AppendRefused 
   if (!(error instanceof DiskError)) throw error;
   // A full disk and a lack of file descriptors are temporary errors, so the log stays online. Appends work again when
   // the shortage ends.
-  if (error.isPassing) {
+  if (error.isTransient) {
     return refused("no-space", error.message);
   }
   log.fail(error);

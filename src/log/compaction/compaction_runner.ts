@@ -257,11 +257,11 @@ export class CompactionRunner {
   }
 
   #onFailed(log: PartitionLog, error: DiskError): void {
-    const { isPassing } = error;
-    if (isPassing && this.#temporarilyFailed.has(log)) return;
-    if (isPassing) this.#temporarilyFailed.add(log);
+    const { isTransient } = error;
+    if (isTransient && this.#temporarilyFailed.has(log)) return;
+    if (isTransient) this.#temporarilyFailed.add(log);
     else this.#uncleanable.set(log, log.integrity.repairs);
-    const message = isPassing
+    const message = isTransient
       ? `failed to compact ${log.name}, will retry: ${error.message}`
       : `stopped compacting ${log.name}: ${error.message}`;
     this.#context.report({ kind: "uncleanable", log: log.name, message });

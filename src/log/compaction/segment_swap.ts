@@ -91,7 +91,7 @@ async function syncDirectoryWithRetries(
     try {
       return await disk.syncDirectory(directory);
     } catch (error) {
-      if (!(error instanceof DiskError && error.isPassing)) throw error;
+      if (!(error instanceof DiskError && error.isTransient)) throw error;
       await timers.sleep(RETRY_MS);
     }
   }

@@ -83,7 +83,7 @@ export class Scrubber {
     await this.#context.disk.writeFileAtomic(path, encodeChecked(`${log} ${baseOffset}\n`)).catch((error) => {
       // Ignores a failure to save the position on a full disk. The only effect is that some segments are scrubbed again
       // after a restart.
-      if (!(error instanceof DiskError && error.isPassing)) throw error;
+      if (!(error instanceof DiskError && error.isTransient)) throw error;
     });
   }
 
@@ -112,7 +112,7 @@ export class Scrubber {
     } catch (error) {
       if (error instanceof Stopped) return;
       if (!(error instanceof DiskError)) throw error;
-      if (!isStopped() && !isAboutRemoved(error) && !error.isPassing) log.fail(error);
+      if (!isStopped() && !isAboutRemoved(error) && !error.isTransient) log.fail(error);
     }
   }
 

@@ -37,7 +37,7 @@ export function* rebuildState(log: PartitionLog, parts: LogParts): Steps<void> {
   const corrections = yield* findCorrections(log);
   // The replay has met more damage, and must not write what it derived from that. The next repair begins again.
   if (integrity.unreadableFrom(0) !== undefined) return;
-  producers.succeed(corrections.producers);
+  producers.takeOverFrom(corrections.producers);
   state.clean = false;
   for (const [segment, index] of corrections.indexes) {
     segment.abortedTxns = index;

@@ -37,6 +37,6 @@ export function saveOwner(disk: Disk, directory: string, topicId: Uuid, saved: O
       file.close();
     }
   } catch (error) {
-    if (!(error instanceof DiskError && error.isPassing)) throw error;
+    if (!(error instanceof DiskError && error.isTransient)) throw error;
   }
 }

@@ -126,7 +126,7 @@ export class LogOpener {
     if (log.isShort) {
       directory.unopened.set(name, log);
       yield directory.writeCheckpoints().catch((error) => {
-        if (!(error instanceof DiskError && error.isPassing)) throw error;
+        if (!(error instanceof DiskError && error.isTransient)) throw error;
       });
     }
     return { found: one, log, disk };
@@ -189,7 +189,7 @@ export class LogOpener {
     directory.removeRunningMarker();
     yield log.inventory.save().then(() => unmarkMoved(disk, log.directory)).catch((error) => {
       // A full disk must not prevent the start. The marker stays, so the next start finds the loss again.
-      if (!(error instanceof DiskError && error.isPassing)) throw error;
+      if (!(error instanceof DiskError && error.isTransient)) throw error;
     });
   }
 

@@ -60,7 +60,7 @@ export class LogScheduler {
       if (!log.closed) await task();
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      if (!error.isPassing) log.fail(error);
+      if (!error.isTransient) log.fail(error);
       else if (!this.#stopped) this.after(RETRY_MS, () => void this.forLog(log, task));
     }
   }

@@ -85,7 +85,7 @@ export class UncheckedLogs {
   /** Returns why a log cannot be recovered. A transient error counts only once a retry has failed too. */
   failureOf(name: string): DiskError | undefined {
     const failure = (this.#logs.get(name) ?? this.#failed.get(name))?.failure;
-    return failure?.error.isPassing && failure.attempts === 1 ? undefined : failure?.error;
+    return failure?.error.isTransient && failure.attempts === 1 ? undefined : failure?.error;
   }
 
   /** Moves a log to the front of the recovery queue. Returns false if the log is not waiting for recovery. */
@@ -237,7 +237,7 @@ export class UncheckedLogs {
   #onFailed(one: Unchecked, error: DiskError): void {
     if (this.#isStopped) return;
     one.failure = { error, attempts: (one.failure?.attempts ?? 0) + 1 };
-    if (error.isPassing) {
+    if (error.isTransient) {
       one.isAwaitingRetry = true;
       if (one.failure.attempts > 1) this.onSettled(one.found);
       this.#parts.scheduler.after(RETRY_MS, () => {

@@ -180,7 +180,7 @@ export class FutureLogs {
       disk.remove(join(current.directory, MOVED_MARKER));
       throw error;
     }
-    next.succeed(current);
+    next.takeOverFrom(current);
     this.#copies.delete(current.name);
     logs.replace(current, next);
     this.keep(current, next);
@@ -223,7 +223,7 @@ export class FutureLogs {
       // Saves the log start offset, so that deleted records stay deleted. A full disk is not an error here, because a
       // later checkpoint saves the offset too.
       await to.writeCheckpoint("logStartOffsets").catch((error) => {
-        if (!(error instanceof DiskError && error.isPassing)) throw error;
+        if (!(error instanceof DiskError && error.isTransient)) throw error;
       });
       await next.context.timers.sleep(OPEN_READS_MS);
       await released;

@@ -17,7 +17,7 @@ export function markMoved(disk: Disk, directory: string, copyPath: string): void
   try {
     file.write(encodeUtf8(copyPath), 0);
   } catch (error) {
-    if (error instanceof DiskError && error.isPassing) return;
+    if (error instanceof DiskError && error.isTransient) return;
     disk.remove(join(directory, MOVED_MARKER));
     throw error;
   } finally {

@@ -62,7 +62,7 @@ export function loadNewestSnapshot(
       producers.load(context.disk.readFile(path), context.clock.wallMs(), context.producerIdExpirationMs);
       return offset;
     } catch (error) {
-      if (error instanceof InvariantError || (error instanceof DiskError && error.isPassing)) throw error;
+      if (error instanceof InvariantError || (error instanceof DiskError && error.isTransient)) throw error;
       context.disk.remove(path);
       const message = `removed ${path}: ${messageOf(error)}`;
       context.report({ kind: "rebuilt", log: baseName(directory), message });

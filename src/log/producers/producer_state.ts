@@ -380,7 +380,7 @@ export class ProducerState {
   /**
    * Replaces this state with the state of `other`. `other` must not change afterwards, because the entries are shared.
    */
-  succeed(other: ProducerState): void {
+  takeOverFrom(other: ProducerState): void {
     this.clear();
     for (const [id, entry] of other.#producers) this.#producers.set(id, entry);
     for (const [id, offset] of other.#ongoing) this.#ongoing.set(id, offset);

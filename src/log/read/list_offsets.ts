@@ -108,7 +108,7 @@ async function search(
     if (!(error instanceof DiskError)) throw error;
     // A segment was removed meanwhile, so the search is repeated.
     if (isAboutRemoved(error) && !log.closed) return await search(log, find, { isFirstMatch });
-    if (!log.closed && !error.isPassing) log.fail(error);
+    if (!log.closed && !error.isTransient) log.fail(error);
     return "storage-error";
   }
 }

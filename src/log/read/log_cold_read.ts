@@ -60,7 +60,7 @@ export async function loadRecords(
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     if (isAboutRemoved(error) && !log.closed) return await readAgain(log, fetchOffset, maxBytes, options);
-    if (!log.closed && !error.isPassing) log.fail(error);
+    if (!log.closed && !error.isTransient) log.fail(error);
     return STORAGE_ERROR;
   }
 }

@@ -82,7 +82,7 @@ function* recoverLog(files: LogFiles, options: OpenLogOptions): Steps<PartitionL
   if (topicId !== saved.storedTopicId) {
     yield log.saveTopicId(topicId!).catch((error) => {
       // On a full disk, the next start saves the id.
-      if (!(error instanceof DiskError && error.isPassing)) throw error;
+      if (!(error instanceof DiskError && error.isTransient)) throw error;
     });
   }
   if (isRepairable) {

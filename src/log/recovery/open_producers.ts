@@ -59,7 +59,9 @@ export function* openProducers(
     yield segment.replaceAbortedTxns().catch((error) => {
       // A full disk must not prevent the start. The next one finds the index unlisted or changed, and rebuilds it
       // again.
-      if (!(sources.expected.recordsAllChanges && error instanceof DiskError && error.isPassing)) throw error;
+      if (!(sources.expected.recordsAllChanges && error instanceof DiskError && error.isTransient)) {
+        throw error;
+      }
     });
     if (context.disk.exists(segment.path(OFFSET_INDEX_SUFFIX))) continue;
     // Also rebuilds the missing offset and time indexes. Without them, the next start would replay this segment again.

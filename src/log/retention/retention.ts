@@ -46,7 +46,7 @@ export async function enforceRetention(
     if (!(error instanceof DiskError)) throw error;
     // Ignores the error if a segment was removed meanwhile or the error is temporary. The next retention run finishes
     // the work.
-    if (!log.closed && !isAboutRemoved(error) && !error.isPassing) log.fail(error);
+    if (!log.closed && !isAboutRemoved(error) && !error.isTransient) log.fail(error);
   }
   return before - log.sizeBytes;
 }

@@ -323,7 +323,7 @@ export async function trySaveIndexes(segment: Segment): Promise<boolean> {
     await segment.replaceIndexes();
     return true;
   } catch (error) {
-    if (error instanceof DiskError && error.isPassing) return false;
+    if (error instanceof DiskError && error.isTransient) return false;
     throw error;
   }
 }

@@ -31,7 +31,7 @@ export async function recallCluster(options: ClusterRecallOptions): Promise<void
     search.logger.info("received the addresses of the controllers from another node", {
       controllers: controllers.map(formatAddress).join(),
     });
-    quorum.lookAt(controllers);
+    quorum.setBootstrapServers(controllers);
   } catch (error) {
     search.logger.debug("no other node knows the controllers", { reason: messageOf(error) });
   }

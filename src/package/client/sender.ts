@@ -215,17 +215,17 @@ export class RecordSender {
     const load = async () => {
       for (let loading; (loading = schemaFor(serdes, topic)) !== null;) await loading;
     };
-    const mayPass = (error: unknown) => error instanceof RegistryOutage;
+    const isTemporary = (error: unknown) => error instanceof RegistryOutage;
     try {
       await outlast(this.#parts.platform, load, {
         what: "load a schema",
         timeoutMs: Infinity,
         isWanted,
-        mayPass,
+        isTemporary,
       });
       return true;
     } catch (error) {
-      if (mayPass(error)) return false;
+      if (isTemporary(error)) return false;
       throw error;
     }
   }

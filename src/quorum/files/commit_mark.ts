@@ -90,9 +90,12 @@ export class CommitMark {
       if (!(error instanceof DiskError)) throw error;
       // Logs only at debug level if the disk is full or no file descriptors are left, because those errors are reported
       // elsewhere.
-      logger[error.isPassing ? "debug" : "warn"]("failed to save the committed offset of the metadata log", {
-        reason: messageOf(error),
-      });
+      logger[error.isTransient ? "debug" : "warn"](
+        "failed to save the committed offset of the metadata log",
+        {
+          reason: messageOf(error),
+        },
+      );
     }
   }
 }

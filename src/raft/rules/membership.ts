@@ -193,7 +193,7 @@ function upgradeRefusal(replica: Replica, leader: LeaderState, to: number): Refu
  */
 export function pollInitialDirectoryIds(replica: Replica, leader: LeaderState): boolean {
   const { log, voters, config } = replica;
-  if (config.namesVoters !== true) return true;
+  if (config.writesVoterDirectoryIds !== true) return true;
   // The cluster is new if the log holds nothing but one LeaderChange record per epoch.
   const isNew = log.logStartOffset === 0 && log.logEndOffset === log.epochStarts.length;
   if (voters.kraftVersion.version > 0 || voters.voters.length === 1 || !isNew) {

@@ -162,7 +162,7 @@ class SimCluster {
       bootstrapVoters,
       bootstrapKRaftVersion: this.#kraftVersion,
       bootstrapServerIds: this.#bootstrapServerIds,
-      namesVoters: true,
+      writesVoterDirectoryIds: true,
       autoJoin: this.#autoJoin,
       random: (bound) => prng.below(bound),
     };

@@ -45,7 +45,7 @@ export async function drain(
  * Moves all replicas off a node and removes it from the cluster. `check` may refuse each plan by throwing. A dry run
  * only previews the first plan, without `check`. Resolves with the exit code.
  */
-export async function takeOut(
+export async function decommissionNode(
   input: GivenInput<typeof removeNode.input>,
   moving: Moving,
   { check }: { readonly check?: (plan: Plan<unknown>) => void } = {},

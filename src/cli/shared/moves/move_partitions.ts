@@ -16,7 +16,7 @@ import { type Running, runPlan, sayPreviewWarnings } from "../change.ts";
 import { targetBytes } from "./overview_output.ts";
 import { Stalls } from "./stalls.ts";
 import { waitForEnd } from "./waiting.ts";
-import { type ThrottleEnding, throttleEnding } from "../../../admin/cluster/throttles.ts";
+import { readEarlierThrottles, type ThrottleEnding } from "../../../admin/cluster/throttles.ts";
 import { endAllThrottles, endThrottle, laterAdvice } from "./throttles.ts";
 
 type MovePlan = Plan<unknown> & { readonly facts: readonly AwaitedMove[] };
@@ -66,7 +66,7 @@ async function planThrottleEnding(
   if (plan.facts.length === 0 || (!wait && throttle === undefined)) return null;
   const topics = [...new Set(plan.facts.map(({ topic }) => topic))];
   const isThrottled = changesIn(plan).some(({ kind }) => kind === "throttle");
-  const ending = await throttleEnding(cluster, { topics }, { isThrottled });
+  const ending = await readEarlierThrottles(cluster, { topics }, { isThrottled });
   await warn(context, ending.warnings);
   return ending;
 }

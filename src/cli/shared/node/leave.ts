@@ -8,7 +8,7 @@ import { cancelDrain } from "../../../admin/cluster/drain.ts";
 import { changesIn, type Plan } from "../../../admin/plan.ts";
 import { messageOf } from "../../../core/errors.ts";
 import type { Node } from "../../../node/node.ts";
-import { takeOut } from "../moves/drain.ts";
+import { decommissionNode } from "../moves/drain.ts";
 import { type CliContext, ExitCode, print } from "../../context.ts";
 import type { Run } from "./run.ts";
 import { LEFT } from "../../../node/cores/supervised_broker.ts";
@@ -24,7 +24,7 @@ const LEAVING = ".sluice_leaving";
  * Uncordons a broker that had begun to leave the cluster but is now configured to stay. The broker can then get new
  * replicas again.
  */
-export async function stayAfterAll(
+export async function cancelDecommission(
   node: Pick<Node, "id" | "openClient">,
   run: Run,
   { platform: { disk } }: CliContext,
@@ -61,7 +61,7 @@ const MAX_CHECKS = 300;
  * Moves all replicas off this broker and removes it from the cluster. Retries without a timeout, until it succeeds or
  * the broker is stopped.
  */
-export async function leaveForGood(
+export async function decommissionSelf(
   node: Pick<Node, "id" | "openClient">,
   run: Run,
   context: CliContext,
@@ -69,7 +69,7 @@ export async function leaveForGood(
   const { platform: { disk, timers } } = context;
   let isStopping = false;
   void run.stopped.then(() => isStopping = true);
-  // Keeps `takeOut` from installing signal handlers. On Ctrl-C, its handlers print a hint that is meant only for users
+  // Keeps `decommissionNode` from installing signal handlers. On Ctrl-C, its handlers print a hint that is meant only for users
   // of the CLI command. The replica moves continue even if this process exits.
   const process = { ...context.process, onSignal: () => () => {} };
   const options = { node: node.id, fewerReplicas: true };
@@ -77,7 +77,7 @@ export async function leaveForGood(
   const check = (plan: Plan<unknown>) => mustKeepRecords(plan, node.id);
   const tryDecommission = async () => {
     try {
-      return await takeOut(options, { cluster, context: { ...context, process } }, { check }) ===
+      return await decommissionNode(options, { cluster, context: { ...context, process } }, { check }) ===
         ExitCode.DONE;
     } catch (error) {
       if (!isStopping) {

@@ -102,9 +102,9 @@ async function serve(config: BrokerConfig, run: Run, context: CliContext): Promi
     )
     : null;
   const ends: Promise<string | void>[] = [run.stopped, failed.promise];
-  const leave = async () => await (await import("./leave.ts")).leaveForGood(node, run, context);
+  const leave = async () => await (await import("./leave.ts")).decommissionSelf(node, run, context);
   if (supervised !== null) ends.push(supervised.leaving.then(leave));
-  if (supervised?.isWanted === true) void (await import("./leave.ts")).stayAfterAll(node, run, context);
+  if (supervised?.isWanted === true) void (await import("./leave.ts")).cancelDecommission(node, run, context);
   try {
     const signal = await Promise.race(ends) ?? undefined;
     logger.info("stopping", { signal });

@@ -80,7 +80,7 @@ function topicSchemas(
     },
     newest: async (subject) =>
       await tryReadTopic()
-        ? found(topic.state.version(topic.state.behind(subject), "latest"))
+        ? found(topic.state.version(topic.state.resolveAlias(subject), "latest"))
         : await (await overHttp()).newest(subject),
     register: async (subject, body) => await (await overHttp()).register(subject, body),
     close: () => cluster.close(),

@@ -51,7 +51,7 @@ async function byId(
   const subject = subjectText(parseSubject(request.query.get("subject") ?? ""));
   const seen = (versions: readonly StoredSchema[]) =>
     versions.filter((one) => maySee(request.sender, one.subject));
-  const seenIn = (state: RegistryState) => seen(versionsWith(state, id, state.behind(subject)));
+  const seenIn = (state: RegistryState) => seen(versionsWith(state, id, state.resolveAlias(subject)));
   // An id always refers to the same schema, so the cached state is good enough for a known id. The newest state is
   // fetched from a broker only if the id is not in the cache.
   const known = mayUseCache ? seenIn(request.registry.known.state) : [];
@@ -156,7 +156,7 @@ export async function listSchemas(request: RegistryRequest): Promise<readonly ob
 function aliasesIn(request: RegistryRequest, state: RegistryState): Map<string, string[]> {
   const found = new Map<string, string[]>();
   for (const name of matchingSubjects(request, state.aliases, "")) {
-    const subject = state.behind(name);
+    const subject = state.resolveAlias(name);
     if (maySee(request.sender, subject)) addTo(found, subject, name);
   }
   return found;

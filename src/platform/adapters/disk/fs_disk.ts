@@ -1,7 +1,7 @@
 /**
  * The disk over node:fs, which Deno, Bun and Node share. Each runtime supplies its directory lock, and optionally a
  * page cache check and a drive cache flush. Methods whose names end in `Aside` run off the main thread, except for
- * `setFilesAside`, which reserves spare file descriptors.
+ * `reserveDescriptors`, which reserves spare file descriptors.
  */
 
 import * as fs from "node:fs";
@@ -144,7 +144,7 @@ export class FsDisk implements Disk, FileTools {
     return this.#scarce.add(close);
   }
 
-  setFilesAside(count: number): number {
+  reserveDescriptors(count: number): number {
     return this.openFilesLimit === 0 ? 0 : this.#spare.fill(count, this.openFilesLimit);
   }
 

@@ -6,7 +6,7 @@ import { textOf } from "../../../../src/core/bytes/bytes.ts";
 import type { Boot } from "../../machine.ts";
 import { Client } from "../client.ts";
 import type { ClientOptions } from "../client_context.ts";
-import { clientCluster, isPassing } from "../streams/client_cluster.ts";
+import { clientCluster, isTransient } from "../streams/client_cluster.ts";
 import type { ProgramPlan } from "./program.ts";
 
 interface Followed {
@@ -71,7 +71,7 @@ export class Auditor extends Client {
       for (const { value, offset } of fetched.records()) onRecord(textOf(value!) ?? "", offset);
       place.offset = fetched.nextOffset;
     } catch (error) {
-      if (!isPassing(error)) throw error;
+      if (!isTransient(error)) throw error;
     }
   }
 }

@@ -14,7 +14,7 @@ import type { Job, Jobs } from "../../model/jobs.ts";
 import { APPLICATION } from "../../model/topic_catalog.ts";
 import { type Client, SessionClient } from "../client.ts";
 import type { ClientOptions } from "../client_context.ts";
-import { clientCluster, isPassing } from "../streams/client_cluster.ts";
+import { clientCluster, isTransient } from "../streams/client_cluster.ts";
 
 /** The catalog leaves topics with this prefix to their application. */
 export const FRAGILE = `${APPLICATION}-jobs`;
@@ -59,7 +59,7 @@ export class FragileTopic extends SessionClient {
       if (prng.chance(0.7)) await this.#create();
     } else if (context.phase === "draining" && this.#plan.producer.isSettled && !this.#isRead) {
       await this.#read(topic).catch((error) => {
-        if (!isPassing(error)) throw error;
+        if (!isTransient(error)) throw error;
       });
     }
     return prng.below(500);

@@ -8,7 +8,7 @@ import type { Boot } from "../../machine.ts";
 import type { Job } from "../../model/jobs.ts";
 import { Client } from "../client.ts";
 import type { ClientOptions } from "../client_context.ts";
-import { clientCluster, isPassing } from "../streams/client_cluster.ts";
+import { clientCluster, isTransient } from "../streams/client_cluster.ts";
 
 /** The size of a large job before compression. Its dead letter fits into its topic only if it is compressed too. */
 export const LARGE_JOB_BYTES = 20_000;
@@ -78,7 +78,7 @@ export class JobProducer extends Client {
         if (error === null) onProduced(job);
       });
     } catch (error) {
-      if (!isPassing(error)) throw error;
+      if (!isTransient(error)) throw error;
     }
   }
 }

@@ -8,7 +8,7 @@ import type { Job, Jobs } from "../../model/jobs.ts";
 import type { KnownTopic } from "../../model/topic_catalog.ts";
 import { Client } from "../client.ts";
 import type { ClientOptions } from "../client_context.ts";
-import { clientCluster, isPassing } from "../streams/client_cluster.ts";
+import { clientCluster, isTransient } from "../streams/client_cluster.ts";
 
 export class LetterReader extends Client {
   readonly #cluster: Cluster;
@@ -36,7 +36,7 @@ export class LetterReader extends Client {
   protected async act(): Promise<number> {
     for (const partition of this.#offsets.keys()) {
       await this.#read(partition).catch((error) => {
-        if (!isPassing(error)) throw error;
+        if (!isTransient(error)) throw error;
       });
     }
     if (this.options.context.phase === "draining") {

@@ -13,7 +13,7 @@ import type { Boot } from "../../machine.ts";
 import type { Job, Jobs } from "../../model/jobs.ts";
 import { Client } from "../client.ts";
 import type { ClientOptions } from "../client_context.ts";
-import { clientCluster, isPassing } from "../streams/client_cluster.ts";
+import { clientCluster, isTransient } from "../streams/client_cluster.ts";
 
 interface WorkerPlan {
   readonly groupId: string;
@@ -62,7 +62,7 @@ export class ShippedWorker extends Client {
     });
     const ended = worker.run().then(() => true, (error) => {
       // A worker needs the cluster only for its start.
-      if (!isPassing(error)) context.world.findings.report("a worker goes on", String(error));
+      if (!isTransient(error)) context.world.findings.report("a worker goes on", String(error));
       return true;
     });
     this.#freeUs = context.world.scheduler.nowUs;

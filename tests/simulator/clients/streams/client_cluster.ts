@@ -32,7 +32,7 @@ export function clusterOptions(
 }
 
 /** Whether an error of the client may be due to faults, so that the caller should retry. */
-export function isPassing(error: unknown): boolean {
+export function isTransient(error: unknown): boolean {
   return error instanceof UnreachableError || isConnectionError(error) ||
     (error instanceof BrokerError && error.retriable);
 }

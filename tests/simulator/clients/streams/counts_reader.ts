@@ -8,7 +8,7 @@ import type { Count, Counts } from "../../model/counts.ts";
 import type { KnownTopic } from "../../model/topic_catalog.ts";
 import { Client } from "../client.ts";
 import type { ClientOptions } from "../client_context.ts";
-import { clientCluster, isPassing } from "./client_cluster.ts";
+import { clientCluster, isTransient } from "./client_cluster.ts";
 
 /** How far a partition is read, and the last count of each word in it. */
 interface Following {
@@ -71,7 +71,7 @@ export class CountsReader extends Client {
       for (const { offset, value } of fetched.records()) this.#onResult(each, offset, value);
       each.offset = fetched.nextOffset;
     } catch (error) {
-      if (!isPassing(error)) throw error;
+      if (!isTransient(error)) throw error;
       context.note(this.name, "could not read", each.partition, each.offset);
     }
   }

@@ -8,7 +8,7 @@ import type { Life } from "../../life.ts";
 import type { Boot } from "../../machine.ts";
 import type { ClientOptions } from "../client_context.ts";
 import { ProcessClient } from "../process_client.ts";
-import { clientCluster, isPassing } from "./client_cluster.ts";
+import { clientCluster, isTransient } from "./client_cluster.ts";
 
 /** The settings of an instance. */
 export type StreamSettings = Pick<StreamOptions, "topology"> & Partial<StreamOptions>;
@@ -52,7 +52,7 @@ export class StreamProcess extends ProcessClient {
     const { context } = this.options;
     context.note(life.name, "fails");
     // An instance that finds no cluster at its start fails with an error, and its caller decides what to do.
-    if (this.#hasBegun || !isPassing(error)) {
+    if (this.#hasBegun || !isTransient(error)) {
       const text = error instanceof Error ? error.stack ?? error.message : messageOf(error);
       context.world.findings.report("a program outlives the faults of its cluster", text);
     }

@@ -7,7 +7,7 @@ import type { Boot } from "../../machine.ts";
 import type { Counts } from "../../model/counts.ts";
 import { Client } from "../client.ts";
 import type { ClientOptions } from "../client_context.ts";
-import { clientCluster, isPassing } from "./client_cluster.ts";
+import { clientCluster, isTransient } from "./client_cluster.ts";
 import type { Word } from "./counting_program.ts";
 
 /** After this timeout it is unknown whether a record was stored. */
@@ -69,7 +69,7 @@ export class WordProducer extends Client {
         if (error === null) counts.onAcknowledged(name);
       });
     } catch (error) {
-      if (!isPassing(error)) throw error;
+      if (!isTransient(error)) throw error;
     }
   }
 }

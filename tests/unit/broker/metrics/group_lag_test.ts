@@ -8,7 +8,7 @@ Deno.test("the age of a lag does not fall when the follower's segments move to r
   const follower = {
     highWatermark: 0,
     startOffset: 0,
-    toldStartOffset: 0,
+    reportedStartOffset: 0,
     log: { segments: { list: [], indexOf: () => -1 } },
     state: { leader: 2, isr: [1, 2] },
   };
@@ -29,7 +29,7 @@ Deno.test("the age of a lag does not fall when the follower's segments move to r
   assert.deepEqual(lag(), [[100, 400]]);
 
   // The leader is first queried now, so it proves only that the record exists now.
-  [follower.startOffset, follower.toldStartOffset] = [100, -1];
+  [follower.startOffset, follower.reportedStartOffset] = [100, -1];
   metrics.remoteEnd = () => ({
     startOffset: 0,
     highWatermark: 100,

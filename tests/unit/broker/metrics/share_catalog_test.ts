@@ -4,7 +4,7 @@ import { lagsByGroup } from "../../../../src/broker/metrics/share_catalog.ts";
 
 Deno.test("share lag uses the leader's end offset while the local replica is out of sync", () => {
   const states = [{ key: { groupId: "g", partition: 0 }, startOffset: 10, deliveryCompleteCount: 0 }];
-  const replica = { highWatermark: 20, toldStartOffset: 0, state: { leader: 2, isr: [2] } };
+  const replica = { highWatermark: 20, reportedStartOffset: 0, state: { leader: 2, isr: [2] } };
   const broker = {
     nodeId: 1,
     platform: { clock: { wallMs: () => 0 } },

@@ -397,9 +397,9 @@ Deno.test("a former leader does not tell its local start as that of a partition 
     const replica = await replicaOn(1, stateOf({ replicas: [1] }), { config });
     appendTo(replica, 9);
     replica.partition.raiseLogStart(5);
-    assert.equal(replica.partition.toldStartOffset, 5);
+    assert.equal(replica.partition.reportedStartOffset, 5);
     replica.partition.update(stateOf({ replicas: [1], leader: -1, leaderEpoch: 2, partitionEpoch: 1 }));
-    assert.equal(replica.partition.toldStartOffset, told);
+    assert.equal(replica.partition.reportedStartOffset, told);
   }
 });
 

@@ -30,7 +30,7 @@ const id = "topic" as Uuid;
 
 /** Nobody hears of what happens. */
 const noEvents: ReplicaEvents = {
-  onIsrWish() {},
+  onAlterPartitionNeeded() {},
   onRole() {},
   onLateRole() {},
   onLate() {},
@@ -131,7 +131,7 @@ Deno.test("a follower is proposed as in sync once the metadata know its log dire
     const { replicas, steps } = await topicToOpen({
       state: { ...stateOf({ replicas: [1, 2], isr: [1] }), directories: [known, directory] },
       brokers: [{ id: nodeId(2), epoch: 7, fenced: false, logDirs: [known], fullLogDirs: [] }],
-      events: { onIsrWish: () => wishes++ },
+      events: { onAlterPartitionNeeded: () => wishes++ },
     });
     for (const _ of steps);
     replicas.find("t", 0)!.onFollowerFetch(fetch);

@@ -9,10 +9,10 @@ Deno.test("lost share state is not replaced until the log start offset is known"
     return { errorCode: starts.length === 0 ? ErrorCode.INVALID_REQUEST : ErrorCode.NONE };
   };
   const shares = { states: { ask }, leaders: { isAssigned: () => true } };
-  const partition = { toldStartOffset: -1, log: { logEndOffset: 9, epochs: { entries: [] } } };
+  const partition = { reportedStartOffset: -1, log: { logEndOffset: 9, epochs: { entries: [] } } };
   const read = () => readState(shares as never, { partition, error: null, warn() {} } as never, 0);
   assert.equal((await read()).errorCode, ErrorCode.COORDINATOR_NOT_AVAILABLE);
-  partition.toldStartOffset = 3;
+  partition.reportedStartOffset = 3;
   assert.equal((await read()).errorCode, ErrorCode.NONE);
   assert.deepEqual(starts, [3]);
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { leaveForGood, stayAfterAll } from "../../../../src/cli/shared/node/leave.ts";
+import { cancelDecommission, decommissionSelf } from "../../../../src/cli/shared/node/leave.ts";
 import type { Run } from "../../../../src/cli/shared/node/run.ts";
 import { silentLogger } from "../../../../src/core/logger.ts";
 import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
@@ -25,11 +25,11 @@ Deno.test("a broker that had begun to leave, and is to stay after all, gets new 
     platform: denoPlatform(),
     command: "sluice broker",
   };
-  await stayAfterAll(node, run, context);
+  await cancelDecommission(node, run, context);
   assert.deepEqual(changes, [], "it never was to leave");
-  await leaveForGood(node, run, context);
-  await stayAfterAll(node, run, context);
-  await stayAfterAll(node, run, context);
+  await decommissionSelf(node, run, context);
+  await cancelDecommission(node, run, context);
+  await cancelDecommission(node, run, context);
   assert.deepEqual(changes, [["0", [["cordoned.log.dirs", 1]]]]);
   fake.close();
 });

@@ -10,7 +10,7 @@ import { partitionPoint } from "../../../../src/core/collections/lists.ts";
 
 export const plain: ShareSettings = {
   ...{ lockMs: 1000, deliveryLimit: 5, maxLocks: 100, mayRenew: true, hasDeadLetters: true },
-  hasWholeLetters: false,
+  copiesWholeRecords: false,
   ...{ backoffMs: 0, maxBackoffMs: 400, delays: false, ordersKeys: false },
 };
 

@@ -109,7 +109,7 @@ async function localSchema(
 async function find(choice: SchemaChoice, registry: Registry, sender: Sender): Promise<StoredSchema> {
   const { id, subject, version, type } = choice;
   const versionIn = (state: RegistryState) => {
-    const wanted = subject === undefined ? undefined : state.behind(subjectText(parseSubject(subject)));
+    const wanted = subject === undefined ? undefined : state.resolveAlias(subjectText(parseSubject(subject)));
     const all = id === undefined
       ? state.versions(wanted!, "without")
       : state.byId(id, contextOf(wanted ?? ""));
@@ -140,7 +140,7 @@ async function registerSchema(
   const name = subject ?? `${topic}-${part}`;
   if (!isValidSubject(name)) throw refusals.invalidSubject(name);
   const { state } = await registry.newest();
-  const canonicalSubject = state.behind(subjectText(parseSubject(name)));
+  const canonicalSubject = state.resolveAlias(subjectText(parseSubject(name)));
   demandChange(sender, canonicalSubject);
   const sent = plainSchema({ subject: canonicalSubject, schema, schemaType: type ?? "AVRO" });
   return (await registry.change((basis) => register(sent, basis), sender.onSchemaChange)).version;

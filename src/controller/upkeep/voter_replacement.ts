@@ -21,7 +21,7 @@ const CHECKS_PER_TIMEOUT = 10;
 const MAX_SUCCESSOR_SILENCE_MS = 2_000;
 const REQUEST_TIMEOUT_MS = 10_000;
 
-export class VoterCount implements UpkeepTask {
+export class VoterReplacement implements UpkeepTask {
   readonly firstMs = 0;
   readonly #controller: ControllerContext;
   /** The epoch in which this controller is the quorum leader, and the time at which it became the leader. */
