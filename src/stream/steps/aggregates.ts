@@ -82,9 +82,8 @@ export const aggregating = (state: TableState, aggregation: Aggregation): MakeSt
     const previous = state.sendsPrevious ? unshared(former?.value ?? null) : null;
     const timestamp = former === null ? recordTimestamp : Math.max(recordTimestamp, former.timestamp);
     const aggregate = added(former?.value ?? null, value, key);
-    const placed = rows.put(key, aggregate, timestamp);
-    if (placed === "expired") task.late(state.store!.name, task.streamTimeMs, "history");
-    else next(key, { next: aggregate, previous }, timestamp, headers);
+    rows.put(key, aggregate, timestamp);
+    next(key, { next: aggregate, previous }, timestamp, headers);
   };
 };
 
@@ -108,9 +107,8 @@ export const aggregatingRows =
         aggregate = checkedAggregate(task, aggregation.subtract(aggregate, change.previous, key));
       }
       if (change.next !== null) aggregate = added(aggregate, change.next, key);
-      const placed = rows.put(key, aggregate, timestamp);
-      if (placed === "expired") task.late(state.store!.name, task.streamTimeMs, "history");
-      else next(key, { next: aggregate, previous }, timestamp, headers);
+      rows.put(key, aggregate, timestamp);
+      next(key, { next: aggregate, previous }, timestamp, headers);
     });
   };
 

@@ -172,20 +172,6 @@ Deno.test("forward refuses headers that are no list, and says what it expects", 
   await assert.rejects(app.send("in", { key: "k", value: 1 }), /headers are not a list; expected/);
 });
 
-Deno.test("an aggregate drops a record that is older than its history, and reports it as late", async () => {
-  const aggregates = [
-    () => stream("in").groupByKey().count({ history: "1m" }),
-    () => table("in").groupBy((value, key) => [key, value]).count({ history: "1m" }),
-  ];
-  for (const aggregate of aggregates) {
-    const app = await testStream(() => void aggregate().to("out"));
-    await app.send("in", { key: "a", value: 1, timestamp: 600_000 });
-    await app.send("in", { key: "b", value: 1, timestamp: 1_000 });
-    assert.deepEqual(app.read("out").map(({ key }) => key), ["a"]);
-    assert.equal(app.lateRecords, 1);
-  }
-});
-
 Deno.test("a test reads a topic with the serde of the sink that names it", async () => {
   const app = await testStream(() => {
     stream<string>("other").to(() => "elsewhere", { value: "text" });
