@@ -16,6 +16,7 @@ import {
   retentionAt,
 } from "../../harness/log_world.ts";
 import { loadNewestSnapshot, snapshotsIn } from "../../../src/log/producers/producer_replay.ts";
+import { ProducerState } from "../../../src/log/producers/producer_state.ts";
 
 const leader = { leaderEpoch: 0 };
 
@@ -369,7 +370,8 @@ Deno.test("a producer snapshot is kept when too many files are open to read it",
   const { log } = await openTinyLog(disk);
   appended(log.append(batchOf(["a"], { producerId: 7, producerEpoch: 0, baseSequence: 0 }), leader));
   await log.close();
-  const { context, directory, producers } = log;
+  const { context, directory } = log;
+  const producers = new ProducerState();
   disk.readFile = (path) => {
     throw new DiskError("too-many-files", path, "too many open files");
   };

@@ -26,8 +26,14 @@ function guardOver(disk: { totalBytes: number; freeBytes: number }, reserved: nu
     return { ...disk };
   };
   const reservedBytes = typeof reserved === "number" ? () => reserved : reserved;
-  const parts = { disk: { space }, clock: timers, timers, logger: silentLogger, reservedBytes };
-  const guard = new DiskGuard({ ...parts, clock: new ManualTime() }, ["/data"]);
+  const parts = {
+    disk: { space },
+    clock: new ManualTime().clock,
+    timers,
+    logger: silentLogger,
+    reservedBytes,
+  };
+  const guard = new DiskGuard(parts, ["/data"]);
   return { guard, look: () => task(), looks: () => looks };
 }
 
@@ -91,7 +97,13 @@ Deno.test("unreadable disk usage is logged once for each outage", () => {
     return { totalBytes: MiB, freeBytes: MiB };
   };
   const logger = { ...silentLogger, warn: () => void warnings++ };
-  const guard = new DiskGuard({ disk: { space }, timers, logger, reservedBytes: () => 0 }, ["/data"]);
+  const guard = new DiskGuard({
+    disk: { space },
+    clock: timers.clock,
+    timers,
+    logger,
+    reservedBytes: () => 0,
+  }, ["/data"]);
   for (fails of [true, true, false, true, true]) timers.advance(250);
   guard.stop();
   assert.equal(warnings, 2);

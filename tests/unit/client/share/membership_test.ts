@@ -14,7 +14,13 @@ function startMember(first: number | Promise<number>) {
   const epochs: number[] = [];
   const failures: unknown[] = [];
   fake.handle(findCoordinator, () => ({
-    coordinators: [{ key: "g", nodeId: 0, ...fake.addresses[0]!, errorCode: ErrorCode.NONE }],
+    coordinators: [{
+      key: "g",
+      nodeId: 0,
+      ...fake.addresses[0]!,
+      errorCode: ErrorCode.NONE,
+      errorMessage: null,
+    }],
   }));
   fake.handle(shareGroupHeartbeat, async ({ memberEpoch }) => {
     epochs.push(memberEpoch);
