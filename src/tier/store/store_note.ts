@@ -6,7 +6,6 @@
  */
 
 import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
-import { isSameList } from "../../core/collections/lists.ts";
 import { isTerm } from "../../core/store_terms.ts";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import { join } from "../../log/files/paths.ts";
@@ -14,17 +13,25 @@ import type { Disk } from "../../platform/disk.ts";
 
 type NoteDisk = Pick<Disk, "absolutePath" | "exists" | "readFile" | "writeFileAtomic">;
 
+/** The path of a data directory, URI-encoded so that it fits on one line of the terms file. */
+interface DirectoryPath {
+  /** The first line. It may be relative, and is the only path that earlier releases compare. */
+  readonly configured: string;
+  /** Null if an earlier release has written the file. */
+  readonly absolute: string | null;
+}
+
+/** Begins the line with the absolute path. Earlier releases skip that line. */
+const ABSOLUTE_PREFIX = "path=";
+
 export class StoreNote {
   readonly path: string;
   readonly #disk: NoteDisk;
   readonly #termsPath: string;
-  /** The absolute path of the data directory, URI-encoded so that it fits on one line. */
-  readonly #directory: string;
-  /** The encoded path as configured, which may be relative. Earlier releases saved this one. */
-  readonly #configuredDirectory: string;
+  readonly #directory: DirectoryPath;
   /** Each write of the terms file starts from the result of the previous one. */
   readonly #writes = new LimitedRuns(1);
-  #writtenFrom: string;
+  #writtenFrom: DirectoryPath;
   #url: string | null;
   #terms: readonly string[];
 
@@ -35,11 +42,15 @@ export class StoreNote {
     this.#termsPath = join(directory, ".sluice_remote_terms");
     const read = (path: string) => disk.exists(path) ? textOf(disk.readFile(path)) : null;
     this.#url = read(this.path);
-    this.#directory = encodeURI(disk.absolutePath?.(directory) ?? directory);
-    this.#configuredDirectory = encodeURI(directory);
-    const [from = this.#directory, ...terms] = read(this.#termsPath)?.split(/\r?\n/) ?? [];
-    this.#writtenFrom = from;
-    this.#terms = terms.filter(isTerm);
+    this.#directory = {
+      configured: encodeURI(directory),
+      absolute: encodeURI(disk.absolutePath?.(directory) ?? directory),
+    };
+    const [configured, ...lines] = read(this.#termsPath)?.split(/\r?\n/) ?? [];
+    const absolute = lines.find((line) => line.startsWith(ABSOLUTE_PREFIX))?.slice(ABSOLUTE_PREFIX.length) ??
+      null;
+    this.#writtenFrom = configured === undefined ? this.#directory : { configured, absolute };
+    this.#terms = lines.filter(isTerm);
   }
 
   /** The URL of the remote storage that this node last used; null if it has never used any. */
@@ -60,7 +71,10 @@ export class StoreNote {
    * be a copy.
    */
   get isElsewhere(): boolean {
-    return this.#writtenFrom !== this.#directory && this.#writtenFrom !== this.#configuredDirectory;
+    const { configured, absolute } = this.#writtenFrom;
+    return absolute === null
+      ? configured !== this.#directory.configured
+      : absolute !== this.#directory.absolute;
   }
 
   /**
@@ -72,7 +86,9 @@ export class StoreNote {
   writeTerms(terms: readonly string[], { hasWritten }: { readonly hasWritten: boolean }): Promise<void> {
     return this.#writes.run(async () => {
       const from = hasWritten ? this.#directory : this.#writtenFrom;
-      if (!isSameList(terms, this.#terms) || from !== this.#writtenFrom) await this.#saveTerms(from, terms);
+      if (termsFile(from, terms) !== termsFile(this.#writtenFrom, this.#terms)) {
+        await this.#saveTerms(from, terms);
+      }
     });
   }
 
@@ -88,9 +104,15 @@ export class StoreNote {
     this.#url = url;
   }
 
-  async #saveTerms(from: string, terms: readonly string[]): Promise<void> {
-    await this.#disk.writeFileAtomic(this.#termsPath, encodeUtf8([from, ...terms].join("\n")));
+  async #saveTerms(from: DirectoryPath, terms: readonly string[]): Promise<void> {
+    await this.#disk.writeFileAtomic(this.#termsPath, encodeUtf8(termsFile(from, terms)));
     this.#terms = terms;
     this.#writtenFrom = from;
   }
+}
+
+function termsFile({ configured, absolute }: DirectoryPath, terms: readonly string[]): string {
+  const lines = [configured, ...terms];
+  if (absolute !== null) lines.push(ABSOLUTE_PREFIX + absolute);
+  return lines.join("\n");
 }

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
+import { isTerm } from "../../../src/core/store_terms.ts";
 import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
 import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
 import { batch } from "../../harness/batches.ts";
@@ -238,8 +239,8 @@ Deno.test("history: stored records stay when only the metadata log goes back, as
   {
     await using node = await run(folder, directory);
     await node.write("", 3);
-    const terms = () => Deno.readTextFileSync(`${directory}/.sluice_remote_terms`).split("\n");
-    await eventually(() => assert.equal(terms().length, 3));
+    const terms = () => Deno.readTextFileSync(`${directory}/.sluice_remote_terms`).split("\n").filter(isTerm);
+    await eventually(() => assert.equal(terms().length, 2));
   }
   Deno.removeSync(metadata, { recursive: true });
   cpSync(earlier, metadata, { recursive: true });

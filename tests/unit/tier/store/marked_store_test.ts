@@ -99,7 +99,7 @@ Deno.test("tier: a copy with the same relative path is recognized in another wor
   assert.equal(relativeNote(disk, "/copy").isElsewhere, true);
 });
 
-Deno.test("tier: a relative path that an earlier release saved is accepted, and then made absolute", async () => {
+Deno.test("tier: a relative path that an earlier release saved is accepted, and the absolute one is added", async () => {
   const disk = new CrashDisk();
   disk.makeDirectory("/app/data");
   await disk.writeFileAtomic(
@@ -109,6 +109,11 @@ Deno.test("tier: a relative path that an earlier release saved is accepted, and 
   const note = relativeNote(disk, "/app");
   assert.equal(note.isElsewhere, false);
   await note.writeTerms(note.terms, { hasWritten: true });
+  // After a rollback, the earlier release finds its lines unchanged.
+  assert.match(
+    new TextDecoder().decode(disk.readFile("/app/data/.sluice_remote_terms")),
+    /^data\n00001abcdef0\n/,
+  );
   disk.rename("/app", "/copy");
   assert.equal(relativeNote(disk, "/copy").isElsewhere, true);
   assert.deepEqual(relativeNote(disk, "/copy").terms, ["00001abcdef0"]);
