@@ -50,7 +50,8 @@ export class ProducerIds {
     const { id, epoch } = this.#broker();
     try {
       const block = await this.#channel.send(allocateProducerIds, { brokerId: id, brokerEpoch: epoch });
-      // An error such as STALE_BROKER_EPOCH concerns this broker, and a producer would treat it as fatal.
+      if (block.errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) return block.errorCode;
+      // A temporary error such as STALE_BROKER_EPOCH concerns this broker, and a producer would treat it as fatal.
       if (block.errorCode !== ErrorCode.NONE) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
       assert(block.producerIdLen > 0, "a block of producer ids is not empty");
       this.#next = block.producerIdStart;
