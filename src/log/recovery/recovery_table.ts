@@ -34,7 +34,7 @@ export const ACTIONS = {
   "scan last": "scan the active segment",
   "correct and scan last":
     "correct the last batch's base offset if that explains the difference; scan the active segment",
-  "truncate torn write": "truncate there; no acknowledged record is lost",
+  "truncate torn write": "truncate there and warn; a write that a kill interrupted was never acknowledged",
   "truncate": "truncate there, and set aside the rest and all later segments",
   "truncate and fetch":
     "truncate there; the partition serves nobody until the other replicas have been asked for the rest",
