@@ -93,6 +93,10 @@ export interface BrokerOptions {
   readonly checkConfigs?: BrokerContext["checkConfigs"];
   /** Creates the component that moves segments to remote storage; omitted without remote storage. */
   readonly tiering?: ((services: TieringServices) => Tiering) | undefined;
+  /**
+   * For heartbeats: the ids that mark objects in remote storage, if this node has saved them but the metadata lacks
+   * them.
+   */
   readonly storeTerms?: LifecycleOptions["storeTerms"];
   /** The schema registry, for topics that validate the schemas of their records. */
   readonly schemas: () => Promise<RegisteredSchemas>;
@@ -183,6 +187,7 @@ export class Broker {
       untilUnneeded: (partition, isLeaving) =>
         untilUnneeded({ others, metadata, clock, timers, logger }, partition, isLeaving),
       compactedElsewhere: (partition) => others.compactedTo(partition),
+      // Reports a replica to the controller if its log keeps failing to open, or is in an offline directory.
       onAwaiting: (replica) => this.#assignments.tell(replica),
       events: this.#parts,
     });
@@ -230,6 +235,7 @@ export class Broker {
       find: (topic, index) => replicas.find(topic, index),
       awaitedDirectory: (topic, index) => this.#idOf(replicas.awaitedDirectory(topic, index) ?? ""),
       openFailure: (topic, index) => replicas.openFailure(topic, index),
+      // After a move between log directories, the old log may be deleted once the metadata names the new directory.
       onKnown: ({ log }) => replicas.logs.futures.release(log.name),
       directoryOf: (partition) =>
         this.#damaged.isLost(partition) ? LOST_DIRECTORY : this.#idOf(replicas.directoryOf(partition)),
@@ -292,6 +298,7 @@ export class Broker {
       {
         onMetadata: ({ brokers }) => brokers.size > 0 && this.#damaged.wake(),
         onDamaged: (partition) => this.#damaged.look(partition),
+        // Ends the back-off of each repair, so that the repair notices the shutdown.
         stop: () => this.#damaged.wake(),
       },
       this.#restored,
@@ -588,6 +595,7 @@ export class Broker {
       directories: () => this.#directories(),
       loads: () => this.#loads(),
       disks: () => this.#disks(),
+      // The controller's rebalancer needs the defaults that decide which records this broker retains.
       topicDefaults: () => decidingConfigs(config.topic()),
       storeTerms: this.#options.storeTerms,
       onRegistered: () => {
@@ -641,6 +649,7 @@ export class Broker {
       const mustHandOver = ({ isLeader, state }: Partition) => isLeader && state.isr.length > 1;
       await metadata.waitFor(() => ![...replicas.partitions()].some(mustHandOver), HANDOVER_MS);
     }
+    // The remaining waits apply even if the shutdown was not granted, or no other broker is alive.
     if (metadata.isBehind) await metadata.whenCaughtUp();
     await Promise.all([replicas.handedOver(), shares.handover.handedOver()]);
   }

@@ -34,7 +34,10 @@ export interface PlacedKey {
   readonly headers?: FetchedRecord["headers"] | undefined;
 }
 
-/** "other" stands for a partitioner of the producer's own, for several hashes, and for partitions that were added. */
+/**
+ * "other" means that no single known partitioner explains the keys: a producer has a custom partitioner, producers use
+ * different partitioners, or partitions were added.
+ */
 export type KeyPlacement = PartitionerName | "other";
 
 function groupedByKey(keys: readonly PlacedKey[]): PlacedKey[][] {

@@ -15,8 +15,10 @@
  * - The broker's replica manager sets {@link PartitionLog.highWatermark}, and the log manager saves it. Retention and
  *   the last stable offset depend on the high watermark.
  * - Errors from invalid requests or from the disk are returned, not thrown: {@link AppendRefused}, {@link ReadRefused}.
- *   A disk failure takes the log offline, and all later appends and reads are refused.
+ *   A disk failure takes the log offline, and all later appends and reads are refused. A transient error, such as a
+ *   full disk, fails only the operation.
  * - Reads of damaged offsets are refused until a repair (`damage/`) has restored the batches or declared them lost.
+ *   {@link PartitionLog.readsPastGaps} is the exception.
  * - `truncateTo` and `truncateFullyAndStartAt` are asynchronous; nothing may be appended until they resolve.
  *
  * Compaction and repair have their own parts of the log: `cleaning` and `repair`.
@@ -211,6 +213,7 @@ export class PartitionLog {
    * the topic has changed to another cleanup policy.
    */
   get mayBeCompacted(): boolean {
+    // The records that have replaced those removed by compaction all lie below `replacementsEnd`.
     return this.config.cleanupCompact || this.compaction.replacementsEnd > this.logStartOffset;
   }
   /** Whether compaction or a repair may have left batches without records. */
@@ -447,8 +450,8 @@ export class PartitionLog {
   }
 
   /**
-   * Prepares this log to replace `log`, by copying all state that is not stored in the batches. This log must already
-   * have all batches of `log`.
+   * Completes a move between data directories: this future log, which must have all batches of `log`, copies its leader
+   * epochs, producer state and offsets. Includes {@link takePlaceOf}.
    */
   takeOverFrom(log: PartitionLog): void {
     assert(this.logEndOffset === log.logEndOffset, "a log succeeds another when it has everything");
@@ -460,6 +463,8 @@ export class PartitionLog {
     flusher.onFileCreated({ newDirectory: true });
     this.highWatermark = log.highWatermark;
     this.raiseLogStartOffset(log.logStartOffset);
+    // The move repairs nothing: the newest records may still be missing (unless `isEndProven`), and the `stale` offset
+    // range must still be replaced with the leader's batches.
     const { expectedEnd, formerEpochs, isEndProven, stale } = log.integrity;
     Object.assign(integrity, { expectedEnd, formerEpochs, isEndProven, stale });
     this.takePlaceOf(log);
@@ -467,8 +472,8 @@ export class PartitionLog {
   }
 
   /**
-   * Takes over the configuration, the callbacks and the lost offset ranges from `log`, an earlier log of the same
-   * partition.
+   * Inherits the config, hooks, compaction bounds and lost offset ranges of `log`, an earlier log of the same
+   * partition. Reopening an offline log also calls it; that log recovers its epochs and producer state from its files.
    */
   takePlaceOf(log: PartitionLog): void {
     this.config = log.config;
@@ -478,6 +483,8 @@ export class PartitionLog {
     }
     const { compactedTo } = this.compaction;
     this.#state.compaction = new CompactionBounds(log.compaction);
+    // Keeps the lower `compactedTo` of the two logs, because this log may hold records that compaction removed from
+    // `log`.
     this.#state.compaction.onDirty(compactedTo);
     const { onDamaged, onExpired, onOffline, mayRemoveDeletions, compactedElsewhere } = log.#parts.hooks;
     this.listen({ onDamaged, onExpired, onOffline, mayRemoveDeletions, compactedElsewhere });
@@ -593,6 +600,7 @@ export class PartitionLog {
     // Waits for a running write of the same id, because two concurrent writes would use the same temporary file.
     if (this.#savingTopicId !== null && topicId === this.#topicId) return await this.#savingTopicId;
     this.#topicId = topicId;
+    // The owner file adds the partition's name, because the topic id does not tell the partitions of a topic apart.
     if (this.isRepairable) saveOwner(this.context.disk, this.directory, topicId);
     const path = join(this.directory, PARTITION_METADATA);
     this.#savingTopicId = this.context.disk.writeFileAtomic(path, encodePartitionMetadata(topicId));

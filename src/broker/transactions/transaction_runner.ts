@@ -75,6 +75,7 @@ export class TransactionRunner
     });
   }
 
+  /** Replays one batch during loading. Returns the number of its records, or 0 for a control batch. */
   protected override replay(batch: BatchCursor): number {
     if (isUncleanMark(batch)) this.shard.replayGap();
     if (batch.isControl) return 0;
@@ -88,6 +89,7 @@ export class TransactionRunner
     return encodeTransactionRecord(record, this.#parts.sources.transactionVersion());
   }
 
+  /** The transactional id to name when an error about this record or event is logged. */
   protected override ownerOf(what: TransactionRecord | TransactionEvent): string | undefined {
     return "transactionalId" in what ? what.transactionalId : undefined;
   }

@@ -2,8 +2,8 @@
  * Chooses the partitions of the records of `sluice produce`. Kafka clients hash keys differently, so by default a key
  * follows the partitioner of the topic's existing keys, then that of the exported input, then Java's. A record with an
  * `origin` comes from an export, such as `consume --format json`. For each record, the caller repeats `lookUp` until it
- * returns undefined, and then calls `placed`. For compacted topics, this class also detects ineffective tombstones and
- * outdated imported records.
+ * returns undefined, and then calls `placed`. For compacted topics, this class also detects outdated imported records,
+ * and keys for which --tombstone would delete nothing.
  */
 
 import { ExportSources, type FileScan } from "../../admin/records/input/export_sources.ts";
@@ -22,6 +22,9 @@ import { hasKeys } from "./check_options.ts";
 import type { ProduceOptions } from "./command.ts";
 import { NewestCopies } from "../../admin/records/input/newest_copies.ts";
 import { KeptPartitions } from "../../admin/records/input/kept_partitions.ts";
+
+/** The first byte of a key in the wire format of the schema registry. */
+const SCHEMA_MAGIC_BYTE = 0;
 
 interface Parts {
   /** It must have the metadata of the topic. */
@@ -47,6 +50,7 @@ export class Placing {
   #isOwnExport: boolean | undefined;
   /** For the final note: the first partitioner other than Java's that was applied without the user choosing it. */
   #detectedPartitioner: PartitionerName | undefined;
+  /** Counts the records that stay in the partition that they name, although their key hashes to another one. */
   readonly #kept: KeptPartitions | null;
 
   private constructor(parts: Parts) {
@@ -126,11 +130,16 @@ export class Placing {
     );
   }
 
+  /** The partitioner that fits the topic, regardless of the input. It is Java's unless only others fit. */
+  get #topicPartitioner(): PartitionerName {
+    return this.#target.partitionerOf({});
+  }
+
   /** The lines to print after the last record. */
   get notes(): string[] {
     const notes: string[] = [];
     if (this.#detectedPartitioner !== undefined) {
-      const isOfTopic = this.#detectedPartitioner === this.#target.partitionerOf({});
+      const isOfTopic = this.#detectedPartitioner === this.#topicPartitioner;
       const model = isOfTopic ? `that "${this.#parts.options.topic}" has` : "of the input";
       notes.push(`keys are partitioned by ${this.#detectedPartitioner}'s hash, like those ${model}`);
     }
@@ -141,15 +150,17 @@ export class Placing {
 
   /**
    * Throws {@link UsageError} if --tombstone sends a text key to a compacted topic with binary keys, where it would
-   * delete nothing. An explicit partition or partitioner skips the check.
+   * delete nothing. An explicit partition or partitioner skips the check. Without --tombstone, null
+   * values, as in JSON input, are not checked.
    */
   checkTombstoneKey(key: Draft["key"]): void {
     const { topic, tombstone, partition, partitioner = "keep" } = this.#parts.options;
     if (!tombstone || this.#newest === null || partition !== undefined || partitioner !== "keep") return;
-    if (!(key instanceof Uint8Array) || key[0] === 0 || !this.#target.hasBinaryKeys) return;
+    const isTextKey = key instanceof Uint8Array && key[0] !== SCHEMA_MAGIC_BYTE;
+    if (!isTextKey || !this.#target.hasBinaryKeys) return;
     throw new UsageError(
       `this tombstone would delete nothing, because the keys of "${topic}" are not text; pass a schema, as in ` +
-        `--key-schema ${topic}-key, or send it as text with --partitioner ${this.#target.partitionerOf({})}`,
+        `--key-schema ${topic}-key, or send it as text with --partitioner ${this.#topicPartitioner}`,
     );
   }
 

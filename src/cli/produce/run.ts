@@ -39,10 +39,10 @@ const MAX_BATCH_BYTES = 524_288;
 /** The maximum record size to assume when the topic's `max.message.bytes` is unknown. */
 const MAX_RECORD_BYTES = 1_048_576;
 /**
- * A JSON line may be this many times larger than its record. JSON is larger because it writes bytes as `\u0001` or
- * base64. It also includes field names, which a schema encoding omits.
+ * A line may be this many times larger than its record if it is converted: JSON, CSV, or any input with a schema. For
+ * example, JSON writes bytes as `\u0001` or base64, and includes field names, which a schema encoding omits.
  */
-const JSON_GROWTH = 16;
+const CONVERTED_LINE_FACTOR = 16;
 /** How long an interrupted command waits for the acknowledgement of records already sent, in milliseconds. */
 const GRACE_MS = 3_000;
 const LINGER_MS = 5;
@@ -69,13 +69,15 @@ export async function runProduce(options: ProduceOptions, context: CliContext): 
       source.close();
     }
   });
-  if (tally.unread !== null) {
+  const inputError = tally.unread;
+  if (inputError !== null) {
+    // The records before the error remain stored, except in a transaction.
     const end = options.transaction
       ? "the transaction was aborted"
       : `${withCommas(tally.stored)} of ${
         withCommas(tally.stored + tally.failed)
       } earlier records were stored`;
-    return await complain(context, ...tally.reasons, tally.unread, end);
+    return await complain(context, ...tally.reasons, inputError, end);
   }
   if (tally.failed > 0) {
     const count = `${withCommas(tally.failed)} of ${withCommas(tally.stored + tally.failed)}`;
@@ -96,6 +98,11 @@ export async function runProduce(options: ProduceOptions, context: CliContext): 
 /** Returns true if the user types the records into a terminal, so they do not come from a file or a pipe. */
 function isTyped({ file, values, template, whole }: ProduceOptions, { process }: CliContext): boolean {
   return (file ?? values[0] ?? template) === undefined && !whole && process.stdin.isTerminal;
+}
+
+/** Whether the input is a file of known size. Unlike a pipe, such a file can be scanned before it is sent. */
+function isRereadableFile(source: Source | Lines): boolean {
+  return "part" in source && source.part() !== null;
 }
 
 /** Sends all lines. Resolves with true if the user interrupted the command. */
@@ -123,9 +130,9 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
       await interrupts.unlessInterrupted(new Delays(cluster).checkRetention(options.topic, options.delayMs));
     }
     const maxRecordBytes = Number(configs.get("max.message.bytes") ?? MAX_RECORD_BYTES);
-    const hasJson = options.format !== "line" || writer !== null;
-    const maxLineBytes = maxRecordBytes * (hasJson ? JSON_GROWTH : 1);
-    const file = options.format === "json" && "part" in source && source.part() !== null
+    const isConverted = options.format !== "line" || writer !== null;
+    const maxLineBytes = maxRecordBytes * (isConverted ? CONVERTED_LINE_FACTOR : 1);
+    const file = options.format === "json" && isRereadableFile(source)
       ? { options, context, maxLineBytes, make: recordMaker(options, schemas) }
       : null;
     const scan = file && keyScanOf(file);

@@ -75,9 +75,10 @@ export function beginControlledShutdown(view: ClusterView, broker: BrokerImage):
  *
  * The stopping broker stays in the ISR until each new leader has sent a heartbeat, and only then is it fenced. A new
  * leader that is silent may have just lost power and its latest records. The stopping broker would then be the only
- * replica with all records.
+ * replica with all records. Kafka removes the stopping broker from the ISR at once, and can lose records in this case.
  *
- * Kafka removes the stopping broker from the ISR at once, and can lose records in this case.
+ * If no other ISR member can lead, there is no in-sync successor to wait for. The broker is then removed from the ISR
+ * at once, as if it were fenced.
  */
 export function leavePartitions(view: ClusterView, { id }: BrokerImage): MetadataRecordDraft[] {
   return partitionChanges(
@@ -240,6 +241,7 @@ function partitionChangeFor(
   const mayLead = (id: NodeId) =>
     id !== removed && id !== unclean && id !== stopping &&
     view.isOnline(id, partition, id === added || view.isActive(id));
+  // A stopping broker stays in the ISR only to back up an in-sync successor; see `leavePartitions`.
   const leaves = (id: NodeId) =>
     id === removed || id === unclean || (id === stopping && !partition.isr.some(mayLead));
   const cancelled = unregistered === true && partition.addingReplicas.includes(removed!)

@@ -28,11 +28,23 @@ function errorAt(text: string): number | null {
     if (!isMark && !opens && !isValue(text.slice(match.index, tokens.lastIndex))) return match.index;
     if (opens) open.push(token === "[" ? "]" : "}");
     else if (token === open.at(-1)) open.pop();
-    const end = open.at(-1);
-    if (opens || token === ",") allowed = (end === "]" ? "v" : "k") + (opens ? end : "");
-    else allowed = kind === "k" ? ":" : kind === ":" ? "v" : end === undefined ? "" : `,${end}`;
+    allowed = allowedAfter(opens ? token : kind, open.at(-1));
   }
   return allowed === "" ? null : text.trimEnd().length;
+}
+
+/**
+ * Returns the token kinds that may follow `kind`, which is punctuation, `k` or `v`. `closingBracket` ends the innermost
+ * open array or object, and is undefined at the top level.
+ */
+function allowedAfter(kind: string, closingBracket: string | undefined): string {
+  if (kind === "[") return "v]";
+  if (kind === "{") return "k}";
+  if (kind === ",") return closingBracket === "]" ? "v" : "k";
+  if (kind === "k") return ":";
+  if (kind === ":") return "v";
+  // A value has ended.
+  return closingBracket === undefined ? "" : `,${closingBracket}`;
 }
 
 function isValue(text: string): boolean {

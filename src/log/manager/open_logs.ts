@@ -40,11 +40,14 @@ export class OpenLogs {
   /** The directories whose disk has failed. They stay offline until the next start. */
   readonly failed = new Set<LogDirectory>();
   /**
-   * The checkpointed offsets that a log had not reached at startup, if the checkpoints have no topic id. They may
-   * belong to another log with the same name.
+   * Maps a log that ended before its checkpointed offsets at startup to those offsets. Only checkpoints without a topic
+   * id, such as Kafka's, are listed: they may describe an earlier log with the same name.
    */
   readonly unfitting = new WeakMap<PartitionLog, SavedOffsets>();
-  /** The old logs of moves whose new log was not found, each with the offline directory that probably has it. */
+  /**
+   * Logs that must not be used, because the partition has moved to another data directory and startup found only the
+   * old log. The value is the offline directory that probably holds the new log.
+   */
   readonly outdated = new WeakMap<PartitionLog, LogDirectory>();
   readonly closing: ClosingFolders;
   readonly #context: LogContext;
@@ -111,7 +114,7 @@ export class OpenLogs {
     for (const log of this.#offline) if (this.named(log.name) === log) yield this.directoryOf(log).path;
   }
 
-  /** Adds a log that was opened or created. */
+  /** Registers an opened or created log like {@link attach}, and also makes it available by name. */
   adopt(log: PartitionLog, directory: LogDirectory, disk: LogDisk): void {
     this.attach(log, directory, disk);
     this.#byName.set(log.name, log);
@@ -144,6 +147,8 @@ export class OpenLogs {
       highWatermark,
       firstDirtyOffset,
       lastEnd: "unknown",
+      // A data directory is "adopted" once Sluice has saved a segment inventory for each of its logs. This is unrelated
+      // to `OpenLogs.adopt`.
       lastWriter: this.directoryOf(log).isAdopted ? "sluice" : "other",
       isRepairable: true,
     });
@@ -285,6 +290,8 @@ export class OpenLogs {
    * directories continue.
    */
   onFailed(directory: LogDirectory, error: DiskError): void {
+    // The running marker tells the next start that the disk has lost no writes. After any error other than a missing
+    // file, that is no longer certain.
     if (error.code === "not-found") directory.noteLostFile();
     else directory.removeRunningMarker();
     // During shutdown, an error does not take the other logs offline, so that they can still be closed cleanly.

@@ -73,6 +73,7 @@ export function startWorker<V, K>(
     retries: retriesOf(options),
     stopsWhenEmpty: false,
     waitsAtStart: true,
+    // Each job gets its own async context, so that `AsyncLocalStorage` values do not leak into the next job.
     handle: isolated((delivery, lock) => runJob(delivery, lock, runner)),
   });
   const runner: JobRunner<V, K> = {
@@ -97,6 +98,7 @@ export function startWorker<V, K>(
   });
   const stop = () => {
     member.stop();
+    // Skips the retries that wait for a timed-out handler. Running jobs keep their timeouts.
     timeouts?.stop();
     if (!member.isIdle) slowStop.set(clock.monotonicMs() + SLOW_STOP_MS);
   };
@@ -114,7 +116,9 @@ export function startWorker<V, K>(
     cluster.close();
     parts.open.delete(reader);
   });
-  ended.catch(parts.failures.onStart("worker", topics, options.group));
+  // The client's health check reports a failed worker until another one starts with the same topics and group.
+  const recordFailure = parts.failures.onStart("worker", topics, options.group);
+  ended.catch(recordFailure);
   // If a job of this worker calls `close`, the call resolves at once, because waiting would be a deadlock.
   const close = () =>
     closeOwner(member, () => {

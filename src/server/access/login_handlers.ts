@@ -18,6 +18,7 @@ export const UNASKED: SaslAuthenticateResponse = {
   authBytes: new Uint8Array(0),
 };
 
+/** Both handlers delegate to `gate`, the connection's SASL state machine. It is null on a listener without SASL. */
 export const loginHandlers: readonly Handler[] = [
   handler(
     saslHandshake,

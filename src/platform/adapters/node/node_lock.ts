@@ -67,7 +67,7 @@ function holderOf(descriptor: number): Uint8Array {
   try {
     return content.subarray(0, fs.readSync(descriptor, content, 0, HOLDER_BYTES, 0));
   } catch {
-    // On Windows, Deno's lock forbids reading.
+    // On Windows, the file cannot be read if the process that holds the lock runs on Deno.
     return new Uint8Array(0);
   }
 }

@@ -1,10 +1,11 @@
 /**
  * Checks that topics whose equal keys must reach one task are co-partitioned, and chooses a matching partitioner
  * ("hash") for the application's `own` repartition topics among them. The partitioner of a source topic comes from its
- * config or from a sample of its keys. If several fit, the choice is repeated when the first record arrives.
+ * config or from a sample of its keys. If several fit the sources, the choice is repeated at the first record.
  *
- * A mismatch prevents the start if the key schemas differ, or if the topics have not been processed together yet.
- * Otherwise it is a warning. While the application runs, keys in unexpected partitions are only counted for a warning.
+ * A mismatch is reported, not corrected. It prevents the start if the key schemas differ, or if the topics have not
+ * been processed together yet. Otherwise it is a warning. While the application runs, keys in unexpected partitions are
+ * only counted for a warning.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -24,7 +25,7 @@ import { unprocessedIn } from "../state/route_changes.ts";
 import { isUnread, positionsOf } from "../state/state_checks.ts";
 import { countExisting } from "./internal_topics.ts";
 import { countPartitions, type PartitionCounts } from "./partition_counts.ts";
-import { adviceOn, type Placed, type SourceKeys, splitOf } from "./split_keys.ts";
+import { adviceOn, type Placed, type SourceKeys, type Split, splitOf } from "./split_keys.ts";
 
 const MISPLACED =
   "a key is not in the partition that the partitioner selects, so it may miss equal keys in a join or an aggregate; if " +
@@ -39,11 +40,19 @@ interface Routing extends KeyGroup {
   fixedBy: readonly string[];
 }
 
+/** The application's progress in the sources of one key group. */
+interface Progress {
+  /** All committed offsets of the application. */
+  readonly committed: readonly CommittedOffset[];
+  /** For each source, a sample of the last keys before the committed offsets. */
+  readonly processed: readonly SourceKeys[];
+}
+
 interface RoutingOptions {
   /** The application's config `key.partitioner`. */
   readonly partitioner: PartitionerName | null;
   readonly warn: (text: string) => void;
-  /** Set for a check before the internal topics exist. */
+  /** The planned partition counts. Set only for the dry run of {@link checkSources}, which saves no choice. */
   readonly planned?: PartitionCounts;
 }
 
@@ -85,7 +94,7 @@ export class KeyRouting {
     );
   }
 
-  /** The hash with which the program places the keys of a topic that it writes. */
+  /** The partitioner for a topic that the application writes. */
   readonly hashOf = (topic: string): PartitionerName => {
     const routing = this.#byTopic.get(topic);
     return routing?.own.includes(topic) ? routing.hash ?? "java" : "java";
@@ -93,7 +102,7 @@ export class KeyRouting {
 
   /** Chooses the hashes, when all topics exist. Throws {@link UsageError} if equal keys cannot meet. */
   async start(): Promise<void> {
-    for (const routing of this.#routings) await this.#choose(routing, { isStart: true });
+    for (const routing of this.#routings) await this.#chooseAndCheck(routing, { isStart: true });
   }
 
   /**
@@ -103,7 +112,7 @@ export class KeyRouting {
   async check(fetched: FetchedRecords, warnings: RecordWarnings): Promise<void> {
     const { topic, partition } = fetched;
     for (const routing of this.#routings) {
-      if (routing.fixedBy.includes(topic)) await this.#choose(routing, { isStart: false });
+      if (routing.fixedBy.includes(topic)) await this.#chooseAndCheck(routing, { isStart: false });
     }
     const routing = this.#byTopic.get(topic);
     if (routing === undefined || routing.expected.length === 0 || routing.own.includes(topic)) return;
@@ -122,80 +131,135 @@ export class KeyRouting {
     return this.#options.planned?.get(topic) ?? this.#cluster.known(topic)?.partitions.length ?? 1;
   }
 
-  async #choose(routing: Routing, { isStart }: { readonly isStart: boolean }): Promise<void> {
+  /**
+   * Samples the sources of a key group and chooses its partitioner. Then checks co-partitioning, if the group has state
+   * and several partitions.
+   */
+  async #chooseAndCheck(routing: Routing, { isStart }: { readonly isStart: boolean }): Promise<void> {
     const { own, hasState } = routing;
     const { partitioner: configured, planned } = this.#options;
     const topology = this.#topology;
+    const isDryRun = planned !== undefined;
     const count = Math.max(...[...routing.sources, ...own].map((topic) => this.#countOf(topic)));
     const sources = await Promise.all(routing.sources.map((topic) => this.#keysOf(topic)));
-    const message = sources.flatMap(({ examples }) => examples)[0]?.message;
-    if (isStart && message !== undefined) {
-      const ofOwn = own.map((topic) => [topic, message] as const);
-      topology.schemas.joinedMessages = new Map([...topology.schemas.joinedMessages ?? [], ...ofOwn]);
-    }
+    if (isStart) this.#inheritProtobufKeyType(own, sources);
     if (count === 1) return;
+
     const fitting = sharedHashes(sources);
-    if (own.length === 0) routing.hash = fitting[0] ?? null;
-    else if (planned !== undefined) routing.hash = configured ?? fitting[0] ?? "java";
-    else {routing.hash = await choosePartitioner(this.#cluster, topology, {
-        topics: own,
-        configured,
-        fitting,
-      });}
-    const isOpen = isStart && configured === null && sources.length > 0 && fitting.length > 1;
-    routing.fixedBy = isOpen ? own.flatMap((topic) => [topic, ...new Flow(topology).before(topic)]) : [];
+    if (own.length === 0) {
+      routing.hash = fitting[0] ?? null;
+    } else if (isDryRun) {
+      routing.hash = configured ?? fitting[0] ?? "java";
+    } else {
+      routing.hash = await choosePartitioner(this.#cluster, topology, { topics: own, configured, fitting });
+    }
+    // Later records may narrow the choice, but only in a group that has sources.
+    const isProvisional = isStart && configured === null && sources.length > 0 && fitting.length > 1;
+    routing.fixedBy = isProvisional
+      ? own.flatMap((topic) => [topic, ...new Flow(topology).before(topic)])
+      : [];
     if (!hasState) return;
-    const isEarly = planned !== undefined && own.some((one) => placingSerdeOf(topology, one)?.beforeWriting);
-    const problem = await this.#problemOf(routing, { sources, own, count, hash: routing.hash, isEarly });
+
+    // The key schema of a repartition topic is chosen only once the topic exists. Until then, it is too early to
+    // compare serialized keys.
+    const awaitsKeySchema = isDryRun && own.some((one) => placingSerdeOf(topology, one)?.beforeWriting);
+    const placed = { sources, own, count, hash: routing.hash, isEarly: awaitsKeySchema };
+    const problem = await this.#problemOf(routing, placed);
     if (problem === null) {
-      routing.expected = own.length === 0 || isOpen ? fitting : [routing.hash!];
+      routing.expected = own.length === 0 || isProvisional ? fitting : [routing.hash!];
       return;
     }
-    if (isStart && problem.isRefused) throw new UsageError(problem.text);
+    if (isStart && problem.preventsStart) throw new UsageError(problem.text);
     routing.expected = [];
     this.#options.warn(problem.text);
   }
 
-  /** Explains why equal keys do not meet; null if they do. `isRefused` is set if the problem must prevent the start. */
-  async #problemOf(routing: Routing, placed: Placed) {
-    const { sources, own, count, hash } = placed;
-    const topics = [...routing.sources, ...own];
-    const topology = this.#topology;
-    const split = topics.some((topic) => this.#countOf(topic) !== count)
-      ? { reason: "their numbers of partitions differ", cause: "counts" } as const
-      : await splitOf(topology, placed);
-    if (split === null) return null;
-    const positions = await positionsOf(this.#cluster, topology.applicationId);
-    const read = await Promise.all(routing.sources.map((topic) => this.#keysOf(topic, positions)));
-    const fitting = sharedHashes(sources);
-    const isPinnedByState = own.length > 0 && this.#options.partitioner === null && fitting.length > 0 &&
-      !fitting.includes(hash!);
-    const before = { ...placed, sources: read, hash: isPinnedByState ? hash : sharedHashes(read)[0] ?? hash };
-    const isNew = ({ topic, keys }: SourceKeys) =>
-      joinedIn(topology).flat().includes(topic) && keys.length > 0 && isUnread(positions, topic);
-    // State for each partition of one topic may be intended, and merged topics may have no key in common.
-    const isRefused = split.cause === "schemas" || (topics.length > 1 && positions.length === 0) ||
-      (sources.some(isNew) && await splitOf(topology, before) === null);
-    const { advice, losesRows } = adviceOn(split, placed, { read, stores: knownStores(topology) });
-    // Records on their way were placed with the hash of a source, which the corrected program no longer follows.
-    const waiting = await Promise.all(own.map((topic) => unprocessedIn(this.#cluster, topic, positions)));
-    const needsReset = losesRows || !isRefused || waiting.some(Boolean);
-    const reset = `run "sluice stream reset ${topology.applicationId}"`;
-    const end = isPinnedByState ? `, or only ${reset}` : needsReset ? `; then ${reset}` : "";
-    const text = `equal keys of "${
-      topics.join('" and "')
-    }" are not co-partitioned: ${split.reason}; ${advice}${end}`;
-    return { text, isRefused };
+  /**
+   * Makes the Protobuf message type of the sampled source keys the default for the repartition topics. The type is
+   * encoded in the key bytes, so equal keys of different types would hash differently.
+   */
+  #inheritProtobufKeyType(repartitionTopics: readonly string[], sources: readonly SourceKeys[]): void {
+    const messageType = sources.flatMap(({ examples }) => examples)[0]?.message;
+    if (messageType === undefined) return;
+    const { schemas } = this.#topology;
+    const added = repartitionTopics.map((topic) => [topic, messageType] as const);
+    schemas.joinedMessages = new Map([...schemas.joinedMessages ?? [], ...added]);
   }
 
-  /** The newest keys of a source, or the last ones that the program has read up to its `positions`. */
-  async #keysOf(topic: string, positions?: readonly CommittedOffset[]): Promise<SourceKeys> {
+  /** Explains why the topics are not co-partitioned, and how to correct that. Returns null if no mismatch is found. */
+  async #problemOf(routing: Routing, placed: Placed) {
+    const topics = [...routing.sources, ...placed.own];
+    const split = topics.some((topic) => this.#countOf(topic) !== placed.count)
+      ? { reason: "their numbers of partitions differ", cause: "counts" } as const
+      : await splitOf(this.#topology, placed);
+    if (split === null) return null;
+    const committed = await positionsOf(this.#cluster, this.#topology.applicationId);
+    const processed = await Promise.all(routing.sources.map((topic) => this.#keysOf(topic, committed)));
+    const progress = { committed, processed };
+    // A single topic is exempt, because the application may intend to keep separate state for each partition.
+    const isFirstRunOfSeveralTopics = topics.length > 1 && committed.length === 0;
+    const preventsStart = split.cause === "schemas" || isFirstRunOfSeveralTopics ||
+      await this.#isCausedByNewJoinSource(placed, progress);
+    const remedy = await this.#remedyFor(split, placed, { ...progress, preventsStart });
+    const names = topics.join('" and "');
+    const text = `equal keys of "${names}" are not co-partitioned: ${split.reason}; ${remedy}`;
+    return { text, preventsStart };
+  }
+
+  /**
+   * Whether a join has an unread source with keys, while the keys processed so far were co-partitioned. A new source
+   * that is only merged does not count, because it may share no key with the other topics.
+   */
+  async #isCausedByNewJoinSource(placed: Placed, { committed, processed }: Progress): Promise<boolean> {
+    const isNewJoinSource = ({ topic, keys }: SourceKeys) =>
+      joinedIn(this.#topology).flat().includes(topic) && keys.length > 0 && isUnread(committed, topic);
+    if (!placed.sources.some(isNewJoinSource)) return false;
+    const previousHash = this.#isPinnedByState(placed)
+      ? placed.hash
+      : sharedHashes(processed)[0] ?? placed.hash;
+    const previousSplit = await splitOf(this.#topology, {
+      ...placed,
+      sources: processed,
+      hash: previousHash,
+    });
+    return previousSplit === null;
+  }
+
+  /** Whether the sources agree on a partitioner, but the repartition topics keep another one for their state stores. */
+  #isPinnedByState({ sources, own, hash }: Placed): boolean {
+    const fitting = sharedHashes(sources);
+    return own.length > 0 && this.#options.partitioner === null && fitting.length > 0 &&
+      !fitting.includes(hash!);
+  }
+
+  /** Advises which sources to repartition, and whether to reset the application afterwards or instead. */
+  async #remedyFor(
+    split: Split,
+    placed: Placed,
+    { committed, processed, preventsStart }: Progress & { readonly preventsStart: boolean },
+  ): Promise<string> {
+    const topology = this.#topology;
+    const { advice, losesRows } = adviceOn(split, placed, { read: processed, stores: knownStores(topology) });
+    // Following the advice can change the partitioner of the repartition topics. Their unprocessed records would then
+    // be in the wrong partitions.
+    const backlogs = await Promise.all(
+      placed.own.map((topic) => unprocessedIn(this.#cluster, topic, committed)),
+    );
+    const reset = `run "sluice stream reset ${topology.applicationId}"`;
+    if (this.#isPinnedByState(placed)) return `${advice}, or only ${reset}`;
+    // An application that runs despite the mismatch builds its state from misplaced keys.
+    const needsReset = losesRows || !preventsStart || backlogs.some(Boolean);
+    return needsReset ? `${advice}; then ${reset}` : advice;
+  }
+
+  /** Samples the newest keys of a source, or the last ones before the `committed` offsets. */
+  async #keysOf(topic: string, committed?: readonly CommittedOffset[]): Promise<SourceKeys> {
     const needsSample = this.#countOf(topic) > 1 ||
       placingSerdeOf(this.#topology, topic)?.reading !== undefined;
     const partitioning = needsSample
-      ? await partitioningOf(this.#cluster, topic, { part: positions, needsSample })
+      ? await partitioningOf(this.#cluster, topic, { part: committed, needsSample })
       : NO_KEYS;
-    const examples = positions ? [] : await learnKeySchemas(this.#topology, topic, partitioning.keys);
+    const examples = committed ? [] : await learnKeySchemas(this.#topology, topic, partitioning.keys);
     return { topic, examples, ...partitioning };
   }
 }

@@ -27,6 +27,10 @@ interface Placed<T> {
 }
 
 interface Writer {
+  /**
+   * The choice of the request; undefined by default. With "keep", exported records stay in the partitions that they
+   * name. By default they may be partitioned by key again.
+   */
   readonly chosen: PartitionerChoice | undefined;
   /** Whether the sender may read the target topic. */
   readonly mayRead: () => boolean;
@@ -68,9 +72,10 @@ export class Partitioners {
       : placedIn(target, records, writer);
   }
 
-  #targetFor(topic: string, records: readonly InputRecord[], chosen: PartitionerChoice = "keep") {
+  #targetFor(topic: string, records: readonly InputRecord[], chosen: PartitionerChoice | undefined) {
     const cluster = this.#cluster();
-    const needsPartitioner = chosen === "keep" &&
+    const followsTopic = chosen === undefined || chosen === "keep";
+    const needsPartitioner = followsTopic &&
       records.some(({ key, partition }) => key !== null && partition === undefined);
     if (needsPartitioner) return this.#targets.get(cluster, topic, this.#lookup.configuredPartitioner(topic));
     return records.some(isPlainJson)
@@ -90,7 +95,9 @@ export class Partitioners {
     const sources = new ExportSources(cluster, topic);
     for (const record of given) if (sources.needsLookUp(record)) await sources.lookUp(record);
     const { records, followed } = placedIn(target, given.map((one) => sources.withKeyHash(one)), writer);
-    if (target.count === Infinity) return { records, followed };
+    const isUnknownTopic = target.count === Infinity;
+    if (isUnknownTopic) return { records, followed };
+    // Warns about records that stay in the partition that they name, although their key hashes to another one.
     const kept = new KeptPartitions(target, sources);
     records.forEach((record, index) => kept.add(given[index]!, record));
     const warning = kept.warning(OPTION_NAMES);
@@ -107,12 +114,15 @@ function placedIn<T extends InputRecord>(
   { chosen, mayRead }: Writer,
 ): Placed<T> {
   const newest = target.isCompacted ? new NewestCopies() : null;
-  const seesKeys = target.isCompacted && mayRead();
+  // A warning may reveal that the topic has a key only if the sender may read the topic. Partitioning is unaffected.
+  const mayRevealKeys = target.isCompacted && mayRead();
   const records = given.map((one) => {
     // The producer refuses a new record that names a missing partition, so the sender learns of the mistake.
     const namesMissingPartition = !isExported(one) && (one.partition ?? 0) >= target.count;
-    const record = target.checked(namesMissingPartition ? one : target.placed(one, chosen, seesKeys));
+    const record = target.checked(namesMissingPartition ? one : target.placed(one, chosen, mayRevealKeys));
     if (newest === null || record.origin === undefined || record.key === null) return record;
+    // A record is superseded if a newer one with its key came earlier, from another source partition. Superseded
+    // records are sent first, so that compaction keeps the newer ones.
     return newest.isSuperseded(record, target.partitionOf(record))
       ? { ...record, isSuperseded: true }
       : record;
