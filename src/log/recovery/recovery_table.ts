@@ -197,7 +197,7 @@ export const END_CASES: readonly RecoveryCase<
   {
     name: "wrong end offset",
     fault: "flipped bits",
-    found: "an active segment without compacted batches does not end at the saved offset",
+    found: "an active segment without compacted batches does not end with valid batches at the saved offset",
     when: { hasOtherEnd: true, isDense: true },
     action: "correct and scan last",
   },
