@@ -95,7 +95,7 @@ export function generateTrial(seed: number): Trial {
     kills: prng.pick([0, 1, 2]),
     hasSmallFetches: prng.chance(0.5),
   };
-  const all = prng.chance(0.4) ? withTwins(input, tree, prng) : input;
+  const all = prng.chance(0.4) ? withoutOlderTwinsOfFailures(withTwins(input, tree, prng), tree) : input;
   const commitIntervalMs = prng.pick([100, 100, 10]);
   // A program writes the user's topics with Java's hash.
   const hash = passedTopicsOf(tree).length > 0 ? "java" : prng.pick(PARTITIONER_NAMES);
@@ -112,6 +112,19 @@ function withTwins(input: readonly InputRecord[], tree: Tree, prng: Prng): Input
       return { ...record, time, value: `${time}x${record.time % 1_000}x${index}` };
     });
     return [record, ...twins];
+  });
+}
+
+/**
+ * A failed record is undone, including its effect on time, so that a bad timestamp does no harm. An older record behind
+ * it is then simply out of order, and has no single right result.
+ */
+function withoutOlderTwinsOfFailures(input: readonly InputRecord[], tree: Tree): InputRecord[] {
+  const failed = new Set(runModel((sources) => declareTree(tree, sources), input).failed.map(lineOf));
+  let newest = input[0]!;
+  return input.filter((record) => {
+    if (record.time > newest.time) newest = record;
+    return record.time === newest.time || !failed.has(lineOf(newest));
   });
 }
 
