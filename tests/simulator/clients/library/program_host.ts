@@ -26,7 +26,7 @@ export class ProgramHost {
   /** Aborted when the program shall end in order. */
   readonly stopping = new AbortController();
   warnings = 0;
-  /** Called with all bytes that the client writes to a connection. */
+  /** Called with all bytes that the client writes to a connection, and again with the rest of a partial write. */
   onWrite: (bytes: Uint8Array) => void = () => {};
   readonly #context: ClientContext;
   readonly #boot: Boot;
@@ -115,6 +115,13 @@ export class ProgramHost {
           this.onWrite(bytes);
           return write(bytes);
         };
+        const writeNow = connection.writeNow?.bind(connection);
+        if (writeNow !== undefined) {
+          connection.writeNow = (bytes, length) => {
+            this.onWrite(bytes.subarray(0, length));
+            return writeNow(bytes, length);
+          };
+        }
         return connection;
       },
     };
