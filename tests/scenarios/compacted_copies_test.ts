@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { unlikeTables } from "../simulator/checks/table_likeness.ts";
+import { passes } from "./passes.ts";
 import { StagedCluster, tableOf } from "./staged_cluster.ts";
 import {
   compactAll,
@@ -112,4 +113,9 @@ Deno.test("a replica that copies a log again has all keys if it must lead meanwh
   await staged.start();
   await staged.reach(() => staged.cluster.isWhole);
   assert.deepEqual(unlikeTables(staged.cluster), []);
+});
+
+Deno.test("a new leader keeps its log until the replica that replaces it is repaired (seed 6245544)", async () => {
+  const exactly = ["reset", "cut-link", "kill-all", "election-race", "relapse", "bit-rot"] as const;
+  await passes({ seed: 6245544, seconds: 20, nodes: 5, clients: "shares", exactly });
 });

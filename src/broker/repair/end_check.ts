@@ -13,7 +13,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import { rangeText } from "../../log/offset_range.ts";
 import { keepRecords } from "../../log/recovery/cut_records.ts";
-import { BatchView } from "../../records/batch.ts";
+import { batches as batchesIn, BatchView } from "../../records/batch.ts";
 import type { Partition } from "../replica/partition.ts";
 import { findFork } from "./fork.ts";
 import { withinFormerHistory } from "./former_history.ts";
@@ -195,6 +195,11 @@ async function takeEnd(
     Math.max(from, log.compaction.compactedTo) < (first.deletionsEnd ?? 0) && from > log.logStartOffset
   ) {
     // Tombstones or markers after `from` are gone, so the whole log is copied. It must not lead before that is done.
+    // The local log may have the last copy of some records, so the other replica must first repair its gaps from it.
+    if (first.lacksRecords) {
+      const isCovered = await coversLocalRecords(others, partition, { other: first, to: from });
+      if (!isCovered || !isWanted()) return false;
+    }
     const expectedEnd = Math.max(log.integrity.expectedEnd, from);
     await log.truncateTo(log.logStartOffset);
     log.repair.onEndLost(expectedEnd);
@@ -216,6 +221,30 @@ async function takeEnd(
   const message = `copied ${rangeText({ from, to: log.logEndOffset })} from broker ${first.id}`;
   log.context.report({ kind: wasWhole ? "extended" : "repaired", log: log.name, message });
   return await log.flush();
+}
+
+/**
+ * Reads the log of `other` up to the offset `to`. Returns false if it has a gap where the local log is readable, or if
+ * it does not respond.
+ */
+async function coversLocalRecords(
+  others: Pick<Others, "ask">,
+  partition: Partition,
+  { other, to }: { readonly other: ReplicaAnswer; readonly to: number },
+): Promise<boolean> {
+  const { log } = partition;
+  for (let offset = Math.max(log.logStartOffset, other.logStartOffset); offset < to;) {
+    const answer = await others.ask(partition, other.id, { offset, maxBytes: REPAIR_BYTES });
+    if (answer === null) return false;
+    if (answer.batches.length > 0) {
+      for (const batch of batchesIn(answer.batches)) offset = batch.nextOffset;
+      continue;
+    }
+    const localGap = log.integrity.unreadableFrom(offset);
+    if (!localGap || localGap.from > offset) return false;
+    offset = localGap.to;
+  }
+  return true;
 }
 
 /**
