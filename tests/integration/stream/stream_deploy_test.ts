@@ -1,11 +1,14 @@
 /** `sluice stream deploy`: brokers run the programs of users, each in a process of its own. */
 
 import assert from "node:assert/strict";
+import { main } from "../../../src/cli/main.ts";
 import { bootstrapOf, type BrokerProcess, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { eventually, until } from "../../harness/eventually.ts";
-import { runSluice, type SluiceResult } from "../../harness/sluice_command.ts";
+import { testPlatform } from "../../harness/platform.ts";
+import { patient, runSluice, type SluiceResult } from "../../harness/sluice_command.ts";
 import { committedRecords, createStreamTopics, store } from "../../harness/stream_world.ts";
+import { FakeProcess } from "../../unit/cli/fake_process.ts";
 
 const configs = {
   "stream.deploy.enable": true,
@@ -91,6 +94,7 @@ Deno.test("a deployed program works until it is paused, goes on when it is resum
   await done(sluice(broker, ["stream", "resume", "double"]));
   await becomes("2", "4");
   assert.match(await done(sluice(broker, ["stream", "logs", "double"])), /broker 1: it begins\n/);
+  assert.equal(await interruptAtFirstOutput(broker, ["stream", "logs", "double", "--follow"]), 0);
 
   await done(sluice(broker, ["stream", "remove", "double"]));
   await until(async () => (await groupState(broker)) === "Empty", "the program to leave its group");
@@ -100,6 +104,13 @@ Deno.test("a deployed program works until it is paused, goes on when it is resum
   const { stderr } = await sluice(broker, ["stream", "logs", "duoble"]);
   assert.match(stderr, /no logs found for "duoble"; "sluice stream list"/);
 });
+
+/** Sends SIGINT to a command while it prints its first output, and returns the exit code. */
+function interruptAtFirstOutput(broker: BrokerProcess, words: readonly string[]): Promise<number> {
+  const process = new FakeProcess({ args: patient([...words, "-b", bootstrapOf(broker.address)]) });
+  process.stdout.writeNow = () => assert(process.signal("SIGINT"), "the command handles the signal");
+  return main(process, () => Promise.resolve(testPlatform()));
+}
 
 async function groupState(broker: BrokerProcess): Promise<string | undefined> {
   const groups: { groupId: string; state: string }[] = JSON.parse(

@@ -50,14 +50,17 @@ export const logsCommand = defineCommand({
         await print(context, texts.join(""));
         return lines.length;
       };
-      if (await printLines(last) === 0 && last > 0) {
+      const printExisting = async () => {
+        if (await printLines(last) > 0 || last === 0) return;
         await complain(
           context,
           `no logs found for "${name}"; "sluice stream list" shows the deployed applications`,
         );
-      }
-      if (!follow) return;
-      return await withInterrupts(context, async (interrupts) => {
+      };
+      if (!follow) return await printExisting();
+      // A script may send its signal as soon as it sees a line, so the handlers are installed before any output.
+      await withInterrupts(context, async (interrupts) => {
+        await interrupts.unlessInterrupted(printExisting());
         while (!interrupts.asked) {
           await interrupts.unlessInterrupted(context.platform.timers.sleep(FOLLOW_MS));
           if (!interrupts.asked) await interrupts.unlessInterrupted(printLines(Infinity));
