@@ -1,8 +1,11 @@
 /** A replica of a compacted log copies it again only as the last resort, and gives up no record before it has the leader's. */
 
 import assert from "node:assert/strict";
+import { reportedMissing } from "../../src/broker/repair/damaged_replicas.ts";
 import { unlikeTables } from "../simulator/checks/table_likeness.ts";
+import { segmentFiles } from "../simulator/disk/segment_files.ts";
 import { passes } from "./passes.ts";
+import { logOf } from "./replicas/steps.ts";
 import { StagedCluster, tableOf } from "./staged_cluster.ts";
 import {
   compactAll,
@@ -113,6 +116,51 @@ Deno.test("a replica that copies a log again has all keys if it must lead meanwh
   await staged.start();
   await staged.reach(() => staged.cluster.isWhole);
   assert.deepEqual(unlikeTables(staged.cluster), []);
+});
+
+/** Both brokers are stopped. Broker 1 led last, and is restored from before a tombstone that broker 2 has removed. */
+async function restoredBeforeTombstone(): Promise<StagedCluster> {
+  const staged = await twoReplicas(COMPACTED);
+  await writeKeys(staged);
+  await staged.write("t", [{ key: "gone", value: "secret" }]);
+  await staged.stop(1);
+  const backup = staged.backUp(1);
+  await staged.start();
+  await staged.preferLeaders();
+  const tombstone = await staged.write("t", [{ key: "gone", value: null }]);
+  await compactAway(staged, tombstone);
+  await staged.reach(() => staged.replica(2, "t")!.log.compaction.deletionsEnd > tombstone);
+  await staged.stop(2, 1);
+  staged.restore(1, backup);
+  return staged;
+}
+
+/** Flips a bit in a batch of a stopped broker's first segment. The broker notices that only when it reads the batch. */
+function corruptBatch(staged: StagedCluster, id: number, index: number): void {
+  const { machine } = staged.node(id);
+  const { content, batches } = segmentFiles(logOf(machine.medium.root))[0]!;
+  content.view()[batches[index]!.endPosition - 1]! ^= 1;
+  machine.wasDamaged = true;
+}
+
+for (const corrupt of [[], [2], [1, 2]]) {
+  Deno.test(`a restored leader that has missed a tombstone loses no key (corrupt replicas: [${corrupt}])`, async () => {
+    const staged = await restoredBeforeTombstone();
+    for (const id of corrupt) corruptBatch(staged, id, 5 - id);
+    await staged.start();
+    await staged.preferLeaders();
+    assert.deepEqual(tableOf(await staged.read("t")), ALL);
+    assert.deepEqual(unlikeTables(staged.cluster), []);
+  });
+}
+
+Deno.test("a restored leader that has missed a tombstone reports a batch that is corrupt on both replicas", async () => {
+  const staged = await restoredBeforeTombstone();
+  for (const id of [1, 2]) corruptBatch(staged, id, 3);
+  await staged.start();
+  await staged.preferLeaders();
+  assert.deepEqual(tableOf(await staged.read("t")), ALL.filter((row) => row !== "k03=v"));
+  assert.deepEqual(reportedMissing(staged.replica(1, "t")!), [{ from: 3, to: 4, isLost: true }]);
 });
 
 Deno.test("a new leader keeps its log until the replica that replaces it is repaired (seed 6245544)", async () => {

@@ -196,10 +196,8 @@ async function takeEnd(
   ) {
     // Tombstones or markers after `from` are gone, so the whole log is copied. It must not lead before that is done.
     // The local log may have the last copy of some records, so the other replica must first repair its gaps from it.
-    if (first.lacksRecords) {
-      const isCovered = await coversLocalRecords(others, partition, { other: first, to: from });
-      if (!isCovered || !isWanted()) return false;
-    }
+    const isCovered = await coversLocalRecords(others, partition, { other: first, to: from });
+    if (!isCovered || !isWanted()) return false;
     const expectedEnd = Math.max(log.integrity.expectedEnd, from);
     await log.truncateTo(log.logStartOffset);
     log.repair.onEndLost(expectedEnd);
@@ -224,8 +222,8 @@ async function takeEnd(
 }
 
 /**
- * Reads the log of `other` up to the offset `to`. Returns false if it has a gap where the local log is readable, or if
- * it does not respond.
+ * Reads the log of `other` up to the offset `to`, which also makes that replica notice any corruption there. Returns
+ * false if it has a gap where the local log may have records, or if it does not respond.
  */
 async function coversLocalRecords(
   others: Pick<Others, "ask">,
@@ -240,8 +238,8 @@ async function coversLocalRecords(
       for (const batch of batchesIn(answer.batches)) offset = batch.nextOffset;
       continue;
     }
-    const localGap = log.integrity.unreadableFrom(offset);
-    if (!localGap || localGap.from > offset) return false;
+    const [localGap] = log.integrity.within({ from: offset, to: offset + 1 }, "missing");
+    if (localGap === undefined) return false;
     offset = localGap.to;
   }
   return true;
