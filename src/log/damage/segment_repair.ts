@@ -423,6 +423,10 @@ class SegmentRepair {
     const { integrity } = this.#parts;
     if (log.truncations !== this.#truncations) return;
     integrity.repairs++;
+    // The check could not verify batches whose leader epoch was unknown. The copies supply it, so the check is repeated.
+    if (this.#epochs.some(({ to }) => to < this.#span.to && log.epochs.epochAt(to) < 0)) {
+      integrity.add({ ...this.#span, kind: "suspect" });
+    }
     for (const one of this.#epochs) this.#parts.epochs.correct(one);
     for (const { origin, ...range } of this.#filled) {
       integrity.remove(range, "missing");

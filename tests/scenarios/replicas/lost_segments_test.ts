@@ -6,6 +6,7 @@ import { DiskError } from "../../../src/platform/disk.ts";
 import { BatchView } from "../../../src/records/batch.ts";
 import { emptyBatchOf } from "../../../src/records/batch_builder.ts";
 import { batch } from "../../harness/batches.ts";
+import { setPartitionLeaderEpoch } from "../../../src/records/batch.ts";
 import { place } from "../../simulator/disk/copies.ts";
 import type { Directory } from "../../simulator/disk/directory.ts";
 import { segmentFiles } from "../../simulator/disk/segment_files.ts";
@@ -264,6 +265,22 @@ Deno.test("a last batch whose offset has a flipped bit does not reach the other 
   await staged.preferLeaders();
   assert.deepEqual([...(await staged.read("t")).keys()], [0, 1, 2]);
   assert.equal(await staged.write("t", [{ value: "next" }]), 3);
+});
+
+Deno.test("a repair of the first batch also corrects a flipped leader epoch in the second", async () => {
+  const staged = await twoReplicas({});
+  await fill(staged, 5);
+  await staged.wait(6000);
+  const { machine } = staged.node(2);
+  staged.node(2).crash("process");
+  const { content, batches } = segmentFiles(logOf(machine.medium.root))[0]!;
+  const written = content.view().slice();
+  content.view()[batches[0]!.endPosition - 1]! ^= 1;
+  setPartitionLeaderEpoch(content.view(), batches[1]!.position, 1);
+  machine.wasDamaged = true;
+  await staged.start();
+  await staged.preferLeaders();
+  assert.deepEqual(segmentFiles(logOf(machine.medium.root))[0]!.content.view(), written);
 });
 
 Deno.test("a log that another program has compacted opens whole, although its inventory is stale", async () => {
