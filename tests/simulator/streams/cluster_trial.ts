@@ -4,6 +4,9 @@ import { messageOf } from "../../../src/core/errors.ts";
 import { Prng } from "../../../src/core/prng.ts";
 import { orderNotes } from "../../../src/stream/graph/proof/notes.ts";
 import { PARTITIONERS } from "../../../src/client/partitioner.ts";
+import { Flow } from "../../../src/stream/graph/flow.ts";
+import { keyGroupsOf } from "../../../src/stream/graph/key_groups.ts";
+import { repartitionOf, type Topology } from "../../../src/stream/graph/topology.ts";
 import { usesTime } from "../../../src/stream/graph/upstream.ts";
 import type { Host } from "../scheduler.ts";
 import { recordOf, topologyOfTrial, writtenOf } from "./local_trial.ts";
@@ -25,6 +28,20 @@ import {
 
 /** Longer than stream time takes to get through one subtopology of a program whose input has ended. */
 const QUIET_MS = 2_000;
+
+/**
+ * Whether a source topic meets a stateful operator's repartition topic only in a sink. The manual tells users to set the
+ * application's `key.partitioner` for such a merge.
+ */
+function mergesSourceBehindState(topology: Topology): boolean {
+  const withoutSources = keyGroupsOf(topology).filter(({ sources }) => sources.length === 0).flatMap((
+    { own },
+  ) => own);
+  return [...new Flow(topology).topicsByKeyedNode().values()].some((topics) =>
+    topics.some((topic) => withoutSources.includes(topic)) &&
+    topics.some((topic) => !repartitionOf(topology, topic))
+  );
+}
 
 async function runTrial(lab: StreamLab, trial: Trial, lingerMs: number): Promise<Outcome> {
   const { tree, schedule } = trial;
@@ -60,7 +77,9 @@ async function runTrial(lab: StreamLab, trial: Trial, lingerMs: number): Promise
 
   const fetcher = schedule.hasSmallFetches ? { partitionMaxBytes: 1 } : {};
   const { commitIntervalMs } = schedule;
-  const start = () => lab.start({ topology, fetcher, commitIntervalMs, deadLetterTopic: "failed" });
+  const partitioner = mergesSourceBehindState(topology) ? schedule.hash : null;
+  const start = () =>
+    lab.start({ topology, fetcher, partitioner, commitIntervalMs, deadLetterTopic: "failed" });
   const instances = Array.from({ length: schedule.instances }, start);
   const disturb = async () => {
     for (let left = schedule.kills; left > 0; left--) {
