@@ -8,6 +8,7 @@
  */
 
 import type { Uuid } from "../../core/ids.ts";
+import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { clustersIn } from "../../tier/store/marked_store.ts";
@@ -27,6 +28,8 @@ const FIRST_SEARCH_MS = 1_000;
 const WAIT_MS = 1_000;
 /** The delay before a failed removal is retried. */
 const RETRY_MS = 30_000;
+/** Each removal sends several requests at once, and a deleted topic may have thousands of partitions. */
+const REMOVALS_AT_ONCE = 8;
 
 export class Leftovers {
   readonly #parts: TieringParts;
@@ -42,6 +45,7 @@ export class Leftovers {
   #unknownFolders: ReadonlySet<string> = new Set();
   /** The key prefixes that wait for the permission to remove objects or for a retry, each with the reason to log. */
   readonly #waiting = new Map<string, string>();
+  readonly #removals = new LimitedRuns(REMOVALS_AT_ONCE);
   #waitTimer: Timer | null = null;
   #timer: Timer;
   #isStopped = false;
@@ -82,7 +86,10 @@ export class Leftovers {
     if (!this.#parts.rights.mayRemove(first)) return this.#removeWaitingAfter(WAIT_MS);
     const due = [...this.#waiting].sort(([a], [b]) => a < b ? -1 : 1);
     this.#waiting.clear();
-    const errors = await Promise.all(due.map(([prefix, reason]) => this.#remove(prefix, reason)));
+    const errors = await Promise.all(
+      due.map(([prefix, reason]) => this.#removals.run(() => this.#remove(prefix, reason))),
+    );
+    if (this.#isStopped) return;
     // Only the first failure in key order is reported, because each new error message is logged again.
     const failed = errors.findIndex((error) => error !== null);
     if (failed < 0) return this.#removalWarning.onSuccess();
@@ -153,6 +160,7 @@ export class Leftovers {
   /** Removes a folder and returns null, or queues the folder again and returns the error. */
   async #remove(prefix: string, reason: string): Promise<StoreError | null> {
     const { store, logger } = this.#parts;
+    if (this.#isStopped) return null;
     try {
       await store.removeFolder(prefix);
       logger.info("removed a deleted partition from remote storage", { prefix, reason });

@@ -65,6 +65,21 @@ async function world({ isShared }: { readonly isShared: boolean }) {
   return { leftovers, pass, folders, store, warnings };
 }
 
+/** Deletes the topic "gone", all of whose partitions this broker leads. */
+function deleteTopic(leftovers: Leftovers, partitionCount: number): void {
+  for (let index = 0; index < partitionCount; index++) {
+    const partition = {
+      topic: "gone",
+      topicId: deleted,
+      index,
+      state: { leader: 1 },
+      log: { config: { tier: {} } },
+    };
+    leftovers.onGone(partition as unknown as Partition);
+  }
+  leftovers.onMetadata({ topics: new Map([[deleted, { after: null }]]) } as unknown as MetadataChange);
+}
+
 Deno.test("tier: folders of topics that a cluster does not know go when they are found twice", async () => {
   const { leftovers, folders } = await world({ isShared: false });
   assert.deepEqual(await folders(1), ["clusters", "gone", "mine", "orders"]);
@@ -78,6 +93,22 @@ Deno.test("tier: nothing is removed where others stored something before this cl
   leftovers.stop();
 });
 
+Deno.test("tier: the partitions of a deleted topic are removed eight at a time, until the broker stops", async () => {
+  const { leftovers, pass, store } = await world({ isShared: true });
+  const running: (() => void)[] = [];
+  store.removeFolder = () => new Promise((resolve) => running.push(resolve));
+  deleteTopic(leftovers, 100);
+  await pass(0);
+  assert.equal(running.length, 8);
+  running.shift()!();
+  await pass(0);
+  assert.equal(running.length, 8);
+  leftovers.stop();
+  for (const finish of running.splice(0)) finish();
+  await pass(0);
+  assert.equal(running.length, 0);
+});
+
 for (const failures of [1, 3]) {
   Deno.test(`tier: in a shared store, a deleted partition is removed after ${failures} failed attempts`, async () => {
     const { leftovers, pass, store, warnings } = await world({ isShared: true });
@@ -87,15 +118,7 @@ for (const failures of [1, 3]) {
       ++attempts > failures
         ? removeFolder(prefix)
         : Promise.reject(new StoreError("503 SlowDown", { isTransient: true }));
-    const partition = {
-      topic: "gone",
-      topicId: deleted,
-      index: 0,
-      state: { leader: 1 },
-      log: { config: { tier: {} } },
-    };
-    leftovers.onGone(partition as unknown as Partition);
-    leftovers.onMetadata({ topics: new Map([[deleted, { after: null }]]) } as unknown as MetadataChange);
+    deleteTopic(leftovers, 1);
     for (let step = 0; step < 10; step++) await pass(30_000);
     assert.deepEqual(await store.list(`gone-${deleted}/0/`), []);
     assert.equal(attempts, failures + 1);
