@@ -2,7 +2,7 @@
 
 import ts from "typescript";
 import { baseName } from "../../src/config/listeners/listener_prefix.ts";
-import { brokerTable, sameMeaning, type Table, topicTable } from "../../src/config/table.ts";
+import { brokerTable, synonymGroups, type Table, topicTable } from "../../src/config/table.ts";
 import type { Check, Outcome, Problem } from "./check.ts";
 import { ownFiles, walk } from "./program.ts";
 
@@ -32,7 +32,7 @@ function configIn(text: string): string {
 
 /** The names in a table whose use shows that a config acts: its own, its synonyms', and those of topics that follow. */
 function namesThatUse(name: string): string[] {
-  const synonyms = sameMeaning.find((names) => (names as readonly string[]).includes(name)) ?? [];
+  const synonyms = synonymGroups.find((names) => (names as readonly string[]).includes(name)) ?? [];
   const names = [name, ...synonyms];
   for (const [topicName, row] of Object.entries(topicTable as Table)) {
     if (row.broker !== undefined && names.includes(row.broker)) names.push(topicName);

@@ -28,19 +28,22 @@ export type TopicConfig = { readonly [Name in TopicConfigName]: ValueOf<(typeof 
 /** A table of config definitions by name, for code that does not know the names at compile time. */
 export type Table = Readonly<Record<string, Definition>>;
 
-/**
- * Groups of broker configs that express the same setting, for example in different units. In each group, the first
- * config that is set wins. Kafka's DescribeConfigs lists them as synonyms.
- */
+/** Groups of broker configs that express the same setting in different units. */
 export const sameMeaning: readonly (readonly BrokerConfigName[])[] = [
   ["log.retention.ms", "log.retention.minutes", "log.retention.hours"],
   ["log.roll.ms", "log.roll.hours"],
   ["log.roll.jitter.ms", "log.roll.jitter.hours"],
+];
+
+/** The groups that Kafka's DescribeConfigs lists as synonyms. In each group, the first config that is set wins. */
+export const synonymGroups: readonly (readonly BrokerConfigName[])[] = [
+  ...sameMeaning,
+  // The second is a setting of its own, and only the default of the first.
   ["log.flush.interval.ms", "log.flush.scheduler.interval.ms"],
 ];
 
 const synonyms = new Map<string, readonly BrokerConfigName[]>();
-for (const group of sameMeaning) {
+for (const group of synonymGroups) {
   for (const name of group) synonyms.set(name, group);
 }
 

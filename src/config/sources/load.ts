@@ -159,8 +159,6 @@ class Layers {
    */
   #removeOverriddenSynonyms(added: ReadonlyMap<string, StaticSetting>): void {
     for (const names of sameMeaning) {
-      // The scheduler's interval is a setting of its own, and only the default of log.flush.interval.ms.
-      if (names.includes("log.flush.scheduler.interval.ms")) continue;
       if (!names.some((name) => added.has(name))) continue;
       for (const name of names) this.settings.delete(name);
     }
