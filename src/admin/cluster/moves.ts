@@ -58,25 +58,32 @@ export function moveOf({ topic, index, from, to, sizeBytes }: PartitionMove): Pl
 
 /**
  * Adds the current replicas and sizes to moves that a user has named. The replicas that a running move is adding do not
- * count yet. An unknown partition has no replicas.
+ * count yet. An unknown partition has no replicas. `needed` omits the moves that are known to change nothing.
  */
 export async function movesTo<Wanted extends ReplicasWanted>(cluster: Cluster, wanted: readonly Wanted[]) {
   await cluster.refresh([...new Set(wanted.map(({ topic }) => topic))]);
   const found = wanted.map(({ topic, partition }) => cluster.known(topic)?.partitions[partition]);
-  const { moves } = await movesAmong(cluster, found.flatMap((one) => one ?? []));
+  const { moves: running, doubt } = await movesAmong(cluster, found.flatMap((one) => one ?? []));
   const dirs = await describeLogDirs(cluster, wanted.filter((_, index) => found[index] !== undefined));
   const sizes = new Map(
     dirs.flatMap((dir) => dir.replicas).map((one) => [`${one.brokerId} ${keyOf(one)}`, one]),
   );
-  return wanted.map(({ topic, partition, replicas }, index) => ({
+  const all = wanted.map(({ topic, partition, replicas }, index) => ({
     topic,
     partition,
     from:
-      found[index]?.replicas.filter((id) => !moves.get(keyOf({ topic, partition }))?.adding.includes(id)) ??
+      found[index]?.replicas.filter((id) => !running.get(keyOf({ topic, partition }))?.adding.includes(id)) ??
         [],
     to: replicas as Wanted["replicas"],
     sizeBytes: sizes.get(`${found[index]?.leaderId} ${keyOf({ topic, partition })}`)?.sizeBytes ?? null,
   }));
+  // The metadata also lists the replicas that a running reassignment will remove. If the running ones are unknown,
+  // every move is requested, which is harmless.
+  const needed = all.filter((move, index) => {
+    const removing = running.get(keyOf(move))?.removing ?? [];
+    return removing.length > 0 || doubt !== null || found[index]?.replicas.join() !== move.to?.join();
+  });
+  return { all, needed };
 }
 
 /** Throws if a partition has more than one move. */

@@ -37,15 +37,7 @@ export const reassignPartitions = changeOperation({
     await listTopics(cluster, [...new Set(partitions.map(({ topic }) => topic))]);
     const { brokers } = await describeCluster(cluster, { fenced: true });
     checkBrokers(new Set(partitions.flatMap(({ replicas }) => replicas)), brokers.map(({ id }) => id));
-    const wanted = await movesTo(cluster, partitions);
-    const current = wanted.map(({ topic, partition }) => cluster.known(topic)?.partitions[partition]);
-    // The metadata also lists the replicas that a running reassignment will remove. If the running ones are unknown,
-    // every move is requested, which is harmless.
-    const { moves: running, doubt } = await client.movesAmong(cluster, current.flatMap((one) => one ?? []));
-    const moves = wanted.filter((move, index) => {
-      const removing = running.get(keyOf(move))?.removing ?? [];
-      return removing.length > 0 || doubt !== null || current[index]?.replicas.join() !== move.to.join();
-    });
+    const { needed: moves } = await movesTo(cluster, partitions);
     for (const { topic, partition } of moves.filter(({ from }) => from.length === 0)) {
       const last = (cluster.known(topic)?.partitions.length ?? 0) - 1;
       throw new OperationError(

@@ -120,7 +120,7 @@ export const rebalance = changeOperation({
     if (requested !== undefined) checkRequested(requested, maxMoves);
     const planned: readonly WantedMove[] = requested === undefined
       ? await balancingMoves(cluster, maxMoves)
-      : await movesTo(cluster, requested.map(({ to, ...place }) => ({ ...place, replicas: to })));
+      : (await movesTo(cluster, requested.map(({ to, ...place }) => ({ ...place, replicas: to })))).all;
     const moves = planned.map(({ topic, partition, to }) => ({ topic, partition, to }));
     const steps = await moveSteps(cluster, planned, throttle);
     return {
