@@ -139,9 +139,11 @@ async function registerSchema(
   }
   const name = subject ?? `${topic}-${part}`;
   if (!isValidSubject(name)) throw refusals.invalidSubject(name);
-  const { state } = await registry.newest();
-  const canonicalSubject = state.resolveAlias(subjectText(parseSubject(name)));
-  demandChange(sender, canonicalSubject);
-  const sent = plainSchema({ subject: canonicalSubject, schema, schemaType: type ?? "AVRO" });
-  return (await registry.change((basis) => register(sent, basis), sender.onSchemaChange)).version;
+  const registered = await registry.change((basis) => {
+    const canonicalSubject = basis.state.resolveAlias(subjectText(parseSubject(name)));
+    demandChange(sender, canonicalSubject);
+    const sent = plainSchema({ subject: canonicalSubject, schema, schemaType: type ?? "AVRO" });
+    return register(sent, basis);
+  }, sender.onSchemaChange);
+  return registered.version;
 }
