@@ -130,7 +130,7 @@ function generate(definitions: ReadonlyMap<string, KafkaMessage>): Map<string, s
     left.delete(response.name);
   }
   files.set(`${MESSAGES}/index.ts`, indexFile(apis));
-  const about = "What clients ask of brokers and only the controller can answer (KIP-590).";
+  const about = "What clients ask of brokers and only the controller can handle (KIP-590).";
   files.set(`${MESSAGES}/forwarded.ts`, listFile(about, "forwardedApis", forwarded));
   for (const { path, about, names } of recordFiles) {
     const messages = [...left.values()].filter(({ name }) => names.test(name));

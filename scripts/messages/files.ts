@@ -3,7 +3,7 @@
 /** The requests and responses of each API are in a file of their own. */
 export const apiNotes: Readonly<Record<string, string>> = {
   Produce:
-    "appends record batches to partitions. KIP-98 (idempotence), KIP-516 (topic ids from v13), KIP-951 (new leader in the answer from v10).",
+    "appends record batches to partitions. KIP-98 (idempotence), KIP-516 (topic ids from v13), KIP-951 (new leader in the response from v10).",
   Fetch:
     "reads record batches, waiting for enough of them; followers replicate with it too. KIP-227 (sessions), KIP-392 (rack), KIP-516 (topic ids from v13), KIP-595 (raft), KIP-903 (replica state). Nodes of Sluice that follow the metadata also get the keys of gossip.",
   ListOffsets:
@@ -23,7 +23,7 @@ export const apiNotes: Readonly<Record<string, string>> = {
   SaslHandshake: "chooses the SASL mechanism. KIP-43, KIP-152.",
   ApiVersions:
     "which APIs and versions a node speaks, and its features. KIP-35, KIP-511, KIP-584, KIP-1242. The response header is always v0.",
-  CreateTopics: "KIP-4, KIP-525 (configs in the answer), KIP-599 (quotas).",
+  CreateTopics: "KIP-4, KIP-525 (configs in the response), KIP-599 (quotas).",
   DeleteTopics: "by name, from v6 by id too. KIP-4, KIP-516, KIP-599.",
   DeleteRecords: "raises the log start offset of partitions. KIP-107.",
   InitProducerId: "gives a producer its id and epoch. KIP-98, KIP-360, KIP-890, KIP-939.",

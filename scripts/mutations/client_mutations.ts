@@ -11,7 +11,7 @@ const sending: readonly Mutation[] = [
   },
   {
     name: "client: give a batch without a response new sequence numbers",
-    in: "Outcomes.onNoAnswer",
+    in: "Outcomes.onNoResponse",
     find: "batch.mayBeStored = true;",
     replace: "queue.restartSequences();",
     exactly: ["reset", "pause"],

@@ -223,7 +223,7 @@ const replication: readonly Mutation[] = [
     exactly: ["kill-leader", "leader-after-leader"],
     seconds: 30,
     seeds: 60,
-    in: "answerOne",
+    in: "handlePartition",
     find: "asked.request.replicaId < 0 && partition.highWatermark < partition.epochStartOffset",
     replace: "false",
   },

@@ -101,7 +101,7 @@ const results: readonly Mutation[] = [
   },
   {
     name: "programs: drop a stale response that removes the result of a foreign-key join",
-    in: "joiningAnswers",
+    in: "joiningResponses",
     find: "(!isRemoval || row === null)",
     replace: "true",
   },

@@ -123,9 +123,9 @@ export function batch(
 /** Converts a broker's response for one item to an error; null for success. A missing response is an unknown error. */
 export function errorOf(
   action: string,
-  answer: { readonly errorCode: number; readonly errorMessage?: string | null } | undefined,
+  response: { readonly errorCode: number; readonly errorMessage?: string | null } | undefined,
 ): BrokerError | null {
-  const { errorCode, errorMessage } = answer ?? { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR };
+  const { errorCode, errorMessage } = response ?? { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR };
   return errorCode === ErrorCode.NONE ? null : new BrokerError(`cannot ${action}`, errorCode, errorMessage);
 }
 
@@ -168,10 +168,10 @@ export async function carryOut(
   { isPreview = false } = {},
 ): Promise<Result[]> {
   for (const checked of steps.filter(({ isCheckedFirst }) => isCheckedFirst)) {
-    const answers = await carryOut(cluster, { steps: [{ ...checked, isCheckedFirst: false }] }, {
+    const responses = await carryOut(cluster, { steps: [{ ...checked, isCheckedFirst: false }] }, {
       isPreview: true,
     });
-    const refusals = new Map(answers.flatMap((one) => one.error === null ? [] : [[one.change, one]]));
+    const refusals = new Map(responses.flatMap((one) => one.error === null ? [] : [[one.change, one]]));
     if (refusals.size === 0) continue;
     return changesIn({ steps }).map((change) =>
       refusals.get(change) ?? { change, error: null, outcome: "skipped" }

@@ -8,7 +8,7 @@ import { meaningOf } from "./refusals.ts";
 /** Thrown when a required broker, or every broker, is unreachable. The command line exits with code 3 for it. */
 export class UnreachableError extends Error {
   override readonly name = "UnreachableError";
-  /** The unreachable broker; null when no broker answered at all. */
+  /** The unreachable broker; null when no broker responded at all. */
   readonly brokerId: number | null;
 
   constructor(message: string, brokerId: number | null = null) {
@@ -46,9 +46,9 @@ export function topicDeleted(topic: string): BrokerError {
 /** Throws {@link BrokerError} when a broker rejected the request. `action` names the requested action. */
 export function mustSucceed(
   action: string,
-  answer: { readonly errorCode: number; readonly errorMessage?: string | null },
+  response: { readonly errorCode: number; readonly errorMessage?: string | null },
 ): void {
-  const { errorCode, errorMessage } = answer;
+  const { errorCode, errorMessage } = response;
   if (errorCode !== ErrorCode.NONE) throw new BrokerError(action, errorCode, errorMessage);
 }
 

@@ -5,9 +5,9 @@ import type { Cluster } from "./cluster.ts";
 
 /** The finalized level of one feature, read from any broker; 0 if the feature is disabled or unknown. */
 export async function featureLevel(cluster: Cluster, name: string): Promise<number> {
-  const answer = await cluster.sendToAny(apiVersions, {
+  const response = await cluster.sendToAny(apiVersions, {
     clientSoftwareName: "sluice",
     clientSoftwareVersion: cluster.options.softwareVersion,
   });
-  return answer.finalizedFeatures?.find((one) => one.name === name)?.maxVersionLevel ?? 0;
+  return response.finalizedFeatures?.find((one) => one.name === name)?.maxVersionLevel ?? 0;
 }

@@ -23,7 +23,7 @@ export function comparePlaces(a: TopicPartition, b: TopicPartition): number {
 }
 
 /** The part of a leader's response that concerns one partition. */
-export interface LeaderAnswer<Result> {
+export interface LeaderResponse<Result> {
   readonly errorCode: number;
   readonly result: Result;
 }
@@ -32,7 +32,7 @@ export interface LeaderCall<Place extends TopicPartition, Result> {
   /** The name of the action, for errors: "list offsets". */
   readonly action: string;
   /** Sends a request to one broker for the partitions that it leads. The results are in the order of `places`. */
-  ask(brokerId: number, places: readonly Place[]): Promise<readonly (LeaderAnswer<Result> | undefined)[]>;
+  ask(brokerId: number, places: readonly Place[]): Promise<readonly (LeaderResponse<Result> | undefined)[]>;
   /** How long to keep retrying, in milliseconds. */
   readonly timeoutMs?: number;
 }
@@ -121,21 +121,21 @@ async function askLeader<Place extends TopicPartition, Result>(
 ): Promise<Error | null> {
   const nameOf = ({ topic, partition }: TopicPartition) => `cannot ${call.action} of ${topic}-${partition}`;
   if (leaderId < 0) return new BrokerError(nameOf(places[0]!), ErrorCode.LEADER_NOT_AVAILABLE);
-  let answers;
+  let responses;
   try {
-    answers = await call.ask(leaderId, places);
+    responses = await call.ask(leaderId, places);
   } catch (error) {
     if (!isConnectionError(error)) throw error;
     return new UnreachableError(messageOf(error), leaderId);
   }
   let problem: Error | null = null;
   for (const [index, place] of places.entries()) {
-    const answer = answers[index];
-    if (answer?.errorCode === ErrorCode.NONE) {
-      results.set(place, answer.result);
+    const response = responses[index];
+    if (response?.errorCode === ErrorCode.NONE) {
+      results.set(place, response.result);
       continue;
     }
-    const refusal = new BrokerError(nameOf(place), answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
+    const refusal = new BrokerError(nameOf(place), response?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
     if (!refusal.retriable) throw refusal;
     problem = refusal;
   }
@@ -158,9 +158,9 @@ export function partitionsByTopic(places: readonly TopicPartition[]) {
 }
 
 /** Returns a function that finds a partition's result in a response, efficiently even for many partitions. */
-export function partitionFinder<Answer extends { readonly partitionIndex: number }>(
-  topics: readonly { readonly name: string; readonly partitions: readonly Answer[] }[],
-): (place: TopicPartition) => Answer | undefined {
+export function partitionFinder<PartitionResponse extends { readonly partitionIndex: number }>(
+  topics: readonly { readonly name: string; readonly partitions: readonly PartitionResponse[] }[],
+): (place: TopicPartition) => PartitionResponse | undefined {
   const byName = new Map(
     topics.map(({ name, partitions }) => [name, new Map(partitions.map((one) => [one.partitionIndex, one]))]),
   );

@@ -82,9 +82,9 @@ export async function reachableOffsets(
   /** Queries one leader, stores its offsets, and resolves with the partitions that should be retried. */
   const ask = async (leaderId: number, led: readonly TopicPartition[]) => {
     try {
-      const answers = await call.ask(leaderId, led);
+      const responses = await call.ask(leaderId, led);
       return led.filter((place, index) => {
-        const { errorCode = ErrorCode.UNKNOWN_SERVER_ERROR, result = -1 } = answers[index] ?? {};
+        const { errorCode = ErrorCode.UNKNOWN_SERVER_ERROR, result = -1 } = responses[index] ?? {};
         if (errorCode === ErrorCode.NONE) offsets.set(keyOf(place), result);
         return errorInfo(errorCode).retriable;
       });

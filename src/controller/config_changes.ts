@@ -58,7 +58,7 @@ export async function alterConfigsOf<R extends AlteredConfigs>(
   alter: Alter<R>,
 ) {
   const { resources, validateOnly } = request;
-  const answer = ({ resourceType, resourceName }: R, outcome: object) => ({
+  const responseFor = ({ resourceType, resourceName }: R, outcome: object) => ({
     resourceType,
     resourceName,
     ...errorOf(outcome),
@@ -66,7 +66,7 @@ export async function alterConfigsOf<R extends AlteredConfigs>(
   const plan = function* (at: PlanPoint) {
     const byKey = Map.groupBy(resources, keyOf);
     const records: MetadataRecordDraft[] = [];
-    const responses: ReturnType<typeof answer>[] = [];
+    const responses: ReturnType<typeof responseFor>[] = [];
     for (const resource of resources) {
       const changes = byKey.get(keyOf(resource))!.length > 1
         ? REPEATED
@@ -77,14 +77,16 @@ export async function alterConfigsOf<R extends AlteredConfigs>(
             withDeadLetterAuthorization(controller, { context, image: at.image }, alter),
           );
       if (!isRefusal(changes)) records.push(...changes);
-      responses.push(answer(resource, changes));
+      responses.push(responseFor(resource, changes));
       yield;
     }
     return { records: validateOnly ? [] : records, result: responses };
   };
   const outcome = await controller.write(plan, { what: "AlterConfigs", awaitsBrokers: true });
   return {
-    responses: isRefusal(outcome) ? resources.map((resource) => answer(resource, outcome)) : outcome.result,
+    responses: isRefusal(outcome)
+      ? resources.map((resource) => responseFor(resource, outcome))
+      : outcome.result,
   };
 }
 

@@ -96,13 +96,15 @@ export class ControllerRegistrar {
     const timeoutMs = config.get("controller.quorum.request.timeout.ms");
     try {
       const { leaderEndpoints } = this.#controller.quorum;
-      const answer = await transport.send(
+      const response = await transport.send(
         leaderEndpoints,
         controllerRegistration,
         this.#registration,
         timeoutMs,
       );
-      return answer.errorCode === ErrorCode.NONE ? null : answer.errorMessage ?? String(answer.errorCode);
+      return response.errorCode === ErrorCode.NONE
+        ? null
+        : response.errorMessage ?? String(response.errorCode);
     } catch (error) {
       return messageOf(error);
     }

@@ -55,7 +55,7 @@ export function nodeEndpoints(info: LeaderInfo): { nodeId: number; host: string;
 }
 
 /** Builds the response to a BeginQuorumEpoch or EndQuorumEpoch request. */
-export function epochAnswer(reply: LeaderInfo & { readonly errorCode: number }) {
+export function epochResponse(reply: LeaderInfo & { readonly errorCode: number }) {
   const partition = { partitionIndex: 0, errorCode: reply.errorCode, ...leaderOf(reply) };
   return {
     errorCode: ErrorCode.NONE,

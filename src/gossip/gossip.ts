@@ -80,7 +80,7 @@ export class Gossip {
   /** The state of a node; null if it is not a member, or has never responded and is not reported as failing. */
   standingOf(id: NodeId): Standing | null {
     const member = this.#state.members.get(id);
-    return member === undefined || (!member.hasAnswered && member.standing === "alive")
+    return member === undefined || (!member.hasResponded && member.standing === "alive")
       ? null
       : member.standing;
   }
@@ -126,9 +126,9 @@ export class Gossip {
     for (const news of message.news) learn(state, news);
     if (message.kind === "ask" && state.probes.size >= MAX_PROBES) return;
     handleMessage(state, message);
-    // If the sender has never answered a ping from this node, schedules a new first ping. The sender is clearly
+    // If the sender has never responded to a ping from this node, schedules a new first ping. The sender is clearly
     // running, so the earlier ping may have been lost.
-    if (!sender.hasAnswered) sender.hasFirstPing = false;
+    if (!sender.hasResponded) sender.hasFirstPing = false;
   }
 
   #nextDeadlineMs(): number {

@@ -13,7 +13,7 @@ export interface Member {
    * Whether the member has ever responded to this node. If it has not, a firewall may be blocking it, so missing
    * responses do not count as a failure.
    */
-  hasAnswered: boolean;
+  hasResponded: boolean;
   /**
    * Whether this node has pinged the member at least once. The first ping does not wait for the member's turn in the
    * round-robin order.
@@ -66,7 +66,7 @@ export class Members {
         id,
         incarnation: -1,
         standing: "alive",
-        hasAnswered: false,
+        hasResponded: false,
         hasFirstPing: false,
         suspectedMs: Infinity,
         witnesses: new Set(),
@@ -90,7 +90,7 @@ export class Members {
   /** Picks up to `count` random live members to ping `target` on behalf of this node. */
   helpers(target: NodeId, count: number): Member[] {
     const candidates = this.#order.filter((one) =>
-      one.id !== target && one.hasAnswered && one.standing === "alive"
+      one.id !== target && one.hasResponded && one.standing === "alive"
     );
     const chosen: Member[] = [];
     while (chosen.length < count && candidates.length > 0) {
@@ -108,8 +108,8 @@ export class Members {
    */
   witnessesNeeded(target: NodeId): number {
     let others = 1;
-    for (const { id, hasAnswered, standing } of this.#members.values()) {
-      if (id !== target && hasAnswered && standing !== "dead") others++;
+    for (const { id, hasResponded, standing } of this.#members.values()) {
+      if (id !== target && hasResponded && standing !== "dead") others++;
     }
     return Math.min(MAX_WITNESSES_NEEDED, Math.floor(others / 2) + 1);
   }

@@ -20,13 +20,13 @@ import type { News, Standing } from "./types.ts";
 
 /**
  * The kinds of gossip messages:
- * - `ping` asks the recipient for an `answer`.
+ * - `ping` asks the recipient for a `response`.
  * - `ask` asks the recipient to ping the node `about`, and to report the result.
- * - `answer` reports that the node `about` has responded, either directly or to a ping that an `ask` requested.
+ * - `response` reports that the node `about` has responded, either directly or to a ping that an `ask` requested.
  * - `silence` reports that the node `about` has not responded to a ping that an `ask` requested.
  * - `news` carries only membership updates.
  */
-export type MessageKind = "ping" | "answer" | "ask" | "silence" | "news";
+export type MessageKind = "ping" | "response" | "ask" | "silence" | "news";
 
 export interface GossipMessage {
   readonly kind: MessageKind;
@@ -47,7 +47,7 @@ const HEAD_BYTES = 25;
 const NEWS_BYTES = 12;
 export const MAX_MESSAGE_BYTES = HEAD_BYTES + MAX_NEWS * (NEWS_BYTES + 4 * MAX_WITNESSES);
 
-const kinds: readonly MessageKind[] = ["ping", "answer", "ask", "silence", "news"];
+const kinds: readonly MessageKind[] = ["ping", "response", "ask", "silence", "news"];
 const standings: readonly Standing[] = ["alive", "suspect", "dead"];
 
 export function encodeMessage(message: GossipMessage): Uint8Array<ArrayBuffer> {

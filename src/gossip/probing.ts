@@ -104,7 +104,7 @@ function askHelpers(state: GossipState, number: number, probe: Probe): void {
   probe.deadlineMs = nowMs + config.pingTimeoutMs * HELPER_TIMEOUT_FACTOR * timeoutFactor;
   // Pings again, because the first datagram may have been lost.
   state.send("ping", probe.target, probe.target, number);
-  if (members.get(probe.target)?.hasAnswered !== true) return;
+  if (members.get(probe.target)?.hasResponded !== true) return;
   const helpers = members.helpers(probe.target, HELPERS);
   probe.helperCount = helpers.length;
   for (const { id } of helpers) state.send("ask", id, probe.target, number);
@@ -113,7 +113,7 @@ function askHelpers(state: GossipState, number: number, probe: Probe): void {
 /** Marks a node as suspected after neither this node nor its helpers got a response from it. */
 function onProbeFailed(state: GossipState, { target, helperCount, witnesses }: Probe): void {
   const member = state.members.get(target);
-  if (member === undefined || !member.hasAnswered || member.standing === "dead") return;
+  if (member === undefined || !member.hasResponded || member.standing === "dead") return;
   // Other nodes were asked to ping the target, and they must respond even if their ping fails. If none has responded,
   // this node's own network may be the problem.
   if (helperCount > 0 && witnesses.size === 0) state.onSlow();
@@ -129,8 +129,8 @@ export function pingSuspects(state: GossipState): void {
   const isDecider = deciders.includes(localId);
   let pingedCount = 0;
   for (const member of state.members) {
-    const { standing, hasAnswered, witnesses } = member;
-    if (standing !== "suspect" || !hasAnswered || !(isDecider || witnesses.has(localId))) continue;
+    const { standing, hasResponded, witnesses } = member;
+    if (standing !== "suspect" || !hasResponded || !(isDecider || witnesses.has(localId))) continue;
     if (++pingedCount > MAX_PINGED_SUSPECTS) return;
     if (!isPinged(state, member.id)) ping(state, member.id, null);
   }
@@ -140,12 +140,12 @@ export function pingSuspects(state: GossipState): void {
 export function handleMessage(state: GossipState, { kind, from, about, number }: GossipMessage): void {
   switch (kind) {
     case "ping":
-      return state.send("answer", from, state.config.localId, number);
+      return state.send("response", from, state.config.localId, number);
     case "ask":
       if (state.members.get(about) !== undefined) ping(state, about, { id: from, number });
       return;
-    case "answer":
-      return handleAnswer(state, from, about, number);
+    case "response":
+      return handleResponse(state, from, about, number);
     case "silence": {
       const probe = state.probes.get(number);
       if (probe?.target === about && probe.asker === null) probe.witnesses.add(from);
@@ -156,11 +156,11 @@ export function handleMessage(state: GossipState, { kind, from, about, number }:
   }
 }
 
-function handleAnswer(state: GossipState, from: NodeId, about: NodeId, number: number): void {
+function handleResponse(state: GossipState, from: NodeId, about: NodeId, number: number): void {
   const probe = state.probes.get(number);
   if (probe?.target !== about) return;
   state.probes.delete(number);
-  if (from === about) state.members.get(from)!.hasAnswered = true;
-  if (probe.asker !== null) state.send("answer", probe.asker.id, about, probe.asker.number);
+  if (from === about) state.members.get(from)!.hasResponded = true;
+  if (probe.asker !== null) state.send("response", probe.asker.id, about, probe.asker.number);
   else state.onPingSucceeded();
 }

@@ -18,7 +18,7 @@ export interface News {
    */
   readonly incarnation: number;
   readonly standing: Standing;
-  /** The nodes that pinged the suspected node and got no answer. Empty if the node is not suspected. */
+  /** The nodes that pinged the suspected node and got no response. Empty if the node is not suspected. */
   readonly witnesses: readonly NodeId[];
 }
 

@@ -17,7 +17,7 @@ import { routerOf } from "./router.ts";
 import type { Sender, SentHandler } from "./sender.ts";
 
 export interface App {
-  readonly answer: SentHandler;
+  readonly handle: SentHandler;
   /** Handles very frequent requests without the router. Returns null for all other requests. */
   readonly quick?: (request: Request, sender: Sender) => Promise<Response> | null;
 }
@@ -26,10 +26,10 @@ export interface App {
 export function createApp(context: HttpContext): App {
   const { endpoints, quick } = openRest(context);
   const registry = new RegistryServer(context);
-  const answer = routerOf(
+  const handle = routerOf(
     [...endpoints, ...openProbes(context), ...openDashboard(context, { demo: context.demo !== null })],
     (request, sender) =>
-      isRegistryPath(pathOf(request.url)) ? registry.answer(request, sender) : notFound(request),
+      isRegistryPath(pathOf(request.url)) ? registry.handle(request, sender) : notFound(request),
   );
-  return { answer, quick };
+  return { handle, quick };
 }

@@ -46,7 +46,7 @@ export class HttpCounters {
   /** Requests whose handler is running. A response that is still streaming no longer counts. */
   active = 0;
   /** The number of responses per status class, indexed by the first digit of the status code. */
-  readonly answers = new Float64Array(6);
+  readonly responses = new Float64Array(6);
 }
 
 /** The dependencies of the checks that run before routing. */
@@ -66,11 +66,11 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
     if (isProbe(request)) return await (probes ??= apps.probes());
     return loaded = await (all ??= apps.all());
   };
-  const answer: SentHandler = async (request, info) => {
+  const handle: SentHandler = async (request, info) => {
     checkSize(request, limits);
     const app = loaded ?? await appFor(request);
-    if (request.method !== "HEAD") return await app.answer(request, info);
-    const { status, headers, body } = await app.answer(
+    if (request.method !== "HEAD") return await app.handle(request, info);
+    const { status, headers, body } = await app.handle(
       new Request(request.url, { headers: request.headers }),
       info,
     );
@@ -88,7 +88,7 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
     else {
       counters.active++;
       try {
-        response = await (loaded?.quick?.(request, info.sender ?? anybody) ?? answer(request, info));
+        response = await (loaded?.quick?.(request, info.sender ?? anybody) ?? handle(request, info));
       } catch (error) {
         if (problemOf(error).status === 500) {
           const stack = error instanceof Error ? error.stack : undefined;
@@ -103,7 +103,7 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
         counters.active--;
       }
     }
-    counters.answers[Math.floor(response.status / 100)]!++;
+    counters.responses[Math.floor(response.status / 100)]!++;
     return response;
   };
 }

@@ -82,7 +82,7 @@ export function jsonText(value: unknown): string {
 }
 
 /** Creates a JSON response for a small value. */
-export function jsonAnswer(value: unknown, status = 200): Response {
+export function jsonResponse(value: unknown, status = 200): Response {
   return new Response(jsonText(value), { status, headers: { "content-type": "application/json" } });
 }
 

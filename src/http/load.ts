@@ -83,7 +83,7 @@ export class HttpLoad {
    * is no memory for the response, unless `isReceipt` says that it reports stored records: their sender would retry
    * and duplicate them.
    */
-  answer(
+  respond(
     text: string | readonly Piece[],
     { isReceipt = false, ...init }: ResponseInit & { readonly isReceipt?: boolean },
     pause?: () => Promise<void>,

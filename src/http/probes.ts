@@ -18,8 +18,8 @@ export function openProbes(context: HttpContext): Endpoint[] {
 
 /** An app that serves only health and metrics. */
 export function createProbes(context: HttpContext): App {
-  const answer = routerOf(openProbes(context), () => {
+  const handle = routerOf(openProbes(context), () => {
     throw new Problem(404, "unknown path; expected /metrics, /health, /health/live or /health/ready");
   });
-  return { answer };
+  return { handle };
 }

@@ -26,21 +26,21 @@ export interface Endpoint<Context = void> extends Routed {
    * its response by the user's permissions.
    */
   readonly orAnyTopic?: true;
-  answer(call: Call, context: Context): Response | Promise<Response>;
+  handle(call: Call, context: Context): Response | Promise<Response>;
 }
 
 /** Declares a GET endpoint. */
 export function get<Context>(
   path: string,
   needs: readonly Right[],
-  answer: Endpoint<Context>["answer"],
+  handle: Endpoint<Context>["handle"],
 ): Endpoint<Context> {
-  return { method: "GET", path, needs, answer };
+  return { method: "GET", path, needs, handle };
 }
 
 /** Supplies endpoints with their context, so that a router can call them. */
 export function withContext<Context>(endpoints: readonly Endpoint<Context>[], context: Context): Endpoint[] {
-  return endpoints.map((endpoint) => ({ ...endpoint, answer: (call) => endpoint.answer(call, context) }));
+  return endpoints.map((endpoint) => ({ ...endpoint, handle: (call) => endpoint.handle(call, context) }));
 }
 
 /**
@@ -56,7 +56,7 @@ export function routerOf(
     const found = match(request.method, pathOf(request.url));
     if (found === null) return otherwise(request, sender);
     const { entry, params, methods } = found;
-    if (entry !== null) return entry.answer({ request, params, sender });
+    if (entry !== null) return entry.handle({ request, params, sender });
     const detail = `the method ${request.method} is not supported here; expected ${methods.join(" or ")}`;
     throw new Problem(405, detail, { headers: { allow: methods.join(", ") } });
   };

@@ -1,4 +1,4 @@
-/** The manual's subject index: search terms that a section answers, but that its heading lacks or shares with others. */
+/** The manual's subject index: search terms that a section covers, but that its heading lacks or shares with others. */
 
 /** Comma-separated phrases by `PAGE#ANCHOR`. A query matches a phrase only as a whole. */
 export const KEYWORDS: Readonly<Record<string, string>> = {

@@ -20,7 +20,7 @@ export function isDirectoryOnline(broker: BrokerImage, directory: Uuid): boolean
 }
 
 /**
- * Whether `directory` may be one of `logDirs`. Also true in two cases where the answer is unknown:
+ * Whether `directory` may be one of `logDirs`. Also true in two cases where the result is unknown:
  * - The directory is unassigned or migrating.
  * - `logDirs` is empty, because a broker of an old version does not report its directories.
  */

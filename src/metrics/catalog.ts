@@ -475,7 +475,7 @@ export const controllerMetrics: Metrics<ControllerSample> = [
 export const httpMetrics: Metrics<HttpSample> = [
   counter("sluice_http_requests_total", {
     help: "Completed HTTP requests, by status class.",
-    read: ({ answers }) => [2, 3, 4, 5].map((digit) => [`${digit}xx`, answers[digit]!]),
+    read: ({ responses }) => [2, 3, 4, 5].map((digit) => [`${digit}xx`, responses[digit]!]),
     labels: ["status"],
   }),
   gauge("sluice_http_requests_in_flight", {

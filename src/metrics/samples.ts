@@ -199,13 +199,13 @@ export type SchemaHelperSample = Readonly<
 
 /** The request statistics of the HTTP server. */
 export interface HttpSample {
-  /** Requests that are being answered now. */
+  /** Requests that are being handled now. */
   readonly active: number;
   /**
-   * Response counts, indexed by the first digit of the HTTP status. For example, `answers[4]` counts the 4xx responses.
-   * Unused indexes hold 0.
+   * Response counts, indexed by the first digit of the HTTP status. For example, `responses[4]` counts the 4xx
+   * responses. Unused indexes hold 0.
    */
-  readonly answers: ArrayLike<number>;
+  readonly responses: ArrayLike<number>;
 }
 
 /** One value that a client reports about itself (KIP-714). The client chooses the texts. */

@@ -23,7 +23,8 @@ export interface HttpServer {
   /** The address on which the server listens. If port 0 was requested, it has the port that the system assigned. */
   readonly address: Address;
   /**
-   * Stops accepting requests. Resolves when all running requests are answered, or after at most `graceMs` milliseconds.
+   * Stops accepting requests. Resolves when all running requests have completed, or after at most `graceMs`
+   * milliseconds.
    *
    * Requests that outlast `graceMs` are aborted, or end when the process exits. Handlers must end their streaming
    * responses themselves.
@@ -69,7 +70,7 @@ export interface ExtraAuthorities {
 }
 
 /** A response whose body was written to the caller's buffer. */
-export interface ReceivedAnswer {
+export interface ReceivedResponse {
   readonly status: number;
   readonly headers: Headers;
   /** The length of the body in bytes. */
@@ -99,5 +100,5 @@ export interface Http {
    *
    * In-memory implementations omit this method.
    */
-  receive?(request: Request, target: Uint8Array<SharedArrayBuffer>): Promise<ReceivedAnswer>;
+  receive?(request: Request, target: Uint8Array<SharedArrayBuffer>): Promise<ReceivedResponse>;
 }

@@ -17,8 +17,8 @@ type Any = any;
 type Refuse = (request: Any, error: RequestError) => Record<string, unknown>;
 
 /** Builds the response entry for each item of a list in a request; null counts as an empty list. */
-const each = (items: readonly Any[] | null, answer: (item: Any) => object): object[] =>
-  (items ?? []).map((item) => answer(item));
+const each = (items: readonly Any[] | null, responseFor: (item: Any) => object): object[] =>
+  (items ?? []).map((item) => responseFor(item));
 
 /** The placeholder for a missing coordinator. */
 const NO_COORDINATOR = { nodeId: -1, host: "", port: -1 };

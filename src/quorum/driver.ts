@@ -362,8 +362,8 @@ export class Driver {
   #send(effect: EffectOf<"send">): void {
     const { requestId, request } = effect;
     this.#history.ask(effect).then(
-      (answer) => {
-        const response = answer === null ? null : this.#takeBytes(effect, answer);
+      (reply) => {
+        const response = reply === null ? null : this.#takeBytes(effect, reply);
         if (response === null) this.#enqueue({ type: "requestFailed", requestId });
         else this.#enqueue({ type: "response", requestId, response });
       },

@@ -306,7 +306,7 @@ export class Raft {
 
   #handleResponse({ requestId, response }: EventOf<"response">): void {
     const replica = this.#replica;
-    const sent = replica.peers.answered(requestId);
+    const sent = replica.peers.onResponse(requestId);
     if (sent === null || sent.request.type !== response.type) return;
     // Ignores a response from an earlier epoch and backs off, so that the peer has time to catch up.
     if (response.leaderEpoch < replica.epoch) return replica.peers.backOff(sent.to, replica.nowMs);

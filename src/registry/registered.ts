@@ -1,7 +1,7 @@
 /**
  * Adapts the schema registry to the `RegisteredSchemas` interface that the broker uses.
  *
- * The broker validates produced records with `find` and `inspect`. `answer` serves FindSchema, Sluice's extension of
+ * The broker validates produced records with `find` and `inspect`. `handle` serves FindSchema, Sluice's extension of
  * the Kafka protocol.
  */
 
@@ -10,8 +10,8 @@ import type {
   Inspection,
   RegisteredSchema,
   RegisteredSchemas,
-  SchemaAnswer,
   SchemaQuestion,
+  SchemaResponse,
   SubjectRights,
 } from "../schemas/registered.ts";
 import type { SchemaType } from "../schemas/schema.ts";
@@ -68,8 +68,8 @@ export function registeredSchemas(registry: Registry): RegisteredSchemas {
         yield outcomes.map(inspectionOf);
       }
     },
-    answer: (question, rights) =>
-      answerOf(question, rights, registry).catch((error) => {
+    handle: (question, rights) =>
+      responseTo(question, rights, registry).catch((error) => {
         if (error instanceof RegistryError) return { code: error.code, message: error.message };
         throw error;
       }),
@@ -83,11 +83,11 @@ function inspectionOf({ bytes, problem }: Outcome): Inspection {
   return { problem: problem.text, isAtLimit: problem.kind === "limit" };
 }
 
-async function answerOf(
+async function responseTo(
   question: SchemaQuestion,
   rights: SubjectRights,
   registry: Registry,
-): Promise<SchemaAnswer> {
+): Promise<SchemaResponse> {
   const stored = await findOrRegisterVersion(question, rights, registry);
   const { state, schemas } = registry.known;
   const { source, failure } = schemas.stored(stored, state);

@@ -31,7 +31,7 @@ export interface SubjectRights {
   onRegistered(): void;
 }
 
-export type SchemaAnswer =
+export type SchemaResponse =
   | { readonly id: number; readonly subjects: readonly string[]; readonly source: SchemaSource }
   | { readonly code: number; readonly message: string };
 
@@ -47,5 +47,5 @@ export interface RegisteredSchemas {
     items: readonly { readonly schema: RegisteredSchema; readonly data: Uint8Array }[],
     options: { readonly topic: string; readonly checksData: boolean },
   ): AsyncIterable<readonly Inspection[]>;
-  answer(question: SchemaQuestion, rights: SubjectRights): Promise<SchemaAnswer>;
+  handle(question: SchemaQuestion, rights: SubjectRights): Promise<SchemaResponse>;
 }

@@ -140,8 +140,8 @@ function errorResponseFor(error: unknown, api: Api, body: unknown, { connection 
 }
 
 /**
- * Answers an unsupported version of ApiVersions with a v0 response that lists the supported versions (KIP-511). Throws
- * `DecodeError` for any other API.
+ * Responds to an unsupported version of ApiVersions with a v0 response that lists the supported versions (KIP-511).
+ * Throws `DecodeError` for any other API.
  */
 function refuseVersion(handler: Handler, apiVersion: number, correlationId: number): Dispatched {
   if (handler.api.key !== apiVersions.key) {

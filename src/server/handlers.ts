@@ -44,7 +44,7 @@ export interface ConnectionInfo {
    * The size in bytes that a fetch response should stay below, to limit the memory of unsent responses. Unlimited by
    * default.
    */
-  readonly answerBytes?: number;
+  readonly responseBytes?: number;
   /**
    * The client's name and traffic counters, for the list of open connections. Undefined for a request that another
    * broker forwarded.
@@ -97,7 +97,7 @@ export interface RequestContext {
 export const NO_RESPONSE = Symbol("no response");
 
 /** The final result of a handler. */
-type Answer<A extends Api> = Encodable<A["response"]> | typeof NO_RESPONSE;
+type HandlerResult<A extends Api> = Encodable<A["response"]> | typeof NO_RESPONSE;
 
 /**
  * Handles one request. Returns the response or a promise of it. A handler may also be a generator with such a result;
@@ -111,7 +111,7 @@ type Answer<A extends Api> = Encodable<A["response"]> | typeof NO_RESPONSE;
 export type Handle<A extends Api> = (
   request: Decoded<A["request"]>,
   context: RequestContext,
-) => Answer<A> | Promise<Answer<A>> | Steps<Answer<A> | Promise<Answer<A>>>;
+) => HandlerResult<A> | Promise<HandlerResult<A>> | Steps<HandlerResult<A> | Promise<HandlerResult<A>>>;
 
 /**
  * Says which requests may start while an earlier request of this API is still running on the same connection.

@@ -29,7 +29,7 @@ import type { ListenerLogin } from "./access/login_gate.ts";
 import type { HandlerTable } from "./handlers.ts";
 import { RequestMemory } from "./limits/request_memory.ts";
 import { ServerStats } from "./stats.ts";
-import { UnsentAnswers } from "./limits/unsent_answers.ts";
+import { UnsentResponses } from "./limits/unsent_responses.ts";
 import { isApiVersions, unavailableApis } from "./shared_apis/unavailable.ts";
 
 /** The limits on client connections and requests, from Kafka's configs. */
@@ -94,7 +94,7 @@ export class Server {
   readonly #newcomers: TurnGate;
   readonly #fairTurns: FairTurns;
   /** Limits the memory of unsent responses; null if there is no limit. */
-  readonly #unsent: UnsentAnswers | null;
+  readonly #unsent: UnsentResponses | null;
   readonly #listeners = new Map<string, Listener>();
   readonly #connections = new Set<ServerConnection>();
   readonly #perIp = new Map<string, number>();
@@ -120,7 +120,7 @@ export class Server {
     this.#newcomers = new TurnGate(NEWCOMERS_PER_TURN, () => options.timers.yield(true));
     this.#fairTurns = new FairTurns(options);
     const { maxUnsentBytes = -1 } = options.limits;
-    this.#unsent = maxUnsentBytes < 0 ? null : new UnsentAnswers(maxUnsentBytes, options);
+    this.#unsent = maxUnsentBytes < 0 ? null : new UnsentResponses(maxUnsentBytes, options);
     this.#armSweep();
   }
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../../src/core/prng.ts";
-import type { HttpHandler, HttpServer, ReceivedAnswer } from "../../src/platform/http.ts";
+import type { HttpHandler, HttpServer, ReceivedResponse } from "../../src/platform/http.ts";
 import type { Address } from "../../src/platform/network/network.ts";
 import { bytesOf, type Case, failsOnNetwork, type Subject } from "./case.ts";
 
@@ -36,7 +36,7 @@ function receive(
   path: string,
   target: Uint8Array<SharedArrayBuffer>,
   signal: AbortSignal | null = null,
-): Promise<ReceivedAnswer> {
+): Promise<ReceivedResponse> {
   const request = new Request(`http://${host}:${port}${path}`, { headers: { "x-one": "1" }, signal });
   return platform.http!.receive!(request, target);
 }

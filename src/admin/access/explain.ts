@@ -1,5 +1,5 @@
 /**
- * The admin operation that explains access: what a user may do, or who may use a resource. Each answer names the ACL
+ * The admin operation that explains access: what a user may do, or who may use a resource. Each result names the ACL
  * that allows or denies the access.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Warns when a described config is not the same on every broker. DescribeConfigs for a topic or for the cluster-wide
- * defaults is answered by one broker, but others may have a per-broker or static value. Other resources are not
+ * defaults is handled by one broker, but others may have a per-broker or static value. Other resources are not
  * checked.
  */
 

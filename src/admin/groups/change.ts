@@ -255,12 +255,12 @@ export function commitSteps(
       errorMessage: COMMIT_REFUSALS[errorCode] ?? null,
     });
   const run = async () => {
-    const answers = await admin.commit(offsets, type);
-    // Brokers answer for a group of another type as for a missing one.
-    if (answers.every(({ errorCode }) => errorCode === ErrorCode.GROUP_ID_NOT_FOUND)) {
+    const responses = await admin.commit(offsets, type);
+    // Brokers respond for a group of another type as for a missing one.
+    if (responses.every(({ errorCode }) => errorCode === ErrorCode.GROUP_ID_NOT_FOUND)) {
       refuseOtherType(await admin.describe(), type);
     }
-    const codes = new Map(answers.map((one) => [keyOf(one), one.errorCode]));
+    const codes = new Map(responses.map((one) => [keyOf(one), one.errorCode]));
     return offsets.map((one) => refusalOf(one, codes.get(keyOf(one)) ?? ErrorCode.UNKNOWN_SERVER_ERROR));
   };
   const check = async () => {

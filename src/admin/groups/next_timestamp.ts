@@ -14,7 +14,7 @@ const FETCH_BYTES = [4_096, 16_384, 65_536, 262_144, 1_048_576];
 export interface NextTimestamp {
   /** In Unix milliseconds. Infinity if there is no record, and null if it cannot be read or has no timestamp. */
   readonly timestamp: number | null;
-  /** False if a later record, or the end of a transaction, can change the answer. */
+  /** False if a later record, or the end of a transaction, can change the result. */
   readonly isFinal: boolean;
 }
 

@@ -123,7 +123,7 @@ export async function planRegistration(
   return { steps: [{ ...step(change, run, check), idInput: [versions, body, normalize] }], output: () => id };
 }
 
-/** Returns the version of a subject that a registration of `body` would answer with; null if it may add one. */
+/** Returns the version of a subject that a registration of `body` would return; null if it may add one. */
 async function sameVersion(
   registry: RegistryApi,
   { subject, body, query = "" }: Registration,

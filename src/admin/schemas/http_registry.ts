@@ -68,9 +68,9 @@ export class HttpRegistry implements RegistryApi {
       await (this.#requestedLogin ??= loginOnRequest(challenge));
       return await this.ask(method, path, body);
     }
-    const answer = jsonOf(text);
-    if (status < 300 && answer !== undefined) return answer;
-    const { message, error_code: code } = isFields(answer) ? answer : {};
+    const response = jsonOf(text);
+    if (status < 300 && response !== undefined) return response;
+    const { message, error_code: code } = isFields(response) ? response : {};
     if (typeof message === "string") throw this.#errors.refused(message, Number(code ?? status));
     const hint = status === 401 ? `; ${this.#errors.loginAdvice}` : "";
     throw this.#errors.refused(

@@ -105,12 +105,12 @@ export async function incompatibilitiesOf(
   { subject, body }: { readonly subject: string; readonly body: object },
 ): Promise<string[] | null> {
   const path = `/compatibility${versionsPath(subject)}?verbose=true`;
-  const answer = await registry.ask("POST", path, body).catch((error) => {
+  const response = await registry.ask("POST", path, body).catch((error) => {
     // An unknown subject has no versions, so any schema is compatible.
     if (codeOf(error) === 40401) return { is_compatible: true };
     throw error;
   });
-  const { is_compatible: isCompatible, messages } = isFields(answer) ? answer : {};
+  const { is_compatible: isCompatible, messages } = isFields(response) ? response : {};
   return isCompatible === true ? null : Array.isArray(messages) ? messages.map(String) : [];
 }
 

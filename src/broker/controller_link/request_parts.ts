@@ -110,11 +110,11 @@ function groups<T>(items: readonly T[], keyOf: (item: T) => string): T[][] {
  * Merges the responses to a split request into one response. Lists are concatenated, and a numeric field gets the
  * maximum value.
  */
-export function joined<T extends object>(answers: readonly T[]): T {
-  if (answers.length === 1) return answers[0]!;
+export function joined<T extends object>(responses: readonly T[]): T {
+  if (responses.length === 1) return responses[0]!;
   const whole: Record<string, unknown> = {};
-  for (const answer of answers) {
-    for (const [name, value] of Object.entries(answer)) {
+  for (const response of responses) {
+    for (const [name, value] of Object.entries(response)) {
       const before = whole[name];
       if (before === undefined) whole[name] = Array.isArray(value) ? [...value] : value;
       else if (Array.isArray(before)) { for (const one of value) before.push(one); }

@@ -187,14 +187,14 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
         reason: messageOf(error),
         stack: error instanceof Error ? error.stack : undefined,
       });
-      if ("token" in (event as object)) this.#answerFailed(event as Request);
+      if ("token" in (event as object)) this.#respondWithFailure(event as Request);
       // Schedules a timer event, so that the shard continues after the error. The shard may still have records to
       // append, replies to send, or expired deadlines.
       this.#arm(this.#parts.clock.monotonicMs() + AFTER_ERROR_MS);
     }
   }
 
-  #answerFailed(request: Request): void {
+  #respondWithFailure(request: Request): void {
     const { token } = request;
     this.#replies.get(token)?.(this.refuse(request, ErrorCode.UNKNOWN_SERVER_ERROR));
     // The shard may still reply to this request later. The empty callback discards that reply.

@@ -106,7 +106,7 @@ export class SessionLinks {
     this.#changed.delete(wanted);
   }
 
-  /** Closes the session. A waiting request is answered now, because the closed session could no longer wake it. */
+  /** Closes the session. A waiting request is completed now, because the closed session could no longer wake it. */
   close(): void {
     this.#isClosed = true;
     for (const link of this.#links.values()) link.place.delete(link);

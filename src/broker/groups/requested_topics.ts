@@ -22,7 +22,7 @@ interface RequestedTopic {
   readonly partitions: readonly { readonly partitionIndex: number }[];
 }
 
-type AnsweredTopic = OffsetCommitResponse["topics"][number];
+type TopicResponse = OffsetCommitResponse["topics"][number];
 
 /**
  * Splits the topics of a commit into `known` (existing and authorized partitions) and `refused` (error results for the
@@ -32,9 +32,9 @@ export function splitTopics<Topic extends RequestedTopic>(
   broker: RequestedTopicsParts,
   request: { readonly topics: readonly Topic[] },
   { context, byTopicId }: { readonly context: RequestContext; readonly byTopicId: boolean },
-): { known: Topic[]; refused: AnsweredTopic[] } {
+): { known: Topic[]; refused: TopicResponse[] } {
   const known: Topic[] = [];
-  const refused: AnsweredTopic[] = [];
+  const refused: TopicResponse[] = [];
   for (const topic of request.topics) {
     const image = byTopicId ? broker.metadata.topicById(topic.topicId) : broker.metadata.topic(topic.name);
     const name = image?.name ?? topic.name;
@@ -61,7 +61,7 @@ export function splitTopics<Topic extends RequestedTopic>(
 }
 
 /** Builds a result that gives every partition of the topic the same error code. */
-export function refuseTopic({ name, topicId, partitions }: RequestedTopic, errorCode: number): AnsweredTopic {
+export function refuseTopic({ name, topicId, partitions }: RequestedTopic, errorCode: number): TopicResponse {
   return {
     name,
     topicId,
@@ -71,11 +71,11 @@ export function refuseTopic({ name, topicId, partitions }: RequestedTopic, error
 
 /** Merges the coordinator's results with the error results, so that the partitions of one topic share an entry. */
 export function merge(
-  answered: readonly AnsweredTopic[],
-  refused: readonly AnsweredTopic[],
-): AnsweredTopic[] {
-  const topics = answered.map((topic) => ({ ...topic, partitions: [...topic.partitions] }));
-  const keyOf = ({ name, topicId }: AnsweredTopic) => `${topicId}/${name}`;
+  responses: readonly TopicResponse[],
+  refused: readonly TopicResponse[],
+): TopicResponse[] {
+  const topics = responses.map((topic) => ({ ...topic, partitions: [...topic.partitions] }));
+  const keyOf = ({ name, topicId }: TopicResponse) => `${topicId}/${name}`;
   // Maps each topic to its first entry in the response. The list is reversed because a Map keeps the last value of a
   // duplicate key.
   const byKey = new Map(topics.toReversed().map((topic) => [keyOf(topic), topic]));

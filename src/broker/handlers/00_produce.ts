@@ -39,10 +39,10 @@ import { appendBatch, type Attempt, type ProducedTopic } from "../produce/produc
 import { RefusedBatches } from "../produce/refused_batches.ts";
 import { admitTransaction, topicNameIn } from "../transactions/produce_gate.ts";
 
-type Answer = ProduceResponse | typeof NO_RESPONSE;
+type ProduceResult = ProduceResponse | typeof NO_RESPONSE;
 
 /** A Produce response under construction. Its partition results may still change while the request waits. */
-interface Answers {
+interface TopicResponses {
   readonly responses: { name: string; topicId: string; partitionResponses: PartitionResult[] }[];
 }
 
@@ -79,23 +79,26 @@ function hasOneBatch({ transactionalId, topicData }: ProduceRequest): boolean {
 function appendSingleBatch(
   broker: BrokerContext,
   attempt: Attempt,
-): Answer | Promise<Answer> | Steps<Answer | Promise<Answer>> {
+): ProduceResult | Promise<ProduceResult> | Steps<ProduceResult | Promise<ProduceResult>> {
   const topic = attempt.request.topicData[0]!;
   const { name, topicId, partitionData: [data] } = topic;
   const appended = appendBatch(broker, topicOf(broker, topic, attempt), data!, attempt);
   return andThen(appended, (result) => {
-    return answerTo(broker, attempt, { responses: [{ name, topicId, partitionResponses: [result] }] });
+    return respondTo(broker, attempt, { responses: [{ name, topicId, partitionResponses: [result] }] });
   });
 }
 
 /** Appends the batches of a request one by one, and yields between them. */
-function* appendAll(broker: BrokerContext, unadmitted: Attempt): Steps<Answer | Promise<Answer>> {
+function* appendAll(
+  broker: BrokerContext,
+  unadmitted: Attempt,
+): Steps<ProduceResult | Promise<ProduceResult>> {
   const { request, context } = unadmitted;
   const admissions = request.transactionalId === null
     ? undefined
     : yield* admitTransaction(broker, request, context);
   const attempt = { ...unadmitted, admissions };
-  const responses: Answers["responses"] = [];
+  const responses: TopicResponses["responses"] = [];
   let isBegun = false;
   for (const topic of request.topicData) {
     const partitionResponses: PartitionResult[] = [];
@@ -109,7 +112,7 @@ function* appendAll(broker: BrokerContext, unadmitted: Attempt): Steps<Answer | 
       partitionResponses.push(isSteps(appended) ? yield* appended : appended);
     }
   }
-  return answerTo(broker, attempt, { responses });
+  return respondTo(broker, attempt, { responses });
 }
 
 function topicOf(
@@ -148,11 +151,11 @@ function refuseAll(request: ProduceRequest, { connection }: RequestContext) {
  * Builds the response after all batches are appended. Returns a promise if the response must wait for replicas or for
  * the disk.
  */
-function answerTo(
+function respondTo(
   broker: BrokerContext,
   attempt: Attempt,
-  response: Answers,
-): Answer | Promise<ProduceResponse> {
+  response: TopicResponses,
+): ProduceResult | Promise<ProduceResponse> {
   const { request, context, pendingAcks } = attempt;
   if (request.acks === 0) {
     const failed = response.responses.some((topic) =>
@@ -163,13 +166,13 @@ function answerTo(
   }
   return pendingAcks === null || pendingAcks.isSettled
     ? addCurrentLeaders(broker, response, context)
-    : answerAfter(broker, pendingAcks, response, attempt);
+    : respondAfter(broker, pendingAcks, response, attempt);
 }
 
-async function answerAfter(
+async function respondAfter(
   broker: BrokerContext,
   pendingAcks: PendingAcks,
-  response: Answers,
+  response: TopicResponses,
   { request, context }: Attempt,
 ): Promise<ProduceResponse> {
   const { counters } = broker.replicas;
@@ -182,16 +185,16 @@ async function answerAfter(
 /** Adds the current leader to each partition result that failed because this broker is not the leader (KIP-951). */
 function addCurrentLeaders(
   broker: BrokerContext,
-  response: Answers,
+  response: TopicResponses,
   context: RequestContext,
 ): ProduceResponse {
   if (context.apiVersion < FIRST_LEADER_VERSION) return response;
   let leaders: CurrentLeaders | undefined;
   for (const { name, topicId, partitionResponses } of response.responses) {
-    for (const answer of partitionResponses) {
-      if (answer.errorCode === ErrorCode.NONE) continue;
+    for (const result of partitionResponses) {
+      if (result.errorCode === ErrorCode.NONE) continue;
       leaders ??= new CurrentLeaders(broker, context);
-      answer.currentLeader = leaders.of({ topic: name, topicId, index: answer.index }, answer.errorCode);
+      result.currentLeader = leaders.of({ topic: name, topicId, index: result.index }, result.errorCode);
     }
   }
   return leaders === undefined ? response : { ...response, nodeEndpoints: leaders.endpoints() };

@@ -31,9 +31,9 @@ import type { FetchedPartition } from "../fetch/session.ts";
 import { type FetchPlace, type FetchWait, FetchWatch } from "../fetch/watch.ts";
 import type { PartitionRead } from "../fetch/partition_reads.ts";
 import type { FetchReader } from "../fetch/readers.ts";
-import { answerRepair } from "../repair/repair_reads.ts";
+import { handleRepair } from "../repair/repair_reads.ts";
 
-type Answer = FetchResponse | Promise<FetchResponse>;
+type FetchResult = FetchResponse | Promise<FetchResponse>;
 type Topic = FetchResponse["responses"][number];
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
@@ -49,39 +49,42 @@ const FIRST_WITH_STORAGE_ERROR = 6;
 const NO_BYTES = new Uint8Array(0);
 
 export function fetchHandler(broker: BrokerContext): Handler {
-  return handler(fetchApi, (request, context) => answer(broker, request, context), { overlap: "all" });
+  return handler(fetchApi, (request, context) => handleFetch(broker, request, context), { overlap: "all" });
 }
 
 /**
  * Handles a Fetch request.
  *
- * Requests of the same session run one at a time. Otherwise an older request could be answered with the offsets of a
+ * Requests of the same session run one at a time. Otherwise an older request could be served with the offsets of a
  * newer one.
  */
-function answer(
+function handleFetch(
   broker: BrokerContext,
   request: FetchRequest,
   context: RequestContext,
-): Answer | Steps<Answer> {
-  if (request.isRepair) return answerRepair(broker, request, context);
+): FetchResult | Steps<FetchResult> {
+  if (request.isRepair) return handleRepair(broker, request, context);
   const session = broker.fetchSessions.find(request.sessionId || request.wakesSessionId);
-  // If the session's previous request is still waiting for records, answers it now. Responses are sent in request
+  // If the session's previous request is still waiting for records, completes it now. Responses are sent in request
   // order, so the previous request would otherwise delay this one.
   if (request.wakesSessionId > 0 || session?.nextEpoch === request.sessionEpoch) {
     session?.links.waiting?.finish();
   }
   const reading = session?.reading ?? null;
-  if (reading !== null) return answerAfter(reading, () => answer(broker, request, context));
+  if (reading !== null) return respondAfter(reading, () => handleFetch(broker, request, context));
   const plan = planFetch(broker, request, context);
   if (typeof plan === "number") return { errorCode: plan, sessionId: 0, responses: [] };
   const incoming = fetchOf(broker, request, context, plan);
   incoming.reader.onRequest();
   const first = read(broker, incoming, { partitions: plan.partitions, isFirst: true });
-  return andThen(first, (round) => answerOrWait(broker, incoming, round));
+  return andThen(first, (round) => respondOrWait(broker, incoming, round));
 }
 
 /** Waits until the session's previous request has finished reading, then handles this request. */
-function* answerAfter(reading: Promise<void>, next: () => Answer | Steps<Answer>): Steps<Answer> {
+function* respondAfter(
+  reading: Promise<void>,
+  next: () => FetchResult | Steps<FetchResult>,
+): Steps<FetchResult> {
   yield reading;
   const work = next();
   return isSteps(work) ? yield* work : work;
@@ -101,7 +104,7 @@ function read(
   return session !== null && isSteps(work) ? session.read(work) : work;
 }
 
-function answerOrWait(broker: BrokerContext, fetch: Fetch, round: Round): Answer {
+function respondOrWait(broker: BrokerContext, fetch: Fetch, round: Round): FetchResult {
   const { plan } = fetch;
   const minBytes = round.isComing ? Math.max(1, fetch.minBytes) : fetch.minBytes;
   const enough = round.urgent || round.isFull || round.bytes >= minBytes ||
@@ -113,7 +116,7 @@ function answerOrWait(broker: BrokerContext, fetch: Fetch, round: Round): Answer
   // Also responds at once if a partition changed while the partitions were being read. A wait that starts now would not
   // be notified of that change.
   if (enough || isEmpty || begins || hasMovedOn(fetch, round)) return respond(broker, fetch, round);
-  return waitThenAnswer(broker, fetch, round);
+  return waitThenRespond(broker, fetch, round);
 }
 
 /**
@@ -128,7 +131,7 @@ function maxWaitMs({ config }: BrokerContext, { request }: Fetch, { isComing }: 
  * Waits for more records, then reads the partitions again and responds. An incremental fetch reads only the changed
  * partitions again.
  */
-function waitThenAnswer(broker: BrokerContext, fetch: Fetch, first: Round): Promise<FetchResponse> {
+function waitThenRespond(broker: BrokerContext, fetch: Fetch, first: Round): Promise<FetchResponse> {
   const { context, plan, reader } = fetch;
   const links = plan.session?.links;
   if (links !== undefined) {

@@ -31,7 +31,7 @@ import { within } from "../../platform/time/within.ts";
 import type { Partition } from "../replica/partition.ts";
 
 type Requested = ListOffsetsRequest["topics"][number]["partitions"][number];
-type Answer = ListOffsetsResponse["topics"][number]["partitions"][number];
+type PartitionResponse = ListOffsetsResponse["topics"][number]["partitions"][number];
 
 /** The special timestamps, by Kafka's names. */
 const LATEST = -1;
@@ -52,7 +52,7 @@ const specialSince: ReadonlyMap<Long, number> = new Map([
 /** The special timestamps that need only the local log. */
 const onlyLocal: ReadonlySet<Long> = new Set([LATEST, MAX_TIMESTAMP, EARLIEST_LOCAL]);
 
-type Position = Required<Pick<Answer, "timestamp" | "offset" | "leaderEpoch">>;
+type Position = Required<Pick<PartitionResponse, "timestamp" | "offset" | "leaderEpoch">>;
 const NOT_FOUND: Position = { timestamp: -1, offset: -1, leaderEpoch: -1 };
 
 export function listOffsetsHandler(broker: BrokerContext): Handler {
@@ -62,12 +62,12 @@ export function listOffsetsHandler(broker: BrokerContext): Handler {
       [...new Map(topic.partitions.map((one) => [one.partitionIndex, one])).values()]
         .map((requested) => ({ topic, requested }))
     );
-    const answers = yield* mapInGroups(
+    const responses = yield* mapInGroups(
       places,
       ({ topic, requested }) =>
-        answerOne(broker, { topic: topic.name, request, context, duplicates }, requested),
+        handlePartition(broker, { topic: topic.name, request, context, duplicates }, requested),
     );
-    const byTopic = Map.groupBy(answers, (_, index) => places[index]!.topic);
+    const byTopic = Map.groupBy(responses, (_, index) => places[index]!.topic);
     return {
       topics: request.topics.map((topic) => ({ name: topic.name, partitions: byTopic.get(topic) ?? [] })),
     };
@@ -99,9 +99,13 @@ interface Asked {
   readonly duplicates: ReadonlySet<string>;
 }
 
-function answerOne(broker: BrokerContext, asked: Asked, requested: Requested): Answer | Promise<Answer> {
+function handlePartition(
+  broker: BrokerContext,
+  asked: Asked,
+  requested: Requested,
+): PartitionResponse | Promise<PartitionResponse> {
   const { partitionIndex, timestamp } = requested;
-  const refuse = (errorCode: number): Answer => ({ partitionIndex, errorCode });
+  const refuse = (errorCode: number): PartitionResponse => ({ partitionIndex, errorCode });
   if (!broker.access.allows(asked.context, TopicRight.DESCRIBE, asked.topic)) {
     return refuse(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   }
@@ -119,7 +123,7 @@ function answerOne(broker: BrokerContext, asked: Asked, requested: Requested): A
   const wanted = timestamp === EARLIEST && asked.request.replicaId >= 0 ? EARLIEST_LOCAL : timestamp;
   const look = () => lookUp(partition, wanted, readableEnd(partition, asked.request));
   const isLocal = partition.tier === null || onlyLocal.has(wanted) && !partition.tier.isEndUnknown;
-  const answer = (position: Position | number): Answer => {
+  const respond = (position: Position | number): PartitionResponse => {
     // A new leader's high watermark may at first be lower than offsets that clients have already seen. Until it has
     // caught up, the client gets a retriable error (KIP-207).
     if (isBehind && (timestamp === LATEST || position === NOT_FOUND)) return refuse(notYet(asked.context));
@@ -128,7 +132,7 @@ function answerOne(broker: BrokerContext, asked: Asked, requested: Requested): A
       : { partitionIndex, errorCode: ErrorCode.NONE, ...position };
   };
   const found = isLocal ? look() : lookUpInStore(broker, partition, look);
-  return found instanceof Promise ? found.then(answer) : answer(found);
+  return found instanceof Promise ? found.then(respond) : respond(found);
 }
 
 /**

@@ -54,7 +54,7 @@ export function metadataHandler(broker: BrokerContext): Handler {
     const missing = missingTopics(broker, request, context);
     const creations = missing.length === 0 ? new Map() : yield* waitFor(create(broker, context, missing));
     const topics = yield* describeTopics(broker, request, context, creations);
-    return answerWith(broker, request, context, topics);
+    return respondWith(broker, request, context, topics);
   });
 }
 
@@ -130,7 +130,7 @@ function* describeTopics(
 }
 
 /** Builds the Metadata response from the described `topics`, the live brokers and the cluster's data. */
-function answerWith(
+function respondWith(
   broker: BrokerContext,
   request: MetadataRequest,
   context: RequestContext,

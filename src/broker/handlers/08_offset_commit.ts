@@ -36,11 +36,11 @@ export function offsetCommitHandler(broker: BrokerContext): Handler {
       context: groupRequestContext(context),
       request: { ...request, topics: known },
     } as const;
-    const answer = await broker.groups.ask<OffsetCommitResponse>(
+    const response = await broker.groups.ask<OffsetCommitResponse>(
       request.groupId,
       asked,
       (errorCode) => ({ topics: refuseAll(known, errorCode) }),
     );
-    return refused.length === 0 ? answer : { topics: merge(answer.topics, refused) };
+    return refused.length === 0 ? response : { topics: merge(response.topics, refused) };
   });
 }

@@ -28,13 +28,16 @@ export function offsetFetchHandler(broker: BrokerContext): Handler {
     const { requireStable } = request;
     if (apiVersion < FIRST_BATCHED_VERSION) {
       const asked = { group: singleGroup(request), requireStable, context };
-      const answer = yield* waitFor(fetchGroup(broker, asked));
-      const { errorCode = ErrorCode.NONE } = answer;
+      const response = yield* waitFor(fetchGroup(broker, asked));
+      const { errorCode = ErrorCode.NONE } = response;
       // Version 1 has error codes only for partitions.
       if (apiVersion < 2 && errorCode !== ErrorCode.NONE) {
         return { errorCode, topics: request.topics!.map((topic) => refuseNamed(topic, errorCode)) };
       }
-      return { errorCode, topics: answer.topics.map(({ name = "", partitions }) => ({ name, partitions })) };
+      return {
+        errorCode,
+        topics: response.topics.map(({ name = "", partitions }) => ({ name, partitions })),
+      };
     }
     const byTopicId = apiVersion >= FIRST_TOPIC_ID_VERSION;
     const fetchOne = (group: OffsetFetchGroup) => {
@@ -80,12 +83,12 @@ async function fetchGroup(
   const hidden = new Set(group.topics?.filter((topic) => !maySee(topic)));
   const topics = group.topics?.filter((topic) => !hidden.has(topic)) ?? null;
   const asked = { type: "offsetFetch", group: { ...group, topics }, requireStable } as const;
-  const answer = await broker.groups.ask<OffsetFetchGroupResult>(group.groupId, asked, refuse);
-  if (answer.errorCode) return answer;
+  const response = await broker.groups.ask<OffsetFetchGroupResult>(group.groupId, asked, refuse);
+  if (response.errorCode) return response;
   return {
-    ...answer,
+    ...response,
     topics: [
-      ...isAll ? answer.topics.filter(maySee) : answer.topics,
+      ...isAll ? response.topics.filter(maySee) : response.topics,
       ...Array.from(hidden, (topic) => refuseTopic(topic, ErrorCode.TOPIC_AUTHORIZATION_FAILED)),
     ],
   };
@@ -106,13 +109,13 @@ async function fetchGroupById(
     unknown.push(refuseTopic(topic, ErrorCode.UNKNOWN_TOPIC_ID));
     return [];
   }) ?? null;
-  const answer = await fetchGroup(broker, { group: { ...group, topics }, requireStable, context });
-  const named = answer.topics.flatMap((topic) => {
+  const response = await fetchGroup(broker, { group: { ...group, topics }, requireStable, context });
+  const named = response.topics.flatMap((topic) => {
     const topicId = broker.metadata.topic(topic.name ?? "")?.id;
     // Omits deleted topics, because this response version identifies topics by id and their ids are no longer known.
     return topicId === undefined ? [] : [{ ...topic, topicId }];
   });
-  return { ...answer, topics: answer.errorCode ? [] : [...named, ...unknown] };
+  return { ...response, topics: response.errorCode ? [] : [...named, ...unknown] };
 }
 
 function refuseNamed(

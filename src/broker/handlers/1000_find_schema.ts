@@ -15,7 +15,7 @@ const MAX_MESSAGE_LENGTH = 8_000;
 export function findSchemaHandler(broker: BrokerContext): Handler {
   return handler(findSchema, async ({ subject, id, guid, schemaType, schema }, context) => {
     const text = schemaType === "" ? null : { type: schemaType, text: decodeUtf8(schema, 0, schema.length) };
-    const found = await (await broker.schemas()).answer({
+    const found = await (await broker.schemas()).handle({
       subject,
       name: guid || (id === -1 ? null : id >>> 0),
       text,

@@ -27,7 +27,7 @@ export function shareJobsHandler(broker: BrokerContext): Handler {
     const partition = checkPlace(broker, { topicId, index }, context) ||
       broker.replicas.leaderById(topicId, index);
     if (typeof partition === "number") return { ...failure(partition), jobs: [] };
-    const answer = await broker.shares.sessions.visit(
+    const response = await broker.shares.sessions.visit(
       groupId,
       partition,
       (share) =>
@@ -36,6 +36,6 @@ export function shareJobsHandler(broker: BrokerContext): Handler {
           what: shareJobs.name,
         }),
     );
-    return { jobs: [], ...answer };
+    return { jobs: [], ...response };
   }, { isOwn: true });
 }

@@ -27,12 +27,12 @@ export function describeGroupsHandler(broker: BrokerContext): Handler {
         context: groupRequestContext(context),
         groupIds: [groupId],
       } as const;
-      const answer = await broker.groups.ask<{ groups: readonly DescribedGroup[] }>(
+      const response = await broker.groups.ask<{ groups: readonly DescribedGroup[] }>(
         groupId,
         asked,
         (errorCode) => ({ groups: [{ ...refusal, groupId, errorCode }] }),
       );
-      const group = answer.groups[0]!;
+      const group = response.groups[0]!;
       if (!request.includeAuthorizedOperations || group.errorCode !== ErrorCode.NONE) return group;
       const authorizedOperations = broker.access.operations(context, ResourceType.GROUP, groupId);
       return { ...group, authorizedOperations };

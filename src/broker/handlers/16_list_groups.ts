@@ -17,10 +17,10 @@ export function listGroupsHandler(broker: BrokerContext): Handler {
     }
     for (const shard of broker.groups.shards) {
       const asked = { type: "listGroups", statesFilter, typesFilter } as const;
-      const answer = await shard.request(asked) as { errorCode: number; groups: readonly ListedGroup[] };
-      if (answer.errorCode !== ErrorCode.NONE) return { errorCode: answer.errorCode, groups: [] };
+      const response = await shard.request(asked) as { errorCode: number; groups: readonly ListedGroup[] };
+      if (response.errorCode !== ErrorCode.NONE) return { errorCode: response.errorCode, groups: [] };
       groups.push(
-        ...answer.groups.filter(({ groupId }) =>
+        ...response.groups.filter(({ groupId }) =>
           maySeeAll || access.has(context, GroupRight.DESCRIBE, groupId)
         ),
       );

@@ -17,7 +17,7 @@ import { within } from "../../platform/time/within.ts";
 import type { PartitionTier } from "../../tier/partition_tier.ts";
 import { isInternalTopic } from "../../core/topic_names.ts";
 
-type Answer = DeleteRecordsResponse["topics"][number]["partitions"][number];
+type PartitionResponse = DeleteRecordsResponse["topics"][number]["partitions"][number];
 
 const HIGH_WATERMARK = -1;
 /** How long a deletion that has reached every replica waits for the controller, so that it also works without one. */
@@ -39,14 +39,14 @@ export function deleteRecordsHandler(broker: BrokerContext): Handler {
           ? await deleteBelow(broker, topic.name, { partitionIndex, offset, timeoutMs })
           : { partitionIndex, lowWatermark: -1, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED },
     );
-    const answers = yield* waitFor(deletions);
-    const byTopic = Map.groupBy(answers, (_, index) => places[index]!.topic);
+    const responses = yield* waitFor(deletions);
+    const byTopic = Map.groupBy(responses, (_, index) => places[index]!.topic);
     const topics = request.topics.map((topic) => ({
       name: topic.name,
       partitions: byTopic.get(topic) ?? [],
     }));
     // Saves the new log start offsets before responding, so that deleted records do not reappear after a crash.
-    const deleted = places.filter((_, at) => answers[at]!.errorCode === ErrorCode.NONE)
+    const deleted = places.filter((_, at) => responses[at]!.errorCode === ErrorCode.NONE)
       .map(({ topic, partitionIndex }) => ({ topic: topic.name, index: partitionIndex }));
     if (deleted.length === 0) return { topics };
     if (yield* waitFor(broker.replicas.saveLogStartOffsets(deleted))) return { topics };
@@ -58,17 +58,17 @@ export function deleteRecordsHandler(broker: BrokerContext): Handler {
  * Turns a successful result into KAFKA_STORAGE_ERROR. Called when the log start offset could not be saved. The error is
  * retriable, because a full disk may have room later.
  */
-function notSaved(answer: Answer): Answer {
-  if (answer.errorCode !== ErrorCode.NONE) return answer;
-  return { ...answer, lowWatermark: -1, errorCode: ErrorCode.KAFKA_STORAGE_ERROR };
+function notSaved(response: PartitionResponse): PartitionResponse {
+  if (response.errorCode !== ErrorCode.NONE) return response;
+  return { ...response, lowWatermark: -1, errorCode: ErrorCode.KAFKA_STORAGE_ERROR };
 }
 
 async function deleteBelow(
   broker: BrokerContext,
   topic: string,
   { partitionIndex, offset, timeoutMs }: { partitionIndex: number; offset: number; timeoutMs: number },
-): Promise<Answer> {
-  const refuse = (errorCode: number): Answer => ({ partitionIndex, lowWatermark: -1, errorCode });
+): Promise<PartitionResponse> {
+  const refuse = (errorCode: number): PartitionResponse => ({ partitionIndex, lowWatermark: -1, errorCode });
   if (isInternalTopic(topic)) return refuse(ErrorCode.INVALID_TOPIC_EXCEPTION);
   const partition = broker.replicas.leaderOf(topic, partitionIndex);
   if (typeof partition === "number") return refuse(partition);

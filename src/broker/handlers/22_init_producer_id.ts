@@ -30,15 +30,15 @@ export function initProducerIdHandler(broker: BrokerContext): Handler {
       return { errorCode: ErrorCode.NONE, producerId: given.producerId, producerEpoch: 0 };
     }
     const expected = producerId === -1 ? null : { producerId, producerEpoch };
-    const answer = await broker.transactions.ask({
+    const response = await broker.transactions.ask({
       type: "initProducerId",
       transactionalId,
       timeoutMs,
       expected,
     });
     return {
-      ...answer,
-      errorCode: fencedErrorCode(answer.errorCode, context.apiVersion >= FIRST_FENCED_VERSION),
+      ...response,
+      errorCode: fencedErrorCode(response.errorCode, context.apiVersion >= FIRST_FENCED_VERSION),
     };
   }, { versions: { min: 0, max: 5 } });
 }

@@ -15,7 +15,7 @@ import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 type Asked = OffsetForLeaderEpochRequest["topics"][number]["partitions"][number];
-type Answer = OffsetForLeaderEpochResponse["topics"][number]["partitions"][number];
+type PartitionResponse = OffsetForLeaderEpochResponse["topics"][number]["partitions"][number];
 
 export function offsetForLeaderEpochHandler(broker: BrokerContext): Handler {
   const { access } = broker;
@@ -24,16 +24,16 @@ export function offsetForLeaderEpochHandler(broker: BrokerContext): Handler {
     for (const { topic, partitions } of request.topics) {
       const maySee = access.has(context, ClusterRight.CLUSTER_ACTION) ||
         access.allows(context, TopicRight.DESCRIBE, topic);
-      const answer = (asked: Asked) =>
-        maySee ? answerOne(broker, topic, asked) : refuse(asked, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-      topics.push({ topic, partitions: yield* mapSteps(partitions, answer) });
+      const responseFor = (asked: Asked) =>
+        maySee ? handlePartition(broker, topic, asked) : refuse(asked, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+      topics.push({ topic, partitions: yield* mapSteps(partitions, responseFor) });
       yield;
     }
     return { topics };
   });
 }
 
-function answerOne({ replicas }: BrokerContext, topic: string, asked: Asked): Answer {
+function handlePartition({ replicas }: BrokerContext, topic: string, asked: Asked): PartitionResponse {
   const partition = replicas.leaderOf(topic, asked.partition);
   if (typeof partition === "number") return refuse(asked, partition);
   const epochError = partition.checkLeaderEpoch(asked.currentLeaderEpoch);
@@ -42,6 +42,6 @@ function answerOne({ replicas }: BrokerContext, topic: string, asked: Asked): An
   return { errorCode: ErrorCode.NONE, partition: asked.partition, leaderEpoch: epoch, endOffset };
 }
 
-function refuse({ partition }: Asked, errorCode: number): Answer {
+function refuse({ partition }: Asked, errorCode: number): PartitionResponse {
   return { errorCode, partition, leaderEpoch: -1, endOffset: -1 };
 }

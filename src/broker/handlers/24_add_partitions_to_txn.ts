@@ -35,18 +35,18 @@ export function addPartitionsToTxnHandler(broker: BrokerContext): Handler {
       topics: request.v3AndBelowTopics ?? [],
     };
     const { access } = broker;
-    const answer = (errorOf: (topic: string) => number) => ({
+    const respond = (errorOf: (topic: string) => number) => ({
       resultsByTopicV3AndBelow: resultOf(transaction, errorOf).topicResults,
     });
     if (!access.allows(context, TransactionRight.WRITE, transaction.transactionalId)) {
-      return answer(() => ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+      return respond(() => ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
     }
     const refused = new Set(
       transaction.topics.map(({ name }) => name)
         .filter((name) => isInternalTopic(name) || !access.allows(context, TopicRight.WRITE, name)),
     );
     if (refused.size > 0) {
-      return answer((topic) =>
+      return respond((topic) =>
         refused.has(topic) ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : ErrorCode.OPERATION_NOT_ATTEMPTED
       );
     }

@@ -24,7 +24,7 @@ export function endTxnHandler(broker: BrokerContext): Handler {
     if (!broker.access.allows(context, TransactionRight.WRITE, transactionalId)) {
       return { errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED };
     }
-    const answer = await broker.transactions.ask({
+    const response = await broker.transactions.ask({
       type: "endTransaction",
       transactionalId,
       producerId,
@@ -32,6 +32,9 @@ export function endTxnHandler(broker: BrokerContext): Handler {
       isCommit: committed,
       transactionVersion: apiVersion >= FIRST_EPOCH_VERSION ? EPOCH_PER_TRANSACTION : 0,
     });
-    return { ...answer, errorCode: fencedErrorCode(answer.errorCode, apiVersion >= FIRST_FENCED_VERSION) };
+    return {
+      ...response,
+      errorCode: fencedErrorCode(response.errorCode, apiVersion >= FIRST_FENCED_VERSION),
+    };
   });
 }

@@ -88,8 +88,8 @@ async function admit(
   if (guard === null) return null;
   const { topic, index } = partition;
   const question = { transactionalId, producerId, producerEpoch, topic, partition: index, adds };
-  const answer = await admission(guard, start, () => broker.transactions.verify(question));
-  return typeof answer === "number" ? toClient(answer, apiVersion) : answer;
+  const result = await admission(guard, start, () => broker.transactions.verify(question));
+  return typeof result === "number" ? toClient(result, apiVersion) : result;
 }
 
 /**

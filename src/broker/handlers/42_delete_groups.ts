@@ -16,12 +16,12 @@ export function deleteGroupsHandler(broker: BrokerContext): Handler {
       }
       const errorCode = await deleteShareState(broker, groupId);
       if (errorCode !== ErrorCode.NONE) return { groupId, errorCode };
-      const answer = await broker.groups.ask<{ results: readonly DeletedGroup[] }>(
+      const response = await broker.groups.ask<{ results: readonly DeletedGroup[] }>(
         groupId,
         { type: "deleteGroups", groupIds: [groupId] },
         (errorCode) => ({ results: [{ groupId, errorCode }] }),
       );
-      return answer.results[0]!;
+      return response.results[0]!;
     };
     return { results: yield* mapInGroups([...new Set(request.groupsNames)], remove) };
   });

@@ -20,10 +20,10 @@ export function offsetDeleteHandler(broker: BrokerContext): Handler {
     if (request.groupId === "") return refuse(ErrorCode.INVALID_GROUP_ID);
     const { known, refused } = splitTopics(broker, request, context);
     const asked = { type: "offsetDelete", request: { ...request, topics: known } } as const;
-    const answer = await broker.groups.ask<OffsetDeleteResponse>(request.groupId, asked, refuse);
-    return answer.errorCode === ErrorCode.NONE
-      ? { ...answer, topics: [...answer.topics, ...refused] }
-      : answer;
+    const response = await broker.groups.ask<OffsetDeleteResponse>(request.groupId, asked, refuse);
+    return response.errorCode === ErrorCode.NONE
+      ? { ...response, topics: [...response.topics, ...refused] }
+      : response;
   });
 }
 

@@ -33,7 +33,7 @@ export function describeClientQuotasHandler({ access, metadata }: BrokerContext)
 /**
  * Sorts quota entities into the order in which Kafka returns them, which is the iteration order of a Java hash map.
  *
- * The order depends on the request's filter, because Kafka answers filtered requests from separate index maps.
+ * The order depends on the request's filter, because Kafka serves filtered requests from separate index maps.
  */
 function ordered(all: readonly QuotaEntity[], components: readonly Component[]): readonly QuotaEntity[] {
   const entities = inMapOrder(all, hashOf);

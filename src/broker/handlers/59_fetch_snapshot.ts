@@ -12,23 +12,28 @@ import { ClusterRight } from "../../security/acl/rights.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
-type Answer = FetchSnapshotResponse["topics"][number]["partitions"][number];
+type PartitionResponse = FetchSnapshotResponse["topics"][number]["partitions"][number];
 
 export function fetchSnapshotHandler({ replicas, access }: BrokerContext): Handler {
   return handler(fetchSnapshot, ({ topics }) => ({
     errorCode: ErrorCode.NONE,
     topics: topics.map(({ name, partitions }) => ({
       name,
-      partitions: partitions.map(({ partition: index, currentLeaderEpoch, snapshotId }): Answer => {
-        const answer = (errorCode: number, producers: Uint8Array = new Uint8Array(0)): Answer => (
-          { index, errorCode, snapshotId, size: producers.length, position: 0, unalignedRecords: producers }
-        );
-        const partition = replicas.leaderOf(name, index);
-        if (typeof partition === "number") return answer(partition);
-        const epochError = partition.checkLeaderEpoch(currentLeaderEpoch);
-        if (epochError !== ErrorCode.NONE) return answer(epochError);
-        return answer(ErrorCode.NONE, partition.log.producers.encodeBefore(snapshotId.endOffset));
-      }),
+      partitions: partitions.map(
+        ({ partition: index, currentLeaderEpoch, snapshotId }): PartitionResponse => {
+          const respond = (
+            errorCode: number,
+            producers: Uint8Array = new Uint8Array(0),
+          ): PartitionResponse => (
+            { index, errorCode, snapshotId, size: producers.length, position: 0, unalignedRecords: producers }
+          );
+          const partition = replicas.leaderOf(name, index);
+          if (typeof partition === "number") return respond(partition);
+          const epochError = partition.checkLeaderEpoch(currentLeaderEpoch);
+          if (epochError !== ErrorCode.NONE) return respond(epochError);
+          return respond(ErrorCode.NONE, partition.log.producers.encodeBefore(snapshotId.endOffset));
+        },
+      ),
     })),
   }), { needs: access.onCluster(ClusterRight.CLUSTER_ACTION), isOwn: true });
 }

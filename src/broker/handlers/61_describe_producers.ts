@@ -15,14 +15,14 @@ import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { isValidTopicName } from "../../core/topic_names.ts";
 
-type Answer = DescribeProducersResponse["topics"][number]["partitions"][number];
+type PartitionResponse = DescribeProducersResponse["topics"][number]["partitions"][number];
 
 export function describeProducersHandler(broker: BrokerContext): Handler {
   return handler(describeProducers, function* (request, context) {
     const distinct = yield* eachOnceInSteps(request.topics, JSON.stringify);
     const topics = yield* mapSteps(distinct, ({ name, partitionIndexes }) => ({
       name,
-      partitions: eachOnce(partitionIndexes).map((partitionIndex): Answer => {
+      partitions: eachOnce(partitionIndexes).map((partitionIndex): PartitionResponse => {
         const partition = !isValidTopicName(name)
           ? ErrorCode.INVALID_TOPIC_EXCEPTION
           : broker.access.allows(context, TopicRight.READ, name)

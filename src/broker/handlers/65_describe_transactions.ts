@@ -11,7 +11,7 @@ import { TopicRight, TransactionRight } from "../../security/acl/rights.ts";
 import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
-type Answer = DescribeTransactionsResponse["transactionStates"][number];
+type TransactionResponse = DescribeTransactionsResponse["transactionStates"][number];
 
 export function describeTransactionsHandler(broker: BrokerContext): Handler {
   return handler(describeTransactions, function* ({ transactionalIds }, context) {
@@ -21,7 +21,11 @@ export function describeTransactionsHandler(broker: BrokerContext): Handler {
   });
 }
 
-function describe(broker: BrokerContext, transactionalId: string, context: RequestContext): Answer {
+function describe(
+  broker: BrokerContext,
+  transactionalId: string,
+  context: RequestContext,
+): TransactionResponse {
   const { access, transactions } = broker;
   const found = access.allows(context, TransactionRight.DESCRIBE, transactionalId)
     ? transactions.find(transactionalId)

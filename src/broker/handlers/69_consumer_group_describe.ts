@@ -41,12 +41,12 @@ async function describe(
   }
   if (groupId === "") return refuse(ErrorCode.INVALID_GROUP_ID);
   const { topics } = broker.metadata.image;
-  const answer = await broker.groups.ask<{ groups: readonly DescribedConsumerGroup[] }>(
+  const response = await broker.groups.ask<{ groups: readonly DescribedConsumerGroup[] }>(
     groupId,
     { type: "describeConsumerGroups", groupIds: [groupId], topics },
     (errorCode) => ({ groups: [refuse(errorCode)] }),
   );
-  const group = answer.groups[0]!;
+  const group = response.groups[0]!;
   const isHidden = group.members.some(({ assignment, targetAssignment }) =>
     [...assignment.topicPartitions, ...targetAssignment.topicPartitions]
       .some(({ topicName }) => !broker.access.has(context, TopicRight.DESCRIBE, topicName))

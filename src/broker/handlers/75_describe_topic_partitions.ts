@@ -32,7 +32,7 @@ export function describeTopicPartitionsHandler(broker: BrokerContext): Handler {
     );
     // A request for all topics leaves out those that the client may not describe.
     const refused = request.topics.length > 0 ? hidden.map(unauthorizedTopic) : [];
-    const answer = (nextCursor: Cursor | null) => ({
+    const respond = (nextCursor: Cursor | null) => ({
       topics: [
         ...topics.map((topic) => ({
           ...topic,
@@ -52,16 +52,16 @@ export function describeTopicPartitionsHandler(broker: BrokerContext): Handler {
         continue;
       }
       const first = cursor?.topicName === name ? Math.max(cursor.partitionIndex, 0) : 0;
-      if (left === 0) return answer({ topicName: name, partitionIndex: first });
+      if (left === 0) return respond({ topicName: name, partitionIndex: first });
       const described = describeTopic(broker, topic, first, left);
       topics.push(described);
       left -= described.partitions.length;
       const next = first + described.partitions.length;
       if (next < topic.partitions.length) {
-        return answer({ topicName: name, partitionIndex: next });
+        return respond({ topicName: name, partitionIndex: next });
       }
     }
-    return answer(null);
+    return respond(null);
   });
 }
 

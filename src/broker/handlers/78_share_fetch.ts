@@ -189,7 +189,7 @@ function limitsOf({ config, quotas }: BrokerContext, { request, context, session
     request.maxBytes,
     config.get("fetch.max.bytes"),
     quotas.maxFetchBytes(context),
-    context.connection.answerBytes ?? Infinity,
+    context.connection.responseBytes ?? Infinity,
     COPIED_BYTES,
   );
   return {
@@ -222,7 +222,7 @@ function respond(
       fetched: merged.get(key)?.fetched ?? new Fetched(),
     });
   }
-  const answers = Array.from(merged.values(), ({ topicId, index, fetched, error, storedEpoch = 0 }) => ({
+  const responses = Array.from(merged.values(), ({ topicId, index, fetched, error, storedEpoch = 0 }) => ({
     topicId,
     index,
     errorCode: fetched.error.errorCode,
@@ -235,5 +235,5 @@ function respond(
     deletedRecords: fetched.deletedRecords,
   }));
   const { isSluiceWorker: knowsSluiceWorkers, followsLocks: handsLocksOver } = asked.request;
-  return { ...sessionResponse(broker, answers, asked), knowsSluiceWorkers, handsLocksOver };
+  return { ...sessionResponse(broker, responses, asked), knowsSluiceWorkers, handsLocksOver };
 }

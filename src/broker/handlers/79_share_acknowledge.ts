@@ -31,12 +31,12 @@ export function shareAcknowledgeHandler(broker: BrokerContext): Handler {
     const all = await (request.isRenewAck ? Promise.all(own) : confirm(session, own, atOnce));
     const results = hasAcknowledgements(request) ? all : all.filter(({ error }) => error !== NO_ERROR);
     if (request.shareSessionEpoch === CLOSE_EPOCH) sessions.close(session);
-    const answers = results.map(({ topicId, index, error, storedEpoch = 0 }) => ({
+    const responses = results.map(({ topicId, index, error, storedEpoch = 0 }) => ({
       topicId,
       index,
       storedEpoch,
       ...error,
     }));
-    return sessionResponse(broker, answers, { session, context });
+    return sessionResponse(broker, responses, { session, context });
   });
 }

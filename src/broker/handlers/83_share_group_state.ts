@@ -33,11 +33,11 @@ export function shareGroupStateHandlers(broker: BrokerContext): Handler[] {
           ? await broker.shares.coordinator.ask({ groupId, topicId, partition }, operationOf(type, fields))
           : stateError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."),
       }));
-      return asked.then((answers) => {
+      return asked.then((responses) => {
         let at = 0;
         const results = topics.map(({ topicId, partitions: { length } }) => ({
           topicId,
-          partitions: answers.slice(at, at += length),
+          partitions: responses.slice(at, at += length),
         }));
         return { results };
       });

@@ -15,9 +15,9 @@ import { incrementalAlterConfigs } from "../../protocol/messages/44_incremental_
 import type { Api } from "../../protocol/schema.ts";
 import { configsError } from "../../server/access/config_access.ts";
 import {
-  type AlterAnswer,
   type AlteredResource,
   type AlterRequest,
+  type AlterResponse,
   type Verdict,
   withVerdicts,
 } from "../../server/shared_apis/config_verdicts.ts";
@@ -42,8 +42,8 @@ export function configsRequest(api: Api, request: unknown): AlterRequest | null 
 export async function checkedConfigs(
   broker: BrokerContext,
   { request, context }: { readonly request: AlterRequest; readonly context: RequestContext },
-  ask: (request: AlterRequest) => Promise<AlterAnswer>,
-): Promise<AlterAnswer> {
+  ask: (request: AlterRequest) => Promise<AlterResponse>,
+): Promise<AlterResponse> {
   const verdicts = new Map<AlteredResource, Verdict>();
   for (const resource of request.resources) {
     const verdict = loggersVerdict(broker, resource, { asker: context, ...request }) ??

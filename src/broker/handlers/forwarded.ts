@@ -1,5 +1,5 @@
 /**
- * Forwards the requests that only the controller can answer, so that clients need not find the controller (KIP-590). A
+ * Forwards the requests that only the controller can handle, so that clients need not find the controller (KIP-590). A
  * request keeps its API version. A request for many topics is split into several smaller requests.
  */
 
@@ -35,16 +35,16 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
       // `await`.
       const configs = configsRequest(api, request);
       if (configs !== null) {
-        const answer = await checkedConfigs(broker, { request: configs, context }, async (checked) => {
+        const response = await checkedConfigs(broker, { request: configs, context }, async (checked) => {
           return await askController(broker, api, checked as never, context) as never;
         });
         await broker.metadata.whenCaughtUp();
-        return answer as never;
+        return response as never;
       }
-      const answers: Encodable<A["response"]>[] = [];
+      const responses: Encodable<A["response"]>[] = [];
       const [within, beyond] = withinReach(api, request);
       for (const part of partsOf(api, within, cutting)) {
-        if (answers.length > 0) {
+        if (responses.length > 0) {
           // A large request is split into smaller requests. Each is sent only after the previous one is applied, so
           // that requests of other clients can run in between.
           await broker.metadata.whenCaughtUp();
@@ -52,13 +52,13 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
           // otherwise run in one iteration and block other work.
           await broker.platform.timers.yield();
         }
-        answers.push(await askController(broker, api, part, context));
+        responses.push(await askController(broker, api, part, context));
       }
-      if (beyond !== null) answers.push(refusalOf(api, beyond, TOO_MANY) as Encodable<A["response"]>);
+      if (beyond !== null) responses.push(refusalOf(api, beyond, TOO_MANY) as Encodable<A["response"]>);
       // Waits until this broker has applied the change, because the client's next request may ask this broker for the
       // new data.
       await broker.metadata.whenCaughtUp();
-      return joined(answers as object[]) as Encodable<A["response"]>;
+      return joined(responses as object[]) as Encodable<A["response"]>;
     });
   return forwardedApis.map(forward);
 }

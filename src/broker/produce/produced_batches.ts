@@ -71,10 +71,10 @@ export function appendBatch(
   attempt: Attempt,
 ): PartitionResult | Steps<PartitionResult> {
   const append = { name, data, attempt, sent: sentBatchOf(asked, data.index, data.records ?? NO_RECORDS) };
-  const answer = tryAppend(broker, append);
-  if (answer instanceof Promise) return appendPrepared(broker, append, answer);
-  if (answer.errorCode !== ErrorCode.NONE) onRefused(broker, append, answer);
-  return answer;
+  const result = tryAppend(broker, append);
+  if (result instanceof Promise) return appendPrepared(broker, append, result);
+  if (result.errorCode !== ErrorCode.NONE) onRefused(broker, append, result);
+  return result;
 }
 
 function* appendPrepared(
@@ -82,10 +82,10 @@ function* appendPrepared(
   append: Append,
   preparing: Promise<Prepared>,
 ): Steps<PartitionResult> {
-  let answer: PartitionResult | Promise<Prepared> = preparing;
-  while (answer instanceof Promise) answer = tryAppend(broker, append, yield* waitFor(answer));
-  if (answer.errorCode !== ErrorCode.NONE) onRefused(broker, append, answer);
-  return answer;
+  let result: PartitionResult | Promise<Prepared> = preparing;
+  while (result instanceof Promise) result = tryAppend(broker, append, yield* waitFor(result));
+  if (result.errorCode !== ErrorCode.NONE) onRefused(broker, append, result);
+  return result;
 }
 
 function onRefused({ replicas }: AdmissionParts, append: Append, { errorCode }: PartitionResult): void {

@@ -5,7 +5,7 @@
  * Left to the log, such a batch does harm in one of two ways:
  * - If the log does not know the producer yet, it accepts any sequence. librdkafka then reports the refused batch as
  *   delivered too, and its records are lost (KAFKA-15591).
- * - Otherwise the answer is OUT_OF_ORDER_SEQUENCE_NUMBER, and the producer bumps its epoch. librdkafka then resends the
+ * - Otherwise the error is OUT_OF_ORDER_SEQUENCE_NUMBER, and the producer bumps its epoch. librdkafka then resends the
  *   unacknowledged batches of all its partitions in the new epoch, and those that were already stored are stored twice
  *   (https://github.com/confluentinc/librdkafka/issues/4953).
  *

@@ -14,7 +14,7 @@ import {
   commonEnd,
   historyOf,
   type OtherReplicas,
-  type ReplicaAnswer,
+  type ReplicaResponse,
   showsLoss,
   sourceOf,
 } from "./other_replicas.ts";
@@ -43,25 +43,25 @@ export function holdersOf(others: Pick<OtherReplicas, "of">, partition: Partitio
 }
 
 /**
- * Searches the other replicas and remote storage for a copy of the first offsets of `range`. `answer` is the response
+ * Searches the other replicas and remote storage for a copy of the first offsets of `range`. `response` is the reply
  * of the replica that has the copy.
  */
 export async function findCopy(
   others: Pick<OtherReplicas, "of" | "ask">,
   partition: Partition,
   range: OffsetRange,
-): Promise<RepairBatches & { readonly answer?: ReplicaAnswer }> {
+): Promise<RepairBatches & { readonly response?: ReplicaResponse }> {
   let { to } = range;
   let haveAllResponded = true;
-  let ofLeader: (RepairBatches & { readonly answer: ReplicaAnswer }) | undefined;
+  let ofLeader: (RepairBatches & { readonly response: ReplicaResponse }) | undefined;
   for (const id of holdersOf(others, partition)) {
-    const answer = await others.ask(partition, id, { offset: range.from, maxBytes: REPAIR_BYTES });
-    if (answer === null) {
+    const response = await others.ask(partition, id, { offset: range.from, maxBytes: REPAIR_BYTES });
+    if (response === null) {
       // A former replica has usually deleted its log.
       if (partition.state.replicas.includes(id)) haveAllResponded = false;
       continue;
     }
-    const copy = { ...copyIn(partition, answer, range), answer };
+    const copy = { ...copyIn(partition, response, range), response };
     // A gap in a log that is not compacted counts only if the leader has it, and nobody has the records.
     if (copy.kind === "found" && (copy.batches.length > 0 || partition.log.config.cleanupCompact)) {
       return copy;
@@ -88,9 +88,9 @@ export async function findRestored(
 ): Promise<OffsetRange | null> {
   for (const id of holdersOf(others, partition)) {
     for (let from = Math.max(lost.from, partition.log.logStartOffset); from < lost.to;) {
-      const answer = await others.ask(partition, id, { offset: from, maxBytes: 1 });
-      if (answer === null) break;
-      const held = holdingOf(partition, answer, { from, to: lost.to });
+      const response = await others.ask(partition, id, { offset: from, maxBytes: 1 });
+      if (response === null) break;
+      const held = holdingOf(partition, response, { from, to: lost.to });
       if (held.kind === "batches") return { from, to: lost.to };
       from = held.to;
     }
@@ -133,10 +133,10 @@ async function fromStore(partition: Partition, range: OffsetRange): Promise<Repa
 /**
  * Returns the copy of the first offsets of `range` in another replica's response; "lost" if that replica has lost them.
  */
-export function copyIn(partition: Partition, answer: ReplicaAnswer, range: OffsetRange): RepairBatches {
-  const held = holdingOf(partition, answer, range);
-  const origin = `broker ${answer.id}`;
-  const source = sourceOf(partition, answer);
+export function copyIn(partition: Partition, response: ReplicaResponse, range: OffsetRange): RepairBatches {
+  const held = holdingOf(partition, response, range);
+  const origin = `broker ${response.id}`;
+  const source = sourceOf(partition, response);
   if (held.kind === "batches") return { ...held, kind: "found", origin, source };
   if (held.kind === "gap") return { ...noRecords(held.to, origin), source };
   return { kind: held.kind === "placeholder" ? "lost" : "unknown", to: held.to };
@@ -148,25 +148,25 @@ function noRecords(to: number, origin: string): RepairBatches & { readonly kind:
 
 function holdingOf(
   partition: Partition,
-  answer: Omit<ReplicaAnswer, "id">,
+  response: Omit<ReplicaResponse, "id">,
   { from, to }: OffsetRange,
 ): Holding {
   const { log } = partition;
   const upTo = (offset: number) => offset > from ? Math.min(offset, to) : to;
-  if (from < answer.logStartOffset) return { kind: "nothing", to: upTo(answer.logStartOffset) };
-  const cursor = new BatchCursor(answer.batches);
-  if (!cursor.next()) return { kind: "nothing", to: upTo(answer.missingTo) };
-  const sameUpTo = commonEnd(historyOf(partition), answer);
+  if (from < response.logStartOffset) return { kind: "nothing", to: upTo(response.logStartOffset) };
+  const cursor = new BatchCursor(response.batches);
+  if (!cursor.next()) return { kind: "nothing", to: upTo(response.missingTo) };
+  const sameUpTo = commonEnd(historyOf(partition), response);
   const isOurs = ({ lastOffset, partitionLeaderEpoch }: BatchView) => {
     const epoch = log.epochs.epochAt(lastOffset);
     return lastOffset < sameUpTo ||
-      (epoch < 0 ? lastOffset < answer.highWatermark : epoch === partitionLeaderEpoch);
+      (epoch < 0 ? lastOffset < response.highWatermark : epoch === partitionLeaderEpoch);
   };
   if (cursor.baseOffset > from && !cursor.isWrapper) {
     const end = Math.min(cursor.baseOffset, to);
     return { kind: end <= sameUpTo || isOurs(cursor) ? "gap" : "nothing", to: end };
   }
-  if (showsLoss(cursor, answer, log)) return { kind: "placeholder", to: upTo(cursor.nextOffset) };
+  if (showsLoss(cursor, response, log)) return { kind: "placeholder", to: upTo(cursor.nextOffset) };
   // The log start offset may lie inside a batch. So if `from` is the log start offset, the first batch may begin before
   // `from`.
   let end = from === log.logStartOffset ? Math.min(from, cursor.baseOffset) : from;
@@ -174,11 +174,11 @@ function holdingOf(
   do {
     const follows = cursor.baseOffset === end ||
       cursor.baseOffset > end && (log.config.cleanupCompact || cursor.isWrapper);
-    if (!follows || cursor.nextOffset > to || showsLoss(cursor, answer, log) || !isOurs(cursor)) break;
+    if (!follows || cursor.nextOffset > to || showsLoss(cursor, response, log) || !isOurs(cursor)) break;
     end = cursor.nextOffset;
     bytes = cursor.nextAt;
   } while (cursor.next());
   return end > from
-    ? { kind: "batches", to: end, batches: answer.batches.subarray(0, bytes) }
+    ? { kind: "batches", to: end, batches: response.batches.subarray(0, bytes) }
     : { kind: "nothing", to };
 }

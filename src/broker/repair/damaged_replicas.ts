@@ -234,7 +234,7 @@ export class DamagedReplicas {
     const { log, log: { integrity } } = partition;
     await log.repair.fillGaps(async (range) => {
       const copy = await findCopy(this.#parts.others, partition, range);
-      if (copy.kind !== "found" || copy.answer === undefined || !mayReviveKeys(log, range, copy.answer)) {
+      if (copy.kind !== "found" || copy.response === undefined || !mayReviveKeys(log, range, copy.response)) {
         return copy;
       }
       if (!this.#mayReplaceStale(partition)) this.#warnOfRevival(partition, repair, range.from);

@@ -22,7 +22,7 @@ import {
   historyOf,
   lastEpochOf,
   type OtherReplicas,
-  type ReplicaAnswer,
+  type ReplicaResponse,
   sourceOf,
 } from "./other_replicas.ts";
 import { REPAIR_BYTES } from "./repair_reads.ts";
@@ -39,8 +39,8 @@ type Others = Pick<OtherReplicas, "of" | "ask">;
  */
 export async function checkEnd(others: Others, partition: Partition): Promise<readonly NodeId[]> {
   const ids = others.of(partition);
-  const { answers, compared, isInterrupted } = await copyEnds(others, partition, ids);
-  if (partition.role.checksOldCopy) await takeStart(partition, answers);
+  const { responses, compared, isInterrupted } = await copyEnds(others, partition, ids);
+  if (partition.role.checksOldCopy) await takeStart(partition, responses);
   const { log, log: { integrity } } = partition;
   if (!partition.role.awaitsEndCheck || isInterrupted && !integrity.isLossAccepted) return compared;
   if (log.isShort && (compared.length === ids.length || integrity.isLossAccepted)) {
@@ -59,24 +59,24 @@ export async function copyEnds(
   partition: Partition,
   ids: readonly NodeId[],
 ): Promise<{
-  readonly answers: readonly ReplicaAnswer[];
+  readonly responses: readonly ReplicaResponse[];
   readonly compared: readonly NodeId[];
   readonly isInterrupted: boolean;
 }> {
   const probe = { offset: partition.log.logEndOffset, maxBytes: 0 };
-  const answers = (await Promise.all(ids.map((id) => others.ask(partition, id, probe)))).filter((one) =>
+  const responses = (await Promise.all(ids.map((id) => others.ask(partition, id, probe)))).filter((one) =>
     one !== null
   ).map((one) => withinFormerHistory(partition.log, one));
-  answers.sort((a, b) => lastEpochOf(b) - lastEpochOf(a) || b.logEndOffset - a.logEndOffset);
+  responses.sort((a, b) => lastEpochOf(b) - lastEpochOf(a) || b.logEndOffset - a.logEndOffset);
   const compared: NodeId[] = [];
-  for (const answer of answers) {
-    let isDone = continuationOf(partition, answer) === null;
+  for (const response of responses) {
+    let isDone = continuationOf(partition, response) === null;
     if (!isDone) {
-      await partition.role.pause(async () => void (isDone = await takeEnd(others, partition, answer)));
+      await partition.role.pause(async () => void (isDone = await takeEnd(others, partition, response)));
     }
-    if (isDone) compared.push(answer.id);
+    if (isDone) compared.push(response.id);
   }
-  return { answers, compared, isInterrupted: compared.length < answers.length };
+  return { responses, compared, isInterrupted: compared.length < responses.length };
 }
 
 /**
@@ -84,14 +84,14 @@ export async function copyEnds(
  * log start offset: any other leader may hold the last replica of those records. With remote storage, the store knows
  * the start of the log.
  */
-async function takeStart(partition: Partition, answers: readonly ReplicaAnswer[]): Promise<void> {
+async function takeStart(partition: Partition, responses: readonly ReplicaResponse[]): Promise<void> {
   const { log, role } = partition;
   const own = historyOf(partition);
   // A replica that has missed an unclean election has deleted other records at these offsets. An empty log may have no
   // epochs to show that.
-  const isSameHistory = (other: ReplicaAnswer) =>
+  const isSameHistory = (other: ReplicaResponse) =>
     (other.epochs.at(-1)?.epoch ?? Infinity) >= lastEpochOf(own) || commonEnd(own, other) > 0;
-  const start = Math.max(...answers.filter(isSameHistory).map(({ logStartOffset }) => logStartOffset));
+  const start = Math.max(...responses.filter(isSameHistory).map(({ logStartOffset }) => logStartOffset));
   if (start <= log.logStartOffset || log.config.tier !== null) return;
   await role.pause(async () => {
     if (!role.checksOldCopy || log.isBusy) return;
@@ -107,7 +107,7 @@ async function takeStart(partition: Partition, answers: readonly ReplicaAnswer[]
  * Returns the offset from which the local replica must copy records from the replica `other`, or null if there is
  * nothing to copy.
  */
-function continuationOf(partition: Partition, other: ReplicaAnswer): number | null {
+function continuationOf(partition: Partition, other: ReplicaResponse): number | null {
   const own = historyOf(partition);
   const { logStartOffset, logEndOffset } = partition.log;
   const ownEpoch = lastEpochOf(own);
@@ -136,7 +136,7 @@ function continuationOf(partition: Partition, other: ReplicaAnswer): number | nu
  * Returns the offset of the other replica's first record that is newer than all records that the local log has deleted,
  * or Infinity. If it is below the local log start offset, that start belongs to a history that was given up.
  */
-function laterHistoryStart({ log, role }: Partition, other: ReplicaAnswer): number {
+function laterHistoryStart({ log, role }: Partition, other: ReplicaResponse): number {
   const { epochs, logStartOffset, logEndOffset } = log;
   // An empty old copy without epochs cannot show which records it has deleted, so all of the other replica's count.
   if (epochs.earliestEpoch < 0 && !(role.checksOldCopy && logStartOffset === logEndOffset)) return Infinity;
@@ -161,7 +161,7 @@ function deletedEpochOf({ log: { logStartOffset, logEndOffset, epochs }, leaderE
 async function takeEnd(
   others: Pick<Others, "ask">,
   partition: Partition,
-  first: ReplicaAnswer,
+  first: ReplicaResponse,
 ): Promise<boolean> {
   const { log } = partition;
   const isWanted = () => partition.role.awaitsEndCheck && !log.isBusy;
@@ -202,17 +202,17 @@ async function takeEnd(
     await log.truncateTo(log.logStartOffset);
     log.repair.onEndLost(expectedEnd);
   } else await log.truncateTo(from);
-  for (let answer: ReplicaAnswer | null = first; log.logEndOffset < answer.logEndOffset;) {
-    const offset: number = Math.max(log.logEndOffset, answer.logStartOffset);
-    answer = await others.ask(partition, first.id, { offset, maxBytes: REPAIR_BYTES });
-    answer &&= withinFormerHistory(log, answer);
-    if (answer === null || !isWanted() || continuationOf(partition, answer) !== log.logEndOffset) {
+  for (let response: ReplicaResponse | null = first; log.logEndOffset < response.logEndOffset;) {
+    const offset: number = Math.max(log.logEndOffset, response.logStartOffset);
+    response = await others.ask(partition, first.id, { offset, maxBytes: REPAIR_BYTES });
+    response &&= withinFormerHistory(log, response);
+    if (response === null || !isWanted() || continuationOf(partition, response) !== log.logEndOffset) {
       return false;
     }
-    if (!await takeAnswer(partition, answer, offset)) return false;
+    if (!await takeResponse(partition, response, offset)) return false;
     // While this replica led without these records, followers may have joined the ISR. They must fetch them first.
     if (!partition.role.repeatsEndCheck) {
-      log.highWatermark = Math.max(log.highWatermark, answer.highWatermark);
+      log.highWatermark = Math.max(log.highWatermark, response.highWatermark);
     }
   }
   if (!isRepair) return true;
@@ -228,14 +228,14 @@ async function takeEnd(
 async function coversLocalRecords(
   others: Pick<Others, "ask">,
   partition: Partition,
-  { other, to }: { readonly other: ReplicaAnswer; readonly to: number },
+  { other, to }: { readonly other: ReplicaResponse; readonly to: number },
 ): Promise<boolean> {
   const { log } = partition;
   for (let offset = Math.max(log.logStartOffset, other.logStartOffset); offset < to;) {
-    const answer = await others.ask(partition, other.id, { offset, maxBytes: REPAIR_BYTES });
-    if (answer === null) return false;
-    if (answer.batches.length > 0) {
-      for (const batch of batchesIn(answer.batches)) offset = batch.nextOffset;
+    const response = await others.ask(partition, other.id, { offset, maxBytes: REPAIR_BYTES });
+    if (response === null) return false;
+    if (response.batches.length > 0) {
+      for (const batch of batchesIn(response.batches)) offset = batch.nextOffset;
       continue;
     }
     const [localGap] = log.integrity.within({ from: offset, to: offset + 1 }, "missing");
@@ -249,11 +249,15 @@ async function coversLocalRecords(
  * Appends the data that another replica returned for `offset` to the local log. Returns false if the log rejects the
  * data.
  */
-async function takeAnswer(partition: Partition, answer: ReplicaAnswer, offset: number): Promise<boolean> {
+async function takeResponse(
+  partition: Partition,
+  response: ReplicaResponse,
+  offset: number,
+): Promise<boolean> {
   const { log } = partition;
-  const { batches, missingTo } = answer;
+  const { batches, missingTo } = response;
   const baseOffset = batches.length === 0 ? offset : new BatchView(batches).baseOffset;
-  const logStartOffset = Math.max(answer.logStartOffset, log.logStartOffset);
+  const logStartOffset = Math.max(response.logStartOffset, log.logStartOffset);
   // Retention or DeleteRecords may have moved the other replica's log start offset up to or past the local log end
   // offset. The local log is then emptied, and restarts at the base offset of the other replica's first batch. That
   // batch may begin below the log start offset.
@@ -263,9 +267,9 @@ async function takeAnswer(partition: Partition, answer: ReplicaAnswer, offset: n
   }
   if (log.isBusy) return false;
   if (batches.length > 0) {
-    if (log.appendAsFollower(batches, sourceOf(partition, answer)).error !== null) return false;
-  } else if (missingTo > offset) await log.repair.skipTo(missingTo, answer.epochs);
-  else if (offset < answer.logEndOffset) return false;
+    if (log.appendAsFollower(batches, sourceOf(partition, response)).error !== null) return false;
+  } else if (missingTo > offset) await log.repair.skipTo(missingTo, response.epochs);
+  else if (offset < response.logEndOffset) return false;
   log.raiseLogStartOffset(logStartOffset);
   return true;
 }

@@ -11,13 +11,13 @@ import type { NodeId } from "../../core/ids.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { BatchView } from "../../records/batch.ts";
 import type { Partition } from "../replica/partition.ts";
-import type { OtherReplicas, ReplicaAnswer } from "./other_replicas.ts";
+import type { OtherReplicas, ReplicaResponse } from "./other_replicas.ts";
 
 export interface Comparison {
   /** Whether the other replica has other records in the place of the last local batch. */
   readonly isForked: boolean;
   /** The other replica's response. */
-  readonly other: ReplicaAnswer;
+  readonly other: ReplicaResponse;
 }
 
 /** Compares the local log below `endOffset` with that of broker `id`. Returns null if that broker does not respond. */
@@ -45,7 +45,7 @@ export async function batchAt(log: PartitionLog, offset: number): Promise<BatchV
 }
 
 /** Whether a response has other records in the place of `own`. A difference that compaction can make is no proof. */
-function hasOtherRecords({ batches }: ReplicaAnswer, own: BatchView): boolean {
+function hasOtherRecords({ batches }: ReplicaResponse, own: BatchView): boolean {
   if (batches.length === 0) return false;
   const theirs = new BatchView(batches);
   if (theirs.crc === own.crc || [own, theirs].some((one) => one.isMessage || one.recordsCount === 0)) {

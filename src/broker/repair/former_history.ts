@@ -7,26 +7,26 @@
 import { LeaderEpochCache } from "../../log/files/leader_epoch_cache.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { BatchCursor } from "../../records/batch.ts";
-import { lastEpochOf, type ReplicaAnswer } from "./other_replicas.ts";
+import { lastEpochOf, type ReplicaResponse } from "./other_replicas.ts";
 
 /** Cuts another replica's response at the offset where its log diverges from the records that `log` has lost. */
-export function withinFormerHistory(log: PartitionLog, answer: ReplicaAnswer): ReplicaAnswer {
-  const end = divergenceFromFormer(log, answer);
-  if (end >= answer.logEndOffset) return answer;
-  const cursor = new BatchCursor(answer.batches);
+export function withinFormerHistory(log: PartitionLog, response: ReplicaResponse): ReplicaResponse {
+  const end = divergenceFromFormer(log, response);
+  if (end >= response.logEndOffset) return response;
+  const cursor = new BatchCursor(response.batches);
   let bytes = 0;
   while (cursor.next() && cursor.nextOffset <= end) bytes = cursor.nextAt;
   return {
-    ...answer,
-    logEndOffset: end > answer.logStartOffset ? end : 0,
-    highWatermark: Math.min(answer.highWatermark, end),
-    missingTo: bytes === 0 && answer.batches.length > 0 ? end : Math.min(answer.missingTo, end),
-    batches: answer.batches.subarray(0, bytes),
+    ...response,
+    logEndOffset: end > response.logStartOffset ? end : 0,
+    highWatermark: Math.min(response.highWatermark, end),
+    missingTo: bytes === 0 && response.batches.length > 0 ? end : Math.min(response.missingTo, end),
+    batches: response.batches.subarray(0, bytes),
   };
 }
 
 /** The first offset at which the epochs differ; Infinity if there is none, or if the other replica's log is newer. */
-function divergenceFromFormer({ isShort, integrity }: PartitionLog, other: ReplicaAnswer): number {
+function divergenceFromFormer({ isShort, integrity }: PartitionLog, other: ReplicaResponse): number {
   const former = { epochs: integrity.formerEpochs, logEndOffset: integrity.expectedEnd };
   if (!isShort || lastEpochOf(other) >= lastEpochOf(former)) return Infinity;
   const ours = new LeaderEpochCache(former.epochs);

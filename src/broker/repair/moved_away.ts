@@ -9,7 +9,7 @@ import { WarningLimiter } from "../../core/warning_limiter.ts";
 import type { Clock, Timers } from "../../platform/platform.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { Partition } from "../replica/partition.ts";
-import { commonEnd, historyOf, type OtherReplicas, type ReplicaAnswer } from "./other_replicas.ts";
+import { commonEnd, historyOf, type OtherReplicas, type ReplicaResponse } from "./other_replicas.ts";
 import { findOwnRecords } from "./restored_records.ts";
 
 export interface MovedAwayParts {
@@ -51,8 +51,8 @@ async function isNeeded({ others, metadata }: MovedAwayParts, partition: Partiti
   // The partition's own state is not updated any more.
   for (const id of metadata.topicById(partition.topicId)?.partitions[partition.index]?.isr ?? []) {
     if (id === partition.localId) continue;
-    const answer = await others.ask(partition, id, { offset: logStartOffset, maxBytes: 0 });
-    if (answer?.lacksRecords === false && !await hasGivenUpRecords(partition, answer)) return false;
+    const response = await others.ask(partition, id, { offset: logStartOffset, maxBytes: 0 });
+    if (response?.lacksRecords === false && !await hasGivenUpRecords(partition, response)) return false;
   }
   return true;
 }
@@ -60,7 +60,7 @@ async function isNeeded({ others, metadata }: MovedAwayParts, partition: Partiti
 /**
  * Whether this log has records whose loss another replica has accepted. That replica looks for them, and copies them.
  */
-async function hasGivenUpRecords(partition: Partition, other: ReplicaAnswer): Promise<boolean> {
+async function hasGivenUpRecords(partition: Partition, other: ReplicaResponse): Promise<boolean> {
   const sameUpTo = commonEnd(historyOf(partition), other);
   for (const { from, to } of other.acceptedLosses ?? []) {
     const range = { from: Math.max(from, other.logStartOffset), to: Math.min(to, sameUpTo) };

@@ -39,7 +39,7 @@ export interface History {
 }
 
 /** Another replica's response to a repair fetch. */
-export interface ReplicaAnswer extends History {
+export interface ReplicaResponse extends History {
   readonly id: NodeId;
   readonly logStartOffset: number;
   readonly highWatermark: number;
@@ -87,8 +87,8 @@ export class OtherReplicas {
   /** Returns how far all other replicas are compacted; -1 if one does not respond. */
   async compactedTo(partition: Partition): Promise<number> {
     const probe = { offset: 0, maxBytes: 0 };
-    const answers = await Promise.all(this.of(partition).map((id) => this.ask(partition, id, probe)));
-    return Math.min(...answers.map((one) => one?.compactedTo ?? one?.logEndOffset ?? -1));
+    const responses = await Promise.all(this.of(partition).map((id) => this.ask(partition, id, probe)));
+    return Math.min(...responses.map((one) => one?.compactedTo ?? one?.logEndOffset ?? -1));
   }
 
   /**
@@ -99,7 +99,7 @@ export class OtherReplicas {
     partition: Partition,
     id: NodeId,
     { offset, maxBytes }: { readonly offset: number; readonly maxBytes: number },
-  ): Promise<ReplicaAnswer | null> {
+  ): Promise<ReplicaResponse | null> {
     const { peers, timers, logger, isAlive } = this.#parts;
     // A stopping leader is fenced as soon as the others know its successor, but stays until it has handed over.
     const isPredecessor = id === partition.role.predecessor?.id;
@@ -169,7 +169,7 @@ function verifiedBatches(records: Uint8Array): Uint8Array {
 /** Whether a batch in another replica's response stands for lost records. */
 export function showsLoss(
   batch: BatchView,
-  { lacksRecords, isLossAccepted }: Pick<ReplicaAnswer, "lacksRecords" | "isLossAccepted">,
+  { lacksRecords, isLossAccepted }: Pick<ReplicaResponse, "lacksRecords" | "isLossAccepted">,
   log: PartitionLog,
 ): boolean {
   const isKnown = lacksRecords || isLossAccepted ||
@@ -206,7 +206,7 @@ export function historyOf({ log: { epochs, logEndOffset } }: Partition): History
 }
 
 /** Describes the replica that has sent batches to `partition`. */
-export function sourceOf({ leaderEpoch }: Partition, answer: ReplicaAnswer): BatchSource {
-  const { highWatermark, compactedTo = 0, deletionsEnd = 0 } = answer;
+export function sourceOf({ leaderEpoch }: Partition, response: ReplicaResponse): BatchSource {
+  const { highWatermark, compactedTo = 0, deletionsEnd = 0 } = response;
   return { highWatermark, leaderEpoch, bounds: { compactedTo, deletionsEnd } };
 }

@@ -31,7 +31,7 @@ export const REPAIR_BYTES = 2 * 1024 * 1024;
 /**
  * Serves a repair fetch; only the first partition of the request is read. An error response tells the sender to retry.
  */
-export async function answerRepair(
+export async function handleRepair(
   { access, replicas }: RepairReadParts,
   request: FetchRequest,
   context: RequestContext,
@@ -66,14 +66,14 @@ export async function answerRepair(
   const read = first.kind === "cold" ? await first.load() : first;
   if (read.kind !== "records" || log.isBusy) return refuse(ErrorCode.KAFKA_STORAGE_ERROR);
   const { highWatermark, logStartOffset, logEndOffset, epochs } = log;
-  const answer = { partitionIndex: index, errorCode: ErrorCode.NONE, highWatermark, logStartOffset };
+  const response = { partitionIndex: index, errorCode: ErrorCode.NONE, highWatermark, logStartOffset };
   const deletionsEnd = log.mayBeCompacted ? log.compaction.deletionsEnd : 0;
   const compaction = { compactedTo, deletionsEnd };
   return {
     ...refuse(ErrorCode.NONE),
     responses: [{
       topicId: topic.topicId,
-      partitions: [{ ...answer, abortedTransactions: null, records: read.records, compaction }],
+      partitions: [{ ...response, abortedTransactions: null, records: read.records, compaction }],
     }],
     logEndOffset,
     // If this replica has no batches at the fetch offset, the offset at which that gap ends; otherwise -1. The cause of

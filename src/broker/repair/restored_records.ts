@@ -57,10 +57,10 @@ export class RestoredRecords {
   async #isAccepted(partition: Partition, { from, to }: OffsetRange): Promise<boolean> {
     const others = this.#others;
     for (const id of holdersOf(others, partition)) {
-      const answers = await Promise.all(
+      const responses = await Promise.all(
         [from, to - 1].map((offset) => others.ask(partition, id, { offset, maxBytes: 0 })),
       );
-      if (answers.every((answer) => answer?.isLossAccepted)) return true;
+      if (responses.every((response) => response?.isLossAccepted)) return true;
     }
     return false;
   }

@@ -11,7 +11,7 @@ import type { OffsetRange } from "../../log/offset_range.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { Partition } from "../replica/partition.ts";
 import { copyIn } from "./copy_source.ts";
-import type { OtherReplicas, ReplicaAnswer } from "./other_replicas.ts";
+import type { OtherReplicas, ReplicaResponse } from "./other_replicas.ts";
 import { REPAIR_BYTES } from "./repair_reads.ts";
 
 /**
@@ -19,7 +19,7 @@ import { REPAIR_BYTES } from "./repair_reads.ts";
  * - The damaged part held tombstones or markers, and the other replica has dropped them already.
  * - The other replica still has records whose tombstones or markers this one has dropped.
  */
-export function mayReviveKeys(log: PartitionLog, range: OffsetRange, other: ReplicaAnswer): boolean {
+export function mayReviveKeys(log: PartitionLog, range: OffsetRange, other: ReplicaResponse): boolean {
   const { deletionsEnd: theirs = 0, compactedTo: cleanTo = theirs } = other;
   const { deletionsEnd, compactedTo } = log.compaction;
   const isApplied = range.to <= log.firstDirtyOffset || range.from <= log.logStartOffset;
@@ -42,11 +42,11 @@ export async function copyStaleSegments(
     const { leader } = partition.state;
     const unknown = { kind: "unknown", to: range.to } as const;
     if (leader === partition.localId) return unknown;
-    const answer = await others.ask(partition, leader, { offset: range.from, maxBytes: REPAIR_BYTES });
-    if (answer === null) return unknown;
+    const response = await others.ask(partition, leader, { offset: range.from, maxBytes: REPAIR_BYTES });
+    if (response === null) return unknown;
     // The records that have replaced the old ones must be here first.
-    if (log.logEndOffset < Math.max(answer.compactedTo ?? 0, answer.deletionsEnd ?? 0)) return unknown;
-    const copy = copyIn(partition, answer, range);
+    if (log.logEndOffset < Math.max(response.compactedTo ?? 0, response.deletionsEnd ?? 0)) return unknown;
+    const copy = copyIn(partition, response, range);
     hasOnlyCopy = copy.kind === "lost" && !log.integrity.hasGivenUp({ from: range.from, to: copy.to });
     return hasOnlyCopy ? unknown : copy;
   });

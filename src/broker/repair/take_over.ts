@@ -23,10 +23,10 @@ export async function takeOver(
   const endBefore = log.logEndOffset;
   // A stopping leader is fenced during the handover, and still responds. So it is asked once more after that.
   const wasAlive = isAlive(id);
-  const { answers: [answer], compared } = await copyEnds(others, partition, [id]);
+  const { responses: [response], compared } = await copyEnds(others, partition, [id]);
   if (compared.length === 0 && wasAlive && clock.monotonicMs() < untilMs) return;
   // A predecessor that never began its epoch may lack the last records of the leader before it.
-  if (answer?.epochs.at(-1)?.epoch !== state.leaderEpoch - 1) {
+  if (response?.epochs.at(-1)?.epoch !== state.leaderEpoch - 1) {
     await copyEnds(others, partition, state.isr.filter((one) => one !== id && one !== localId));
   }
   if (partition.role.predecessor !== predecessor) return;
@@ -41,11 +41,11 @@ export async function takeOver(
     // Tells the predecessor that it may stop, or delete its log.
     void others.ask(partition, id, { offset: log.logEndOffset, maxBytes: 0 });
   }
-  if (answer !== undefined && !log.isBusy) {
+  if (response !== undefined && !log.isBusy) {
     // If the predecessor stops, too few replicas may remain in sync to commit its last records again.
     const committed = Math.min(
-      answer.highWatermark,
-      commonEnd(historyOf(partition), answer),
+      response.highWatermark,
+      commonEnd(historyOf(partition), response),
       partition.localEndOffset,
     );
     partition.onLeaderHighWatermark(committed);

@@ -48,7 +48,7 @@ export class FetchRequests {
     return this.#changed.size > 0;
   }
 
-  /** The id of the session on the leader; 0 until the leader has answered its first request. */
+  /** The id of the session on the leader; 0 until the leader has responded to its first request. */
   get sessionId(): number {
     return this.#epoch === INITIAL_EPOCH ? 0 : this.#sessionId;
   }
@@ -81,7 +81,7 @@ export class FetchRequests {
    * Handles the session id in the leader's response. An id of 0 means that the leader keeps no session, so every
    * request is a full fetch.
    */
-  onAnswer(sessionId: number, ready: () => Iterable<FollowedPartition>): void {
+  onResponse(sessionId: number, ready: () => Iterable<FollowedPartition>): void {
     const isNew = sessionId !== this.#sessionId;
     this.#sessionId = sessionId;
     if (sessionId === 0) this.restart(ready());

@@ -33,7 +33,7 @@ export interface IsrManagerParts extends Pick<Platform, "clock" | "timers"> {
   readonly maxLagMs: number;
 }
 
-type Answer = Decoded<typeof alterPartition["response"]>["topics"][number]["partitions"][number];
+type PartitionResponse = Decoded<typeof alterPartition["response"]>["topics"][number]["partitions"][number];
 
 interface IsrChange {
   readonly partition: Partition;
@@ -149,9 +149,9 @@ export class IsrManager {
   }
 
   #settle(wishes: readonly IsrChange[], { topics }: Decoded<typeof alterPartition["response"]>): void {
-    const answers = new Map<string, Answer>();
+    const responses = new Map<string, PartitionResponse>();
     for (const { topicId, partitions } of topics) {
-      for (const answer of partitions) answers.set(`${topicId}/${answer.partitionIndex}`, answer);
+      for (const response of partitions) responses.set(`${topicId}/${response.partitionIndex}`, response);
     }
     this.#changed = [];
     for (const wish of wishes) {
@@ -162,8 +162,8 @@ export class IsrManager {
         this.#queued.add(partition);
         continue;
       }
-      const answer = answers.get(`${partition.topicId}/${partition.index}`);
-      if (answer === undefined || !this.#settleOne(wish, answer)) this.#unsettled.push(wish);
+      const response = responses.get(`${partition.topicId}/${partition.index}`);
+      if (response === undefined || !this.#settleOne(wish, response)) this.#unsettled.push(wish);
     }
     this.#report();
   }
@@ -181,15 +181,15 @@ export class IsrManager {
   }
 
   /** Handles the controller's result for one partition. Returns false if the ISR change must be retried. */
-  #settleOne(wish: IsrChange, answer: Answer): boolean {
+  #settleOne(wish: IsrChange, response: PartitionResponse): boolean {
     const { partition } = wish;
     const { topic, index } = partition;
-    const { errorCode } = answer;
+    const { errorCode } = response;
     if (errorCode !== ErrorCode.NONE) this.#parts.counters.failedIsrUpdates++;
     const fields = { topic, partition: index, reason: errorInfo(errorCode).name };
     switch (errorCode) {
       case ErrorCode.NONE:
-        this.#apply(wish, answer);
+        this.#apply(wish, response);
         return true;
       case ErrorCode.INELIGIBLE_REPLICA:
       case ErrorCode.OPERATION_NOT_ATTEMPTED:
@@ -221,10 +221,10 @@ export class IsrManager {
     }
   }
 
-  #apply({ partition, proposal: { logStart } }: IsrChange, answer: Answer): void {
+  #apply({ partition, proposal: { logStart } }: IsrChange, response: PartitionResponse): void {
     const { state } = partition;
-    const isr = answer.isr as NodeId[];
-    if (answer.leaderEpoch !== state.leaderEpoch || answer.partitionEpoch < state.partitionEpoch) return;
+    const isr = response.isr as NodeId[];
+    if (response.leaderEpoch !== state.leaderEpoch || response.partitionEpoch < state.partitionEpoch) return;
     const isSmaller = !state.isr.every((id) => isr.includes(id));
     if (isSmaller || isr.length > state.isr.length || state.leaderRecoveryState !== 0) {
       this.#parts.logger.debug("in-sync replicas changed", {
@@ -242,12 +242,12 @@ export class IsrManager {
     // have. Kafka has this bug.
     if (isSmaller) return;
     // A controller of an earlier release records no log start offset, so no new state would end the proposal.
-    if (answer.partitionEpoch === state.partitionEpoch) partition.withdrawIsr();
+    if (response.partitionEpoch === state.partitionEpoch) partition.withdrawIsr();
     partition.update({
       ...state,
       isr,
-      partitionEpoch: answer.partitionEpoch,
-      leaderRecoveryState: answer.leaderRecoveryState as LeaderRecoveryState,
+      partitionEpoch: response.partitionEpoch,
+      leaderRecoveryState: response.leaderRecoveryState as LeaderRecoveryState,
       ...logStart && { logStart },
     });
     // Checks the partition again, because another follower may have caught up in the meantime.

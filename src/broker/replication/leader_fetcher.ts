@@ -79,7 +79,7 @@ export class LeaderFetcher {
   #readyCount = 0;
   #connection: ClientConnection | null = null;
   #isConnecting = false;
-  /** The request in flight. It is "woken" once the leader was asked to answer it now. */
+  /** The request in flight. It is "woken" once the leader was asked to respond to it now. */
   #request: "none" | "sent" | "woken" = "none";
   /** The broker epoch that this broker had when the fetch session started. */
   #sessionBrokerEpoch = -1;
@@ -207,8 +207,8 @@ export class LeaderFetcher {
 
   /** Sends the next request if one is due. */
   #pump(): void {
-    // Sends nothing if no partition is ready. The leader would answer an empty request at once, and this follower would
-    // then send empty requests in an endless loop.
+    // Sends nothing if no partition is ready. The leader would respond to an empty request at once, and this follower
+    // would then send empty requests in an endless loop.
     if (this.#closed || this.#readyCount === 0 || this.#backoff !== null) return;
     // The leader closes a connection that was idle while no partition was ready.
     if (this.#connection?.closed === true && this.#request === "none") this.#connection = null;
@@ -298,7 +298,7 @@ export class LeaderFetcher {
     if (response.errorCode !== ErrorCode.NONE) return this.#onRefused(connection, response.errorCode);
     this.#failures = 0;
     this.#warnings.clear();
-    this.#requests.onAnswer(response.sessionId, () => this.#ready());
+    this.#requests.onResponse(response.sessionId, () => this.#ready());
     for (const { topicId, partitions } of response.responses) {
       const ofTopic = this.#followed.get(topicId as Uuid);
       if (ofTopic === undefined) continue;

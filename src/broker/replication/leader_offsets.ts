@@ -38,8 +38,8 @@ async function leaderOffset(
       partitions: [{ partitionIndex: partition.index, currentLeaderEpoch: leaderEpoch, timestamp }],
     }],
   });
-  const answer = response.topics[0]?.partitions[0];
-  const errorCode = answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
-  if (answer === undefined || errorCode !== ErrorCode.NONE) throw new Error(errorInfo(errorCode).name);
-  return answer.offset;
+  const result = response.topics[0]?.partitions[0];
+  const errorCode = result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+  if (result === undefined || errorCode !== ErrorCode.NONE) throw new Error(errorInfo(errorCode).name);
+  return result.offset;
 }

@@ -34,8 +34,8 @@ export async function leaderProducers(
       }],
     }],
   });
-  const answer = response.topics[0]?.partitions[0];
-  const errorCode = answer?.errorCode ?? response.errorCode;
-  if (answer === undefined || errorCode !== ErrorCode.NONE) throw new Error(errorInfo(errorCode).name);
-  return answer.unalignedRecords ?? new Uint8Array(0);
+  const result = response.topics[0]?.partitions[0];
+  const errorCode = result?.errorCode ?? response.errorCode;
+  if (result === undefined || errorCode !== ErrorCode.NONE) throw new Error(errorInfo(errorCode).name);
+  return result.unalignedRecords ?? new Uint8Array(0);
 }

@@ -79,7 +79,8 @@ export class LogComparisons {
 }
 
 /**
- * Whether the leader will answer a fetch with a divergence. Offsets before its first cached epoch cannot be compared.
+ * Whether the leader will respond to a fetch with a divergence. Offsets before its first cached epoch cannot be
+ * compared.
  */
 function epochsDiverge(
   { partition: { log }, lastFetchedEpoch }: FollowedPartition,

@@ -335,8 +335,8 @@ export class LogRepairs {
     const leader = this.#parts.freeConnection();
     if (leader === null) return null;
     try {
-      const answer = await question(leader);
-      return followed.isActive ? answer : null;
+      const result = await question(leader);
+      return followed.isActive ? result : null;
     } catch (error) {
       const fields = { partition: followed.name, reason: messageOf(error) };
       this.#warningsOf(followed).warn("failed to get the offsets or the producer state of a leader", fields);

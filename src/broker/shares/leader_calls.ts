@@ -89,7 +89,7 @@ export class LeaderCalls {
     return "responses" in response ? response.responses[0]!.partitionResponses[0]! : response;
   }
 
-  /** Whether a member of the group is assigned the partition. Null if the group's coordinator cannot answer now. */
+  /** Whether a member of the group is assigned the partition. Null if the group's coordinator cannot respond now. */
   async isAssigned({ groupId, topicId, partition }: ShareKey): Promise<boolean | null> {
     const topic = this.#broker.metadata.topic(OFFSETS_TOPIC);
     if (topic === undefined) return false;

@@ -72,7 +72,7 @@ export class TelemetryReceiver {
     this.#matcher = new SubscriptionMatcher(parts.logger);
   }
 
-  /** Answers GetTelemetrySubscriptions. A client without an instance id gets one. */
+  /** Handles GetTelemetrySubscriptions. A client without an instance id gets one. */
   async subscribe(askedId: Uuid, context: RequestContext): Promise<GetTelemetrySubscriptionsResponse> {
     const { clock, random, config } = this.#parts;
     const id = askedId === ZERO_UUID ? uuidFromRandom((length) => random.bytes(length)) : askedId;

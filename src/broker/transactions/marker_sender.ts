@@ -112,16 +112,16 @@ export class MarkerSender {
       const response = leader === nodeId
         ? await writeLocally({ markers })
         : await peers.send(leader, writeTxnMarkers, { markers });
-      for (const [index, share] of shares.entries()) this.#onAnswer(share, response.markers[index]);
+      for (const [index, share] of shares.entries()) this.#onResponse(share, response.markers[index]);
     } catch (error) {
       logger.debug("failed to send transaction markers", { leader, reason: messageOf(error) });
       for (const share of shares) this.#retry(share);
     }
   }
 
-  #onAnswer(share: MarkerDelivery, answer: WriteTxnMarkersResponse["markers"][number] | undefined): void {
+  #onResponse(share: MarkerDelivery, response: WriteTxnMarkersResponse["markers"][number] | undefined): void {
     const errors = new Map<string, number>();
-    for (const { name, partitions } of answer?.topics ?? []) {
+    for (const { name, partitions } of response?.topics ?? []) {
       for (const { partitionIndex, errorCode } of partitions) {
         errors.set(`${name}-${partitionIndex}`, errorCode);
       }

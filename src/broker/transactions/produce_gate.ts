@@ -87,8 +87,8 @@ export function* admitTransaction(
       partition: data.index,
       adds: context.apiVersion >= FIRST_ADDING_VERSION,
     };
-    const answer = await admission(guard, start, () => broker.transactions.verify(question));
-    admissions.set(data, typeof answer === "number" ? toProducer(answer, context.apiVersion) : answer);
+    const result = await admission(guard, start, () => broker.transactions.verify(question));
+    admissions.set(data, typeof result === "number" ? toProducer(result, context.apiVersion) : result);
   }));
   return admissions;
 }

@@ -85,9 +85,11 @@ export class TransactionCoordinator {
     if (request.transactionalId === "") return refuse(ErrorCode.INVALID_REQUEST);
     const shard = this.shards.shardOf(request.transactionalId);
     if (shard === undefined) return refuse(ErrorCode.NOT_COORDINATOR);
-    const answer = await shard.request(request);
+    const response = await shard.request(request);
     const { producerIds } = this.#parts;
-    if (answer.errorCode !== ErrorCode.COORDINATOR_LOAD_IN_PROGRESS || !producerIds.isEmpty) return answer;
+    if (response.errorCode !== ErrorCode.COORDINATOR_LOAD_IN_PROGRESS || !producerIds.isEmpty) {
+      return response;
+    }
     // The request needed a new producer id, but none was available. The shard is synchronous and cannot wait for the
     // controller. So this method fetches more ids and then retries the request.
     await producerIds.refill();

@@ -49,7 +49,7 @@ type Transaction = NonNullable<AddPartitionsToTxnRequest["transactions"]>[number
 interface Bundle {
   readonly question: Question;
   readonly partitions: Map<string, Set<number>>;
-  readonly answered: ((errorOf: (topic: string, partition: number) => number) => void)[];
+  readonly callbacks: ((errorOf: (topic: string, partition: number) => number) => void)[];
 }
 
 export class Verifier {
@@ -87,12 +87,12 @@ export class Verifier {
     if (bundles === undefined) this.#outgoing.set(coordinator, bundles = new Map());
     const key = `${producerId} ${producerEpoch} ${adds} ${transactionalId}`;
     let bundle = bundles.get(key);
-    if (bundle === undefined) bundles.set(key, bundle = { question, partitions: new Map(), answered: [] });
-    const { partitions, answered } = bundle;
+    if (bundle === undefined) bundles.set(key, bundle = { question, partitions: new Map(), callbacks: [] });
+    const { partitions, callbacks } = bundle;
     const ofTopic = partitions.get(topic);
     if (ofTopic === undefined) partitions.set(topic, new Set([partition]));
     else ofTopic.add(partition);
-    return new Promise((resolve) => answered.push((errorOf) => resolve(errorOf(topic, partition))));
+    return new Promise((resolve) => callbacks.push((errorOf) => resolve(errorOf(topic, partition))));
   }
 
   #flush(): void {
@@ -131,7 +131,7 @@ export class Verifier {
       response = { errorCode: ErrorCode.NETWORK_EXCEPTION };
     }
     const results = new Map((response.resultsByTransaction ?? []).map((one) => [one.transactionalId, one]));
-    for (const [transactionalId, { answered }] of bundles) {
+    for (const [transactionalId, { callbacks }] of bundles) {
       const errors = new Map<string, number>();
       for (const { name, resultsByPartition } of results.get(transactionalId)?.topicResults ?? []) {
         for (const { partitionIndex, partitionErrorCode } of resultsByPartition) {
@@ -139,8 +139,8 @@ export class Verifier {
         }
       }
       const otherwise = response.errorCode || ErrorCode.UNKNOWN_SERVER_ERROR;
-      for (const answer of answered) {
-        answer((topic, partition) => errors.get(`${topic}-${partition}`) ?? otherwise);
+      for (const callback of callbacks) {
+        callback((topic, partition) => errors.get(`${topic}-${partition}`) ?? otherwise);
       }
     }
   }

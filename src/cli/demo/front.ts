@@ -9,7 +9,7 @@ import { pathOf } from "../../http/origin/url.ts";
 import { type Endpoint, get, routerOf, withContext } from "../../http/router.ts";
 import type { DemoAction, DemoControl } from "../../http/demo.ts";
 import { OriginCheck } from "../../http/origin/origin_check.ts";
-import { jsonAnswer } from "../../http/json.ts";
+import { jsonResponse } from "../../http/json.ts";
 import { Problem } from "../../admin/problem.ts";
 import { problemResponse } from "../../http/problem_response.ts";
 import { messageOf } from "../../core/errors.ts";
@@ -40,12 +40,12 @@ const HOP_HEADERS = [
 
 /** The endpoints that list the nodes and simulate failures. */
 const demoEndpoints: readonly Endpoint<DemoControl>[] = [
-  get("/demo/nodes", [], (_, control) => jsonAnswer({ nodes: control.nodes() })),
+  get("/demo/nodes", [], (_, control) => jsonResponse({ nodes: control.nodes() })),
   {
     method: "POST",
     path: "/demo/nodes/{id}/{action}",
     needs: [],
-    async answer({ params }, control) {
+    async handle({ params }, control) {
       const action = actions.find((one) => one === params["action"]);
       if (action === undefined) {
         throw new Problem(404, `unknown action "${params["action"]}"; expected one of ${actions.join(", ")}`);
@@ -124,15 +124,15 @@ export class Front {
           signal,
         }),
       );
-      const answer = await Promise.race([asked, abandoned]);
-      const answered = new Headers(answer.headers);
-      for (const name of HOP_HEADERS) answered.delete(name);
-      const isEvents = isEventStream(answer);
-      if (answer.body === null) release();
-      const body = answer.body === null
+      const response = await Promise.race([asked, abandoned]);
+      const responseHeaders = new Headers(response.headers);
+      for (const name of HOP_HEADERS) responseHeaders.delete(name);
+      const isEvents = isEventStream(response);
+      if (response.body === null) release();
+      const body = response.body === null
         ? null
-        : forwardedBody(answer.body, { isEvents, signal, end, release });
-      return new Response(body, { status: answer.status, headers: answered });
+        : forwardedBody(response.body, { isEvents, signal, end, release });
+      return new Response(body, { status: response.status, headers: responseHeaders });
     } catch (error) {
       release();
       throw error;

@@ -57,8 +57,8 @@ export async function deploySampleProgram(
       body: JSON.stringify({ schema: JSON.stringify(REVENUE_SCHEMA) }),
     }),
   );
-  const answer = await response.text();
-  if (!response.ok) throw new CommandError(`cannot register the sample schema: ${answer}`);
+  const body = await response.text();
+  if (!response.ok) throw new CommandError(`cannot register the sample schema: ${body}`);
   await createProgramTopics(cluster, replicas);
   await storePrograms(cluster, deployment(REVENUE, PROGRAM, FLAGS));
 }

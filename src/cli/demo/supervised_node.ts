@@ -52,7 +52,7 @@ export class SupervisedNode {
     return this.#child !== null;
   }
 
-  /** Whether the node can answer requests. */
+  /** Whether the node can serve requests. */
   get isHealthy(): boolean {
     return this.isReady && !this.isIsolated && !this.isFrozen;
   }

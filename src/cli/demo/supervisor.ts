@@ -11,7 +11,7 @@ export class DemoSupervisor implements DemoControl {
   readonly #busy = new Set<number>();
   readonly #onUnhealthy: (node: SupervisedNode) => void;
 
-  /** `onUnhealthy` is called when a node can no longer answer, because it is stopped, frozen or disconnected. */
+  /** `onUnhealthy` is called when a node can no longer respond, because it is stopped, frozen or disconnected. */
   constructor(nodes: readonly SupervisedNode[], onUnhealthy: (node: SupervisedNode) => void) {
     this.#nodes = new Map(nodes.map((node) => [node.id, node]));
     this.#onUnhealthy = onUnhealthy;

@@ -18,9 +18,9 @@ export interface Outcome {
 const MOVED: ReadonlySet<number> = new Set([ErrorCode.NOT_CONTROLLER, ErrorCode.NOT_LEADER_OR_FOLLOWER]);
 
 /** Whether any part of a response says that another controller is now active. */
-function hasMoved(answer: unknown): boolean {
-  if (typeof answer !== "object" || answer === null || ArrayBuffer.isView(answer)) return false;
-  return Object.entries(answer).some(([name, value]) =>
+function hasMoved(response: unknown): boolean {
+  if (typeof response !== "object" || response === null || ArrayBuffer.isView(response)) return false;
+  return Object.entries(response).some(([name, value]) =>
     name === "errorCode" ? MOVED.has(value) : hasMoved(value)
   );
 }

@@ -18,23 +18,25 @@ export interface Feature {
 export async function describeFeatures(cluster: Cluster): Promise<Feature[]> {
   await cluster.refresh([]);
   const request = { clientSoftwareName: "sluice", clientSoftwareVersion: cluster.options.softwareVersion };
-  const answers = await Promise.all([...cluster.brokers.keys()].map(async (id) => {
-    const answer = await cluster.send(id, apiVersions, request);
-    mustSucceed(`cannot describe the features of broker ${id}`, answer);
-    return answer;
+  const responses = await Promise.all([...cluster.brokers.keys()].map(async (id) => {
+    const response = await cluster.send(id, apiVersions, request);
+    mustSucceed(`cannot describe the features of broker ${id}`, response);
+    return response;
   }));
-  const [newest] = answers.toSorted((a, b) =>
+  const [newest] = responses.toSorted((a, b) =>
     Number(b.finalizedFeaturesEpoch) - Number(a.finalizedFeaturesEpoch)
   );
   const names = new Set(
-    answers.flatMap(({ supportedFeatures = [] }) => supportedFeatures.map(({ name }) => name)),
+    responses.flatMap(({ supportedFeatures = [] }) => supportedFeatures.map(({ name }) => name)),
   );
   return [...names].sort().map((name) => {
     const named = (one: { readonly name: string }) => one.name === name;
     return {
       name,
       level: newest!.finalizedFeatures?.find(named)?.maxVersionLevel ?? 0,
-      supportedLevel: Math.min(...answers.map((one) => one.supportedFeatures?.find(named)?.maxVersion ?? 0)),
+      supportedLevel: Math.min(
+        ...responses.map((one) => one.supportedFeatures?.find(named)?.maxVersion ?? 0),
+      ),
     };
   });
 }

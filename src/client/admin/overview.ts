@@ -133,10 +133,10 @@ export async function describeOverview(cluster: Cluster): Promise<ClusterOvervie
 }
 
 /** Awaits the controller's response. Returns null if the request is rejected or times out. */
-async function unlessRefused<T>(cluster: Cluster, answer: Promise<T>): Promise<T | null> {
+async function unlessRefused<T>(cluster: Cluster, response: Promise<T>): Promise<T | null> {
   const { timers, connectTimeoutMs } = cluster.options;
   try {
-    return await within(timers, connectTimeoutMs, answer);
+    return await within(timers, connectTimeoutMs, response);
   } catch (error) {
     if (error instanceof BrokerError || error instanceof UnreachableError) return null;
     throw error;

@@ -110,24 +110,26 @@ export async function addVoter(
   voter: VoterKey,
   endpoints: readonly ControllerEndpoint[],
 ): Promise<void> {
-  const answer = await callController(cluster, addVoterApi, {
+  const response = await callController(cluster, addVoterApi, {
     clusterId: cluster.clusterId,
     timeoutMs: cluster.options.requestTimeoutMs,
     voterId: voter.id,
     voterDirectoryId: voter.directoryId,
     listeners: endpoints,
   });
-  if (!await isDone(cluster, voter, answer, true)) mustSucceed(`cannot add voter ${voter.id}`, answer);
+  if (!await isDone(cluster, voter, response, true)) mustSucceed(`cannot add voter ${voter.id}`, response);
 }
 
 /** Removes a controller from the voters. Resolves after the commit. Throws `BrokerError`. */
 export async function removeVoter(cluster: Cluster, voter: VoterKey): Promise<void> {
-  const answer = await callController(cluster, removeVoterApi, {
+  const response = await callController(cluster, removeVoterApi, {
     clusterId: cluster.clusterId,
     voterId: voter.id,
     voterDirectoryId: voter.directoryId,
   });
-  if (!await isDone(cluster, voter, answer, false)) mustSucceed(`cannot remove voter ${voter.id}`, answer);
+  if (!await isDone(cluster, voter, response, false)) {
+    mustSucceed(`cannot remove voter ${voter.id}`, response);
+  }
 }
 
 /** The error codes which mean that the voter was already added or already removed. */

@@ -162,7 +162,7 @@ export class ClientConnection {
   /**
    * Connects, negotiates versions, and then authenticates, impersonates and verifies as the options require. If the
    * SASL mechanism is rejected, it may connect again with another one. Rejects with `NetworkError` when the address
-   * does not answer.
+   * does not respond.
    */
   static async open(address: Address, options: ClientConnectionOptions): Promise<ClientConnection> {
     // Applies the connect timeout to the first response, too. The operating system accepts connections even for a
@@ -273,7 +273,7 @@ export class ClientConnection {
     if (this.closed) onClosed(this.#closeReason);
   }
 
-  /** Accepts no new requests, and closes when all pending ones are answered or have timed out. */
+  /** Accepts no new requests, and closes when all pending ones have completed or timed out. */
   retire(reason: unknown): void {
     this.#retireReason ??= reason;
     if (this.#waiting === 0) this.close(reason);
@@ -294,8 +294,8 @@ export class ClientConnection {
   }
 
   /**
-   * After a quiet time, sends a request ahead that any broker answers at once. The request behind it may wait for long, so
-   * its own timeout would notice a dead connection too late.
+   * After a quiet time, sends a request ahead that any broker responds to at once. The request behind it may wait for
+   * long, so its own timeout would notice a dead connection too late.
    */
   #probeIfQuiet(): void {
     const { clock, softwareVersion: clientSoftwareVersion } = this.#options;

@@ -10,7 +10,7 @@ import type { Timer, Timers } from "../../platform/platform.ts";
  */
 const NEXT_ATTEMPT_DELAY_MS = 250;
 
-/** The first of several addresses that answered. */
+/** The first of several addresses that responded. */
 export interface FirstOpen<T> {
   readonly address: Address;
   readonly opened: T;

@@ -34,13 +34,13 @@ export async function logIn(login: ClientLogin, send: SendFirst, server?: Addres
   for (;;) {
     const token = await attempt(() => exchange.step(serverToken));
     if (token === null) return sessionMs;
-    const answer = await send(saslAuthenticate, { authBytes: token });
-    if (answer.errorCode === ErrorCode.SASL_AUTHENTICATION_FAILED) {
-      throw new MechanismError({ mechanism, offered: mechanisms, isOffered: true }, answer);
+    const response = await send(saslAuthenticate, { authBytes: token });
+    if (response.errorCode === ErrorCode.SASL_AUTHENTICATION_FAILED) {
+      throw new MechanismError({ mechanism, offered: mechanisms, isOffered: true }, response);
     }
-    mustSucceed(ACTION, answer);
-    serverToken = answer.authBytes;
-    sessionMs = answer.sessionLifetimeMs;
+    mustSucceed(ACTION, response);
+    serverToken = response.authBytes;
+    sessionMs = response.sessionLifetimeMs;
   }
 }
 
@@ -52,9 +52,9 @@ class MechanismError extends BrokerError {
 
   constructor(
     refused: RefusedMechanism,
-    answer: { readonly errorCode: number; readonly errorMessage: string | null },
+    response: { readonly errorCode: number; readonly errorMessage: string | null },
   ) {
-    super(ACTION, answer.errorCode, answer.errorMessage);
+    super(ACTION, response.errorCode, response.errorMessage);
     this.refused = refused;
   }
 }

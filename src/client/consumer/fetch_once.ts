@@ -5,9 +5,9 @@ import { fetch } from "../../protocol/messages/01_fetch.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";
 import { mustSucceed } from "../errors.ts";
-import { askLeaders, type LeaderAnswer, type TopicPartition } from "../leaders.ts";
+import { askLeaders, type LeaderResponse, type TopicPartition } from "../leaders.ts";
 import type { Isolation } from "../offsets.ts";
-import { answerFor, type FetchPlace, fetchRequestOf } from "./fetch_request.ts";
+import { type FetchPlace, fetchRequestOf, responseFor } from "./fetch_request.ts";
 import { FetchedRecords } from "./fetched.ts";
 import { defaultFetcherOptions } from "./options.ts";
 
@@ -51,7 +51,7 @@ async function askLeader(
   brokerId: number,
   place: FetchPlace,
   options: FetchOnceOptions,
-): Promise<LeaderAnswer<FetchedRecords> | undefined> {
+): Promise<LeaderResponse<FetchedRecords> | undefined> {
   const { maxBytes, maxWaitMs = 0, isolation, keepsAborted = false } = options;
   const { request, maxVersion } = fetchRequestOf([place], {
     ...defaultFetcherOptions,
@@ -65,15 +65,15 @@ async function askLeader(
     timeoutMs: maxWaitMs + cluster.options.requestTimeoutMs,
   });
   mustSucceed("cannot fetch", response);
-  const answer = answerFor(place, response);
-  if (answer === undefined) return undefined;
+  const data = responseFor(place, response);
+  if (data === undefined) return undefined;
   const result = new FetchedRecords(place, {
-    records: answer.errorCode === ErrorCode.NONE ? answer.records ?? new Uint8Array(0) : new Uint8Array(0),
+    records: data.errorCode === ErrorCode.NONE ? data.records ?? new Uint8Array(0) : new Uint8Array(0),
     fromOffset: place.offset,
-    highWatermark: answer.highWatermark,
-    ...isolation === "read_committed" && { endOffset: answer.lastStableOffset },
+    highWatermark: data.highWatermark,
+    ...isolation === "read_committed" && { endOffset: data.lastStableOffset },
     keepsAborted,
-    abortedTransactions: isolation === "read_committed" ? answer.abortedTransactions ?? [] : null,
+    abortedTransactions: isolation === "read_committed" ? data.abortedTransactions ?? [] : null,
   });
-  return { errorCode: answer.errorCode, result };
+  return { errorCode: data.errorCode, result };
 }

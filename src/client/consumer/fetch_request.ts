@@ -70,13 +70,13 @@ export function fetchRequestOf(
   return { request, maxVersion: hasIds ? fetch.request.versions.max : LAST_VERSION_WITH_NAMES };
 }
 
-export type PartitionAnswer = Decoded<typeof fetch.response>["responses"][number]["partitions"][number];
+export type PartitionResponse = Decoded<typeof fetch.response>["responses"][number]["partitions"][number];
 
 /** The result for a partition in a response; undefined when there is none. */
-export function answerFor(
+export function responseFor(
   place: FetchPlace,
   response: Decoded<typeof fetch.response>,
-): PartitionAnswer | undefined {
+): PartitionResponse | undefined {
   const topic = response.responses.find((one) =>
     one.topicId === ZERO_UUID ? one.topic === place.topic : one.topicId === place.topicId
   );

@@ -19,7 +19,7 @@ import { keyOf } from "../group/topic_partitions.ts";
 import type { TopicPartition } from "../leaders.ts";
 import { SILENT_MS, warnOfThrottle } from "../warnings.ts";
 import { FetchBuffer } from "./fetch_buffer.ts";
-import { answerFor, fetchRequestOf, type PartitionAnswer } from "./fetch_request.ts";
+import { fetchRequestOf, type PartitionResponse, responseFor } from "./fetch_request.ts";
 import { FetchedRecords } from "./fetched.ts";
 import { defaultFetcherOptions, type FetcherOptions } from "./options.ts";
 import { askPosition, type Position } from "./positions.ts";
@@ -291,17 +291,17 @@ export class Fetcher {
   async #locate(brokerId: number, readings: readonly Reading[]): Promise<void> {
     const position = readings[0]!.wanted!;
     const query = { position, isolation: this.#options.isolation };
-    const answers = await this.#request(
+    const responses = await this.#request(
       brokerId,
       readings,
       () => askPosition(this.#cluster, brokerId, readings, query),
     );
-    answers?.forEach((answer, index) => {
+    responses?.forEach((response, index) => {
       const reading = readings[index]!;
       if (!this.#isCurrent(reading) || reading.wanted !== position || !this.#isWanted(reading)) return;
-      if (answer?.errorCode !== ErrorCode.NONE) return this.#onRefusal(reading, answer?.errorCode);
+      if (response?.errorCode !== ErrorCode.NONE) return this.#onRefusal(reading, response?.errorCode);
       reading.wanted = null;
-      this.#continueAt(reading, answer.result);
+      this.#continueAt(reading, response.result);
     });
   }
 
@@ -332,30 +332,30 @@ export class Fetcher {
       const isAsAsked = reading.offset === offsets[index] && reading.wanted === null &&
         reading.leaderId === brokerId;
       if (!isAsAsked || !this.#isCurrent(reading) || !this.#isWanted(reading)) return;
-      const answer = answerFor(reading, response);
-      const errorCode = response.errorCode || answer?.errorCode;
-      if (errorCode === ErrorCode.NONE) this.#onPartitionData(reading, answer!);
+      const result = responseFor(reading, response);
+      const errorCode = response.errorCode || result?.errorCode;
+      if (errorCode === ErrorCode.NONE) this.#onPartitionData(reading, result!);
       else if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.#onOutOfRange(reading);
       // A throttled response has no partitions.
       else if (errorCode !== undefined || throttleTimeMs <= 0) this.#onRefusal(reading, errorCode);
     });
   }
 
-  #onPartitionData(reading: Reading, answer: PartitionAnswer): void {
+  #onPartitionData(reading: Reading, response: PartitionResponse): void {
     reading.onSuccess();
-    const { epoch, endOffset } = answer.divergingEpoch ?? { epoch: -1, endOffset: -1 };
+    const { epoch, endOffset } = response.divergingEpoch ?? { epoch: -1, endOffset: -1 };
     // The new leader lacks some records of the former leader. Reading continues at the offset where the two logs
     // diverge.
     if (endOffset >= 0 && endOffset < reading.offset) this.#continueAt(reading, endOffset);
     reading.lastFetchedEpoch = epoch;
-    if (answer.records === null || answer.records.length === 0) return;
+    if (response.records === null || response.records.length === 0) return;
     const isCommitted = this.#options.isolation === "read_committed";
     const records = new FetchedRecords(reading, {
-      records: answer.records,
+      records: response.records,
       fromOffset: reading.offset,
-      highWatermark: answer.highWatermark,
-      endOffset: isCommitted ? answer.lastStableOffset : answer.highWatermark,
-      abortedTransactions: isCommitted ? answer.abortedTransactions ?? [] : null,
+      highWatermark: response.highWatermark,
+      endOffset: isCommitted ? response.lastStableOffset : response.highWatermark,
+      abortedTransactions: isCommitted ? response.abortedTransactions ?? [] : null,
     });
     if (records.isEmpty) {
       throw new DecodeError(`cannot read ${keyOf(reading)}: the response has no complete batch`);

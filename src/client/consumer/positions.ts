@@ -3,7 +3,7 @@
 import type { Long } from "../../core/bytes/long.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";
-import type { LeaderAnswer, TopicPartition } from "../leaders.ts";
+import type { LeaderResponse, TopicPartition } from "../leaders.ts";
 import { EARLIEST, findOffsets, type Isolation, LATEST, offsetCall } from "../offsets.ts";
 import { withTails } from "./tail.ts";
 
@@ -71,7 +71,7 @@ export async function askPosition(
   brokerId: number,
   places: readonly TopicPartition[],
   { position, isolation }: { readonly position: Position; readonly isolation: Isolation },
-): Promise<readonly (LeaderAnswer<number> | undefined)[]> {
+): Promise<readonly (LeaderResponse<number> | undefined)[]> {
   const at = (timestamp: Long) => offsetCall(cluster, { timestamp, isolation }).ask(brokerId, places);
   if (position.at === "start" || position.at === "end") {
     return await at(position.at === "end" ? LATEST : EARLIEST);

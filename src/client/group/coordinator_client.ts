@@ -19,8 +19,8 @@ import { BrokerError, isConnectionError, mustSucceed, UnreachableError } from ".
 import { LONG_WAIT_MS } from "../leaders.ts";
 
 /**
- * A client has two connections to the coordinator, called channels. Requests on one channel are answered in order, and do not
- * delay the other channel.
+ * A client has two connections to the coordinator, called channels. Requests on one channel are handled in order, and
+ * do not delay the other channel.
  */
 export type Channel = "membership" | "offsets";
 
@@ -74,7 +74,7 @@ export class CoordinatorClient {
 
   /**
    * With the option `shared`, this client uses the cluster's connections instead of opening its own. That is suitable
-   * for requests that the coordinator answers at once.
+   * for requests that the coordinator responds to at once.
    */
   constructor(
     cluster: Cluster,

@@ -130,12 +130,12 @@ async function listAt(
   brokerId: number,
   states: readonly string[],
 ): Promise<GroupListing[]> {
-  const answer = await cluster.send(brokerId, listGroupsApi, {
+  const response = await cluster.send(brokerId, listGroupsApi, {
     statesFilter: [...states],
     typesFilter: [],
   });
-  mustSucceed(`cannot list the groups of broker ${brokerId}`, answer);
-  return answer.groups.map(({ groupId, protocolType, groupState, groupType }) => ({
+  mustSucceed(`cannot list the groups of broker ${brokerId}`, response);
+  return response.groups.map(({ groupId, protocolType, groupState, groupType }) => ({
     groupId,
     protocolType,
     state: groupState,

@@ -20,11 +20,11 @@ import { flatten, keyOf } from "./topic_partitions.ts";
 export interface PartitionLag extends TopicPartition {
   /** The group's committed offset; null if there is none. */
   readonly committedOffset: Long | null;
-  /** The end of the partition; null when the partition is deleted or no leader answers. */
+  /** The end of the partition; null when the partition is deleted or no leader responds. */
   readonly endOffset: number | null;
   /**
    * The number of offsets between the committed offset and the end. Offsets that a share group has finished do not
-   * count. Without a commit, it is counted from the start of the partition. Null if no leader answers.
+   * count. Without a commit, it is counted from the start of the partition. Null if no leader responds.
    */
   readonly lag: number | null;
   readonly metadata: string;

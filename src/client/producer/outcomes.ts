@@ -17,14 +17,14 @@ import type { ProducerBatch } from "./batch.ts";
 import type { ProducerOptions } from "./options.ts";
 import type { PartitionQueue } from "./queue.ts";
 import { lostSequenceCodes, notStoredCodes, wrongRecordCodes } from "./refusals.ts";
-import { type BatchAnswer, type Part, unanswered } from "./request.ts";
+import { type BatchResponse, noResponse, type Part } from "./request.ts";
 
 /** The callbacks through which a producer learns of its batches. */
 export interface BatchEvents {
   /** A batch was refused and has been split. */
   onSplit(batch: ProducerBatch, halves: readonly ProducerBatch[]): void;
-  /** Called when a batch is stored or has failed. If `error` is null, `answer` contains the batch's offset. */
-  onDone(batch: ProducerBatch, error: Error | null, answer: BatchAnswer): void;
+  /** Called when a batch is stored or has failed. If `error` is null, `response` contains the batch's offset. */
+  onDone(batch: ProducerBatch, error: Error | null, response: BatchResponse): void;
 }
 
 export class Outcomes {
@@ -45,33 +45,33 @@ export class Outcomes {
   }
 
   /** Handles the result of a batch in a response; null if the response has none for its partition. */
-  onAnswer(part: Part, answer: BatchAnswer | null): void {
+  onResponse(part: Part, response: BatchResponse | null): void {
     const { queue, batch } = part;
-    if (answer === null) {
+    if (response === null) {
       const error = new Error("the partition is missing from the broker's response");
-      return this.onNoAnswer(part, error, { isRetriable: true });
+      return this.onNoResponse(part, error, { isRetriable: true });
     }
-    const { errorCode } = answer;
+    const { errorCode } = response;
     // DUPLICATE_SEQUENCE_NUMBER counts as success: an earlier attempt stored the batch, but its response was lost.
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
       queue.stored(batch, this.#platform.clock.monotonicMs());
-      if (!batch.isDone) this.#events.onDone(batch, null, answer);
+      if (!batch.isDone) this.#events.onDone(batch, null, response);
       return;
     }
     queue.refused(batch);
     if (batch.isDone) return this.#leaveGap(queue, batch);
     if (batch.count > 1 && this.#mayHelpToSplit(errorCode)) return this.#split(part);
-    const error = new BrokerError(keyOf(batch), errorCode, answer.errorMessage);
+    const error = new BrokerError(keyOf(batch), errorCode, response.errorMessage);
     if (this.#options.idempotent && lostSequenceCodes.has(errorCode)) {
       return this.#onLostSequence(part, error);
     }
-    if (!error.retriable) return this.#fail(part, error, answer);
+    if (!error.retriable) return this.#fail(part, error, response);
     batch.mayBeStored ||= !notStoredCodes.has(errorCode);
     this.#retry(part, error);
   }
 
   /** Handles an attempt without a response. The broker may have stored the batch, and may even do so later. */
-  onNoAnswer(part: Part, error: Error, { isRetriable }: { readonly isRetriable: boolean }): void {
+  onNoResponse(part: Part, error: Error, { isRetriable }: { readonly isRetriable: boolean }): void {
     const { queue, batch } = part;
     queue.refused(batch);
     batch.mayBeStored = true;
@@ -87,7 +87,7 @@ export class Outcomes {
   giveUp(queue: PartitionQueue, batch: ProducerBatch, error: Error): void {
     if (queue.waiting.first() === batch) queue.waiting.takeFirst();
     queue.isUnresolved ||= batch.mayBeStored || queue.inFlight.includes(batch);
-    this.#fail({ queue, batch }, error, unanswered);
+    this.#fail({ queue, batch }, error, noResponse);
   }
 
   #onLostSequence(part: Part, error: BrokerError): void {
@@ -95,10 +95,10 @@ export class Outcomes {
     // A later batch is simply retried, because it is out of order only as a result of an earlier batch's failure.
     if (queue.hasEarlier(batch)) return this.#retry(part, error);
     // Restarting the numbers needs a new producer epoch, and the epoch cannot change during a transaction.
-    if (this.#options.transaction !== undefined) return this.#fail(part, error, unanswered);
+    if (this.#options.transaction !== undefined) return this.#fail(part, error, noResponse);
     if (batch.mayBeStored && queue.isUnresolved) {
       const reason = "an earlier attempt may have stored the records, and another one could store them twice";
-      return this.#fail(part, new BrokerError(keyOf(batch), ErrorCode.REQUEST_TIMED_OUT, reason), unanswered);
+      return this.#fail(part, new BrokerError(keyOf(batch), ErrorCode.REQUEST_TIMED_OUT, reason), noResponse);
     }
     // The broker would have recognized a duplicate, and the gap before the batch keeps it from storing a late attempt.
     batch.mayBeStored = false;
@@ -124,7 +124,7 @@ export class Outcomes {
   }
 
   #retry(part: Part, error: Error): void {
-    if (this.isClosed) return this.#fail(part, error, unanswered);
+    if (this.isClosed) return this.#fail(part, error, noResponse);
     const { queue, batch } = part;
     const { clock, random } = this.#platform;
     batch.lastError = error;
@@ -133,11 +133,11 @@ export class Outcomes {
     queue.putBack([batch]);
   }
 
-  #fail({ queue, batch }: Part, error: Error, answer: BatchAnswer): void {
+  #fail({ queue, batch }: Part, error: Error, response: BatchResponse): void {
     const { transaction } = this.#options;
     if (transaction !== undefined) transaction.failure ??= error;
     this.#leaveGap(queue, batch);
-    this.#events.onDone(batch, error, answer);
+    this.#events.onDone(batch, error, response);
   }
 
   /** Restarts the sequence numbers, because a failed batch leaves a gap in them. */

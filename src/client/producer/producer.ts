@@ -23,7 +23,7 @@ import {
   type RecordCallback,
 } from "./options.ts";
 import type { PartitionQueue } from "./queue.ts";
-import { type BatchAnswer, type Part, unanswered } from "./request.ts";
+import { type BatchResponse, noResponse, type Part } from "./request.ts";
 import { Sender } from "./sender.ts";
 import { TopicWriter } from "./topic_writer.ts";
 import type { Withdrawal } from "./withdrawal.ts";
@@ -59,7 +59,7 @@ export class Producer {
         this.#addBufferedBytes(sum(halves.map((half) => half.sizeBytes)) - batch.sizeBytes);
         this.#pendingBatches += halves.length - 1;
       },
-      onDone: (batch, error, answer) => this.#onDone(batch, error, answer),
+      onDone: (batch, error, response) => this.#onDone(batch, error, response),
       onMetadata: () => this.#onMetadata(),
       mayCreate: (topic) => this.#options.createsTopics && this.#topics.get(topic)!.isOfFormerCluster,
       onTopicGone: (topic) => this.#topics.get(topic)!.exists = false,
@@ -329,7 +329,7 @@ export class Producer {
     withdrawal.onWithdrawn(() => {
       if (batch.wasSent || batch.isDone || ++batch.withdrawn < batch.count) return;
       queue.remove(batch);
-      this.#onDone(batch, withdrawal.reason, unanswered);
+      this.#onDone(batch, withdrawal.reason, noResponse);
     });
   }
 
@@ -372,10 +372,10 @@ export class Producer {
     this.#pendingBatches--;
   }
 
-  #onDone(batch: ProducerBatch, error: Error | null, answer: BatchAnswer): void {
+  #onDone(batch: ProducerBatch, error: Error | null, response: BatchResponse): void {
     this.#release(batch);
     const { topic, partition, count } = batch;
-    const { baseOffset, logAppendTimeMs, recordErrors } = answer;
+    const { baseOffset, logAppendTimeMs, recordErrors } = response;
     this.#options.onDelivery?.({ topic, partition, count, baseOffset, error });
     batch.tickets?.forEach((ticket, index) => {
       const own = recordErrors.get(index);

@@ -116,7 +116,7 @@ export class PartitionQueue {
   }
 
   /**
-   * Whether the next batch may go to this broker. Batches in flight to a former leader must be answered first. Later
+   * Whether the next batch may go to this broker. Batches in flight to a former leader must complete first. Later
    * batches would otherwise be stored before them, or make the new leader forget that it has them.
    */
   maySendTo(brokerId: number): boolean {

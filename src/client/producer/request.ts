@@ -66,7 +66,7 @@ export function produceRequestOf(parts: readonly Part[], settings: RequestSettin
 }
 
 /** The result for one batch. */
-export interface BatchAnswer {
+export interface BatchResponse {
   readonly errorCode: number;
   readonly errorMessage: string | null;
   readonly baseOffset: number;
@@ -85,7 +85,7 @@ const NO_RECORD_ERRORS: ReadonlyMap<number, string | null> = new Map();
  * The result that is assumed for a batch sent with acks=0, which gets no response. It is also the placeholder that
  * accompanies the error of a batch that has failed in the client.
  */
-export const unanswered: BatchAnswer = {
+export const noResponse: BatchResponse = {
   errorCode: ErrorCode.NONE,
   errorMessage: null,
   baseOffset: -1,
@@ -94,18 +94,18 @@ export const unanswered: BatchAnswer = {
 };
 
 /** The results for `parts`, in their order; null where the response has none. With acks=0 the response is null. */
-export function answersIn(
+export function responsesIn(
   response: Decoded<typeof produce.response> | null,
   parts: readonly Part[],
-): (BatchAnswer | null)[] {
+): (BatchResponse | null)[] {
   return parts.map(({ queue: { topicId }, batch }) => {
-    if (response === null) return unanswered;
+    if (response === null) return noResponse;
     const topic = response.responses.find((one) =>
       one.name === batch.topic || (one.topicId === topicId && one.topicId !== ZERO_UUID)
     );
-    const answer = topic?.partitionResponses.find((one) => one.index === batch.partition);
-    if (answer === undefined) return null;
-    const { errorCode, errorMessage, baseOffset, logAppendTimeMs, recordErrors } = answer;
+    const result = topic?.partitionResponses.find((one) => one.index === batch.partition);
+    if (result === undefined) return null;
+    const { errorCode, errorMessage, baseOffset, logAppendTimeMs, recordErrors } = result;
     return {
       errorCode,
       errorMessage,

@@ -26,7 +26,7 @@ import { LeaderLookup, leaderOf } from "./leader_lookup.ts";
 import { type BatchEvents, Outcomes } from "./outcomes.ts";
 import type { PartitionQueue } from "./queue.ts";
 import { staleLeaderCodes } from "./refusals.ts";
-import { answersIn, bytesInRequest, type Part, produceRequestOf, type RequestSettings } from "./request.ts";
+import { bytesInRequest, type Part, produceRequestOf, type RequestSettings, responsesIn } from "./request.ts";
 
 /** The callbacks through which a sender notifies its producer. */
 export interface SenderEvents extends BatchEvents {
@@ -261,9 +261,9 @@ export class Sender {
       const throttleTimeMs = response?.throttleTimeMs ?? 0;
       if (throttleTimeMs > 0) link.throttledUntilMs = this.#nowMs() + throttleTimeMs;
       warnOfThrottle(this.#warnings, { brokerId: link.brokerId, throttleTimeMs });
-      answersIn(response, parts).forEach((answer, index) => {
-        if (answer !== null && staleLeaderCodes.has(answer.errorCode)) this.#lookup.isStale = true;
-        this.outcomes.onAnswer(parts[index]!, answer);
+      responsesIn(response, parts).forEach((result, index) => {
+        if (result !== null && staleLeaderCodes.has(result.errorCode)) this.#lookup.isStale = true;
+        this.outcomes.onResponse(parts[index]!, result);
       });
     }, (error) => this.#onLostConnection(link, parts, asError(error)));
     link.inFlight--;
@@ -277,7 +277,7 @@ export class Sender {
       link.retries.postpone();
       this.#lookup.isStale = true;
     }
-    for (const part of parts) this.outcomes.onNoAnswer(part, reason, { isRetriable });
+    for (const part of parts) this.outcomes.onNoResponse(part, reason, { isRetriable });
   }
 
   async #open(link: LeaderLink): Promise<void> {

@@ -67,15 +67,15 @@ const MAX_REASON_LENGTH = 1_000;
  */
 export function acquiredIn(
   place: SharePlace,
-  answer: { readonly records: Uint8Array | null; readonly acquiredRecords: readonly AcquiredRange[] },
+  response: { readonly records: Uint8Array | null; readonly acquiredRecords: readonly AcquiredRange[] },
 ): { readonly deliveries: Delivery[]; readonly gaps: Acknowledgement[] } {
   const deliveries: Delivery[] = [];
   const gaps: Acknowledgement[] = [];
-  const ranges = answer.acquiredRecords.toSorted((a, b) => a.firstOffset - b.firstOffset);
+  const ranges = response.acquiredRecords.toSorted((a, b) => a.firstOffset - b.firstOffset);
   if (ranges.length === 0) return { deliveries, gaps };
   const { topic, topicId, partition } = place;
   const records = new FetchedRecords(place, {
-    records: answer.records ?? new Uint8Array(0),
+    records: response.records ?? new Uint8Array(0),
     fromOffset: ranges[0]!.firstOffset,
     highWatermark: -1,
     abortedTransactions: null,

@@ -263,12 +263,12 @@ export class ShareSession {
     const acquired: Lock[] = [];
     let isRefused = false;
     for (const { topicId, partitions } of response.responses) {
-      for (const answer of partitions) {
-        const key = keyOfPlace(topicId, answer.partitionIndex);
+      for (const result of partitions) {
+        const key = keyOfPlace(topicId, result.partitionIndex);
         const place = wanted.get(key) ?? before.get(key);
         if (place === undefined) continue;
-        isRefused = !this.#checkFetched(place, answer) || isRefused;
-        const { deliveries, gaps } = acquiredIn(place, answer);
+        isRefused = !this.#checkFetched(place, result) || isRefused;
+        const { deliveries, gaps } = acquiredIn(place, result);
         if (this.#doubts.size > 0) this.#supersede(place, deliveries);
         for (const gap of gaps) this.locks.settled.push(gap);
         for (const one of deliveries) acquired.push(this.locks.add(place, one, grant));
@@ -289,9 +289,9 @@ export class ShareSession {
    * Handles the errors of one partition in a fetch response. Returns true if the fetch had none. Throws for a permanent
    * error, but only if the partition is assigned to this member.
    */
-  #checkFetched(place: SharePlace, answer: FetchedPartition): boolean {
-    const { errorCode, errorMessage, deletedRecords } = answer;
-    this.#checkAcknowledged(place, answer.acknowledgeErrorCode, answer.acknowledgeErrorMessage);
+  #checkFetched(place: SharePlace, response: FetchedPartition): boolean {
+    const { errorCode, errorMessage, deletedRecords } = response;
+    this.#checkAcknowledged(place, response.acknowledgeErrorCode, response.acknowledgeErrorMessage);
     if (deletedRecords > 0) {
       this.#cluster.options.logger.warn("jobs were deleted before they were finished", {
         reason: `compaction, retention or a trim has removed up to ${deletedRecords} unfinished records of ${
@@ -413,11 +413,11 @@ export class ShareSession {
     }
     const places = new Map(acknowledgements.map(({ place }) => [place.key, place]));
     const results = response.responses.flatMap(({ topicId, partitions }) =>
-      partitions.flatMap((answer) => {
+      partitions.flatMap((result) => {
         // The response may also confirm the acknowledgements of the last fetch.
-        const key = keyOfPlace(topicId, answer.partitionIndex);
+        const key = keyOfPlace(topicId, result.partitionIndex);
         const place = places.get(key) ?? this.#sessionPartitions.get(key);
-        return place === undefined ? [] : [{ ...answer, place }];
+        return place === undefined ? [] : [{ ...result, place }];
       })
     );
     return { results, lockMs: response.acquisitionLockTimeoutMs };

@@ -286,17 +286,17 @@ export class ShareWorker {
       [...this.#feeds.values()].some((one) => !one.isAssigned);
     const mayFetch = this.#mayAcquire && !this.#isStopping && !isJoining;
     const idle: ShareSession[] = [];
-    const answering: ShareSession[] = [];
+    const responsive: ShareSession[] = [];
     let freeSlots = this.#slots.free;
     for (const session of this.#sessions) {
       const busy = this.#busy.get(session);
       if (busy !== undefined && busy.untilMs <= nowMs) continue;
       freeSlots -= busy?.slots ?? 0;
       if (!mayFetch || session.wanted.size === 0) continue;
-      answering.push(session);
+      responsive.push(session);
       if (busy === undefined) idle.push(session);
     }
-    const plan = planFetches(idle, { all: answering, freeSlots, nowMs });
+    const plan = planFetches(idle, { all: responsive, freeSlots, nowMs });
     const wakeAt = (ms: number) => ms > nowMs && this.#alarm.set(ms);
     wakeAt(this.#slots.wakeMs);
     if (isJoining) wakeAt(this.#joinDeadlineMs);
@@ -316,7 +316,7 @@ export class ShareWorker {
       wakeAt(expiresMs);
       wakeAt(maintenanceMs);
       const busy = this.#busy.get(session);
-      if (busy === undefined) wakeAt(idle.includes(session) ? fetchDueMs(session, answering) : Infinity);
+      if (busy === undefined) wakeAt(idle.includes(session) ? fetchDueMs(session, responsive) : Infinity);
       else wakeAt(busy.untilMs);
     }
     if (!this.#isStopping || !this.#slots.isIdle || this.#busy.size > 0) return;

@@ -143,13 +143,13 @@ export class Transaction {
   }
 
   async #addGroup(groupId: string): Promise<void> {
-    const answer = await askForTransaction(this.#coordinator, addOffsetsToTxn, {
+    const response = await askForTransaction(this.#coordinator, addOffsetsToTxn, {
       transactionalId: this.id,
       producerId: this.identity.id,
       producerEpoch: this.identity.epoch,
       groupId,
     }, { version: LAST_VERSION.addOffsets });
-    mustSucceed(`cannot add offsets of group "${groupId}" to transaction "${this.id}"`, answer);
+    mustSucceed(`cannot add offsets of group "${groupId}" to transaction "${this.id}"`, response);
   }
 
   /**
@@ -172,14 +172,14 @@ export class Transaction {
   async #end(committed: boolean): Promise<void> {
     // An empty transaction does not need to be ended.
     if (this.#entered.size > 0 || this.#groups.size > 0) {
-      const answer = await askForTransaction(this.#coordinator, endTxn, {
+      const response = await askForTransaction(this.#coordinator, endTxn, {
         transactionalId: this.id,
         producerId: this.identity.id,
         producerEpoch: this.identity.epoch,
         committed,
       }, { version: this.protocol === 1 ? LAST_VERSION.end : END_VERSION });
-      mustSucceed(`cannot ${committed ? "commit" : "abort"} transaction "${this.id}"`, answer);
-      if (this.protocol === 2) this.identity = { id: answer.producerId, epoch: answer.producerEpoch };
+      mustSucceed(`cannot ${committed ? "commit" : "abort"} transaction "${this.id}"`, response);
+      if (this.protocol === 2) this.identity = { id: response.producerId, epoch: response.producerEpoch };
       this.#entered.clear();
       this.#groups.clear();
     }

@@ -40,7 +40,7 @@ export function fetchHandler(controller: ControllerContext): Handler {
       highWatermark: apiVersion >= HAS_HIGH_WATERMARK ? partition.highWatermark : NO_HIGH_WATERMARK,
       maxWaitMs: request.maxWaitMs,
     }, Math.min(request.maxBytes, controller.config.get("controller.quorum.fetch.max.bytes")));
-    const answer = reply.type === "fetch" ? reply : null;
+    const fetched = reply.type === "fetch" ? reply : null;
     return {
       errorCode: ErrorCode.NONE,
       responses: [{
@@ -49,10 +49,10 @@ export function fetchHandler(controller: ControllerContext): Handler {
         partitions: [{
           partitionIndex: 0,
           errorCode: reply.errorCode,
-          highWatermark: answer?.highWatermark ?? -1,
-          logStartOffset: answer?.logStartOffset ?? -1,
-          divergingEpoch: endOf(answer?.divergingEpoch),
-          snapshotId: endOf(answer?.snapshotId),
+          highWatermark: fetched?.highWatermark ?? -1,
+          logStartOffset: fetched?.logStartOffset ?? -1,
+          divergingEpoch: endOf(fetched?.divergingEpoch),
+          snapshotId: endOf(fetched?.snapshotId),
           currentLeader: leaderOf(reply),
           abortedTransactions: null,
           records: bytes ?? new Uint8Array(0),

@@ -28,9 +28,9 @@ interface RequestedTopic {
 export function deleteTopicsHandler(controller: ControllerContext): Handler {
   return handler(deleteTopics, async (request, context) => {
     const wanted = wantedTopics(request);
-    const answer = (topic: RequestedTopic, refusal: Refusal) => ({ ...topic, ...errorOf(refusal) });
+    const responseFor = (topic: RequestedTopic, refusal: Refusal) => ({ ...topic, ...errorOf(refusal) });
     if (!controller.config.get("delete.topic.enable")) {
-      return { responses: wanted.map((topic) => answer(topic, disabled(context))) };
+      return { responses: wanted.map((topic) => responseFor(topic, disabled(context))) };
     }
     const quota = controller.mutations.of(context, STRICT_QUOTA_SINCE);
     const { timeoutMs } = request;
@@ -43,15 +43,15 @@ export function deleteTopicsHandler(controller: ControllerContext): Handler {
         const found = resolve(at.image, topic, byTarget);
         const authorizationError = unauthorized(controller.access, context, topic, found);
         if (authorizationError !== null) return authorizationError;
-        if (isRefusal(found)) return answer(topic, found);
+        if (isRefusal(found)) return responseFor(topic, found);
         const exceeded = quota.take(at.image.topics.byId.get(found.topicId)!.partitions.length);
-        if (exceeded !== null) return answer(topic, exceeded);
+        if (exceeded !== null) return responseFor(topic, exceeded);
         records.push({ type: "RemoveTopicRecord", data: { topicId: found.topicId } });
         return { ...found, errorCode: ErrorCode.NONE };
       });
       return { records, result: responses };
     }, { timeoutMs, what: deleteTopics.name, awaitsBrokers: true });
-    if (isRefusal(outcome)) return { responses: wanted.map((topic) => answer(topic, outcome)) };
+    if (isRefusal(outcome)) return { responses: wanted.map((topic) => responseFor(topic, outcome)) };
     return { throttleTimeMs: quota.throttleTimeMs, responses: outcome.result };
   });
 }

@@ -5,7 +5,7 @@ import { beginQuorumEpoch } from "../../protocol/messages/53_begin_quorum_epoch.
 import { ClusterRight } from "../../security/acl/rights.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
-import { epochAnswer, keyOf, partitionIn } from "../quorum_partition.ts";
+import { epochResponse, keyOf, partitionIn } from "../quorum_partition.ts";
 
 export function beginQuorumEpochHandler(controller: ControllerContext): Handler {
   return handler(beginQuorumEpoch, async (request) => {
@@ -18,6 +18,6 @@ export function beginQuorumEpochHandler(controller: ControllerContext): Handler 
       leaderEndpoints: request.leaderEndpoints,
       voterKey: keyOf(request.voterId, partition.voterDirectoryId),
     });
-    return epochAnswer(reply);
+    return epochResponse(reply);
   }, { needs: controller.access.onCluster(ClusterRight.CLUSTER_ACTION) });
 }

@@ -6,7 +6,7 @@ import { endQuorumEpoch } from "../../protocol/messages/54_end_quorum_epoch.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
-import { epochAnswer, keyOf, partitionIn } from "../quorum_partition.ts";
+import { epochResponse, keyOf, partitionIn } from "../quorum_partition.ts";
 
 export function endQuorumEpochHandler(controller: ControllerContext): Handler {
   return handler(endQuorumEpoch, async (request) => {
@@ -23,6 +23,6 @@ export function endQuorumEpochHandler(controller: ControllerContext): Handler {
       leaderEndpoints: request.leaderEndpoints,
       preferredCandidates: candidates.length > 0 ? candidates : successors,
     });
-    return epochAnswer(reply);
+    return epochResponse(reply);
   }, { needs: controller.access.onCluster(ClusterRight.CLUSTER_ACTION) });
 }

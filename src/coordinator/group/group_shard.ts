@@ -82,13 +82,13 @@ import { stepEndTransaction, stepOffsetCommit } from "./offsets/offset_commit.ts
 import { stepDeleteGroups, stepOffsetDelete, stepTopicsDeleted } from "./offsets/offset_delete.ts";
 import { stepOffsetFetch } from "./offsets/offset_fetch.ts";
 import {
-  answerJoin,
-  answerSync,
   joinError,
   onJoinDeadline,
   onPendingMemberDeadline,
   onSessionDeadline,
   onSyncDeadline,
+  respondToJoin,
+  respondToSync,
 } from "./classic/rebalance.ts";
 import { refuseGroupRequest } from "./refusal.ts";
 import { applyMarker, applyRecord, finishLoading } from "./replay.ts";
@@ -363,8 +363,8 @@ function onUnload(state: GroupShardState): void {
   const errorCode = ErrorCode.NOT_COORDINATOR;
   for (const group of state.groupsOf("classic")) {
     for (const member of group.members.values()) {
-      answerJoin(state, group, member, (waiting) => joinError(waiting, errorCode, member.memberId));
-      answerSync(state, group, member, errorCode);
+      respondToJoin(state, group, member, (waiting) => joinError(waiting, errorCode, member.memberId));
+      respondToSync(state, group, member, errorCode);
     }
     group.assignmentAppendId = 0;
   }

@@ -8,7 +8,7 @@ import { gzip } from "node:zlib";
 import { manualPages, pageNamed, readPage } from "../../manual/pages.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
 import type { ConsoleContext } from "../context.ts";
-import { jsonAnswer } from "../json.ts";
+import { jsonResponse } from "../json.ts";
 import { type Endpoint, get, withContext } from "../router.ts";
 import type { Sender } from "../sender.ts";
 import { Problem } from "../../admin/problem.ts";
@@ -23,8 +23,8 @@ const assets = () => import("./assets.ts");
  * Declares an endpoint that needs DESCRIBE on the cluster or on any one topic. Its handler must itself remove the
  * topics and groups that the user may not describe.
  */
-function getForAnyTopicUser<Context>(path: string, answer: Endpoint<Context>["answer"]): Endpoint<Context> {
-  return { ...get(path, [ClusterRight.DESCRIBE], answer), orAnyTopic: true };
+function getForAnyTopicUser<Context>(path: string, handle: Endpoint<Context>["handle"]): Endpoint<Context> {
+  return { ...get(path, [ClusterRight.DESCRIBE], handle), orAnyTopic: true };
 }
 
 /** The endpoints that need no cluster: the HTML page, its files, its session and the manual. */
@@ -35,12 +35,12 @@ export const pageEndpoints: readonly Endpoint<Session>[] = [
     if (response === null) throw new Problem(404, "the dashboard has no such file; reload the page");
     return response;
   }),
-  get("/dashboard/session", [], (_, session) => jsonAnswer(session)),
-  get("/dashboard/manual", [], () => jsonAnswer(manualPages.map(({ name, brief }) => ({ name, brief })))),
+  get("/dashboard/session", [], (_, session) => jsonResponse(session)),
+  get("/dashboard/manual", [], () => jsonResponse(manualPages.map(({ name, brief }) => ({ name, brief })))),
   get("/dashboard/manual/{page}", [], async ({ params }) => {
     const page = pageNamed(params["page"]!);
     if (page === undefined) throw new Problem(404, "the manual has no such page");
-    return jsonAnswer(await readPage(page));
+    return jsonResponse(await readPage(page));
   }),
 ];
 
@@ -92,7 +92,7 @@ async function historyResponse(
   const text = `${JSON.stringify({ times, series: Object.fromEntries(seen) }, rounded)}\n`;
   const responseHeaders = { "content-type": "application/json", "cache-control": "no-store" };
   if (!/\bgzip\b/.test(headers.get("accept-encoding") ?? "")) {
-    return load.answer(text, { headers: responseHeaders });
+    return load.respond(text, { headers: responseHeaders });
   }
   return new Response(new Uint8Array(await compress(text)), {
     headers: { ...responseHeaders, "content-encoding": "gzip" },

@@ -6,7 +6,7 @@
  */
 
 import type { HttpContext } from "../context.ts";
-import { jsonAnswer } from "../json.ts";
+import { jsonResponse } from "../json.ts";
 import { type Endpoint, get } from "../router.ts";
 import type { Sender } from "../sender.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
@@ -14,18 +14,18 @@ import { TopicRight } from "../../security/acl/rights.ts";
 const visibleTo = (sender: Sender) => (topic: string) => sender.has(TopicRight.DESCRIBE, topic);
 
 export const healthEndpoints: readonly Endpoint<HttpContext>[] = [
-  get("/health/live", [], () => jsonAnswer({ status: "up" })),
+  get("/health/live", [], () => jsonResponse({ status: "up" })),
   get("/health/ready", [], ({ sender }, { health }) => {
     const missing = health.checks(visibleTo(sender)).filter((one) =>
       one.isNeededForReady && one.status === "down"
     );
     const body = { status: missing.length === 0 ? "up" : "down", checks: missing };
-    return jsonAnswer(body, missing.length === 0 ? 200 : 503);
+    return jsonResponse(body, missing.length === 0 ? 200 : 503);
   }),
   get("/health", [], ({ sender }, { health, node }) => {
     const checks = health.checks(visibleTo(sender));
     const isUp = checks.every((one) => one.status === "up");
     const body = { status: isUp ? "up" : "down", nodeId: node.id, version: node.version, checks };
-    return jsonAnswer(body, isUp ? 200 : 503);
+    return jsonResponse(body, isUp ? 200 : 503);
   }),
 ];

@@ -7,7 +7,7 @@
 import { pathOf } from "../origin/url.ts";
 import { matchRoute } from "../rest/routes.ts";
 import type { SentHandler } from "../sender.ts";
-import { refusal } from "./answers.ts";
+import { refusal } from "./responses.ts";
 
 const REASON =
   "Changing users, quotas and broker configs requires authentication, because all listeners require it. " +

@@ -12,7 +12,7 @@ import type { Clock, Random, Timers } from "../../platform/platform.ts";
 import type { Principal } from "../../security/principal.ts";
 import type { CheckToken } from "../../security/sasl/oauth/oauth_bearer.ts";
 import { pathOf } from "../origin/url.ts";
-import { refusal, relativePath, wantsPage } from "./answers.ts";
+import { refusal, relativePath, wantsPage } from "./responses.ts";
 import { loginPage } from "./page.ts";
 import { type DigestOf, Sessions } from "./sessions.ts";
 

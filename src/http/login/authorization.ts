@@ -8,7 +8,7 @@ import { type HttpHandler, type HttpRequestInfo, isEventStream, streamedWhile } 
 import type { Client } from "../../security/acl/authorizer.ts";
 import { AclOperation, nameOf, ResourceType } from "../../security/acl/names.ts";
 import { ANONYMOUS, type Principal, principalText } from "../../security/principal.ts";
-import { refusal, relativePath, wantsPage } from "./answers.ts";
+import { refusal, relativePath, wantsPage } from "./responses.ts";
 import { type Need, needsOf } from "./needs.ts";
 import { refusalPage } from "./page.ts";
 import type { DigestOf } from "./sessions.ts";

@@ -25,7 +25,7 @@ export interface Need {
 const UNKNOWN: readonly Need[] = [{ right: ClusterRight.ALTER, name: null }];
 
 /** All endpoints of a node, except those of the schema registry. */
-export const nodeEndpoints: readonly Omit<Endpoint, "answer">[] = [
+export const nodeEndpoints: readonly Omit<Endpoint, "handle">[] = [
   ...restEndpoints,
   ...healthEndpoints,
   ...metricsEndpoints,

@@ -151,9 +151,9 @@ function isMetrics(url: string): boolean {
 async function withCorsHeaders(
   { method }: Request,
   origin: string,
-  answer: Response | Promise<Response>,
+  pending: Response | Promise<Response>,
 ): Promise<Response> {
-  let response = await answer;
+  let response = await pending;
   if (method === "OPTIONS") {
     const headers = {
       "access-control-allow-methods": response.headers.get("allow") ?? "GET",

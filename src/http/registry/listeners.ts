@@ -50,12 +50,12 @@ export function registryOnly(handler: HttpHandler): HttpHandler {
     const path = pathOf(request.url);
     if (isRegistryPath(path)) return handler(request, info);
     // Clients and health checks request this path to see whether the registry is up.
-    if (path === "/") return answer(200, {});
-    return answer(404, { error_code: 404, message: "HTTP 404 Not Found" });
+    if (path === "/") return registryResponse(200, {});
+    return registryResponse(404, { error_code: 404, message: "HTTP 404 Not Found" });
   };
 }
 
-function answer(status: number, body: object): Response {
+function registryResponse(status: number, body: object): Response {
   const headers = { "content-type": "application/vnd.schemaregistry.v1+json" };
   return new Response(JSON.stringify(body), { status, headers });
 }

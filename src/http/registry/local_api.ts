@@ -19,7 +19,7 @@ export function localRegistryApi(registry: Registry, clusterId: string): Registr
       const [path = "", query] = target.split("?");
       const found = matchRegistryRoute(method, path);
       if (!found?.entry) throw new RegistryError(404, "HTTP 404 Not Found");
-      const result = await found.entry.answer({
+      const result = await found.entry.handle({
         clusterId,
         registry,
         sender: anybody,

@@ -29,7 +29,7 @@ export function asksForPlan(query: URLSearchParams): boolean {
  * Returns the plan of a request, or runs it. Every other request with these parameters is refused: Confluent's routes
  * ignore unknown parameters, so one that was meant as a preview would make its change.
  */
-export async function answerPlanned(registry: RegistryApi, request: PlannedRequest): Promise<unknown> {
+export async function handlePlanned(registry: RegistryApi, request: PlannedRequest): Promise<unknown> {
   const query = request.url.searchParams;
   const isPreview = query.get("plan") === "true";
   const plan = query.size === 1 && (isPreview || query.has("ifPlan"))

@@ -15,7 +15,7 @@ import type { Call } from "../router.ts";
 import type { Sender } from "../sender.ts";
 import { inContext } from "./context_path.ts";
 import { matchRegistryRoute } from "./routes/routes.ts";
-import { answerPlanned, asksForPlan } from "./plans.ts";
+import { asksForPlan, handlePlanned } from "./plans.ts";
 import { type RegistryApi } from "../../admin/schemas/registry_api.ts";
 import { printExact } from "../../core/text/exact_json.ts";
 
@@ -37,7 +37,7 @@ export class RegistryServer {
     http.stopping.addEventListener("abort", () => this.#bodies.close());
   }
 
-  async answer(request: Request, sender: Sender): Promise<Response> {
+  async handle(request: Request, sender: Sender): Promise<Response> {
     const http = this.#http;
     const type = typeFor(request.headers.get("accept"));
     const reply = async (value: unknown, status: number) => {
@@ -45,7 +45,7 @@ export class RegistryServer {
         loop: http,
         what: "answering for the schema registry",
       });
-      return http.load.answer(text.trimEnd(), { status, headers: { "content-type": type ?? TYPES[0] } });
+      return http.load.respond(text.trimEnd(), { status, headers: { "content-type": type ?? TYPES[0] } });
     };
     try {
       if (type === null) throw new RegistryError(406, "HTTP 406 Not Acceptable");
@@ -69,10 +69,10 @@ export class RegistryServer {
     if (found.entry === null) throw new RegistryError(405, "HTTP 405 Method Not Allowed");
     if (asksForPlan(query)) {
       const body = method === "GET" || method === "DELETE" ? null : await this.#bodyOf(request, sender);
-      return await answerPlanned(this.#apiFor(request, sender), { method, url: new URL(request.url), body });
+      return await handlePlanned(this.#apiFor(request, sender), { method, url: new URL(request.url), body });
     }
     const registry = await this.#http.registry();
-    return await found.entry.answer({
+    return await found.entry.handle({
       clusterId: this.#http.node.clusterId,
       registry,
       sender,
@@ -96,10 +96,10 @@ export class RegistryServer {
           headers: { "content-type": TYPES[0] },
           body: body === undefined ? null : printExact(body),
         };
-        const response = await this.answer(new Request(new URL(path, url), init), sender);
-        const answer = await response.json();
-        if (!response.ok) throw new RegistryError(answer.error_code, answer.message);
-        return answer;
+        const response = await this.handle(new Request(new URL(path, url), init), sender);
+        const result = await response.json();
+        if (!response.ok) throw new RegistryError(result.error_code, result.message);
+        return result;
       },
     };
   }

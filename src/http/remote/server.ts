@@ -5,7 +5,7 @@ import type { Logger } from "../../core/logger.ts";
 import { type HttpHandler, type HttpRequestInfo, streamedWhile } from "../../platform/http.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { gateOf, HttpCounters } from "../gate.ts";
-import { jsonAnswer } from "../json.ts";
+import { jsonResponse } from "../json.ts";
 import { HttpLoad, limitsOf } from "../load.ts";
 import { Authenticator } from "../login/authenticator.ts";
 import { OriginCheck } from "../origin/origin_check.ts";
@@ -85,7 +85,7 @@ export class RemoteServer {
         ? this.#withLogin(name, access, { config, load, keepsHistory: false, isVisitor: true })
         : sharedSiteProvider(access, { config, load, keepsHistory: true, isVisitor: false }),
     ]));
-    const app = () => Promise.resolve({ answer: this.#answer.bind(this) });
+    const app = () => Promise.resolve({ handle: this.#handle.bind(this) });
     const gate = gateOf({ probes: app, all: app }, { limits, logger, load, counters: new HttpCounters() });
     this.handler = new OriginCheck({ names: () => hostNames, origins: [], hostFlag: "--allow-host" }).before(
       gate,
@@ -96,14 +96,14 @@ export class RemoteServer {
     for (const provider of this.#siteProviders.values()) provider.close();
   }
 
-  async #answer(sent: Request, info: HttpRequestInfo): Promise<Response> {
+  async #handle(sent: Request, info: HttpRequestInfo): Promise<Response> {
     const names = [...this.#siteProviders.keys()];
     const [prefix = "", name = names[0]!] = /^\/clusters\/([^/]+)/.exec(pathOf(sent.url)) ?? [];
     const path = pathOf(sent.url).slice(prefix.length);
     const provider = this.#siteProviders.get(name);
     if (provider === undefined) throw new Problem(404, `unknown cluster "${name}"`);
     if (path === "") return new Response(null, { status: 308, headers: { location: `./${name}/` } });
-    if (path === "/health" || path === "/health/live") return jsonAnswer({ status: "up" });
+    if (path === "/health" || path === "/health/live") return jsonResponse({ status: "up" });
     const url = new URL(sent.url);
     const request = prefix === "" ? sent : withUrl(url.origin + path + url.search, sent);
     const entered = await provider.enter(request, info);
@@ -113,7 +113,7 @@ export class RemoteServer {
     if (alwaysChanges(request.method, path, url.searchParams)) sender.demandChange();
     const clusters = names.map((name) => ({ name, href: `${prefix === "" ? "clusters" : ".."}/${name}/` }));
     const session = { isReadOnly, cluster: name, clusters, user: entered.user };
-    const response = await entered.site.answer(request, { remote: info.remote, sender }, session);
+    const response = await entered.site.handle(request, { remote: info.remote, sender }, session);
     return entered.isLoggedIn === undefined ? response : streamedWhile(response, entered.isLoggedIn);
   }
 

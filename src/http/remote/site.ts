@@ -12,7 +12,7 @@ import type { RemoteContext } from "../context.ts";
 import { HistoryRecorder } from "../dashboard/history/recorder.ts";
 import { openDashboard } from "../dashboard/index.ts";
 import type { Session } from "../dashboard/snapshot.ts";
-import { jsonAnswer } from "../json.ts";
+import { jsonResponse } from "../json.ts";
 import type { HttpLoad } from "../load.ts";
 import { pathOf } from "../origin/url.ts";
 import { isRegistryPath } from "../registry/paths.ts";
@@ -24,7 +24,7 @@ import { routerOf } from "../router.ts";
 import type { SentHandler, SentInfo } from "../sender.ts";
 import { guardedRegistry, guardedSchemas, isRegistryChange } from "./guarded_registry.ts";
 import { BrokerError } from "../../client/errors.ts";
-import { answerPlanned, asksForPlan } from "../registry/plans.ts";
+import { asksForPlan, handlePlanned } from "../registry/plans.ts";
 
 /** The schema registry of a remote cluster. */
 export interface RemoteRegistry {
@@ -109,12 +109,12 @@ export class Site {
     });
   }
 
-  async answer(request: Request, info: SentInfo, session: RemoteSession): Promise<Response> {
+  async handle(request: Request, info: SentInfo, session: RemoteSession): Promise<Response> {
     const path = pathOf(request.url);
     if (path.startsWith("/cluster/hanging-transactions")) await this.#demandAllTopics();
     if (path !== "/dashboard/session") return await this.#router(request, info);
     const remote = { ...session, hasRegistry: await this.#registry.exists() };
-    return jsonAnswer({ demo: false, remote } satisfies Session);
+    return jsonResponse({ demo: false, remote } satisfies Session);
   }
 
   close(): void {
@@ -140,15 +140,15 @@ export class Site {
     const { pathname, search, searchParams } = new URL(url);
     try {
       if (asksForPlan(searchParams)) {
-        return jsonAnswer(await answerPlanned(this.#registry, { method, url: new URL(url), body }));
+        return jsonResponse(await handlePlanned(this.#registry, { method, url: new URL(url), body }));
       }
-      return jsonAnswer(await this.#registry.ask(method, pathname + search, body));
+      return jsonResponse(await this.#registry.ask(method, pathname + search, body));
     } catch (error) {
       const code = isFields(error) ? error["code"] : undefined;
       if (typeof code !== "number" || error instanceof BrokerError) throw error;
       // Confluent's error codes begin with the HTTP status: 40401 has the status 404.
       const status = Number(String(code).slice(0, 3));
-      return jsonAnswer(
+      return jsonResponse(
         { error_code: code, message: (error as Error).message },
         status >= 400 && status < 600 ? status : 502,
       );

@@ -67,7 +67,7 @@ export class RestContext {
     );
   }
 
-  /** The Kafka client for requests that brokers answer immediately. */
+  /** The Kafka client for requests that brokers respond to immediately. */
   get reading(): Cluster {
     return this.#reading ??= this.#open();
   }

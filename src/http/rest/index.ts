@@ -19,8 +19,8 @@ export const restEndpoints: readonly Endpoint<UserContexts>[] = [
     method: route.method,
     path: route.path,
     needs: route.needs,
-    answer: ({ request, params, sender }, contexts) =>
-      contexts.use(sender, (rest) => new RouteServer(route, rest).answer(request, params, sender)),
+    handle: ({ request, params, sender }, contexts) =>
+      contexts.use(sender, (rest) => new RouteServer(route, rest).handle(request, params, sender)),
   })),
   get(
     "/openapi.json",

@@ -30,7 +30,7 @@ export class RouteServer {
     this.#rest = rest;
   }
 
-  async answer(
+  async handle(
     request: Request,
     params: Readonly<Record<string, string>>,
     sender: Sender,
@@ -39,7 +39,7 @@ export class RouteServer {
       this.#rest.checkServing();
       return await this.#run(request, params, sender);
     } catch (error) {
-      return problemAnswer(this.#rest, this.#route.operationId, error, request.url);
+      return errorResponse(this.#rest, this.#route.operationId, error, request.url);
     }
   }
 
@@ -108,7 +108,7 @@ function refuseParameters(body: string, names: readonly string[]): void {
 }
 
 /** Builds the response for an error. Logs internal errors (status 500). */
-export function problemAnswer(rest: RestContext, operation: string, error: unknown, url: string): Response {
+export function errorResponse(rest: RestContext, operation: string, error: unknown, url: string): Response {
   const problem = problemOf(error);
   if (problem.status === 500) {
     const stack = error instanceof Error ? error.stack : undefined;
@@ -195,7 +195,7 @@ async function responseOf(
   if (reply instanceof Response) return reply;
   const status = reply.status ?? success.status;
   if (status === 204) return new Response(null, { status });
-  return load.answer([...await runSteps(jsonPieceSteps(reply.body as object), work), "\n"], {
+  return load.respond([...await runSteps(jsonPieceSteps(reply.body as object), work), "\n"], {
     status,
     headers: NO_STORE,
     isReceipt: storesRecords,

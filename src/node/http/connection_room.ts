@@ -36,7 +36,7 @@ export class ConnectionRoom {
   }
 
   /** Passes a request to `handler`. If file descriptors are scarce, closes the connection after the response. */
-  answer(handler: HttpHandler, request: Request, info: HttpRequestInfo): Response | Promise<Response> {
+  handle(handler: HttpHandler, request: Request, info: HttpRequestInfo): Response | Promise<Response> {
     if (++this.#requests >= this.#requestsPerCheck) this.look();
     return this.#isCrowded ? respondAndClose(handler, request, info) : handler(request, info);
   }

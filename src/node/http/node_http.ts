@@ -18,7 +18,7 @@ import { pathOf } from "../../http/origin/url.ts";
 import { hostNames } from "../../http/origin/host_names.ts";
 import { gateOf, HttpCounters } from "../../http/gate.ts";
 import { httpAddress, listenHttp } from "../../http/listen.ts";
-import { jsonAnswer } from "../../http/json.ts";
+import { jsonResponse } from "../../http/json.ts";
 import { HttpLoad, limitsOf } from "../../http/load.ts";
 import { loadApp } from "../../http/load_app.ts";
 import { registryListeners, registryOnly } from "../../http/registry/listeners.ts";
@@ -57,7 +57,7 @@ const HISTORY_AFTER_MS = 2_000;
 function starting(url: string, reason: string | null): Response {
   const isProbe = pathOf(url) === "/health/live";
   const status = isProbe ? "up" : "down";
-  const response = jsonAnswer(
+  const response = jsonResponse(
     { status, detail: "The node is starting.", ...(reason !== null && { reason }) },
     isProbe ? 200 : 503,
   );
@@ -115,10 +115,10 @@ export class NodeHttp {
     const isChosen = (config.statics.get("http.listen")?.origin ?? "node") !== "node";
     const gate = new TurnGate(REQUESTS_PER_TURN, () => platform.timers.yield());
     const throttled = (handlerNow: () => HttpHandler): HttpHandler => {
-      const answer: HttpHandler = (request, info) => http.#room.answer(handlerNow(), request, info);
+      const handle: HttpHandler = (request, info) => http.#room.handle(handlerNow(), request, info);
       return (request, info) => {
         const turn = gate.pass();
-        return turn === null ? answer(request, info) : turn.then(() => answer(request, info));
+        return turn === null ? handle(request, info) : turn.then(() => handle(request, info));
       };
     };
     if (address !== null) {
@@ -197,10 +197,10 @@ export class NodeHttp {
       origins: node.config.get("http.allowed.origins"),
     });
     const { options: { neighbours }, platform: { http } } = this.#context;
-    const answer = neighbours === undefined || http === undefined
+    const handle = neighbours === undefined || http === undefined
       ? handler
       : withNeighbours(handler, neighbours, { ownId: node.id, http });
-    const authenticated = await withLogin(answer, this.#context, this.#users);
+    const authenticated = await withLogin(handle, this.#context, this.#users);
     const isHidden = neighbours !== undefined && this.#isInternalOnly;
     this.#handler = isHidden
       ? onlyFromNeighbours(originCheck.before(authenticated), neighbours)

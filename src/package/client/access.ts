@@ -133,14 +133,14 @@ function hasToken(sasl: ConnectOptions["sasl"]): sasl is TokenOptions {
 async function tokenLogin(sasl: TokenOptions, platform: Platform, timeoutMs: number): Promise<ClientLogin> {
   const { bearerLogin } = await import("../../security/sasl/oauth/oauth_login.ts");
   const retrieve = async () => {
-    const answer = await within(
+    const result = await within(
       platform.timers,
       timeoutMs,
       Promise.resolve(sasl.token()).then((token) => ({ token })),
     );
-    if (answer === null) throw new Error(`sasl.token has returned no token within ${timeoutMs} ms`);
-    if (typeof answer.token === "string") return answer.token;
-    throw new Error(`sasl.token has returned a value of type ${typeof answer.token}; expected a string`);
+    if (result === null) throw new Error(`sasl.token has returned no token within ${timeoutMs} ms`);
+    if (typeof result.token === "string") return result.token;
+    throw new Error(`sasl.token has returned a value of type ${typeof result.token}; expected a string`);
   };
   return bearerLogin(retrieve, platform, new Map(Object.entries(sasl.extensions ?? {})));
 }

@@ -551,8 +551,8 @@ export interface Client extends Sender, AsyncDisposable {
   ): Promise<T>;
   readonly admin: Admin;
   /**
-   * Tells a probe whether the client makes progress, without a request. A part has stalled if it has work or no answer
-   * from its brokers, and finishes nothing. An idle or paused part has not.
+   * Tells a probe whether the client makes progress, without a request. A part has stalled if it has work or no
+   * response from its brokers, and finishes nothing. An idle or paused part has not.
    */
   health(options?: HealthOptions): Health;
   /**

@@ -31,8 +31,8 @@ export function programEntry(): string | null {
 export function runningExecutable(path: string): string {
   if (process.platform !== "linux") return path;
   const running = `/proc/${process.pid}/exe`;
-  // An emulator such as qemu answers readlink with the emulated program, but stat and exec with itself. So only the
-  // kernel's mark on the link shows that the file is gone.
+  // An emulator such as qemu responds to readlink with the emulated program, but to stat and exec with itself. So only
+  // the kernel's mark on the link shows that the file is gone.
   try {
     return fs.readlinkSync(running).endsWith(" (deleted)") || !fs.existsSync(path) ? running : path;
   } catch {

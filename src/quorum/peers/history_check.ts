@@ -52,19 +52,19 @@ export class HistoryCheck {
       // The offset may be inside a batch, so the leader must not take it for a voter's progress.
       const replicaKey = raft.isVoter ? { ...request.replicaKey, id: NO_NODE } : request.replicaKey;
       const last = { ...request, replicaKey, fetchOffset: offset(request.fetchOffset - 1), maxWaitMs: 0 };
-      const answer = await ask({ ...effect, request: last });
-      if (answer === null) return null;
-      if (answer.response.errorCode !== ErrorCode.NONE) {
+      const reply = await ask({ ...effect, request: last });
+      if (reply === null) return null;
+      if (reply.response.errorCode !== ErrorCode.NONE) {
         // The request itself tells a voter that has lost records where this log ends.
-        return isVoterSearching ? await ask(effect) : this.#checkEpoch(effect.to, request, answer);
+        return isVoterSearching ? await ask(effect) : this.#checkEpoch(effect.to, request, reply);
       }
-      if (answer.bytes !== null) await this.#compare(last, answer.bytes);
+      if (reply.bytes !== null) await this.#compare(last, reply.bytes);
     }
-    const answer = await ask(effect);
-    const response = answer?.response;
+    const reply = await ask(effect);
+    const response = reply?.response;
     this.#isCompared = response?.type === "fetch" && response.errorCode === ErrorCode.NONE &&
       response.divergingEpoch === null;
-    return answer && this.#checkEpoch(effect.to, request, answer);
+    return reply && this.#checkEpoch(effect.to, request, reply);
   }
 
   /**
@@ -83,8 +83,8 @@ export class HistoryCheck {
    * Throws if the leader reports divergence within its own epoch, because it wrote all records of that epoch. Also
    * throws if the only voter leads an older epoch than this log has, which is possible only after a restore.
    */
-  #checkEpoch(peer: number, { lastFetchedEpoch }: FetchRequest, answer: PeerResponse): PeerResponse {
-    const { response } = answer;
+  #checkEpoch(peer: number, { lastFetchedEpoch }: FetchRequest, reply: PeerResponse): PeerResponse {
+    const { response } = reply;
     const { leaderId, leaderEpoch } = response;
     if (response.type === "fetch" && response.divergingEpoch !== null && leaderEpoch === lastFetchedEpoch) {
       throw new OtherHistoryError(
@@ -94,7 +94,7 @@ export class HistoryCheck {
     }
     const { voters } = this.#parts.raft;
     const isOnlyVoter = voters.length === 1 && voters[0]!.id === peer;
-    if (!isOnlyVoter || leaderId !== peer || leaderEpoch >= lastFetchedEpoch) return answer;
+    if (!isOnlyVoter || leaderId !== peer || leaderEpoch >= lastFetchedEpoch) return reply;
     throw new OtherHistoryError(
       this.#parts.log.directory,
       `it leads epoch ${leaderEpoch}, and this node has records of epoch ${lastFetchedEpoch}`,

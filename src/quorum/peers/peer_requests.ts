@@ -62,16 +62,16 @@ export class PeerRequests {
     }
     const timeoutMs = config.get("controller.quorum.request.timeout.ms");
     try {
-      const answer = await askPeer(request, (api, body) => transport.send(targets, api, body, timeoutMs), {
+      const reply = await askPeer(request, (api, body) => transport.send(targets, api, body, timeoutMs), {
         clusterId: meta.clusterId,
         listenerName: controllerListener(config),
         ...fetchSizes(config),
         gossipKeys,
       });
-      if (answer !== null && WRONG_NODE_ERRORS.includes(answer.response.errorCode)) {
+      if (reply !== null && WRONG_NODE_ERRORS.includes(reply.response.errorCode)) {
         this.#toggleAddressSource(to);
       }
-      return answer;
+      return reply;
     } catch (error) {
       if (error instanceof NetworkError) this.#toggleAddressSource(to);
       throw error;

@@ -51,7 +51,7 @@ export class PeerTransport implements QuorumTransport {
     }
   }
 
-  /** The current connection problems, a sentence for each peer; empty when all peers answered. */
+  /** The current connection problems, a sentence for each peer; empty when all peers responded. */
   get troubles(): readonly string[] {
     return [...this.#lastErrors].map(([address, reason]) => `${address}: ${reason}`);
   }

@@ -70,15 +70,15 @@ const NO_LEADER = { leaderId: -1, leaderEpoch: -1 };
 
 /** Extracts the leader from a response. Returns null if the response has no entry for the metadata partition. */
 function leaderIn(
-  answer: { readonly errorCode: number; readonly nodeEndpoints: Nodes },
+  response: { readonly errorCode: number; readonly nodeEndpoints: Nodes },
   partition: Parameters<typeof leaderInfo>[0] | undefined,
   { listenerName }: WireContext,
 ): LeaderInfo | null {
   // A response with a top-level error has no partitions.
-  const told = answer.errorCode === ErrorCode.NONE
+  const told = response.errorCode === ErrorCode.NONE
     ? partition
-    : { ...NO_LEADER, errorCode: answer.errorCode };
-  return told === undefined ? null : leaderInfo(told, answer.nodeEndpoints, listenerName);
+    : { ...NO_LEADER, errorCode: response.errorCode };
+  return told === undefined ? null : leaderInfo(told, response.nodeEndpoints, listenerName);
 }
 
 /** Sends a request to a peer. Resolves with null when the response is not about the metadata partition. */
@@ -108,7 +108,7 @@ export async function askPeer(
 type Of<T extends RaftRequest["type"]> = Extract<RaftRequest, { type: T }>;
 
 async function askVote(request: Of<"vote">, send: Send, context: WireContext): Promise<PeerResponse | null> {
-  const answer = await send(vote, {
+  const response = await send(vote, {
     clusterId: context.clusterId,
     voterId: request.voterKey.id,
     topics: [{
@@ -125,8 +125,8 @@ async function askVote(request: Of<"vote">, send: Send, context: WireContext): P
       }],
     }],
   });
-  const partition = answer.topics[0]?.partitions[0];
-  const info = leaderIn(answer, partition, context);
+  const partition = response.topics[0]?.partitions[0];
+  const info = leaderIn(response, partition, context);
   if (info === null) return null;
   return { response: { type: "vote", ...info, voteGranted: partition?.voteGranted ?? false }, bytes: null };
 }
@@ -139,7 +139,7 @@ async function tellEpoch(
   const { clusterId } = context;
   const { leaderId, leaderEpoch, leaderEndpoints } = request;
   const partition = { partitionIndex: 0, leaderId, leaderEpoch };
-  const answer = request.type === "beginQuorumEpoch"
+  const response = request.type === "beginQuorumEpoch"
     ? await send(beginQuorumEpoch, {
       clusterId,
       voterId: request.voterKey.id,
@@ -162,7 +162,7 @@ async function tellEpoch(
       }],
       leaderEndpoints,
     });
-  const info = leaderIn(answer, answer.topics[0]?.partitions[0], context);
+  const info = leaderIn(response, response.topics[0]?.partitions[0], context);
   return info === null ? null : { response: { type: request.type, ...info }, bytes: null };
 }
 
@@ -171,7 +171,7 @@ async function askFetch(
   send: Send,
   context: WireContext,
 ): Promise<PeerResponse | null> {
-  const answer = await send(fetch, {
+  const response = await send(fetch, {
     clusterId: context.clusterId,
     replicaId: request.replicaKey.id,
     replicaState: { replicaId: request.replicaKey.id, replicaEpoch: -1 },
@@ -193,9 +193,9 @@ async function askFetch(
     }],
     wantsGossipKeys: context.gossipKeys !== undefined,
   });
-  if (answer.gossipKeys.length > 0) context.gossipKeys?.receive(answer.gossipKeys);
-  const partition = answer.responses[0]?.partitions[0];
-  const info = leaderIn(answer, partition && { ...partition, ...partition.currentLeader }, context);
+  if (response.gossipKeys.length > 0) context.gossipKeys?.receive(response.gossipKeys);
+  const partition = response.responses[0]?.partitions[0];
+  const info = leaderIn(response, partition && { ...partition, ...partition.currentLeader }, context);
   if (info === null) return null;
   return {
     response: {
@@ -229,7 +229,7 @@ async function askSnapshot(
   context: WireContext,
 ): Promise<PeerResponse | null> {
   const { snapshotId, position } = request;
-  const answer = await send(fetchSnapshot, {
+  const response = await send(fetchSnapshot, {
     clusterId: context.clusterId,
     replicaId: request.replicaKey.id,
     maxBytes: context.snapshotMaxBytes,
@@ -244,8 +244,8 @@ async function askSnapshot(
       }],
     }],
   });
-  const partition = answer.topics[0]?.partitions[0];
-  const info = leaderIn(answer, partition && { ...partition, ...partition.currentLeader }, context);
+  const partition = response.topics[0]?.partitions[0];
+  const info = leaderIn(response, partition && { ...partition, ...partition.currentLeader }, context);
   if (info === null) return null;
   const bytes = partition?.unalignedRecords.slice() ?? new Uint8Array(0);
   return {
@@ -267,7 +267,7 @@ async function askUpdate(
   context: WireContext,
 ): Promise<PeerResponse> {
   const { voter, currentLeaderEpoch } = request;
-  const answer = await send(updateRaftVoter, {
+  const response = await send(updateRaftVoter, {
     clusterId: context.clusterId,
     currentLeaderEpoch,
     voterId: voter.id,
@@ -278,9 +278,9 @@ async function askUpdate(
       maxSupportedVersion: voter.maxKRaftVersion,
     },
   });
-  const { leaderId, leaderEpoch, host, port } = answer.currentLeader;
+  const { leaderId, leaderEpoch, host, port } = response.currentLeader;
   const info = leaderInfo(
-    { errorCode: answer.errorCode, leaderId, leaderEpoch },
+    { errorCode: response.errorCode, leaderId, leaderEpoch },
     host === "" ? [] : [{ nodeId: leaderId, host, port }],
     context.listenerName,
   );

@@ -23,19 +23,19 @@ const YIELD_TO_CANDIDATE_MS = 80;
 const MAX_QUICK_RETRIES = 8;
 
 export function handleVoteRequest(replica: Replica, token: number, request: VoteRequest): void {
-  const answer = (errorCode: number, voteGranted: boolean) =>
+  const respond = (errorCode: number, voteGranted: boolean) =>
     replica.reply(token, { type: "vote", ...replica.leaderInfo(errorCode), voteGranted });
 
   if (request.replicaKey.id < 0 || request.replicaKey.id === replica.localKey.id) {
-    return answer(INVALID_REQUEST, false);
+    return respond(INVALID_REQUEST, false);
   }
   // Rejects a request that is addressed to another node id or directory id (KIP-853). The directory id changes when
   // this node's disk is replaced. The node must not vote under its old id, because the old disk may have held a vote
   // that the node no longer remembers.
   if (request.voterKey.id >= 0 && !sameReplica(request.voterKey, replica.localKey)) {
-    return answer(INVALID_VOTER_KEY, false);
+    return respond(INVALID_VOTER_KEY, false);
   }
-  if (request.replicaEpoch < replica.epoch) return answer(FENCED_LEADER_EPOCH, false);
+  if (request.replicaEpoch < replica.epoch) return respond(FENCED_LEADER_EPOCH, false);
   if (request.replicaEpoch > replica.epoch) becomeUnattached(replica, request.replicaEpoch);
 
   const end = { offset: request.lastOffset, epoch: request.lastOffsetEpoch };
@@ -44,11 +44,11 @@ export function handleVoteRequest(replica: Replica, token: number, request: Vote
   if (request.preVote) {
     const isGranted = isUpToDate && grantsPreVote(replica);
     if (isGranted) yieldToLowerId(replica, request.replicaKey);
-    return answer(NONE, isGranted);
+    return respond(NONE, isGranted);
   }
   const isGranted = grantsVote(replica, request, isUpToDate);
   if (isGranted && replica.votedKey === null) becomeVoted(replica, request.replicaKey);
-  answer(NONE, isGranted);
+  respond(NONE, isGranted);
 }
 
 /**
@@ -186,7 +186,7 @@ function electionBackoffMs(replica: Replica, roundTripMs = 0): number {
   return 1 + random(Math.max(1, Math.floor(limitMs)));
 }
 
-/** Sends vote requests to all voters that have not answered and are not backing off. */
+/** Sends vote requests to all voters that have not responded and are not backing off. */
 function requestVotes(replica: Replica, state: ProspectiveState | CandidateState): void {
   const end = replica.log.end;
   for (const voter of state.tally.awaited) {

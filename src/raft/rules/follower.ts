@@ -48,18 +48,18 @@ export function handleBeginQuorumEpoch(
   token: number,
   request: BeginQuorumEpochRequest,
 ): void {
-  const answer = (errorCode: number) =>
+  const respond = (errorCode: number) =>
     replica.reply(token, { type: "beginQuorumEpoch", ...replica.leaderInfo(errorCode) });
 
   if (request.voterKey.id >= 0 && !sameReplica(request.voterKey, replica.localKey)) {
-    return answer(INVALID_VOTER_KEY);
+    return respond(INVALID_VOTER_KEY);
   }
-  if (request.leaderEpoch < replica.epoch) return answer(FENCED_LEADER_EPOCH);
+  if (request.leaderEpoch < replica.epoch) return respond(FENCED_LEADER_EPOCH);
   observeLeader(replica, request);
   if (replica.state.role === "prospective" && replica.leaderId === request.leaderId) {
     becomeFollower(replica, replica.epoch, { id: request.leaderId, endpoints: request.leaderEndpoints });
   }
-  answer(NONE);
+  respond(NONE);
 }
 
 /**
@@ -67,18 +67,18 @@ export function handleBeginQuorumEpoch(
  * the others a little later (KIP-595). A candidate, a leader or a resigned leader only acknowledges the request.
  */
 export function handleEndQuorumEpoch(replica: Replica, token: number, request: EndQuorumEpochRequest): void {
-  const answer = (errorCode: number) =>
+  const respond = (errorCode: number) =>
     replica.reply(token, { type: "endQuorumEpoch", ...replica.leaderInfo(errorCode) });
 
-  if (request.leaderEpoch < replica.epoch) return answer(FENCED_LEADER_EPOCH);
+  if (request.leaderEpoch < replica.epoch) return respond(FENCED_LEADER_EPOCH);
   const isFollowed = request.leaderEpoch > replica.epoch || replica.leaderId === NO_NODE ||
     replica.leaderId === request.leaderId;
   const role = replica.state.role;
-  if (!isFollowed || role === "leader" || role === "resigned" || role === "candidate") return answer(NONE);
+  if (!isFollowed || role === "leader" || role === "resigned" || role === "candidate") return respond(NONE);
   replica.endedEpoch = request.leaderEpoch;
   const delayMs = replica.canStand ? successionDelayMs(replica, request) : Infinity;
   becomeUnattached(replica, request.leaderEpoch, replica.nowMs + delayMs);
-  answer(NONE);
+  respond(NONE);
 }
 
 function successionDelayMs(replica: Replica, request: EndQuorumEpochRequest): number {
@@ -315,7 +315,7 @@ export function pollLeaderSearch(replica: Replica): void {
  * Returns when the search for the leader stops waiting for a response from node `id` and asks another node.
  *
  * An observer waits only briefly. A voter waits for the full request timeout. It cannot send a vote request to a node
- * while an earlier request to that node is unanswered.
+ * while an earlier request to that node is in flight.
  */
 function heldUntilMs({ peers, canStand }: Replica, id: NodeId): number {
   return canStand ? peers.readyAtMs(id) : peers.heldUntilMs(id);

@@ -33,7 +33,7 @@ export class HeldFetches {
   }
 
   /**
-   * Holds a fetch until {@link answerDue} responds to it. If an older fetch of the same replica is still held, that
+   * Holds a fetch until {@link respondToDue} responds to it. If an older fetch of the same replica is still held, that
    * fetch gets an empty response.
    */
   hold(replica: Replica, token: number, request: FetchRequest): void {
@@ -47,8 +47,8 @@ export class HeldFetches {
     this.#earliestMs = Math.min(this.#earliestMs, deadlineMs);
   }
 
-  /** Answers every fetch that has data or has timed out. */
-  answerDue(replica: Replica): void {
+  /** Responds to every fetch that has data or has timed out. */
+  respondToDue(replica: Replica): void {
     const { log, nowMs } = replica;
     const hasLogChanged = log.logEndOffset !== this.#logEnd || log.logStartOffset !== this.#logStart ||
       replica.highWatermark !== this.#highWatermark;
@@ -58,14 +58,14 @@ export class HeldFetches {
       this.#highWatermark = replica.highWatermark;
       this.#earliestMs = Infinity;
       for (const [text, held] of this.#held) {
-        if (!this.#answerIfDue(replica, text, held)) {
+        if (!this.#respondIfDue(replica, text, held)) {
           this.#earliestMs = Math.min(this.#earliestMs, held.deadlineMs);
         }
       }
     } else {
       for (const text of this.#uncheckedKeys) {
         const held = this.#held.get(text);
-        if (held !== undefined) this.#answerIfDue(replica, text, held);
+        if (held !== undefined) this.#respondIfDue(replica, text, held);
       }
     }
     this.#uncheckedKeys = [];
@@ -79,7 +79,7 @@ export class HeldFetches {
   }
 
   /** Returns true if it responded. A high watermark of -2 means that the request's version has no such field. */
-  #answerIfDue(replica: Replica, text: string, held: HeldFetch): boolean {
+  #respondIfDue(replica: Replica, text: string, held: HeldFetch): boolean {
     const { request } = held;
     const position = replica.log.positionOf(request.fetchOffset, request.lastFetchedEpoch);
     const hasStaleHighWatermark = request.highWatermark !== -2 &&
@@ -88,13 +88,13 @@ export class HeldFetches {
       request.fetchOffset !== replica.log.logEndOffset;
     if (!isDue) return false;
     this.#held.delete(text);
-    replica.reply(held.token, answerFetch(replica, request));
+    replica.reply(held.token, replyToFetch(replica, request));
     return true;
   }
 }
 
 /** Builds the leader's reply to a fetch from the current state of the log. */
-export function answerFetch(replica: Replica, request: FetchRequest): FetchReply {
+export function replyToFetch(replica: Replica, request: FetchRequest): FetchReply {
   const position = replica.log.positionOf(request.fetchOffset, request.lastFetchedEpoch);
   return fetchReply(replica, {
     errorCode: NONE,

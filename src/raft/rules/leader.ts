@@ -19,7 +19,7 @@ import {
   pollVoterChange,
   pollVoterUpdates,
 } from "./membership.ts";
-import { answerFetch, fetchReply } from "./held_fetches.ts";
+import { fetchReply, replyToFetch } from "./held_fetches.ts";
 import type { FetchRequest, FetchSnapshotRequest } from "../messages.ts";
 import type { Replica } from "../state/replica.ts";
 import { type Progress, progressOf, voterProgress } from "../state/progress.ts";
@@ -60,7 +60,7 @@ export function handleFetchRequest(replica: Replica, token: number, request: Fet
     return replica.reply(token, fetchReply(replica, { errorCode }));
   }
   const isReplica = request.replicaKey.id >= 0 && request.replicaKey.id !== replica.localKey.id;
-  if (!isReplica) return replica.reply(token, answerFetch(replica, request));
+  if (!isReplica) return replica.reply(token, replyToFetch(replica, request));
   recordFetch(replica, leader, request);
   leader.held.hold(replica, token, request);
 }
@@ -123,7 +123,7 @@ export function pollLeader(replica: Replica, leader: LeaderState): boolean {
     becomeResigned(replica);
     return true;
   }
-  leader.held.answerDue(replica);
+  leader.held.respondToDue(replica);
   announce(replica, leader);
   forgetObservers(replica, leader);
   return false;

@@ -274,8 +274,8 @@ function progressChange(replica: Replica, leader: LeaderState, change: VoterChan
     return;
   }
   if (replica.highWatermark > change.offset) finish(replica, leader, [NONE, ""]);
-  else if (!change.ackWhenCommitted) answer(replica, change, [NONE, ""]);
-  else if (isLate) answer(replica, change, [REQUEST_TIMED_OUT, "The voter change is not committed yet."]);
+  else if (!change.ackWhenCommitted) respond(replica, change, [NONE, ""]);
+  else if (isLate) respond(replica, change, [REQUEST_TIMED_OUT, "The voter change is not committed yet."]);
 }
 
 /** A new voter joins the set only after it has caught up, so that it does not hold up commits. */
@@ -304,10 +304,10 @@ function appendChange(replica: Replica, leader: LeaderState, change: VoterChange
 function finish(replica: Replica, leader: LeaderState, outcome: Refusal): void {
   const change = leader.change;
   leader.change = null;
-  if (change !== null) answer(replica, change, outcome);
+  if (change !== null) respond(replica, change, outcome);
 }
 
-function answer(replica: Replica, change: VoterChange, [errorCode, message]: Refusal): void {
+function respond(replica: Replica, change: VoterChange, [errorCode, message]: Refusal): void {
   if (change.token === null) return;
   const errorMessage = errorCode === NONE ? null : message;
   replica.reply(change.token, { type: change.kind, ...replica.leaderInfo(errorCode), errorMessage });

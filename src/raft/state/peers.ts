@@ -81,7 +81,7 @@ export class Peers {
    * Removes and returns the request that got a response. Returns null if the request has expired or was dropped at a
    * role change.
    */
-  answered(requestId: number): Outstanding | null {
+  onResponse(requestId: number): Outstanding | null {
     const peer = this.#peerAwaiting(requestId);
     if (peer === null) return null;
     const outstanding = peer.outstanding;

@@ -86,7 +86,7 @@ export class Authorizer {
   }
 
   /**
-   * Whether `client` has the permission `right` on at least one resource. The answer depends only on the ACLs, not on
+   * Whether `client` has the permission `right` on at least one resource. The result depends only on the ACLs, not on
    * which resources exist.
    */
   allowsAny(client: Client, right: Right): boolean {

@@ -83,7 +83,7 @@ export type LoginEffect =
    * Respond with a token. `sessionMs` is the lifetime of the session. It is 0 if the session never expires, or if the
    * client is not authenticated yet.
    */
-  | { readonly type: "answer"; readonly token: Uint8Array; readonly sessionMs: number }
+  | { readonly type: "respond"; readonly token: Uint8Array; readonly sessionMs: number }
   /** Respond that the request is not allowed in this phase, but keep the connection open. */
   | { readonly type: "decline" }
   /** The chosen mechanism is not enabled: respond with the enabled mechanisms and close the connection. */
@@ -179,7 +179,7 @@ function onStep(
   if (state.phase !== "exchange") return close(state, "unexpected SASL token");
   if (step.type === "refused") return refuse(state, step.message, step.reason);
   if (step.type === "challenge") {
-    return { state, effect: { type: "answer", token: step.token, sessionMs: 0 } };
+    return { state, effect: { type: "respond", token: step.token, sessionMs: 0 } };
   }
   const { login, token } = step;
   const before = state.login && principalText(state.login.principal);
@@ -192,5 +192,5 @@ function onStep(
   if (validMs === 0) return refuse(state, "Authentication failed: the credentials have expired");
   const sessionMs = limits.length === 0 ? 0 : Math.min(...limits);
   const endsMs = limits.length === 0 ? null : nowMs + sessionMs;
-  return { state: { ...state, phase: "open", login, endsMs }, effect: { type: "answer", token, sessionMs } };
+  return { state: { ...state, phase: "open", login, endsMs }, effect: { type: "respond", token, sessionMs } };
 }

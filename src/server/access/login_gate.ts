@@ -112,7 +112,7 @@ export class LoginGate {
     return dispatched;
   }
 
-  /** Answers SaslHandshake. */
+  /** Handles SaslHandshake. */
   handshake(
     { mechanism }: SaslHandshakeRequest,
     { apiVersion, receivedMs }: RequestContext,
@@ -131,10 +131,10 @@ export class LoginGate {
     return { errorCode: ErrorCode.NONE, mechanisms };
   }
 
-  /** Answers SaslAuthenticate. */
+  /** Handles SaslAuthenticate. */
   async authenticate(token: Uint8Array, nowMs: number): Promise<SaslAuthenticateResponse> {
     const effect = await this.#evaluate(token, nowMs);
-    if (effect.type === "answer") {
+    if (effect.type === "respond") {
       const { token, sessionMs } = effect;
       return {
         errorCode: ErrorCode.NONE,
@@ -160,15 +160,15 @@ export class LoginGate {
   #handleRawToken(apis: HandlerTable, frame: ByteReader): Dispatched {
     const handler = apis.get(saslAuthenticate.key)!;
     const token = new Uint8Array(frame.readView(frame.remaining));
-    const answer = async () => {
+    const respond = async () => {
       const effect = await this.#evaluate(token, this.#tools.clock.monotonicMs());
-      if (effect.type === "answer") return { errorCode: ErrorCode.NONE, authBytes: effect.token };
+      if (effect.type === "respond") return { errorCode: ErrorCode.NONE, authBytes: effect.token };
       return this.#rejectAndClose(
         NO_RESPONSE,
         effect.type === "refuse" ? effect.reason : "the request is out of sequence",
       );
     };
-    return { handler, version: WITHOUT_HEADER, correlationId: 0, result: answer() };
+    return { handler, version: WITHOUT_HEADER, correlationId: 0, result: respond() };
   }
 
   async #evaluate(token: Uint8Array, nowMs: number): Promise<LoginEffect> {
@@ -205,10 +205,10 @@ export class LoginGate {
   }
 
   /**
-   * Rejects an authentication: logs it, returns `answer` after a delay, and closes the connection once the response is
-   * sent.
+   * Rejects an authentication: logs it, returns `response` after a delay, and closes the connection once the response
+   * is sent.
    */
-  async #rejectAndClose<Answer>(answer: Answer, reason: string): Promise<Answer> {
+  async #rejectAndClose<Body>(response: Body, reason: string): Promise<Body> {
     this.#tools.stats.loginsRefused++;
     this.#report(reason);
     // Waits one microtask, so that the connection first adds this request to its requests in progress. Otherwise
@@ -216,7 +216,7 @@ export class LoginGate {
     await Promise.resolve();
     this.#connection.drain();
     await this.#tools.timers.sleep(this.#listener.refusalDelayMs);
-    return answer;
+    return response;
   }
 
   #report(reason: string): void {

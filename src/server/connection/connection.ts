@@ -33,7 +33,7 @@ const LOGIN_GRACE_MS = 500;
 /** The reason why the next request of a connection has to wait. */
 type Obstacle =
   /** The limit of requests in progress is reached. */
-  | "answers"
+  | "responses"
   /** A quota is exceeded. */
   | "quota"
   /** The handler of the previous request is still reading the receive buffer. */
@@ -199,7 +199,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     // against that budget. If it may start, the following requests may start too.
     let hasTurn = this.#shared.fairTurns === undefined || this.#shared.fairTurns === null;
     while (!this.closed && !this.isDraining) {
-      if (this.#responses.size >= this.#maxInFlight) return this.#waitFor("answers");
+      if (this.#responses.size >= this.#maxInFlight) return this.#waitFor("responses");
       if (this.#muted !== undefined) return this.#waitFor("quota");
       if (!this.#received.nextFrame()) break;
       if (this.#blockingRequests > 0 && !this.#mayOverlap(this.#received.frame)) {
@@ -325,7 +325,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     result.then((body) => {
       if (this.closed) return;
       if (blocksLaterRequests && --this.#blockingRequests === 0) this.#end("order");
-      this.#responses.answer(pending, body);
+      this.#responses.respond(pending, body);
     }, (error) => this.fail(error));
   }
 
@@ -372,8 +372,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /** Called when responses were sent or dropped. */
-  onAnswered(): void {
-    if (this.#responses.size < this.#maxInFlight) this.#end("answers");
+  onResponded(): void {
+    if (this.#responses.size < this.#maxInFlight) this.#end("responses");
   }
 
   mute(durationMs: number): void {
@@ -438,7 +438,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     if (this.idle) this.close();
   }
 
-  /** Called when the last request in progress has been answered. */
+  /** Called when the last request in progress has completed. */
   onIdle(): void {
     if (this.isDraining) this.close();
   }
@@ -485,8 +485,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     return this.#times.lastActiveMs;
   }
 
-  get answerBytes(): number {
-    return this.#shared.unsent?.answerBytes ?? Infinity;
+  get responseBytes(): number {
+    return this.#shared.unsent?.responseBytes ?? Infinity;
   }
 
   get client(): string {

@@ -19,7 +19,7 @@ import { type Dispatched, encodeLongResponse, encodeResponse } from "../dispatch
 import { holdingFor, releaseHeld, writeParts } from "./outgoing.ts";
 import { type Handler, NO_RESPONSE, type Pushes } from "../handlers.ts";
 import type { ApiStats, RequestTimes, ServerStats } from "../stats.ts";
-import type { UnsentAnswer, UnsentAnswers } from "../limits/unsent_answers.ts";
+import type { UnsentResponse, UnsentResponses } from "../limits/unsent_responses.ts";
 
 /** Responses are written together up to about this size, in bytes. */
 const COALESCED_BYTES = 256 * 1024;
@@ -43,7 +43,7 @@ export interface ResponseTools {
   readonly refusals: WarningLimiter;
   readonly stats: ServerStats;
   /** Limits the memory of responses that clients do not read; unlimited by default. */
-  readonly unsent?: UnsentAnswers | null;
+  readonly unsent?: UnsentResponses | null;
 }
 
 export class ResponseQueue implements Pushes {
@@ -85,10 +85,10 @@ export class ResponseQueue implements Pushes {
   }
 
   /** Sets the response of a request that was added without one, and writes the responses that are ready. */
-  answer(pending: PendingResponse, body: unknown): void {
+  respond(pending: PendingResponse, body: unknown): void {
     if (body === NO_RESPONSE) {
       this.#pending.splice(this.#pending.indexOf(pending), 1);
-      this.#connection.onAnswered();
+      this.#connection.onResponded();
       if (this.size === 0) this.#connection.onIdle();
     } else {
       pending.body = body;
@@ -244,7 +244,7 @@ export class ResponseQueue implements Pushes {
     }
   }
 
-  #unsentOf({ length: bytes }: ByteWriter): UnsentAnswer {
+  #unsentOf({ length: bytes }: ByteWriter): UnsentResponse {
     const giveUp = () => {
       this.#tools.refusals.warn("closed a connection that does not read its responses", {
         client: this.#connection.client,
@@ -269,7 +269,7 @@ export class ResponseQueue implements Pushes {
     if (count === this.#pending.length) this.#pending.length = 0;
     else this.#pending.splice(0, count);
     this.#tools.buffers.releaseWriter(writer);
-    this.#connection.onAnswered();
+    this.#connection.onResponded();
     if (this.#whenWritten !== null) void Promise.resolve().then(this.#runWhenWritten);
   }
 }

@@ -7,11 +7,11 @@ import type { Decoded } from "../../protocol/schema.ts";
 export type AlterRequest =
   | Decoded<typeof alterConfigs.request>
   | Decoded<typeof incrementalAlterConfigs.request>;
-export type AlterAnswer = AlterConfigsResponse;
+export type AlterResponse = AlterConfigsResponse;
 export type AlteredResource = AlterRequest["resources"][number];
 
 /** The result of changing the configs of one resource, such as a topic. */
-export type Verdict = Pick<AlterAnswer["responses"][number], "errorCode" | "errorMessage">;
+export type Verdict = Pick<AlterResponse["responses"][number], "errorCode" | "errorMessage">;
 
 /**
  * Builds the response to a request that alters configs. `verdicts` holds the results for the resources that this node
@@ -20,17 +20,17 @@ export type Verdict = Pick<AlterAnswer["responses"][number], "errorCode" | "erro
 export async function withVerdicts<R extends AlterRequest>(
   request: R,
   verdicts: ReadonlyMap<AlteredResource, Verdict>,
-  ask: (request: R) => Promise<AlterAnswer>,
-): Promise<AlterAnswer> {
+  ask: (request: R) => Promise<AlterResponse>,
+): Promise<AlterResponse> {
   if (verdicts.size === 0) return await ask(request);
   const others = (request.resources as readonly AlteredResource[]).filter((one) => !verdicts.has(one));
-  const answer = others.length === 0 ? { responses: [] } : await ask({ ...request, resources: others });
-  const answered = answer.responses.values();
+  const response = others.length === 0 ? { responses: [] } : await ask({ ...request, resources: others });
+  const results = response.responses.values();
   const responses = request.resources.map((resource) => {
     const verdict = verdicts.get(resource);
-    if (verdict === undefined) return answered.next().value!;
+    if (verdict === undefined) return results.next().value!;
     const { resourceType, resourceName } = resource;
     return { resourceType, resourceName, ...verdict };
   });
-  return { ...answer, responses };
+  return { ...response, responses };
 }

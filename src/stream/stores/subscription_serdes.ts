@@ -18,14 +18,14 @@ export interface Subscription extends Subscriber {
    * Whether the sender needs a response even if the referenced row does not exist in the right table. The sender uses
    * that response to remove an earlier join result.
    */
-  readonly needsAnswer: boolean;
+  readonly needsResponse: boolean;
 }
 
 /**
  * The response to a subscription in a foreign-key join. `value` is the value of the referenced row in the right table,
  * or null if that row does not exist.
  */
-export interface Answer extends Subscriber {
+export interface SubscriptionResponse extends Subscriber {
   readonly value: unknown;
 }
 
@@ -46,7 +46,7 @@ export function subscriptionSerde(keySerde: AnySerde): Serde<Subscription> {
     serialize(subscription, topic) {
       const writer = writerFor(subscription);
       writer.writeBool(subscription.isMade);
-      writer.writeBool(subscription.needsAnswer);
+      writer.writeBool(subscription.needsResponse);
       writer.writeRaw(keySerde.serialize(subscription.key, topic));
       return writer.toBytes();
     },
@@ -55,7 +55,7 @@ export function subscriptionSerde(keySerde: AnySerde): Serde<Subscription> {
       return {
         ...readSubscriber(reader),
         isMade: reader.readBool(),
-        needsAnswer: reader.readBool(),
+        needsResponse: reader.readBool(),
         key: keySerde.deserialize(reader.readView(reader.remaining), topic),
       };
     },
@@ -63,11 +63,11 @@ export function subscriptionSerde(keySerde: AnySerde): Serde<Subscription> {
 }
 
 /** Returns the serde for subscription responses. `valueSerde` serializes the values of the right table. */
-export function answerSerde(valueSerde: AnySerde): Serde<Answer> {
+export function responseSerde(valueSerde: AnySerde): Serde<SubscriptionResponse> {
   return {
-    serialize(answer, topic) {
-      const writer = writerFor(answer);
-      writer.writeNullableBytes(answer.value === null ? null : valueSerde.serialize(answer.value, topic));
+    serialize(response, topic) {
+      const writer = writerFor(response);
+      writer.writeNullableBytes(response.value === null ? null : valueSerde.serialize(response.value, topic));
       return writer.toBytes();
     },
     deserialize(bytes, topic) {

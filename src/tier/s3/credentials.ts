@@ -156,14 +156,14 @@ export class CredentialFinder {
     return { url: container.url, token: this.#read(container.tokenFile).trim() };
   }
 
-  async #withTimeout(what: string, answer: Promise<IssuedCredentials>): Promise<IssuedCredentials> {
+  async #withTimeout(what: string, pending: Promise<IssuedCredentials>): Promise<IssuedCredentials> {
     const late = Promise.withResolvers<never>();
     const timer = this.#parts.timers.after(
       SOURCE_TIMEOUT_MS,
       () => late.reject(new Error(`no response within ${SOURCE_TIMEOUT_MS} ms`)),
     );
     try {
-      return await Promise.race([answer, late.promise]);
+      return await Promise.race([pending, late.promise]);
     } catch (error) {
       throw new StoreError(`${what}: ${messageOf(error).replace(/\s+/g, " ").trim()}`);
     } finally {

@@ -54,7 +54,7 @@ export interface S3Request {
   readonly timeoutMs?: number;
 }
 
-export interface S3Answer {
+export interface S3Response {
   readonly body: Uint8Array;
   readonly etag: string | null;
   /** The byte range of the object that the response holds; null for the whole object. */
@@ -115,20 +115,20 @@ export class S3Client {
   }
 
   /** Resolves when the whole response has arrived. Throws StoreError. */
-  async send(request: S3Request): Promise<S3Answer> {
+  async send(request: S3Request): Promise<S3Response> {
     const { timers, random } = this.#options;
     const { body, tries = TRIES } = request;
     const checksum = body === undefined ? {} : { "content-md5": await md5Of(body, timers) };
     const checked = { ...request, headers: { ...request.headers, ...checksum } };
     let timeouts = 0;
     for (let attempt = 1;; attempt++) {
-      const answer = await this.#sendOnce(checked);
-      if ("body" in answer) return answer;
-      if (answer.isTimeout && ++timeouts === MAX_TIMEOUTS) {
-        throw new StoreError(answer.error.message, { isTransient: false });
+      const result = await this.#sendOnce(checked);
+      if ("body" in result) return result;
+      if (result.isTimeout && ++timeouts === MAX_TIMEOUTS) {
+        throw new StoreError(result.error.message, { isTransient: false });
       }
-      if (!answer.error.isTransient || attempt === tries) throw answer.error;
-      await timers.sleep(Math.max(backoffMs(attempt, BACKOFF, random), answer.pauseMs ?? 0));
+      if (!result.error.isTransient || attempt === tries) throw result.error;
+      await timers.sleep(Math.max(backoffMs(attempt, BACKOFF, random), result.pauseMs ?? 0));
     }
   }
 
@@ -142,7 +142,7 @@ export class S3Client {
     return this.#target ??= { region, endpoint, aheadMs: 0 };
   }
 
-  async #sendOnce(asked: S3Request): Promise<S3Answer | Failure> {
+  async #sendOnce(asked: S3Request): Promise<S3Response | Failure> {
     const { timers, bucket } = this.#options;
     const what = `${asked.method} s3://${bucket}/${asked.key || (asked.query?.["prefix"] ?? "")}`;
     const { timeoutMs = TIMEOUT_MS } = asked;
@@ -156,8 +156,8 @@ export class S3Client {
       const target = this.#target ?? await this.#locate();
       const request = await this.#signed(asked, target);
       ({ host } = new URL(request.url));
-      const answer = await this.#fetch(new Request(request, { signal: controller.signal }), asked);
-      const { status, headers, body } = answer;
+      const result = await this.#fetch(new Request(request, { signal: controller.signal }), asked);
+      const { status, headers, body } = result;
       if (isOk(status)) return { body, etag: headers.get("etag"), range: headers.get("content-range") };
       return this.#handleErrorResponse(what, {
         status,

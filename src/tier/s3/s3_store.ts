@@ -13,7 +13,7 @@ import {
 } from "../store/object_store.ts";
 import type { S3Client } from "./s3_client.ts";
 import { type HousekeepingParts, UnfinishedUploads } from "./unfinished_uploads.ts";
-import { elementsIn, isAnswer, sectionsIn } from "./xml.ts";
+import { elementsIn, isResponse, sectionsIn } from "./xml.ts";
 
 /**
  * The size of a part in a multipart upload; objects up to this size are uploaded in one request. A segment of 2 GiB
@@ -44,10 +44,10 @@ export class S3Store implements ObjectStore {
   async put(key: string, content: ObjectContent): Promise<void> {
     if (content.byteLength > PART_BYTES) return await this.#putInParts(this.#prefix + key, content);
     const body = await partOf(content, 0);
-    const answer = await this.#client.send({ method: "PUT", key: this.#prefix + key, body });
+    const response = await this.#client.send({ method: "PUT", key: this.#prefix + key, body });
     // Rejects a response with a body but no ETag, because a proxy may return its own page, such as a login page, with
     // status 200.
-    if (answer.etag === null && answer.body.length > 0) {
+    if (response.etag === null && response.body.length > 0) {
       throw new StoreError(`PUT ${key}: the response has no ETag; the endpoint may not be an S3 service`);
     }
   }
@@ -82,7 +82,7 @@ export class S3Store implements ObjectStore {
       const completed = await this.#client.text({ method: "POST", key, query: { uploadId }, body });
       // Checks the body for an error, because the service may send status 200 before it knows whether the upload
       // succeeds.
-      if (!isAnswer(completed, "CompleteMultipartUploadResult")) {
+      if (!isResponse(completed, "CompleteMultipartUploadResult")) {
         const [code = "the response does not confirm that the upload is complete"] = elementsIn(
           completed,
           "Code",
@@ -102,8 +102,8 @@ export class S3Store implements ObjectStore {
     const last = range === undefined ? 0 : range.position + range.byteLength - 1;
     const headers = range === undefined ? {} : { range: `bytes=${range.position}-${last}` };
     const limit = range === undefined ? {} : { maxBytes: range.byteLength, into };
-    const answer = await this.#client.send({ method: "GET", key: this.#prefix + key, headers, ...limit });
-    const { body, range: given } = answer;
+    const response = await this.#client.send({ method: "GET", key: this.#prefix + key, headers, ...limit });
+    const { body, range: given } = response;
     if (range === undefined) return body;
     const wantedRange = `${range.position}-${last}`;
     const isRight = given === null ? range.position === 0 : given.startsWith(`bytes ${wantedRange}/`);
@@ -170,7 +170,7 @@ export class S3Store implements ObjectStore {
       // deleted.
       const isLast = elementsIn(page, "IsTruncated")[0] !== "true";
       if (
-        !isAnswer(page, "ListBucketResult") || (!isLast && (following === undefined || following === next))
+        !isResponse(page, "ListBucketResult") || (!isLast && (following === undefined || following === next))
       ) {
         throw new StoreError(
           `cannot list s3://${

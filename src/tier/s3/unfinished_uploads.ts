@@ -7,7 +7,7 @@ import type { Logger } from "../../core/logger.ts";
 import type { Clock } from "../../platform/platform.ts";
 import { StoreError } from "../store/object_store.ts";
 import type { S3Client } from "./s3_client.ts";
-import { elementsIn, isAnswer, sectionsIn } from "./xml.ts";
+import { elementsIn, isResponse, sectionsIn } from "./xml.ts";
 
 /** The listing of uploads gets only one attempt and a short timeout, because reads from remote storage wait for it. */
 const LISTING = { tries: 1, timeoutMs: 5_000 };
@@ -43,7 +43,7 @@ export class UnfinishedUploads {
     try {
       const query = { uploads: "", prefix };
       const page = await this.#client.text({ method: "GET", key: "", query, ...LISTING });
-      if (!isAnswer(page, "ListMultipartUploadsResult")) {
+      if (!isResponse(page, "ListMultipartUploadsResult")) {
         throw new StoreError(`cannot list uploads of ${prefix}: the response is not a listing`);
       }
       return sectionsIn(page, "Upload").flatMap((xml) => {

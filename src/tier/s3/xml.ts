@@ -16,7 +16,7 @@ export function sectionsIn(xml: string, name: string): string[] {
  * Whether `xml` is a complete document with the root element `root`. This detects pages that a proxy returns with
  * status 200.
  */
-export function isAnswer(xml: string, root: string): boolean {
+export function isResponse(xml: string, root: string): boolean {
   return new RegExp(`<${root}[\\s>]`).test(xml) && xml.trimEnd().endsWith(`</${root}>`);
 }
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { findCopy } from "../../../src/broker/repair/copy_source.ts";
-import { commonEnd, type ReplicaAnswer } from "../../../src/broker/repair/other_replicas.ts";
+import { commonEnd, type ReplicaResponse } from "../../../src/broker/repair/other_replicas.ts";
 import { nodeId } from "../../../src/core/ids.ts";
 import { placeholderFor } from "../../../src/log/damage/placeholder.ts";
 import { batchAt } from "../../harness/log_world.ts";
@@ -11,7 +11,7 @@ import { replicaOn, stateOf } from "../../harness/replica.ts";
 const range = { from: 2, to: 4 };
 
 /** What replica 1 finds for offsets 2 and 3 of epoch 5, when replicas 2 and 3 answer like this. */
-async function found(leader: number, answers: readonly (Partial<ReplicaAnswer> | null)[]) {
+async function found(leader: number, answers: readonly (Partial<ReplicaResponse> | null)[]) {
   const { partition, log } = await replicaOn(1, {
     ...stateOf({ replicas: [1, 2, 3] }),
     leader: nodeId(leader),

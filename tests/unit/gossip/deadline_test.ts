@@ -22,7 +22,7 @@ class FirstNode {
       if (effect.type === "standing") {
         if (effect.standing === "dead") this.deadMs.set(effect.id, this.nowMs);
       } else if (effect.message.kind === "ping" && !this.silent.has(effect.message.to)) {
-        this.hear({ kind: "answer", from: effect.message.to, number: effect.message.number });
+        this.hear({ kind: "response", from: effect.message.to, number: effect.message.number });
       }
     }
   }

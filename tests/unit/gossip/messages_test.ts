@@ -14,7 +14,7 @@ const id = fc.integer({ min: 0, max: 2 ** 31 - 1 }) as fc.Arbitrary<NodeId>;
 const incarnation = fc.integer({ min: 0, max: 2 ** 48 - 1 });
 const plain = { noNullPrototype: true } as const;
 const message: fc.Arbitrary<GossipMessage> = fc.record({
-  kind: fc.constantFrom("ping", "answer", "ask", "silence", "news"),
+  kind: fc.constantFrom("ping", "response", "ask", "silence", "news"),
   from: id,
   to: id,
   incarnation,

@@ -87,7 +87,7 @@ const nobody: MetricsSource = {
     longestTurns: new Map([["Produce", 12]]),
   }),
   schemaHelpers: () => ({ helpers: 0, waiting: 0, jobs: 0, atLimit: 0, atDeadline: 0, failed: 0 }),
-  http: () => ({ active: 0, answers: new Float64Array(6) }),
+  http: () => ({ active: 0, responses: new Float64Array(6) }),
   throttles: () => new Map(),
 };
 

@@ -20,7 +20,7 @@ const info = { remote: { host: "127.0.0.1", port: 1 } };
 const at = (path: string, init: RequestInit = {}) => new Request(`http://127.0.0.1:8080${path}`, init);
 
 function appOf(fetch: (request: Request) => Response | Promise<Response>): App {
-  return { answer: fetch };
+  return { handle: fetch };
 }
 
 function appsOf(fetch: (request: Request) => Response | Promise<Response>): Apps {
@@ -98,7 +98,7 @@ Deno.test("answers are counted by their kind, refusals included", async () => {
   await gate(at("/"), info);
   await gate(at("/"), info);
   await gate(at("/", { headers: { "x-large": "x".repeat(2_000) } }), info);
-  assert.deepEqual([...counters.answers], [0, 0, 2, 0, 1, 0]);
+  assert.deepEqual([...counters.responses], [0, 0, 2, 0, 1, 0]);
   assert.equal(counters.active, 0);
 });
 

@@ -12,7 +12,7 @@ Deno.test("the routes come in several turns of the loop, and answer", async () =
   const random = { ...context.random, bytes: (length: number) => new Uint8Array(length) };
   const app = await loadApp({ ...context, random, live });
   assert(time.yields >= 6, `others had ${time.yields} turns`);
-  const answer = await app.answer(new Request("http://localhost/openapi.json"), {
+  const answer = await app.handle(new Request("http://localhost/openapi.json"), {
     remote: { host: "127.0.0.1", port: 1 },
   });
   assert.equal(answer.status, 200);

@@ -14,7 +14,7 @@ const large = "é".repeat(100_000);
 
 Deno.test("a large answer arrives as it is, and is forgotten as it is taken", async () => {
   const { load } = newLoad();
-  const response = load.answer(large, { status: 207, headers: { "x-one": "1" } });
+  const response = load.respond(large, { status: 207, headers: { "x-one": "1" } });
   assert.deepEqual([response.status, response.headers.get("x-one")], [207, "1"]);
   assert.equal(load.heldBytes, 0, "nobody reads it yet, as with HEAD");
   assert.equal(await response.text(), large);
@@ -23,20 +23,20 @@ Deno.test("a large answer arrives as it is, and is forgotten as it is taken", as
 
 Deno.test("answers that nobody takes have the next large one refused, and go when they are stuck", async () => {
   const { load, time } = newLoad();
-  const reader = load.answer(large, {}).body!.getReader();
+  const reader = load.respond(large, {}).body!.getReader();
   await reader.read();
-  await load.answer(large, {}).body!.getReader().read();
+  await load.respond(large, {}).body!.getReader().read();
   assert.equal(load.heldBytes, 2 * (200_000 - 65_536));
   assert.throws(
-    () => load.answer(large, {}),
+    () => load.respond(large, {}),
     (error) =>
       error instanceof Problem && error.status === 503 && /http\.max\.queued\.bytes/.test(error.message),
   );
-  assert.equal(await load.answer("small", {}).text(), "small");
+  assert.equal(await load.respond("small", {}).text(), "small");
   time.nowMs = 4_000;
   await reader.read();
   time.nowMs = 6_000;
-  assert.equal(await load.answer(large, {}).text(), large, "the one that took nothing for 5 s is gone");
+  assert.equal(await load.respond(large, {}).text(), large, "the one that took nothing for 5 s is gone");
   assert.equal(load.heldBytes, 200_000 - 2 * 65_536);
   await reader.cancel();
   assert.equal(load.heldBytes, 0);

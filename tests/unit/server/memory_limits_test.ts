@@ -8,7 +8,7 @@ import { BufferPool } from "../../../src/server/connection/buffer_pool.ts";
 import { ReceiveBuffer } from "../../../src/server/connection/receive_buffer.ts";
 import { RequestMemory, type Sender } from "../../../src/server/limits/request_memory.ts";
 import { type FrameHandler, RequestReader } from "../../../src/server/connection/request_reader.ts";
-import { UnsentAnswers } from "../../../src/server/limits/unsent_answers.ts";
+import { UnsentResponses } from "../../../src/server/limits/unsent_responses.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 
 const MIB = 1024 * 1024;
@@ -124,7 +124,7 @@ Deno.test("a client is not taken for one that stopped while the broker does not 
 
 Deno.test("answers that nobody reads are dropped beyond the limit, the oldest first", () => {
   const time = new ManualTime();
-  const unsent = new UnsentAnswers(3 * MIB, { clock: time.clock, timers: time });
+  const unsent = new UnsentResponses(3 * MIB, { clock: time.clock, timers: time });
   const closed: string[] = [];
   const add = (name: string) => {
     unsent.add({ bytes: 2 * MIB, sinceMs: time.clock.monotonicMs(), giveUp: () => closed.push(name) });

@@ -24,19 +24,23 @@ export async function clusterSchemas(cluster: Cluster, sandbox: Sandbox): Promis
     question: { subject: string; id?: number; guid?: string; schemaType?: string },
     text = "",
   ): Promise<FoundSchema | null> => {
-    const answer = await cluster.sendToAny(findSchema, { ...question, schema: encodeUtf8(text) });
-    const code = answer.errorCode === 0 ? answer.registryCode : 50001;
+    const response = await cluster.sendToAny(findSchema, { ...question, schema: encodeUtf8(text) });
+    const code = response.errorCode === 0 ? response.registryCode : 50001;
     if (Math.floor(code / 100) === 404) return null;
     if (code !== 0) {
       throw new RegistryRefusal(
-        answer.errorMessage ?? `the broker failed with error ${answer.errorCode}`,
+        response.errorMessage ?? `the broker failed with error ${response.errorCode}`,
         code,
       );
     }
     const textOf = (bytes: Uint8Array) => decodeUtf8(bytes, 0, bytes.length);
-    const references = answer.references.map(({ name, schema }) => [name, textOf(schema)] as const);
-    const source = { type: answer.schemaType as SchemaType, text: textOf(answer.schema), references };
-    return { id: answer.id, schema: new SandboxedSchema(source, sandbox), subjects: () => answer.subjects };
+    const references = response.references.map(({ name, schema }) => [name, textOf(schema)] as const);
+    const source = { type: response.schemaType as SchemaType, text: textOf(response.schema), references };
+    return {
+      id: response.id,
+      schema: new SandboxedSchema(source, sandbox),
+      subjects: () => response.subjects,
+    };
   };
   return {
     find: (name, { topic, part }) =>

@@ -23,7 +23,7 @@ const MatchType = { EXACT: 0, DEFAULT: 1 } as const;
 
 /** Lists the quotas whose entities contain all of `parts`. Throws `BrokerError`. */
 export async function listQuotas(cluster: Cluster, parts: readonly QuotaPart[]): Promise<ClientQuota[]> {
-  const answer = await cluster.sendToAny(describeClientQuotas, {
+  const response = await cluster.sendToAny(describeClientQuotas, {
     components: parts.map(({ entityType, entityName }) => ({
       entityType,
       matchType: entityName === null ? MatchType.DEFAULT : MatchType.EXACT,
@@ -31,8 +31,8 @@ export async function listQuotas(cluster: Cluster, parts: readonly QuotaPart[]):
     })),
     strict: false,
   });
-  mustSucceed("cannot list quotas", answer);
-  return (answer.entries ?? []).map(({ entity, values }) => ({
+  mustSucceed("cannot list quotas", response);
+  return (response.entries ?? []).map(({ entity, values }) => ({
     entity,
     limits: Object.fromEntries(values.map(({ key, value }) => [key, value])),
   }));

@@ -28,9 +28,9 @@ export interface UserSummary {
 export async function listUsers(cluster: Cluster): Promise<UserSummary[]> {
   // Sends an empty list to request all users. Null would mean the same, but Kafka 4.4 never responds to a request with
   // null if the client lacks the permission.
-  const answer = await cluster.sendToAny(describeUserScramCredentials, { users: [] });
-  mustSucceed("cannot list users", answer);
-  return answer.results.map(({ user, credentialInfos }) => ({
+  const response = await cluster.sendToAny(describeUserScramCredentials, { users: [] });
+  mustSucceed("cannot list users", response);
+  return response.results.map(({ user, credentialInfos }) => ({
     name: user,
     mechanisms: credentialInfos.map(({ mechanism, iterations }) => ({
       name: scramMechanismOfType(mechanism)?.name ?? `${mechanism}`,

@@ -253,13 +253,13 @@ export class MemberReader {
   async #askForStarts(open: readonly Progress[], isOpen: (one: Progress) => boolean): Promise<void> {
     const { cluster, coordinator, options } = this.#parts;
     const query = { timeoutMs: cluster.options.requestTimeoutMs, requireStable: true };
-    const answers = await fetchOffsetsOnce(coordinator, options.groupId, open, query);
-    const byKey = new Map(answers.map((one) => [keyOf(one), one]));
+    const responses = await fetchOffsetsOnce(coordinator, options.groupId, open, query);
+    const byKey = new Map(responses.map((one) => [keyOf(one), one]));
     let refusal: BrokerError | null = null;
     for (const progress of open.filter(isOpen)) {
-      const answer = byKey.get(keyOf(progress));
-      const errorCode = answer?.errorCode ?? ErrorCode.NONE;
-      if (errorCode === ErrorCode.NONE) this.#start(progress, answer);
+      const response = byKey.get(keyOf(progress));
+      const errorCode = response?.errorCode ?? ErrorCode.NONE;
+      if (errorCode === ErrorCode.NONE) this.#start(progress, response);
       else refusal = new BrokerError(`cannot fetch the committed offset of ${keyOf(progress)}`, errorCode);
     }
     if (refusal !== null) throw refusal;

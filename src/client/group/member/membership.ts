@@ -180,7 +180,7 @@ export class Membership {
     while (!this.#left) {
       this.#isSyncing = false;
       const response = await this.#sendJoin(callbacks, this.#rejoinReason);
-      this.#isSyncing = this.#onJoinAnswer(response);
+      this.#isSyncing = this.#onJoinResponse(response);
       const joined = this.#isSyncing ? await this.#sync(callbacks, response) : null;
       if (joined !== null) {
         this.#startHeartbeats();
@@ -285,7 +285,7 @@ export class Membership {
   }
 
   /** Handles the response to JoinGroup; returns whether the member is in a new generation. */
-  #onJoinAnswer(response: JoinResponse): boolean {
+  #onJoinResponse(response: JoinResponse): boolean {
     const { errorCode } = response;
     switch (errorCode) {
       case ErrorCode.NONE:
@@ -344,7 +344,7 @@ export class Membership {
       ? await callbacks.assign(assignor, members)
       : new Map<string, TopicPartitions>();
     if (response.skipAssignment) await callbacks.watch?.(members);
-    const answer = await coordinator.ask(syncGroup, {
+    const result = await coordinator.ask(syncGroup, {
       groupId,
       groupInstanceId,
       generationId: response.generationId,
@@ -356,13 +356,13 @@ export class Membership {
         assignment: encodeAssignment(assigned, assignor.dataFor?.(memberId) ?? null),
       })),
     }, { timeoutMs: rebalanceTimeoutMs });
-    if (answer.errorCode === ErrorCode.NONE) {
-      const assigned = this.#readAssignment(answer.assignment, assignor);
+    if (result.errorCode === ErrorCode.NONE) {
+      const assigned = this.#readAssignment(result.assignment, assignor);
       return { assignor, isLeader, losses: this.#losses, assigned };
     }
-    this.onErrorCode(answer.errorCode);
-    if (this.#rejoinReason === null && !errorInfo(answer.errorCode).retriable) {
-      this.#fail(answer.errorCode, null);
+    this.onErrorCode(result.errorCode);
+    if (this.#rejoinReason === null && !errorInfo(result.errorCode).retriable) {
+      this.#fail(result.errorCode, null);
     }
     return null;
   }

@@ -59,7 +59,7 @@ export function joinedMembers(group: ClassicGroup): JoinGroupResponse["members"]
 }
 
 /** Responds to a member's waiting JoinGroup request. Returns false if no request was waiting. */
-export function answerJoin(
+export function respondToJoin(
   shard: GroupShardState,
   group: ClassicGroup,
   member: Member,
@@ -79,7 +79,7 @@ export function parkJoin(
   member: Member,
   waiting: Waiting,
 ): void {
-  answerJoin(
+  respondToJoin(
     shard,
     group,
     member,
@@ -89,7 +89,7 @@ export function parkJoin(
 }
 
 /** Responds to a member's waiting SyncGroup request. Returns false if no request was waiting. */
-export function answerSync(
+export function respondToSync(
   shard: GroupShardState,
   group: ClassicGroup,
   member: Member,
@@ -118,8 +118,8 @@ export function dropMember(
   member: Member,
   errorCode: number,
 ): void {
-  answerJoin(shard, group, member, (waiting) => joinError(waiting, errorCode, ""));
-  answerSync(shard, group, member, errorCode);
+  respondToJoin(shard, group, member, (waiting) => joinError(waiting, errorCode, ""));
+  respondToSync(shard, group, member, errorCode);
   shard.deadlines.disarm(member.session);
   group.removeMember(member);
 }
@@ -231,7 +231,7 @@ function beginSync(shard: GroupShardState, group: ClassicGroup): void {
   group.pendingSync.clear();
   shard.transition(group, "CompletingRebalance", "all members joined");
   for (const member of group.members.values()) {
-    answerJoin(shard, group, member, () => joinedResponse(group, member));
+    respondToJoin(shard, group, member, () => joinedResponse(group, member));
     member.isNew = false;
     group.pendingSync.add(member.memberId);
     shard.armSession(member);
@@ -272,7 +272,7 @@ export function setAssignments(
   for (const member of group.members.values()) {
     member.assignment = assignments.get(member.memberId) ?? NO_BYTES;
     // Restarts the member's session timeout, which was suspended while the member waited.
-    if (answerSync(shard, group, member, errorCode)) shard.armSession(member);
+    if (respondToSync(shard, group, member, errorCode)) shard.armSession(member);
   }
 }
 

@@ -13,14 +13,14 @@ import type { JoinGroupResponse } from "../../../protocol/messages/11_join_group
 import { appendErrorToResponse } from "../../append_error.ts";
 import type { ClassicGroup, Member, Waiting } from "./classic_group.ts";
 import {
-  answerJoin,
-  answerSync,
   joinedMembers,
   joinedResponse,
   joinError,
   maybeCompleteJoin,
   parkJoin,
   prepareRebalance,
+  respondToJoin,
+  respondToSync,
 } from "./rebalance.ts";
 import { groupMetadataRecord } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
@@ -80,13 +80,13 @@ function hasOtherTopics(group: ClassicGroup, { current, replacement }: Replaceme
 
 /** Replaces the static member `from` with `to`. A client that still uses the old member id is fenced. */
 function takePlace(shard: GroupShardState, group: ClassicGroup, from: Member, to: Member): void {
-  answerJoin(
+  respondToJoin(
     shard,
     group,
     from,
     (waiting) => joinError(waiting, ErrorCode.FENCED_INSTANCE_ID, from.memberId),
   );
-  answerSync(shard, group, from, ErrorCode.FENCED_INSTANCE_ID);
+  respondToSync(shard, group, from, ErrorCode.FENCED_INSTANCE_ID);
   shard.deadlines.disarm(from.session);
   group.replaceMember(from, to);
   shard.armSession(to);
@@ -114,10 +114,15 @@ function persistReplacement(
       // - The member was replaced again. It has already received a fencing error.
       if (group.state !== "Stable" || replacement.awaitingJoin !== waiting) return;
       if (errorCode === ErrorCode.NONE) {
-        answerJoin(shard, group, replacement, () => replacedResponse(group, change, leaderBefore));
+        respondToJoin(shard, group, replacement, () => replacedResponse(group, change, leaderBefore));
         return;
       }
-      answerJoin(shard, group, replacement, () => joinError(waiting, appendErrorToResponse(errorCode), ""));
+      respondToJoin(
+        shard,
+        group,
+        replacement,
+        () => joinError(waiting, appendErrorToResponse(errorCode), ""),
+      );
       takePlace(shard, group, replacement, current);
     },
   });

@@ -10,7 +10,13 @@ import type { SyncGroupRequest } from "../../../protocol/messages/14_sync_group.
 import { appendErrorToResponse } from "../../append_error.ts";
 import { type ClassicGroup, NO_BYTES } from "./classic_group.ts";
 import { syncConsumerGroup } from "../consumer/changeover/classic_members.ts";
-import { answerSync, NO_ASSIGNMENTS, onMemberSynced, prepareRebalance, setAssignments } from "./rebalance.ts";
+import {
+  NO_ASSIGNMENTS,
+  onMemberSynced,
+  prepareRebalance,
+  respondToSync,
+  setAssignments,
+} from "./rebalance.ts";
 import { groupMetadataRecord } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { RequestOf } from "../types.ts";
@@ -34,10 +40,10 @@ export function stepSyncGroup(shard: GroupShardState, event: RequestOf<"syncGrou
     return;
   }
   // Fails any earlier SyncGroup of this member that is still waiting, because the client has abandoned it.
-  answerSync(shard, group, member, ErrorCode.REBALANCE_IN_PROGRESS);
+  respondToSync(shard, group, member, ErrorCode.REBALANCE_IN_PROGRESS);
   member.awaitingSync = { token, apiVersion: context.apiVersion };
   onMemberSynced(shard, group, member);
-  if (group.state === "Stable") answerSync(shard, group, member, ErrorCode.NONE);
+  if (group.state === "Stable") respondToSync(shard, group, member, ErrorCode.NONE);
   else if (group.isLeader(member.memberId)) persistAssignments(shard, group, request);
 }
 

@@ -40,7 +40,7 @@ export function stepConsumerHeartbeat(shard: GroupShardState, event: ConsumerHea
     heartbeatIntervalMs: shard.config.consumer.heartbeatIntervalMs(groupId),
     assignment: sendsAssignment ? { topicPartitions: namedPartitions(member.assigned) } : null,
   };
-  const answer = () => {
+  const respond = () => {
     const group = shard.groupOf(groupId, "consumer")!;
     group.seenTopics = topics;
     for (const pattern of event.matches.keys()) {
@@ -52,9 +52,9 @@ export function stepConsumerHeartbeat(shard: GroupShardState, event: ConsumerHea
     keepAlive(shard, group, member);
     shard.reply(token, response);
   };
-  if (records.length === 0) return answer();
+  if (records.length === 0) return respond();
   shard.write(groupId, records, (errorCode) => {
-    if (errorCode === ErrorCode.NONE) answer();
+    if (errorCode === ErrorCode.NONE) respond();
     else shard.reply(token, heartbeatError(appendErrorToResponse(errorCode)));
   });
 }

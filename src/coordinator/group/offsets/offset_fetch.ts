@@ -49,7 +49,7 @@ function fetchOffsets(
   const { groupId } = group;
   const groupExists = (shard.groups.get(groupId)?.state ?? "Dead") !== "Dead";
   const offsets = groupExists ? shard.offsets.group(groupId) : NO_OFFSETS;
-  const answer = (topic: string, index: number, value: OffsetCommitValue | undefined) =>
+  const responseFor = (topic: string, index: number, value: OffsetCommitValue | undefined) =>
     requireStable && shard.pendingOffsets.has(groupId, topic, index)
       ? fetchedPartition(index, undefined, ErrorCode.UNSTABLE_OFFSET_COMMIT)
       : fetchedPartition(index, isOfCurrentTopic(shard, topic, value) ? value : undefined);
@@ -57,7 +57,7 @@ function fetchOffsets(
     ? Array.from(offsets, ([name, partitions]) => ({
       name,
       partitions: [...partitions].filter(([, value]) => isOfCurrentTopic(shard, name, value))
-        .map(([index, value]) => answer(name, index, value)),
+        .map(([index, value]) => responseFor(name, index, value)),
     }))
     : distinct(group.topics, offsets).map((topic) => {
       const partitions = offsets.get(topic.name);
@@ -65,7 +65,7 @@ function fetchOffsets(
       return {
         name: topic.name,
         topicId: topic.topicId,
-        partitions: indexes.map((index) => answer(topic.name, index, partitions?.get(index))),
+        partitions: indexes.map((index) => responseFor(topic.name, index, partitions?.get(index))),
       };
     });
   return { groupId, topics, errorCode: ErrorCode.NONE };

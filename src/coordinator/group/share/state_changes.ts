@@ -61,21 +61,21 @@ export function stepShareState(
   shard: GroupShardState,
   { token, groupId, change }: RequestOf<"shareState">,
 ): void {
-  const answer = (stateEpoch: number, partitions: readonly StartingPartition[]) => ({
+  const responseFor = (stateEpoch: number, partitions: readonly StartingPartition[]) => ({
     ...stateChangeError(ErrorCode.NONE),
     stateEpoch,
     partitions,
   });
   if (change.type === "list") {
     const { initialized } = shard.groupOf(groupId, "share")?.partitions ?? NO_STATE;
-    return shard.reply(token, answer(0, partitionsOf(initialized)));
+    return shard.reply(token, responseFor(0, partitionsOf(initialized)));
   }
   const group = findShareGroup(shard, groupId, { creates: change.type === "alter" });
   const planned = isRefusal(group) ? group : plan(shard, group, change);
   if (isRefusal(planned)) {
     return shard.reply(token, stateChangeError(planned.errorCode, planned.errorMessage));
   }
-  const response = answer((group as ShareGroup).epoch + 1, planned.busy);
+  const response = responseFor((group as ShareGroup).epoch + 1, planned.busy);
   writeChange(shard, groupId, {
     ...planned,
     onSettled: shard.replyWhenSettled(token, response, stateChangeError),

@@ -44,7 +44,7 @@ export function* stepStreamsHeartbeat(shard: GroupShardState, event: StreamsHear
   if (isRefusal(plan)) return fail(plan);
 
   const isFirst = group.members.size === 0;
-  const answer = () => {
+  const respond = () => {
     // Looks the group up again: for a new group, applying the records has created a different object.
     const group = shard.groupOf(groupId, "streams")!;
     if (isFirst) group.delayedUntilMs = shard.now.monotonicMs + heartbeat.settings.initialRebalanceDelayMs;
@@ -53,10 +53,10 @@ export function* stepStreamsHeartbeat(shard: GroupShardState, event: StreamsHear
     keepAlive(shard, group, plan.member);
     shard.reply(token, responseTo(shard, event, { ...heartbeat, group, plan, topics }));
   };
-  if (plan.records.length === 0) return answer();
+  if (plan.records.length === 0) return respond();
   const classicTombstones = shard.groupOf(groupId, "classic")?.persisted ? [groupTombstone(groupId)] : [];
   shard.write(groupId, [...classicTombstones, ...plan.records], (errorCode) => {
-    if (errorCode === ErrorCode.NONE) answer();
+    if (errorCode === ErrorCode.NONE) respond();
     else shard.reply(token, streamsHeartbeatError(appendErrorToResponse(errorCode)));
   });
 }

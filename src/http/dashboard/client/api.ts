@@ -59,14 +59,14 @@ export async function request<T>(
 ): Promise<T> {
   const response = await send(method, address, body, signal);
   const text = await response.text();
-  let answer: unknown = null;
+  let result: unknown = null;
   try {
-    answer = text === "" ? null : parseGiven(text);
+    result = text === "" ? null : parseGiven(text);
   } catch {
     if (response.ok) throw new ApiError("The response is not JSON.", response.status);
   }
-  if (!response.ok) throw new ApiError(refusal(answer, response), response.status, answer);
-  return answer as T;
+  if (!response.ok) throw new ApiError(refusal(result, response), response.status, result);
+  return result as T;
 }
 
 async function send(method: string, address: string, body: unknown, signal?: AbortSignal): Promise<Response> {
@@ -87,9 +87,9 @@ async function send(method: string, address: string, body: unknown, signal?: Abo
   }
 }
 
-function refusal(answer: unknown, response: Response): string {
-  if (answer !== null && typeof answer === "object") {
-    const { title, detail, message } = answer as Record<string, unknown>;
+function refusal(result: unknown, response: Response): string {
+  if (result !== null && typeof result === "object") {
+    const { title, detail, message } = result as Record<string, unknown>;
     const words = [detail, message, title].filter((one) => typeof one === "string" && one !== "");
     if (words.length > 0) return String(words[0]);
   }

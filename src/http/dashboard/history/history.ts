@@ -193,7 +193,7 @@ function isOfPartition(name: string): boolean {
   return name.startsWith("in:") && name.includes("/");
 }
 
-/** End offsets by `topic/partition`, without partitions whose leader does not answer. */
+/** End offsets by `topic/partition`, without partitions whose leader does not respond. */
 function endsOf({ topics, version }: Layout, pulse: Pulse): Map<string, number> {
   const ends = new Map<string, number>();
   if (pulse.offsets === null || pulse.version !== version) return ends;

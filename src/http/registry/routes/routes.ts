@@ -8,11 +8,11 @@ import * as settings from "./settings.ts";
 import * as subjects from "./subjects.ts";
 
 /** The handler of a route. It returns a value to send as JSON, or a complete `Response`. */
-type Answer = (request: RegistryRequest) => unknown;
+type RouteHandler = (request: RegistryRequest) => unknown;
 
 const VERSIONS = "/subjects/{subject}/versions";
 
-const table: readonly (readonly [string, Answer])[] = [
+const table: readonly (readonly [string, RouteHandler])[] = [
   ["GET /subjects", subjects.listSubjects],
   ["POST /subjects/{subject}", subjects.lookUpSchema],
   ["DELETE /subjects/{subject}", subjects.removeSubject],
@@ -51,9 +51,9 @@ const table: readonly (readonly [string, Answer])[] = [
   ),
 ];
 
-export const registryRoutes = table.map(([route, answer]) => {
+export const registryRoutes = table.map(([route, handle]) => {
   const [method, path] = route.split(" ") as [string, string];
-  return { method, path, answer };
+  return { method, path, handle };
 });
 
 export const matchRegistryRoute = matcherOf(registryRoutes);

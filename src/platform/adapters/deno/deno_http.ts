@@ -9,7 +9,7 @@ import type { Http, HttpHandler, HttpRequestInfo, HttpServer, HttpTls } from "..
 import type { Address } from "../../network/network.ts";
 import { denoNetwork } from "./deno_network.ts";
 import { http1 } from "../http/http1_server.ts";
-import { fetchAnswer, fetchDirect, receiveAnswer } from "../http/http_client.ts";
+import { fetchDirect, fetchResponse, receiveResponse } from "../http/http_client.ts";
 import { networkError, plainHost } from "../network/network_errors.ts";
 import { systemTimers } from "../system_time.ts";
 
@@ -76,7 +76,7 @@ export const denoHttp: Http = {
       throw networkError("listen on", address, error);
     }
   },
-  fetch: fetchAnswer,
+  fetch: fetchResponse,
   fetchDirect,
-  receive: receiveAnswer,
+  receive: receiveResponse,
 };

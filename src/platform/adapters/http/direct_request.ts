@@ -28,21 +28,21 @@ export async function directRequest(
     ...(chain === null ? {} : { cert: chain }),
     ...(trusted === null ? {} : { ca: trusted }),
   };
-  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const sent = request.url.startsWith("https:")
       ? httpsRequest(request.url, options, resolve)
       : httpRequest(request.url, { ...options, agent: new Agent() }, resolve);
     // A body without a length would seem whole after a reset.
-    sent.on("response", (answer) => sent.on("error", (error) => answer.destroy(error)));
+    sent.on("response", (response) => sent.on("error", (error) => response.destroy(error)));
     sent.on("upgrade", (_, socket) => {
       socket.destroy();
       reject(new Error("status 101; expected a final response"));
     });
     sent.on("error", reject).end(body);
   });
-  const status = answer.statusCode ?? 500;
+  const status = response.statusCode ?? 500;
   const headers = new Headers();
-  for (const [name, value] of Object.entries(answer.headers)) headers.set(name, String(value));
-  const content = Readable.toWeb(answer) as ReadableStream<Uint8Array>;
+  for (const [name, value] of Object.entries(response.headers)) headers.set(name, String(value));
+  const content = Readable.toWeb(response) as ReadableStream<Uint8Array>;
   return new Response(WITHOUT_BODY.includes(status) ? null : content, { status, headers });
 }

@@ -53,7 +53,7 @@ export interface Sending {
 }
 
 /** Sends a response. Rejects when the client has closed the connection or the body fails. */
-export async function sendAnswer(
+export async function sendResponse(
   connection: Connection,
   response: Response,
   sending: Sending,

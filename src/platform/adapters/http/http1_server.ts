@@ -9,8 +9,8 @@ import { type Http, type HttpHandler, type HttpServer, type HttpTls, isEventStre
 import type { Address, Connection, Listener, Network } from "../../network/network.ts";
 import type { Timer } from "../../platform.ts";
 import { BadRequestError, Http1Input, type RequestBody, type RequestHead } from "./http1_input.ts";
-import { sendAnswer, type Sending } from "./http1_output.ts";
-import { fetchAnswer, fetchDirect, receiveAnswer } from "./http_client.ts";
+import { type Sending, sendResponse } from "./http1_output.ts";
+import { fetchDirect, fetchResponse, receiveResponse } from "./http_client.ts";
 import { systemClock, systemTimers } from "../system_time.ts";
 
 /** The server closes a connection that has been idle for this long, in milliseconds. */
@@ -64,7 +64,7 @@ class ServedConnection {
       const session = await this.#connection.secured;
       // An untrusted client certificate can pass the handshake.
       if (session && session.distrust !== null) return;
-      while (await this.#answerNext() && !this.#serving.isStopping());
+      while (await this.#handleNext() && !this.#serving.isStopping());
     } catch {
       // The client has closed the connection, or sending a response has failed. The only way to report a failed
       // response is to close the connection.
@@ -95,7 +95,7 @@ class ServedConnection {
   };
 
   /** Reads one request and sends its response. Returns true if the connection stays open for another request. */
-  async #answerNext(): Promise<boolean> {
+  async #handleNext(): Promise<boolean> {
     this.isIdle = this.#input.waitingBytes === 0;
     this.#lastProgressMs = systemClock.monotonicMs();
     let head: RequestHead | null = null;
@@ -106,8 +106,8 @@ class ServedConnection {
       body = this.#input.body(head);
     } catch (error) {
       if (!(error instanceof BadRequestError)) throw error;
-      const answer = new Response(`${error.message}\n`, { status: error.status });
-      await this.#send(answer, head, false);
+      const refusal = new Response(`${error.message}\n`, { status: error.status });
+      await this.#send(refusal, head, false);
       return await this.#linger();
     }
     this.isIdle = false;
@@ -150,7 +150,7 @@ class ServedConnection {
     isKept: boolean,
     onStreaming: Sending["onStreaming"] = () => {},
   ): Promise<void> {
-    return sendAnswer(this.#connection, response, {
+    return sendResponse(this.#connection, response, {
       isHead: head?.method === "HEAD",
       isHttp10: head?.isHttp10 === true,
       isKept,
@@ -305,8 +305,8 @@ export function http1(network: Network): Http {
       const listener = network.listen(address, tls === undefined ? {} : { tls: () => tls.side() });
       return new Http1Server(listener, handler, tls === undefined ? "http" : "https");
     },
-    fetch: fetchAnswer,
+    fetch: fetchResponse,
     fetchDirect,
-    receive: receiveAnswer,
+    receive: receiveResponse,
   };
 }

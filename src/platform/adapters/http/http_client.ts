@@ -1,10 +1,10 @@
 /** Sends HTTP requests, the same way on every runtime. */
 
-import type { ExtraAuthorities, HttpCredentials, ReceivedAnswer } from "../../http.ts";
+import type { ExtraAuthorities, HttpCredentials, ReceivedResponse } from "../../http.ts";
 import { fetchError } from "../network/network_errors.ts";
 
 /** Sends an HTTP request. It does not follow redirects; the caller decides about them. */
-export async function fetchAnswer(
+export async function fetchResponse(
   request: Request,
   credentials?: HttpCredentials | ExtraAuthorities | null,
 ): Promise<Response> {
@@ -30,10 +30,10 @@ export async function fetchDirect(request: Request): Promise<Response> {
 }
 
 /** Implements {@link Http.receive} for all runtimes. */
-export async function receiveAnswer(
+export async function receiveResponse(
   request: Request,
   target: Uint8Array<SharedArrayBuffer>,
-): Promise<ReceivedAnswer> {
-  const { answerReceiver } = await import("./answer_receiver.ts");
-  return await answerReceiver.receive(request, target);
+): Promise<ReceivedResponse> {
+  const { responseReceiver } = await import("./response_receiver.ts");
+  return await responseReceiver.receive(request, target);
 }

@@ -49,7 +49,7 @@ export function isPlain(union: UnionType, index: number, value: unknown): boolea
   return first !== undefined && second === undefined && first.index === index && first.value === value;
 }
 
-/** Whether {@link isPlain} is true for every value of a branch. False if the answer depends on the value. */
+/** Whether {@link isPlain} is true for every value of a branch. False if the result depends on the value. */
 export function isAlwaysPlain(union: UnionType, index: number): boolean {
   const branch = union.branches[index]!;
   if (branch.kind === "map") return false;

@@ -5,7 +5,7 @@ import type { HttpCredentials } from "../../../platform/http.ts";
 import type { Platform } from "../../../platform/platform.ts";
 import type { JaasEntry } from "../jaas.ts";
 
-const ANSWER_MS = 10_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 
 export interface ProviderQuestion {
   readonly url: string;
@@ -28,7 +28,10 @@ export async function askProvider(
 ): Promise<string> {
   if (http === undefined) throw new Error("HTTP is not supported on this platform");
   const abort = new AbortController();
-  const timer = timers.after(ANSWER_MS, () => abort.abort(new Error(`no response within ${ANSWER_MS} ms`)));
+  const timer = timers.after(
+    RESPONSE_TIMEOUT_MS,
+    () => abort.abort(new Error(`no response within ${RESPONSE_TIMEOUT_MS} ms`)),
+  );
   try {
     const response = await http.fetch(
       new Request(url, { ...request, signal: abort.signal, redirect: "error" }),

@@ -23,7 +23,7 @@ export interface TokenSettings {
   readonly scope: string | null;
 }
 
-const MAX_ANSWER_BYTES = 64 * 1024;
+const MAX_RESPONSE_BYTES = 64 * 1024;
 /** The fraction of a token's lifetime after which the token is renewed. */
 const RENEWED_AFTER = 0.8;
 /** The delay before a failed token renewal is retried, in milliseconds. The old token stays in use until it expires. */
@@ -81,9 +81,9 @@ export function bearerLogin(
   let renewMs = -Infinity;
   let expiryMs = -Infinity;
   const renew = async (nowMs: number, server: Address | undefined) => {
-    const answer = (await retrieve(server)).trim();
-    if (!/^[-_~+/.a-zA-Z0-9]+=*$/.test(answer)) throw new Error("the token is malformed");
-    token = answer;
+    const response = (await retrieve(server)).trim();
+    if (!/^[-_~+/.a-zA-Z0-9]+=*$/.test(response)) throw new Error("the token is malformed");
+    token = response;
     expiryMs = expiryMsOf(token);
     renewMs = nowMs + (expiryMs - nowMs) * RENEWED_AFTER;
   };
@@ -150,7 +150,7 @@ async function fetchToken(
   };
   const request = { method: "POST", body, headers };
   const text = await askProvider(
-    { url, wanted: "a token", maxBytes: MAX_ANSWER_BYTES, request, jaas: client.jaas },
+    { url, wanted: "a token", maxBytes: MAX_RESPONSE_BYTES, request, jaas: client.jaas },
     platform,
   );
   const token = tokenIn(text);
@@ -158,9 +158,9 @@ async function fetchToken(
   return token;
 }
 
-function tokenIn(answer: string): unknown {
+function tokenIn(response: string): unknown {
   try {
-    return JSON.parse(answer)?.access_token;
+    return JSON.parse(response)?.access_token;
   } catch {
     return undefined;
   }

@@ -4,14 +4,18 @@ import type { TopicName } from "../../graph/node.ts";
 import { innerKeyOf, innerOf, innerValueOf, serdeAfter } from "../../serdes/serde.ts";
 import { loading } from "../../steps/built_keys.ts";
 import {
-  answeringChanges,
-  answeringSubscriptions,
   type ForeignKeyJoin,
-  joiningAnswers,
+  joiningResponses,
+  respondingToChanges,
+  respondingToSubscriptions,
   subscribing,
 } from "../../steps/joins/foreign_keys.ts";
 import { reading, writing } from "../../steps/topics.ts";
-import { type Answer, answerSerde, subscriptionSerde } from "../../stores/subscription_serdes.ts";
+import {
+  responseSerde,
+  type SubscriptionResponse,
+  subscriptionSerde,
+} from "../../stores/subscription_serdes.ts";
 import { subscriptionStore } from "../../stores/subscription_store.ts";
 import type { AnyOptions, TableParts } from "../parts.ts";
 import { movedKeysOf } from "../repartition.ts";
@@ -51,7 +55,7 @@ export function joinByForeignKey(
   const valueSerde = innerOf(left.valueSerde);
   const foreignKeySerde = innerKeyOf(right.keySerde);
   const subscriptionSerdes = { keySerde: foreignKeySerde, valueSerde: subscriptionSerde(keySerde) };
-  const responseSerdes = { keySerde, valueSerde: answerSerde(innerValueOf(right.valueSerde)) };
+  const responseSerdes = { keySerde, valueSerde: responseSerde(innerValueOf(right.valueSerde)) };
   const store = subscriptionStore({ name, foreignKeySerde, keySerde });
   for (const table of [left, right]) table.sendPrevious(true);
   const ofLeft = left.view();
@@ -65,7 +69,7 @@ export function joinByForeignKey(
   });
   const subscribe = writing(subscriptionTopic, subscriptionSerdes);
   program.add([subscriptions], { roles: ["pass"], sink: subscriptionTopic, make: subscribe });
-  const answers = [
+  const responses = [
     program.add([
       program.add([], { roles: ["pass"], source: subscriptionTopic, ...reading(subscriptionSerdes) }),
     ], {
@@ -73,22 +77,22 @@ export function joinByForeignKey(
       roles: ["pass"],
       stores: [store, ...ofRight.stores],
       reads: ofRight.stores,
-      make: answeringSubscriptions(store, ofRight, right.readKeys),
+      make: respondingToSubscriptions(store, ofRight, right.readKeys),
     }),
     program.add([right.node], {
       kind,
       roles: ["table"],
       stores: [store],
       fills: [],
-      make: answeringChanges(store),
+      make: respondingToChanges(store),
     }),
   ];
-  program.add(answers, {
+  program.add(responses, {
     roles: ["sides"],
     sink: responseTopic,
     make: writing(responseTopic, {
       ...responseSerdes,
-      partitionOf: (answer) => (answer as Answer).partition,
+      partitionOf: (response) => (response as SubscriptionResponse).partition,
     }),
   });
   program.copartitioned.push([...right.topics, subscriptionTopic], [...left.topics, responseTopic]);
@@ -99,7 +103,7 @@ export function joinByForeignKey(
     roles: ["joinResponses"],
     stores: [...ofLeft.stores],
     reads: ofLeft.stores,
-    make: joiningAnswers(ofLeft, join, { valueSerde, subscribe }),
+    make: joiningResponses(ofLeft, join, { valueSerde, subscribe }),
   });
   return tableOf(
     {

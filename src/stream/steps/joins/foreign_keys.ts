@@ -14,7 +14,7 @@ import { settled } from "../../promises.ts";
 import type { AnySerde } from "../../serdes/serde.ts";
 import type { ReadKeys } from "../../serdes/read_keys.ts";
 import type { StoreSpec } from "../../stores/store.ts";
-import type { Answer, Subscription } from "../../stores/subscription_serdes.ts";
+import type { Subscription, SubscriptionResponse } from "../../stores/subscription_serdes.ts";
 import type { SubscriptionStore } from "../../stores/subscription_store.ts";
 import { isSameKey } from "../aggregates.ts";
 import { inBothForms, rereadingView } from "../built_keys.ts";
@@ -47,7 +47,7 @@ export const subscribing =
       if (change.isLate || (change.next === null && change.previous === null)) return;
       const hash = hashOf(change.next, valueSerde);
       // The end of a subscription has the hash of a deleted row, because the row may be deleted before the response.
-      const send = (foreignKey: unknown, how: Pick<Subscription, "isMade" | "needsAnswer">) =>
+      const send = (foreignKey: unknown, how: Pick<Subscription, "isMade" | "needsResponse">) =>
         next(
           foreignKey,
           { key, partition: task.partition, hash: how.isMade ? hash : "", ...how },
@@ -58,19 +58,19 @@ export const subscribing =
       const now = foreignKeyOrNull(change.next, key);
       const isGone = previous !== null && (now === null || !isSameKey(previous, now, foreignKeySerde));
       const isMade = now !== null || isLeft;
-      if (isGone) send(previous, { isMade: false, needsAnswer: !isMade });
-      if (isMade) send(now, { isMade, needsAnswer: isGone || isLeft });
+      if (isGone) send(previous, { isMade: false, needsResponse: !isMade });
+      if (isMade) send(now, { isMade, needsResponse: isGone || isLeft });
     });
   };
 
 /** Stores subscriptions, and responds to each with the row that it references. */
-export const answeringSubscriptions =
+export const respondingToSubscriptions =
   (store: SubscriptionStoreSpec, view: View, keys: ReadKeys | undefined): MakeStep => (task, next) => {
     const subscriptions = task.store(store);
     const look = rereadingView(view, keys).open(task);
     const inForms = inBothForms(task, keys);
     return (foreignKey, value, timestamp, headers) => {
-      const { key, partition, hash, isMade, needsAnswer } = value as Subscription;
+      const { key, partition, hash, isMade, needsResponse } = value as Subscription;
       const subscriber = { partition, hash };
       const kept = isMade ? subscriber : null;
       if (foreignKey !== null && inForms === null) subscriptions.put(foreignKey, key, kept, timestamp);
@@ -78,14 +78,17 @@ export const answeringSubscriptions =
         inForms!(foreignKey, (one) => subscriptions.put(one, key, kept, timestamp));
       }
       const row = foreignKey === null ? null : look(foreignKey);
-      if (!needsAnswer && (row === null || !isMade)) return;
-      const answer: Answer = { ...subscriber, value: row !== null && isMade ? row.value : null };
-      next(key, answer, Math.max(timestamp, row?.timestamp ?? -1), headers);
+      if (!needsResponse && (row === null || !isMade)) return;
+      const response: SubscriptionResponse = {
+        ...subscriber,
+        value: row !== null && isMade ? row.value : null,
+      };
+      next(key, response, Math.max(timestamp, row?.timestamp ?? -1), headers);
     };
   };
 
 /** When a row of the right table changes, sends its new value to each left row whose foreign key refers to it. */
-export const answeringChanges = (store: SubscriptionStoreSpec): MakeStep => (task, next) => {
+export const respondingToChanges = (store: SubscriptionStoreSpec): MakeStep => (task, next) => {
   const subscriptions = task.store(store);
 
   return changeStep((foreignKey, change, timestamp, headers) => {
@@ -96,7 +99,7 @@ export const answeringChanges = (store: SubscriptionStoreSpec): MakeStep => (tas
   });
 };
 
-interface AnswerOptions {
+interface ResponseJoinOptions {
   readonly valueSerde: AnySerde;
   /** The step that writes a subscription to its topic. */
   readonly subscribe: MakeStep;
@@ -106,18 +109,18 @@ interface AnswerOptions {
  * Joins each subscription response with its left row.
  *
  * A stale response is dropped, except one that removes the result of an inner join. No other response may ever do that,
- * because the newer subscription is answered only if its row exists. If that row does exist, its response may have come
- * first, so the left row subscribes again.
+ * because the newer subscription gets a response only if its row exists. If that row does exist, its response may have
+ * come first, so the left row subscribes again.
  *
  * If the program throws, the left row fails, and has no result. Whether it had one before depends on timing.
  */
-export const joiningAnswers =
-  (view: View, { join, isLeft, foreignKeyOf }: ForeignKeyJoin, options: AnswerOptions): MakeStep =>
+export const joiningResponses =
+  (view: View, { join, isLeft, foreignKeyOf }: ForeignKeyJoin, options: ResponseJoinOptions): MakeStep =>
   (task, next) => {
     const look = view.open(task);
     const subscribe = options.subscribe(task, next, []);
-    return (key, answer, timestamp, headers) => {
-      const { hash: askedHash, value } = answer as Answer;
+    return (key, response, timestamp, headers) => {
+      const { hash: askedHash, value } = response as SubscriptionResponse;
       const { value: row = null, timestamp: rowMs = timestamp } = look(key) ?? {};
       const hash = hashOf(row, options.valueSerde);
       const isRemoval = value === null && !isLeft;
@@ -131,7 +134,13 @@ export const joiningAnswers =
       if (row !== null && !isRemoval) joining(key, row, timestamp, headers);
       if (!hasResult) next(key, null, timestamp, headers);
       if (foreignKey === null) return;
-      const again: Subscription = { key, partition: task.partition, hash, isMade: true, needsAnswer: false };
+      const again: Subscription = {
+        key,
+        partition: task.partition,
+        hash,
+        isMade: true,
+        needsResponse: false,
+      };
       // The time of the response may be that of a row which is gone.
       subscribe(foreignKey, again, rowMs, headers);
     };

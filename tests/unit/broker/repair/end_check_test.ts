@@ -2,14 +2,14 @@
 
 import assert from "node:assert/strict";
 import { checkEnd } from "../../../../src/broker/repair/end_check.ts";
-import type { ReplicaAnswer } from "../../../../src/broker/repair/other_replicas.ts";
+import type { ReplicaResponse } from "../../../../src/broker/repair/other_replicas.ts";
 import { nodeId } from "../../../../src/core/ids.ts";
 import { setPartitionLeaderEpoch } from "../../../../src/records/batch.ts";
 import { batchOf } from "../../../harness/log_world.ts";
 import { appendTo, fetchFrom, replicaOn, stateOf } from "../../../harness/replica.ts";
 
 /** Broker 2 led epoch 1, and wrote two records at offset 2. */
-function answerOfFormerLeader(): ReplicaAnswer {
+function answerOfFormerLeader(): ReplicaResponse {
   const batches = batchOf(["a", "b"], { baseOffset: 2 });
   setPartitionLeaderEpoch(batches, 0, 1);
   const epochs = [{ epoch: 0, startOffset: 0 }, { epoch: 1, startOffset: 2 }];

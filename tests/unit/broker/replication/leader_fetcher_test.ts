@@ -1,7 +1,7 @@
 /** How a follower copies what its leader has, whatever the leader answers (KIP-227, KIP-279, KIP-595). */
 
 import assert from "node:assert/strict";
-import type { ReplicaAnswer } from "../../../../src/broker/repair/other_replicas.ts";
+import type { ReplicaResponse } from "../../../../src/broker/repair/other_replicas.ts";
 import type { Partition } from "../../../../src/broker/replica/partition.ts";
 import { LeaderFetcher } from "../../../../src/broker/replication/leader_fetcher.ts";
 import { ByteQuota } from "../../../../src/core/work/byte_quota.ts";
@@ -49,7 +49,7 @@ class World implements AsyncDisposable {
   readonly fetcher: LeaderFetcher;
   readonly #network = new MemoryNetwork();
   /** The response to a comparison of batches. By default the leader has none to compare. */
-  compared: ReplicaAnswer | null = {
+  compared: ReplicaResponse | null = {
     ...{ id: nodeId(1), logStartOffset: 0, logEndOffset: Infinity, highWatermark: 0, missingTo: -1 },
     ...{ epochs: [], batches: new Uint8Array(0) },
   };

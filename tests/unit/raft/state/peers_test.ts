@@ -29,7 +29,7 @@ Deno.test("raft peers: one request at a time for each peer", () => {
   const requestId = all.sent(PEER, request, 0);
   assert.equal(all.isReady(PEER, 0), false);
   assert.equal(all.isReady(nodeId(3), 0), true);
-  assert.equal(all.answered(requestId)?.to, PEER);
+  assert.equal(all.onResponse(requestId)?.to, PEER);
   assert.equal(all.isReady(PEER, 0), true);
 });
 
@@ -41,10 +41,10 @@ Deno.test("raft peers: an answer counts once, and not after its time", () => {
   assert.equal(all.isReady(PEER, 99), false);
   all.expire(100);
   assert.equal(all.isReady(PEER, 100), true);
-  assert.equal(all.answered(first), null);
+  assert.equal(all.onResponse(first), null);
   const second = all.sent(PEER, request, 100);
-  assert.ok(all.answered(second));
-  assert.equal(all.answered(second), null);
+  assert.ok(all.onResponse(second));
+  assert.equal(all.onResponse(second), null);
 });
 
 Deno.test("raft peers: each failure in a row doubles the wait, a success ends it", () => {
@@ -55,7 +55,7 @@ Deno.test("raft peers: each failure in a row doubles the wait, a success ends it
     waits.push(all.readyAtMs(PEER));
   }
   assert.deepEqual(waits, [20, 40, 80, 160, 320, 500, 500]);
-  all.answered(all.sent(PEER, request, 500));
+  all.onResponse(all.sent(PEER, request, 500));
   assert.equal(all.isReady(PEER, 500), true);
   all.failed(all.sent(PEER, request, 500), 500);
   assert.equal(all.readyAtMs(PEER), 520);

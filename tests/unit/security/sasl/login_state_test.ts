@@ -40,7 +40,7 @@ function walk(events: readonly LoginEvent[], listener = rules()): { effects: str
     const outcome = stepLogin(state, event, listener);
     state = outcome.state;
     const { effect } = outcome;
-    return effect.type === "answer" ? `answer ${effect.sessionMs}` : effect.type;
+    return effect.type === "respond" ? `respond ${effect.sessionMs}` : effect.type;
   });
   return { effects, state };
 }
@@ -56,7 +56,7 @@ const cases: readonly [string, readonly LoginEvent[], readonly string[]][] = [
       authenticate,
       decided(acceptedAs("a")),
     ],
-    ["serve", "begin", "evaluate", "answer 0", "evaluate", "answer 0"],
+    ["serve", "begin", "evaluate", "respond 0", "evaluate", "respond 0"],
   ],
   ["ApiVersions may be left out", [handshake()], ["begin"]],
   ["ApiVersions may be asked again after an error", [
@@ -87,7 +87,7 @@ const cases: readonly [string, readonly LoginEvent[], readonly string[]][] = [
     handshake("PLAIN", 5_000),
     authenticate,
     metadata(),
-  ], ["begin", "evaluate", "answer 0", "decline", "decline", "serve"]],
+  ], ["begin", "evaluate", "respond 0", "decline", "decline", "serve"]],
 ];
 
 for (const [name, events, effects] of cases) {
@@ -103,10 +103,10 @@ Deno.test("a session ends with the shorter of its limits, unless the client logs
     decided(acceptedAs(name), 2_500),
   ];
   const last = (events: readonly LoginEvent[]) => walk(events, rules(10_000)).effects.at(-1);
-  assert.equal(last(first), "answer 3000");
+  assert.equal(last(first), "respond 3000");
   assert.equal(last([...first, metadata(3_000)]), "serve");
   assert.equal(last([...first, metadata(3_001)]), "close");
-  assert.equal(last(again("a")), "answer 10000");
+  assert.equal(last(again("a")), "respond 10000");
   assert.equal(last([...again("a"), metadata(12_500)]), "serve");
   assert.equal(last(again("b")), "refuse");
   // The exchange is refused at its first token.
@@ -141,7 +141,7 @@ Deno.test("whatever a client does, nothing is served before its login was accept
       const { type } = outcome.effect;
       if (isRefused) assert.equal(type, "close");
       if (event.type === "request" && type === "serve") assert.notEqual(user, null);
-      if (type === "answer" && state.phase === "open") {
+      if (type === "respond" && state.phase === "open") {
         const { name } = state.login!.principal;
         assert.ok(user === null || user === name, "a connection stays with its user");
         user = name;

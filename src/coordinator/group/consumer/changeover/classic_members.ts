@@ -31,21 +31,21 @@ export function joinConsumerGroup(
   protocols: readonly MemberProtocol[],
 ): void {
   const { groupId, groupInstanceId: instanceId } = request;
-  const answer = (errorCode: number, memberId = request.memberId) =>
+  const respond = (errorCode: number, memberId = request.memberId) =>
     shard.reply(token, joinError({ token, apiVersion: context.apiVersion }, errorCode, memberId));
   const { topics } = shard;
   const subscription = protocols[0] === undefined ? null : readSubscription(protocols[0].metadata);
   const isUnderstood = request.protocolType === CONSUMER_PROTOCOL_TYPE && subscription !== null;
   const { migrates } = shard.config.consumer;
   if (!isUnderstood || !(migrates.up || migrates.down) || !sharesProtocol(group, protocols)) {
-    return answer(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+    return respond(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
   }
-  if (topics === null) return answer(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+  if (topics === null) return respond(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   const memberId = request.memberId === "" ? shard.newMemberId(context.clientId) : request.memberId;
   // Gives the client a member id first (KIP-394). If a later response is lost, the client retries with that id and is
   // recognized.
   if (request.memberId === "" && instanceId === null && context.apiVersion >= 4) {
-    return answer(ErrorCode.MEMBER_ID_REQUIRED, memberId);
+    return respond(ErrorCode.MEMBER_ID_REQUIRED, memberId);
   }
   const admitted = request.memberId !== "" && instanceId !== null
     ? findStatic(group, { memberId, instanceId })
@@ -53,13 +53,13 @@ export function joinConsumerGroup(
       maxSize: shard.config.consumer.maxSize,
       isClassic: true,
     });
-  if (typeof admitted === "number") return answer(admitted);
-  if (isRefusal(admitted)) return answer(admitted.errorCode);
+  if (typeof admitted === "number") return respond(admitted);
+  if (isRefusal(admitted)) return respond(admitted.errorCode);
   const held = withIds(subscription.ownedPartitions ?? [], topics);
   // Rejects an unknown member that still claims partitions. The member was removed from the group, so other members may
   // own these partitions now. It must revoke them before it joins again.
   if (admitted.isNew && admitted.replaces === null && held.length > 0) {
-    return answer(ErrorCode.UNKNOWN_MEMBER_ID);
+    return respond(ErrorCode.UNKNOWN_MEMBER_ID);
   }
   const before = admitted.member;
   const updated: ConsumerMember = {
@@ -80,7 +80,7 @@ export function joinConsumerGroup(
     matches: new Map(),
   });
   const onSettled = (errorCode: number) => {
-    if (errorCode !== ErrorCode.NONE) return answer(appendErrorToResponse(errorCode));
+    if (errorCode !== ErrorCode.NONE) return respond(appendErrorToResponse(errorCode));
     keepAlive(shard, group, member);
     shard.reply(token, {
       errorCode: ErrorCode.NONE,
@@ -123,23 +123,23 @@ export function syncConsumerGroup(
   group: ConsumerGroup,
   { token, request }: RequestOf<"syncGroup">,
 ): void {
-  const answer = (errorCode: number, assignment = NO_BYTES) => {
+  const respond = (errorCode: number, assignment = NO_BYTES) => {
     const { protocolType, protocolName } = request;
     shard.reply(token, { errorCode, protocolType, protocolName, assignment });
   };
   const member = findMember(group, request);
-  if (typeof member === "number") return answer(member);
+  if (typeof member === "number") return respond(member);
   const { protocols } = member.classic!;
   const isOtherProtocol = (request.protocolType ?? CONSUMER_PROTOCOL_TYPE) !== CONSUMER_PROTOCOL_TYPE ||
     (request.protocolName ?? protocols[0]!.name) !== protocols[0]!.name;
-  if (isOtherProtocol) return answer(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+  if (isOtherProtocol) return respond(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
   if (group.assignmentEpoch > member.epoch && member.state !== MemberState.UNREVOKED) {
     awaitRejoin(shard, group, member);
-    return answer(ErrorCode.REBALANCE_IN_PROGRESS);
+    return respond(ErrorCode.REBALANCE_IN_PROGRESS);
   }
-  if (shard.topics === null) return answer(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+  if (shard.topics === null) return respond(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   keepAlive(shard, group, member);
-  answer(ErrorCode.NONE, writeAssignment(member.assigned, shard.topics, protocols[0]!.metadata));
+  respond(ErrorCode.NONE, writeAssignment(member.assigned, shard.topics, protocols[0]!.metadata));
 }
 
 /**

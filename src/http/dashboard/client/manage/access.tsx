@@ -13,7 +13,7 @@ import { Chip, Empty, Loaded, PageHead, Panel, Tabs } from "../parts/basics.tsx"
 import { ChangeDialog, ConfirmButton, DialogButton, FormDialog } from "../parts/dialog.tsx";
 import { Check, Choice, TextField } from "../parts/fields.tsx";
 import { type Column, ColumnTable } from "../parts/table.tsx";
-import { useAnswer } from "../state/answer.ts";
+import { useResponse } from "../state/response.ts";
 import { hrefOf, noteInAddress, route, useAddress } from "../state/route.ts";
 
 const MAX_ROWS = 500;
@@ -91,7 +91,7 @@ function PasswordDialog({ user, onDone, onClose }: DialogProps & { user?: string
 }
 
 function Users({ find }: { find: string }) {
-  const users = useAnswer<OutputOf<typeof listUsers>>("/users");
+  const users = useResponse<OutputOf<typeof listUsers>>("/users");
   const actions = ({ name }: { name: string }) => (
     <div class="actions">
       <DialogButton label="Password" name={`Password of ${name}`} look="compact">
@@ -109,7 +109,7 @@ function Users({ find }: { find: string }) {
   );
   return (
     <Loaded of={users}>
-      {(answer) => (
+      {(response) => (
         <>
           <div>
             <DialogButton label="Create a user" look="main-action">
@@ -118,7 +118,7 @@ function Users({ find }: { find: string }) {
           </div>
           <Listing
             label="Users"
-            rows={answer.users.map(({ name, mechanisms }) => ({
+            rows={response.users.map(({ name, mechanisms }) => ({
               name,
               mechanisms: mechanisms.map((one) => one.name).join(", "),
             }))}
@@ -169,7 +169,7 @@ function AclDialog({ onDone, onClose }: DialogProps) {
 }
 
 function Acls({ find }: { find: string }) {
-  const acls = useAnswer<OutputOf<typeof listAcls>>("/acls");
+  const acls = useResponse<OutputOf<typeof listAcls>>("/acls");
   const removeButton = ({ principal: user, permission, operation, resource, host }: AclRule) => {
     const query = new URLSearchParams({ user, permission, operations: operation, resources: resource, host });
     return (
@@ -185,7 +185,7 @@ function Acls({ find }: { find: string }) {
   };
   return (
     <Loaded of={acls}>
-      {(answer) => (
+      {(response) => (
         <>
           <div>
             <DialogButton label="Add an ACL" look="main-action">
@@ -194,7 +194,7 @@ function Acls({ find }: { find: string }) {
           </div>
           <Listing
             label="ACLs"
-            rows={answer.acls}
+            rows={response.acls}
             find={find}
             columns={[
               { head: "User", class: "wrap", cell: ({ user }) => userLink(user) },
@@ -245,10 +245,10 @@ function QuotaDialog({ onDone, onClose }: DialogProps) {
 }
 
 function Quotas({ find }: { find: string }) {
-  const quotas = useAnswer<OutputOf<typeof listQuotas>>("/quotas");
+  const quotas = useResponse<OutputOf<typeof listQuotas>>("/quotas");
   return (
     <Loaded of={quotas}>
-      {(answer) => (
+      {(response) => (
         <>
           <div>
             <DialogButton label="Set a quota" look="main-action">
@@ -257,7 +257,7 @@ function Quotas({ find }: { find: string }) {
           </div>
           <Listing
             label="Quotas"
-            rows={answer.quotas.flatMap(({ limits, ...entity }) =>
+            rows={response.quotas.flatMap(({ limits, ...entity }) =>
               Object.entries(limits).map(([names, limit]) => ({ ...entity, names, limit }))
             )}
             find={find}
@@ -295,7 +295,7 @@ function Decisions() {
   const user = useSignal(asked["user"] ?? "");
   const resource = useSignal(asked["resource"] ?? "");
   const isAsked = Object.keys(asked).length > 0;
-  const decisions = useAnswer<OutputOf<typeof explainAccess>>(
+  const decisions = useResponse<OutputOf<typeof explainAccess>>(
     isAsked ? `/acls/decisions?${new URLSearchParams(asked)}` : null,
   );
   const submit = (event: Event) => {
@@ -311,10 +311,10 @@ function Decisions() {
       </form>
       {isAsked && (
         <Loaded of={decisions}>
-          {(answer) => (
+          {(response) => (
             <Listing
               label="Decisions"
-              rows={answer.decisions}
+              rows={response.decisions}
               columns={[
                 { head: "User", class: "wrap", cell: (one) => one.user },
                 { head: "Operation", cell: (one) => one.operation },

@@ -15,7 +15,7 @@ import { Chip, Empty, Loaded, Note, Panel } from "../parts/basics.tsx";
 import { ChangeDialog, DialogButton } from "../parts/dialog.tsx";
 import { Check, TextField } from "../parts/fields.tsx";
 import { type Column, ColumnTable } from "../parts/table.tsx";
-import { useAnswer } from "../state/answer.ts";
+import { useResponse } from "../state/response.ts";
 import { layout } from "../state/live.ts";
 import { useAddress } from "../state/route.ts";
 import type { TopicView } from "../state/view.ts";
@@ -115,7 +115,9 @@ function MorePartitions({ topic, onClose }: { topic: TopicView; onClose: () => v
  */
 export function ConfigTable({ owner, children }: { owner: Owner; children?: ComponentChildren }) {
   // Reloads the configs whenever the cluster metadata (`layout`) changes, because a config may have changed too.
-  const configs = useAnswer<Configs>(`${owner.address}?documentation=true`, { after: layout.value?.version });
+  const configs = useResponse<Configs>(`${owner.address}?documentation=true`, {
+    after: layout.value?.version,
+  });
   const filter = useAddress("find");
   const rank = ({ source }: Config) => source === owner.source ? 0 : source === "default" ? 2 : 1;
   const columns: Column<Config>[] = [
@@ -160,12 +162,12 @@ export function ConfigTable({ owner, children }: { owner: Owner; children?: Comp
         {children}
       </div>
       <Loaded of={configs}>
-        {(answer) => {
-          const rows = answer.configs.filter(({ name }) => name.includes(filter.value.toLowerCase()))
+        {(response) => {
+          const rows = response.configs.filter(({ name }) => name.includes(filter.value.toLowerCase()))
             .sort((a, b) => rank(a) - rank(b));
           return (
             <Panel flush>
-              {answer.warnings?.map((text) => <Note key={text} tone="warn">{text}</Note>)}
+              {response.warnings?.map((text) => <Note key={text} tone="warn">{text}</Note>)}
               {rows.length === 0
                 ? <Empty title="No config name matches" />
                 : <ColumnTable label="Configs" rows={rows} keyOf={({ name }) => name} columns={columns} />}

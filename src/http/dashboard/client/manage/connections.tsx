@@ -7,7 +7,7 @@ import { bytes, count, duration, plural, UNKNOWN } from "../format.ts";
 import { Empty, Loaded, Note, PageHead, Panel } from "../parts/basics.tsx";
 import { TextField } from "../parts/fields.tsx";
 import { ColumnTable } from "../parts/table.tsx";
-import { useAnswer } from "../state/answer.ts";
+import { useResponse } from "../state/response.ts";
 import { useAddress } from "../state/route.ts";
 import { ClientReport } from "./client_report.tsx";
 
@@ -56,7 +56,7 @@ function ConnectionTable({ connections, total }: Listing) {
 export function Connections() {
   const match = useAddress("find");
   const query = new URLSearchParams({ match: match.value, limit: String(MAX_ROWS), metrics: "true" });
-  const listing = useAnswer<Listing>(`/cluster/connections?${query}`, { everyMs: REFRESH_MS });
+  const listing = useResponse<Listing>(`/cluster/connections?${query}`, { everyMs: REFRESH_MS });
   return (
     <>
       <PageHead
@@ -67,16 +67,16 @@ export function Connections() {
       <div class="stack">
         <TextField label="Find" type="search" value={match} placeholder="user, client id, host or software" />
         <Loaded of={listing}>
-          {(answer) => (
+          {(response) => (
             <>
-              {[...Map.groupBy(answer.unlisted, ({ reason }) => reason)].map(([reason, all]) => (
+              {[...Map.groupBy(response.unlisted, ({ reason }) => reason)].map(([reason, all]) => (
                 <Note key={reason}>
                   The connections of broker {all.map(({ broker }) =>
                     broker
                   ).join(", ")} are missing: {reason}.
                 </Note>
               ))}
-              <ConnectionTable {...answer} />
+              <ConnectionTable {...response} />
             </>
           )}
         </Loaded>

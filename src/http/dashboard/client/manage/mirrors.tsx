@@ -6,7 +6,7 @@ import type { OutputOf } from "../../../../admin/operation.ts";
 import { count, duration, UNKNOWN } from "../format.ts";
 import { Empty, Loaded, Note, PageHead, Panel } from "../parts/basics.tsx";
 import { ColumnTable } from "../parts/table.tsx";
-import { useAnswer } from "../state/answer.ts";
+import { useResponse } from "../state/response.ts";
 import { hrefOf } from "../state/route.ts";
 
 const REFRESH_MS = 5_000;
@@ -42,7 +42,7 @@ function Mirror({ name, source, state, lag, topics, problems }: MirrorStatus) {
 }
 
 export function Mirrors() {
-  const listing = useAnswer<OutputOf<typeof listMirrors>>("/mirrors", { everyMs: REFRESH_MS });
+  const listing = useResponse<OutputOf<typeof listMirrors>>("/mirrors", { everyMs: REFRESH_MS });
   return (
     <>
       <PageHead

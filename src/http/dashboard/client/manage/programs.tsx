@@ -12,7 +12,7 @@ import { timestamp, UNKNOWN } from "../format.ts";
 import { Chip, Empty, Loaded, PageHead, Panel, type Tone } from "../parts/basics.tsx";
 import { ConfirmButton, DeleteDialog, DialogButton } from "../parts/dialog.tsx";
 import { ColumnTable } from "../parts/table.tsx";
-import { useAnswer } from "../state/answer.ts";
+import { useResponse } from "../state/response.ts";
 import { hrefOf } from "../state/route.ts";
 import { runsPrograms } from "../state/view.ts";
 
@@ -26,7 +26,7 @@ const stateOf = ({ state }: { state: string }) => <Chip tone={tones[state] ?? "w
 const linkTo = ({ name }: { name: string }) => <a href={hrefOf(["programs", name])}>{name}</a>;
 
 const usePrograms = () =>
-  useAnswer<Listing>(runsPrograms.value ? "/programs" : null, { everyMs: REFRESH_MS });
+  useResponse<Listing>(runsPrograms.value ? "/programs" : null, { everyMs: REFRESH_MS });
 
 function Instances({ programs }: { programs: readonly Program[] }) {
   const rows = programs.flatMap(({ name, brokers }) => brokers.map((one) => ({ name, ...one })));
@@ -51,7 +51,7 @@ function Instances({ programs }: { programs: readonly Program[] }) {
 
 /** Shows the instances of all programs, or of the program `only`. Shows nothing to a user who may not see programs. */
 export function Programs({ only }: { only?: string }) {
-  const programs = usePrograms().answer?.programs ?? [];
+  const programs = usePrograms().response?.programs ?? [];
   return <Instances programs={programs.filter(({ name }) => (only ?? name) === name)} />;
 }
 
@@ -96,10 +96,10 @@ export function ProgramList() {
 
 export function ProgramPage({ name }: { name: string }) {
   const listing = usePrograms();
-  const logs = useAnswer<OutputOf<typeof programLogs>>(`${path("programs", name, "logs")}?last=500`, {
+  const logs = useResponse<OutputOf<typeof programLogs>>(`${path("programs", name, "logs")}?last=500`, {
     everyMs: REFRESH_MS,
   });
-  const program = listing.answer?.programs.find((one) => one.name === name);
+  const program = listing.response?.programs.find((one) => one.name === name);
   const [label, action] = program?.state === "paused" ? ["Resume", "resume"] : ["Pause", "pause"];
   const change = { method: "POST", address: path("programs", name, action), body: {} } as const;
   const lead = program && (

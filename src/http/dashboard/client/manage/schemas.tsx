@@ -16,7 +16,7 @@ import { ValueView } from "../parts/json_view.tsx";
 import { ColumnTable } from "../parts/table.tsx";
 import { isJson, prettyJson } from "../records/json_text.ts";
 import { SCHEMA_TYPES } from "../records/record_part.tsx";
-import { useAnswer } from "../state/answer.ts";
+import { useResponse } from "../state/response.ts";
 import { goTo, hrefOf, useAddress } from "../state/route.ts";
 
 const MAX_ROWS = 300;
@@ -83,7 +83,7 @@ function RegisterDialog(
 }
 
 export function Schemas() {
-  const subjects = useAnswer<readonly Version[]>("/schemas?latestOnly=true&subjectPrefix=:*:");
+  const subjects = useResponse<readonly Version[]>("/schemas?latestOnly=true&subjectPrefix=:*:");
   const find = useAddress("find");
   return (
     <>
@@ -176,23 +176,25 @@ function CompatibilityDialog(
 }
 
 export function Subject({ subject }: { subject: string }) {
-  const versions = useAnswer<readonly number[]>(path("subjects", subjectSegment(subject), "versions"));
+  const versions = useResponse<readonly number[]>(path("subjects", subjectSegment(subject), "versions"));
   const configOf = (name: string) => `${path("config", subjectSegment(name))}?defaultToGlobal=true`;
-  const own = useAnswer<{ readonly compatibilityLevel?: string; readonly alias?: string }>(configOf(subject));
-  const resolvedSubject = subjectBehind(subject, own.answer);
-  const aliasTargetConfig = useAnswer<{ readonly compatibilityLevel?: string }>(
+  const own = useResponse<{ readonly compatibilityLevel?: string; readonly alias?: string }>(
+    configOf(subject),
+  );
+  const resolvedSubject = subjectBehind(subject, own.response);
+  const aliasTargetConfig = useResponse<{ readonly compatibilityLevel?: string }>(
     resolvedSubject === subject ? null : configOf(resolvedSubject),
   );
   const config = resolvedSubject === subject ? own : aliasTargetConfig;
   const chosen = useAddress("version");
   const compared = useAddress("compare");
-  const numbers = versions.answer?.map(String) ?? [];
+  const numbers = versions.response?.map(String) ?? [];
   const useVersion = (version: string | undefined) =>
-    useAnswer<Version>(version ? path("subjects", subjectSegment(subject), "versions", version) : null);
-  const { answer: latest } = useVersion(numbers.at(-1));
+    useResponse<Version>(version ? path("subjects", subjectSegment(subject), "versions", version) : null);
+  const { response: latest } = useVersion(numbers.at(-1));
   const shown = useVersion(chosen.value || numbers.at(-1));
   const other = useVersion(compared.value);
-  const level = config.answer?.compatibilityLevel;
+  const level = config.response?.compatibilityLevel;
   const options = numbers.toReversed().map((one) => [one, one] as const);
   return (
     <>
@@ -233,9 +235,9 @@ export function Subject({ subject }: { subject: string }) {
             <Loaded of={shown}>
               {(version) => (
                 <Panel title={`Version ${version.version}`} aside={`${typeOf(version)}, id ${version.id}`}>
-                  {other.answer === null
+                  {other.response === null
                     ? <ValueView text={version.schema} base64={undefined} />
-                    : <Difference before={other.answer} after={version} />}
+                    : <Difference before={other.response} after={version} />}
                   {version.references?.map((one) => (
                     <p key={one.name} class="small">
                       Refers to{" "}

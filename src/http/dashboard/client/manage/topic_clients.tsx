@@ -13,7 +13,7 @@ import { ChangeDialog } from "../parts/dialog.tsx";
 import { Choice, TextField, TimeField } from "../parts/fields.tsx";
 import { ColumnTable } from "../parts/table.tsx";
 import { GroupState } from "../screens/groups/groups.tsx";
-import { useAnswer } from "../state/answer.ts";
+import { useResponse } from "../state/response.ts";
 import { latestRate } from "../state/live.ts";
 import { goTo, hrefOf } from "../state/route.ts";
 import { groupViews } from "../state/view.ts";
@@ -76,7 +76,7 @@ function Writers({ producers }: OutputOf<typeof listProducers>) {
 }
 
 export function TopicClients({ topic }: { topic: string }) {
-  const producers = useAnswer<OutputOf<typeof listProducers>>(path("topics", topic, "producers"), {
+  const producers = useResponse<OutputOf<typeof listProducers>>(path("topics", topic, "producers"), {
     everyMs: 5_000,
   });
   return (
@@ -91,13 +91,13 @@ export function TopicClients({ topic }: { topic: string }) {
         <Readers topic={topic} />
       </Panel>
       <Loaded of={producers}>
-        {(answer) => (
+        {(response) => (
           <Panel
             title="Producers"
             flush
             aside={`the latest ${MAX_WRITERS}; brokers track only idempotent and transactional producers`}
           >
-            <Writers {...answer} />
+            <Writers {...response} />
           </Panel>
         )}
       </Loaded>

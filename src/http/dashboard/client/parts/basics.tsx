@@ -4,7 +4,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { visible, visibleLines } from "../../../../core/text/visible.ts";
-import type { Answer } from "../state/answer.ts";
+import type { ResponseState } from "../state/response.ts";
 import { hrefOf, visits } from "../state/route.ts";
 
 export type Tone = "words" | "plain" | "good" | "warn" | "bad" | "accent" | "quiet";
@@ -84,12 +84,15 @@ export function Empty({ title, children }: { title: string; children?: Component
 
 /** Shows a request's response, its error, or a loading state. */
 export function Loaded<T>(
-  { of: { answer, problem }, children }: { of: Answer<T>; children: (answer: T) => ComponentChildren },
+  { of: { response, problem }, children }: {
+    of: ResponseState<T>;
+    children: (response: T) => ComponentChildren;
+  },
 ) {
   return (
     <>
       {problem !== null && <Note tone="bad">{problem}</Note>}
-      {answer !== null ? children(answer) : problem === null && <p class="quiet">Loading</p>}
+      {response !== null ? children(response) : problem === null && <p class="quiet">Loading</p>}
     </>
   );
 }

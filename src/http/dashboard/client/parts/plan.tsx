@@ -81,12 +81,12 @@ export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = 
     }
     const { method, address, body } = change!;
     try {
-      const answer = await request<Answer>(
+      const response = await request<PlanResponse>(
         method,
         withQuery(address, `ifPlan=${plan.id}`),
         plan.input ?? body,
       );
-      const refused = answer?.moves?.flatMap(({ problem }) => problem?.detail ?? []) ?? [];
+      const refused = response?.moves?.flatMap(({ problem }) => problem?.detail ?? []) ?? [];
       if (refused.length === 0) return true;
       last.value = {
         key,
@@ -121,7 +121,7 @@ export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = 
 }
 
 /** A rebalance reports refused reassignments in its response. */
-type Answer = { readonly moves?: readonly { readonly problem?: { readonly detail: string } }[] } | null;
+type PlanResponse = { readonly moves?: readonly { readonly problem?: { readonly detail: string } }[] } | null;
 
 function PlanView({ shown: { plan, results, problem, hasBegun } }: { shown: Shown }) {
   const changes = results ?? plan?.changes;

@@ -7,7 +7,7 @@ import { path } from "../api.ts";
 import { Note } from "../parts/basics.tsx";
 import { ValueView } from "../parts/json_view.tsx";
 import { decodedOf, type StoredRecord, type UsedSchema } from "./stored_record.ts";
-import { useAnswer } from "../state/answer.ts";
+import { useResponse } from "../state/response.ts";
 
 export const SCHEMA_TYPES: Readonly<Record<string, string>> = {
   AVRO: "Avro",
@@ -44,7 +44,7 @@ function SchemaView(
   const address = subject === undefined || version === undefined
     ? path("schemas", "ids", id)
     : `${path("subjects", subjectSegment(subject), "versions", version)}?deleted=true`;
-  const { answer, problem } = useAnswer<{ readonly schema: string }>(address);
+  const { response, problem } = useResponse<{ readonly schema: string }>(address);
   return (
     <div>
       <h3>{title}</h3>
@@ -53,7 +53,7 @@ function SchemaView(
         {version !== undefined && `, version ${version}`} · {SCHEMA_TYPES[type] ?? type} · id {id}
       </p>
       {problem && <p class="quiet">{problem}</p>}
-      {answer && <ValueView text={answer.schema} base64={undefined} />}
+      {response && <ValueView text={response.schema} base64={undefined} />}
     </div>
   );
 }

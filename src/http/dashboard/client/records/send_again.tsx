@@ -14,7 +14,7 @@ import { Note } from "../parts/basics.tsx";
 import { FormDialog } from "../parts/dialog.tsx";
 import { Check, Choice, TextArea } from "../parts/fields.tsx";
 import { HeaderFields, jsonOf } from "../screens/topics/produce.tsx";
-import { useAnswer } from "../state/answer.ts";
+import { useResponse } from "../state/response.ts";
 import { session } from "../state/live.ts";
 import { decodedOf, type Header, type StoredRecord } from "./stored_record.ts";
 import { topicShapes } from "../state/view.ts";
@@ -33,8 +33,8 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
   const cluster = useSignal("");
   const topic = useSignal(first);
   const partitionChoice = useSignal("");
-  const { answer, problem } = useAnswer<OutputOf<typeof listTopics>>(`/${cluster.value}topics`);
-  const names = answer?.topics.map(({ name }) => name);
+  const { response, problem } = useResponse<OutputOf<typeof listTopics>>(`/${cluster.value}topics`);
+  const names = response?.topics.map(({ name }) => name);
   if (names !== undefined && topic.value !== "" && !names.includes(topic.value)) topic.value = "";
   const { cluster: own, clusters = [] } = session.value.remote ?? {};
   const sourcePartitionCount = topicShapes.value.find(({ name }) => name === source)?.partitions.length ??
@@ -42,7 +42,7 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
   const isSource = cluster.value === "" && topic.value === source;
   const targetPartitionCount = isSource
     ? sourcePartitionCount
-    : answer?.topics.find(({ name }) => name === topic.value)?.partitions ?? 0;
+    : response?.topics.find(({ name }) => name === topic.value)?.partitions ?? 0;
   if (partitionChoice.value === "same" && targetPartitionCount < sourcePartitionCount) {
     partitionChoice.value = "";
   }
@@ -108,8 +108,8 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
       ...edits,
     }));
     type Outcome = { readonly problem?: Failure; readonly warning?: string };
-    const answer = await request<{ records: readonly Outcome[] }>("POST", address, { records: copies });
-    return answer.records.map((one) => {
+    const response = await request<{ records: readonly Outcome[] }>("POST", address, { records: copies });
+    return response.records.map((one) => {
       if (one.warning) warnings.value = { [address]: one.warning, ...warnings.value };
       return one.problem ?? null;
     });

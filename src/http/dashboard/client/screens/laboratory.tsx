@@ -7,7 +7,7 @@ import { path, request } from "../api.ts";
 import { plural } from "../format.ts";
 import { Chip, Empty, Note, PageHead, Panel } from "../parts/basics.tsx";
 import { FormDialog } from "../parts/dialog.tsx";
-import { useAnswer } from "../state/answer.ts";
+import { useResponse } from "../state/response.ts";
 import { brokerViews, isStale } from "../state/view.ts";
 import { BrokerState } from "./brokers.tsx";
 import { PartitionMap } from "./partition_map.tsx";
@@ -131,9 +131,12 @@ function NodeCard({ node, choose }: { node: DemoNode; choose: (action: DemoActio
 const REFRESH_MS = 1_000;
 
 export function Laboratory() {
-  const { answer, problem, askAgain } = useAnswer<{ readonly nodes: readonly DemoNode[] }>("/demo/nodes", {
-    everyMs: REFRESH_MS,
-  });
+  const { response, problem, askAgain } = useResponse<{ readonly nodes: readonly DemoNode[] }>(
+    "/demo/nodes",
+    {
+      everyMs: REFRESH_MS,
+    },
+  );
   const chosen = useSignal<{ readonly node: DemoNode; readonly action: DemoAction } | null>(null);
   return (
     <>
@@ -150,7 +153,7 @@ export function Laboratory() {
       )}
       <div class="stack">
         {problem && <Note tone="bad">{problem}</Note>}
-        {answer === null
+        {response === null
           ? (
             <Panel>
               <Empty title="Loading" />
@@ -158,7 +161,7 @@ export function Laboratory() {
           )
           : (
             <div class="rack-brokers">
-              {answer.nodes.map((node) => (
+              {response.nodes.map((node) => (
                 <NodeCard
                   key={node.id}
                   node={node}

@@ -8,7 +8,7 @@ import { path } from "../api.ts";
 import { Note, PageHead, Panel } from "../parts/basics.tsx";
 import { TextField } from "../parts/fields.tsx";
 import { Table } from "../parts/table.tsx";
-import { useAnswer } from "../state/answer.ts";
+import { useResponse } from "../state/response.ts";
 import { hrefOf, route } from "../state/route.ts";
 import { SearchResults } from "./manual_search.tsx";
 
@@ -69,7 +69,7 @@ function BlockView({ block }: { block: Block }) {
 }
 
 function Contents() {
-  const { answer: pages, problem } = useAnswer<readonly PageEntry[]>("/dashboard/manual");
+  const { response: pages, problem } = useResponse<readonly PageEntry[]>("/dashboard/manual");
   const query = useSignal("");
   const isSearching = query.value.trim() !== "";
   return (
@@ -104,12 +104,12 @@ function Contents() {
 }
 
 function Page({ name }: { name: string }) {
-  const { answer, problem } = useAnswer<readonly Block[]>(`/dashboard/manual${path(name)}`);
+  const { response, problem } = useResponse<readonly Block[]>(`/dashboard/manual${path(name)}`);
   const section = route.value.path[2];
-  useEffect(() => document.getElementById(`${SECTION}${section}`)?.scrollIntoView(), [answer, section]);
+  useEffect(() => document.getElementById(`${SECTION}${section}`)?.scrollIntoView(), [response, section]);
   if (problem) return <Note tone="bad">{problem}</Note>;
-  if (answer === null) return null;
-  const [title, ...blocks] = answer;
+  if (response === null) return null;
+  const [title, ...blocks] = response;
   return (
     <>
       <PageHead

@@ -9,7 +9,7 @@ import type { App } from "../../../app.ts";
 import { jsonText } from "../../../json.ts";
 import type { UserContexts } from "../../user_contexts.ts";
 import { parseJson } from "../../body/body.ts";
-import { problemAnswer } from "../../serve.ts";
+import { errorResponse } from "../../serve.ts";
 import { type AcksName, acksNames, type ProduceTarget } from "./producers.ts";
 import { produceAll } from "./produce.ts";
 import { recordsOf } from "../read_records.ts";
@@ -57,11 +57,14 @@ export function quickProduce(
     if (target === null || headers.get("content-type") !== "application/json") return null;
     const length = headers.get("content-length");
     if (length === null || Number(length) > MAX_BYTES || headers.has("content-encoding")) return null;
-    return contexts.use(sender, (rest) => answer(request, target, { rest, sender, topic: target.topic }));
+    return contexts.use(
+      sender,
+      (rest) => handleProduce(request, target, { rest, sender, topic: target.topic }),
+    );
   };
 }
 
-async function answer(request: Request, target: ProduceTarget, to: Destination): Promise<Response> {
+async function handleProduce(request: Request, target: ProduceTarget, to: Destination): Promise<Response> {
   const { rest } = to;
   try {
     rest.checkServing();
@@ -74,6 +77,6 @@ async function answer(request: Request, target: ProduceTarget, to: Destination):
     }, records);
     return new Response(jsonText(body), { status, headers: HEADERS });
   } catch (error) {
-    return problemAnswer(rest, "produce", error, request.url);
+    return errorResponse(rest, "produce", error, request.url);
   }
 }

@@ -22,7 +22,7 @@ import { GroupTopology } from "./group_topology.tsx";
 import { GroupState } from "./groups.tsx";
 import { Programs } from "../../manage/programs.tsx";
 import { path } from "../../api.ts";
-import { useAnswer } from "../../state/answer.ts";
+import { useResponse } from "../../state/response.ts";
 import { type OutputOf } from "../../../../../admin/operation.ts";
 import { type describeGroup } from "../../../../../admin/groups/describe.ts";
 
@@ -38,10 +38,10 @@ const AGES_MS = 10_000;
 
 type Described = OutputOf<typeof describeGroup>;
 
-function TopicSums({ group, answer }: { group: GroupView; answer: Described | null }) {
+function TopicSums({ group, response }: { group: GroupView; response: Described | null }) {
   const rows = group.topics.map((topic) => {
     const lags = group.lags.filter((_, index) => group.committed[index]!.topic === topic);
-    const ages = answer?.partitions.flatMap((one) => one.topic === topic ? one.lagMs ?? [] : []) ?? [];
+    const ages = response?.partitions.flatMap((one) => one.topic === topic ? one.lagMs ?? [] : []) ?? [];
     const ageMs = ages.length === 0 ? null : ages.reduce((most, one) => Math.max(most, one));
     return { topic, partitions: lags.length, lag: totalLag(lags), isLagComplete: isLagComplete(lags), ageMs };
   });
@@ -66,9 +66,9 @@ function TopicSums({ group, answer }: { group: GroupView; answer: Described | nu
 }
 
 function Offsets(
-  { group, answer, problem }: { group: GroupView; answer: Described | null; problem: string | null },
+  { group, response, problem }: { group: GroupView; response: Described | null; problem: string | null },
 ) {
-  const ages = new Map(answer?.partitions.map((one) => [`${one.topic}/${one.partition}`, one.lagMs]));
+  const ages = new Map(response?.partitions.map((one) => [`${one.topic}/${one.partition}`, one.lagMs]));
   const rows = group.committed
     .map((place, index) => ({ ...place, end: group.ends[index] ?? null, lag: group.lags[index] ?? null }))
     .sort((a, b) => a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1);
@@ -94,7 +94,7 @@ function Offsets(
           cell: ({ topic, partition, offset, lag }) => {
             if (lag === 0) return "";
             const ageMs = ages.get(`${topic}/${partition}`) || history.ageOf(topic, partition, offset);
-            return ageMs !== null ? duration(ageMs) : (answer ?? problem) === null ? UNKNOWN : "unknown";
+            return ageMs !== null ? duration(ageMs) : (response ?? problem) === null ? UNKNOWN : "unknown";
           },
         },
         {
@@ -159,11 +159,11 @@ function GroupBody({ group }: { group: GroupView }) {
   const address = group.lag > 0 || group.type === "streams"
     ? `${path("consumer-groups", groupId)}?times=true`
     : null;
-  const { answer, problem } = useAnswer<Described>(address, { everyMs: AGES_MS });
-  const throttled = answer?.throttledMembers.length ?? 0;
+  const { response, problem } = useResponse<Described>(address, { everyMs: AGES_MS });
+  const throttled = response?.throttledMembers.length ?? 0;
   return (
     <div class="stack">
-      {answer?.problems?.map((text) => <Note key={text} tone="bad">{text}</Note>)}
+      {response?.problems?.map((text) => <Note key={text} tone="bad">{text}</Note>)}
       {throttled > 0 && (
         <Note>
           A quota throttles {plural(throttled, "member")} of this group.{" "}
@@ -198,11 +198,11 @@ function GroupBody({ group }: { group: GroupView }) {
       {group.type === "share" && <GroupJobs groupId={groupId} />}
       {group.topics.length > 0 && (
         <Panel title="Topics" flush>
-          <TopicSums group={group} answer={answer} />
+          <TopicSums group={group} response={response} />
         </Panel>
       )}
       <Panel title="Offsets" flush>
-        <Offsets group={group} answer={answer} problem={problem} />
+        <Offsets group={group} response={response} problem={problem} />
       </Panel>
       <Panel title="Members" flush>
         <Members group={group} />

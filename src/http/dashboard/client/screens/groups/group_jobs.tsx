@@ -14,7 +14,7 @@ import { Empty, Note, Panel } from "../../parts/basics.tsx";
 import { ChangeDialog, DialogButton } from "../../parts/dialog.tsx";
 import { Choice } from "../../parts/fields.tsx";
 import { ColumnTable } from "../../parts/table.tsx";
-import { useAnswer } from "../../state/answer.ts";
+import { useResponse } from "../../state/response.ts";
 
 type JobList = OutputOf<typeof listJobs>;
 type Job = JobList["jobs"][number];
@@ -66,7 +66,7 @@ export function GroupJobs({ groupId }: { groupId: string }) {
   const state = useSignal("all");
   const address = path("consumer-groups", groupId, "jobs") +
     (state.value === "all" ? "" : `?state=${state.value}`);
-  const { answer, problem, askAgain } = useAnswer<JobList>(address, { everyMs: EVERY_MS });
+  const { response, problem, askAgain } = useResponse<JobList>(address, { everyMs: EVERY_MS });
   const choice = (
     <Choice
       label="State"
@@ -76,19 +76,33 @@ export function GroupJobs({ groupId }: { groupId: string }) {
     />
   );
   return (
-    <Panel title={answer?.hasMore ? `First ${answer.jobs.length} jobs` : "Jobs"} aside={choice} flush>
-      {(problem === null ? answer?.warnings : [problem])?.map((text) => <Note key={text}>{text}</Note>)}
-      {answer?.jobs.length === 0 && <Empty title="No unfinished jobs" />}
-      {answer !== null && answer.jobs.length > 0 && (
+    <Panel title={response?.hasMore ? `First ${response.jobs.length} jobs` : "Jobs"} aside={choice} flush>
+      {(problem === null ? response?.warnings : [problem])?.map((text) => <Note key={text}>{text}</Note>)}
+      {response?.jobs.length === 0 && <Empty title="No unfinished jobs" />}
+      {response !== null && response.jobs.length > 0 && (
         <ColumnTable
           label="Jobs"
-          rows={answer.jobs}
-          keyOf={(job) => `${nameOf(job)} ${job.state} ${job.state === "dead" && answer.jobs.indexOf(job)}`}
+          rows={response.jobs}
+          keyOf={(job) => `${nameOf(job)} ${job.state} ${job.state === "dead" && response.jobs.indexOf(job)}`}
           columns={[
             { head: "Job", cell: nameOf },
-            { head: "State", cell: ({ state }) => state },
-            { head: "Key", class: "wrap", cell: ({ key }) => visible(key ?? "") },
-            { head: "Deliveries", class: "number", cell: ({ deliveries }) => count(deliveries) },
+            {
+              head: "State",
+              cell: ({ state }) =>
+                state,
+            },
+            {
+              head: "Key",
+              class: "wrap",
+              cell: ({ key }) =>
+                visible(key ?? ""),
+            },
+            {
+              head: "Deliveries",
+              class: "number",
+              cell: ({ deliveries }) =>
+                count(deliveries),
+            },
             { head: "Due", cell: ({ due }) => due === null ? "" : timestamp(Date.parse(due)) },
             { head: "Reason", class: "wrap", cell: ({ reason }) => visible(reason ?? "") },
             { head: "Actions", cell: (job) => <JobActions groupId={groupId} job={job} onDone={askAgain} /> },

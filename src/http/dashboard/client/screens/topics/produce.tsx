@@ -13,7 +13,7 @@ import { Check, Choice, TextArea, TextField } from "../../parts/fields.tsx";
 import { withLineEnds } from "../../records/line_ends.ts";
 import type { Header } from "../../records/stored_record.ts";
 import { hasRegistry } from "../../state/live.ts";
-import { useAnswer } from "../../state/answer.ts";
+import { useResponse } from "../../state/response.ts";
 import type { TopicView } from "../../state/view.ts";
 
 interface Stored {
@@ -106,7 +106,7 @@ export function ProduceDialog(
 ) {
   const subject = `${topic.name}-value`;
   // Looks up whether the topic has a value schema. If the lookup fails, values are sent exactly as the user typed them.
-  const { answer: subjects } = useAnswer<readonly string[]>(
+  const { response: subjects } = useResponse<readonly string[]>(
     hasRegistry.value ? `/subjects?${new URLSearchParams({ subjectPrefix: subject })}` : null,
   );
   const hasSchema = subjects?.includes(subject) === true;

@@ -22,7 +22,7 @@ import { PartitionTable, RemoteFailures } from "./partition_table.tsx";
 import { ProduceDialog } from "./produce.tsx";
 import { Records } from "../../records/records.tsx";
 import { TopicConfigs } from "../../manage/configs.tsx";
-import { useAnswer } from "../../state/answer.ts";
+import { useResponse } from "../../state/response.ts";
 import { retentionText } from "../../words.ts";
 import { TopicHealth, useRetentions } from "./topics.tsx";
 
@@ -61,11 +61,11 @@ function Partitions({ topic }: { topic: TopicView }) {
 /** Shows a topic's health, retention and partitioner. A user who may not describe its configs sees only the health. */
 function TopicFacts({ topic, after }: { topic: TopicView; after: number }) {
   const retention = useRetentions(topic.name).get(topic.name);
-  const { answer } = useAnswer<OutputOf<typeof describeTopic>>(
+  const { response } = useResponse<OutputOf<typeof describeTopic>>(
     retention && topic.partitions.length > 1 ? path("topics", topic.name) : null,
     { after },
   );
-  const placement = answer?.partitioner && KEY_PLACEMENTS[answer.partitioner];
+  const placement = response?.partitioner && KEY_PLACEMENTS[response.partitioner];
   return (
     <>
       <TopicHealth topic={topic} />

@@ -5,7 +5,7 @@ import { useSignal } from "@preact/signals";
 import type { OutputOf } from "../../../../../admin/operation.ts";
 import type { listTopics } from "../../../../../admin/topics/describe.ts";
 import { programOf, programsAmong } from "../../../../../core/topic_names.ts";
-import { useAnswer } from "../../state/answer.ts";
+import { useResponse } from "../../state/response.ts";
 import { type Retention, retentionText } from "../../words.ts";
 import { Chip, Empty, PageHead, Panel } from "../../parts/basics.tsx";
 import { Check, TextField } from "../../parts/fields.tsx";
@@ -28,11 +28,11 @@ const RETENTIONS_MS = 10_000;
  */
 export function useRetentions(only?: string): ReadonlyMap<string, Retention> {
   const query = new URLSearchParams({ internal: "true", retention: "true", ...only && { name: only } });
-  const { answer } = useAnswer<OutputOf<typeof listTopics>>(`/topics?${query}`, {
+  const { response } = useResponse<OutputOf<typeof listTopics>>(`/topics?${query}`, {
     everyMs: RETENTIONS_MS,
     after: only === undefined ? topicViews.value.length : visits.value,
   });
-  return new Map(answer?.topics.flatMap(({ name, retention }) => retention ? [[name, retention]] : []));
+  return new Map(response?.topics.flatMap(({ name, retention }) => retention ? [[name, retention]] : []));
 }
 
 type Row = TopicView & { readonly retention: Retention | undefined };

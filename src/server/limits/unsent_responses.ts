@@ -2,7 +2,7 @@
  * Limits the memory of responses that clients have not read yet (`queued.max.response.bytes`). This protects the server
  * from hundreds of slow readers. The last remaining response is never dropped, however large it is. There are three
  * stages:
- * - As memory use approaches the limit, `answerBytes` shrinks, and fetch handlers return fewer records.
+ * - As memory use approaches the limit, `responseBytes` shrinks, and fetch handlers return fewer records.
  * - Above the limit, a connection is closed if its response has been unsent for several seconds.
  * - Above twice the limit, the connections with the oldest unsent responses are closed immediately.
  */
@@ -18,21 +18,21 @@ const CHECK_INTERVAL_MS = 1_000;
 /** Each response may use this fraction of the remaining memory. */
 const SHARE_OF_ROOM = 1 / 16;
 /** The size limit of a response never drops below this many bytes, even if little memory is left. */
-const MIN_ANSWER_BYTES = 64 * 1024;
+const MIN_RESPONSE_BYTES = 64 * 1024;
 
 /** A response that a client has not read completely. */
-export interface UnsentAnswer {
+export interface UnsentResponse {
   readonly bytes: number;
   readonly sinceMs: number;
   /** Closes the connection. */
   giveUp(): void;
 }
 
-export class UnsentAnswers {
+export class UnsentResponses {
   readonly #maxBytes: number;
   readonly #parts: { readonly clock: Clock; readonly timers: Timers };
   /** The unsent responses, oldest first. */
-  readonly #answers = new Set<UnsentAnswer>();
+  readonly #responses = new Set<UnsentResponse>();
   #bytes = 0;
   #timer: Timer | null = null;
 
@@ -42,24 +42,24 @@ export class UnsentAnswers {
   }
 
   /** The preferred maximum size of the next response. */
-  get answerBytes(): number {
-    return Math.max(MIN_ANSWER_BYTES, (this.#maxBytes - this.#bytes) * SHARE_OF_ROOM);
+  get responseBytes(): number {
+    return Math.max(MIN_RESPONSE_BYTES, (this.#maxBytes - this.#bytes) * SHARE_OF_ROOM);
   }
 
   /** Adds a response and returns it. It counts toward the limit until it is removed. */
-  add(answer: UnsentAnswer): UnsentAnswer {
-    this.#answers.add(answer);
-    this.#bytes += answer.bytes;
+  add(response: UnsentResponse): UnsentResponse {
+    this.#responses.add(response);
+    this.#bytes += response.bytes;
     if (this.#bytes > this.#maxBytes) {
       this.#dropWhile(() => this.#bytes > 2 * this.#maxBytes);
       this.#watch();
     }
-    return answer;
+    return response;
   }
 
   /** Called when the client has read the response, or its connection has closed. */
-  remove(answer: UnsentAnswer): void {
-    if (this.#answers.delete(answer)) this.#bytes -= answer.bytes;
+  remove(response: UnsentResponse): void {
+    if (this.#responses.delete(response)) this.#bytes -= response.bytes;
   }
 
   close(): void {
@@ -76,11 +76,11 @@ export class UnsentAnswers {
     });
   }
 
-  #dropWhile(isDropped: (answer: UnsentAnswer) => boolean): void {
-    for (const answer of this.#answers) {
-      if (this.#answers.size === 1 || !isDropped(answer)) return;
-      this.remove(answer);
-      answer.giveUp();
+  #dropWhile(isDropped: (response: UnsentResponse) => boolean): void {
+    for (const response of this.#responses) {
+      if (this.#responses.size === 1 || !isDropped(response)) return;
+      this.remove(response);
+      response.giveUp();
     }
   }
 }

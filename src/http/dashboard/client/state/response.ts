@@ -15,9 +15,9 @@ interface AskOptions {
   readonly after?: unknown;
 }
 
-export interface Answer<T> {
+export interface ResponseState<T> {
   /** The last successful response for this address, which a failed reload keeps; null before the first one. */
-  readonly answer: T | null;
+  readonly response: T | null;
   /** The error message for the user; null when the request succeeded. */
   readonly problem: string | null;
   /** Reloads the data after a change: once now, and again when the brokers have had time to apply the change. */
@@ -25,10 +25,13 @@ export interface Answer<T> {
 }
 
 /** Loads JSON from the URL `address`, and reloads it when `address` changes. A null address loads nothing. */
-export function useAnswer<T>(address: string | null, { everyMs, after }: AskOptions = {}): Answer<T> {
+export function useResponse<T>(
+  address: string | null,
+  { everyMs, after }: AskOptions = {},
+): ResponseState<T> {
   // Each result is stored with its address, so that a screen never shows the previous address's data.
   const last = useSignal<
-    { readonly address: string; readonly answer: T | null; readonly problem: string | null } | null
+    { readonly address: string; readonly response: T | null; readonly problem: string | null } | null
   >(null);
   const asked = useSignal(0);
   useEffect(() => {
@@ -36,11 +39,11 @@ export function useAnswer<T>(address: string | null, { everyMs, after }: AskOpti
     const stop = new AbortController();
     const ask = async () => {
       try {
-        const answer = await request<T>("GET", address, undefined, stop.signal);
-        if (!stop.signal.aborted) last.value = { address, answer, problem: null };
+        const response = await request<T>("GET", address, undefined, stop.signal);
+        if (!stop.signal.aborted) last.value = { address, response, problem: null };
       } catch (error) {
-        const answer = last.value?.address === address ? last.value.answer : null;
-        if (!stop.signal.aborted) last.value = { address, answer, problem: messageOf(error) };
+        const response = last.value?.address === address ? last.value.response : null;
+        if (!stop.signal.aborted) last.value = { address, response, problem: messageOf(error) };
       }
     };
     void ask();
@@ -50,10 +53,10 @@ export function useAnswer<T>(address: string | null, { everyMs, after }: AskOpti
       clearInterval(timer);
     };
   }, [address, everyMs, after, asked.value]);
-  const { answer = null, problem = null } = last.value?.address === address ? last.value : {};
+  const { response = null, problem = null } = last.value?.address === address ? last.value : {};
   const askAgain = () => {
     asked.value++;
     setTimeout(() => asked.value++, SETTLE_MS);
   };
-  return { answer, problem, askAgain };
+  return { response, problem, askAgain };
 }

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Worker } from "node:worker_threads";
-import { answerReceiver } from "../../../../../src/platform/adapters/http/answer_receiver.ts";
+import { responseReceiver } from "../../../../../src/platform/adapters/http/response_receiver.ts";
 import { denoPlatform } from "../../../../../src/platform/adapters/deno/deno.ts";
 
 Deno.test("when the thread that receives answers ends, its requests fail and the next one has a new thread", async () => {
@@ -21,7 +21,7 @@ Deno.test("when the thread that receives answers ends, its requests fail and the
     return new Response("late");
   });
   const receive = (path: string) =>
-    answerReceiver.receive(
+    responseReceiver.receive(
       new Request(`http://127.0.0.1:${server.address.port}${path}`),
       new Uint8Array(new SharedArrayBuffer(100)),
     );

@@ -14,7 +14,7 @@
 
 import { Worker } from "node:worker_threads";
 import { DecodeError } from "../../../core/errors.ts";
-import type { ReceivedAnswer } from "../../http.ts";
+import type { ReceivedResponse } from "../../http.ts";
 import { fetchError } from "../network/network_errors.ts";
 
 /** The nice value of the receiving thread and of Bun's network thread; 0 is normal, and 19 is the lowest priority. */
@@ -96,13 +96,13 @@ interface Outcome {
   readonly failure?: { readonly code?: string; readonly message: string };
 }
 
-class AnswerReceiver {
+class ResponseReceiver {
   /** The receiving thread. The first request starts it; null while it is not running. */
   #thread: Worker | null = null;
   #lastId = 0;
   readonly #waiting = new Map<number, PromiseWithResolvers<Outcome>>();
 
-  async receive(request: Request, target: Uint8Array<SharedArrayBuffer>): Promise<ReceivedAnswer> {
+  async receive(request: Request, target: Uint8Array<SharedArrayBuffer>): Promise<ReceivedResponse> {
     const { url, method, signal } = request;
     signal.throwIfAborted();
     const thread = this.#thread ??= this.#begin();
@@ -148,4 +148,4 @@ class AnswerReceiver {
   }
 }
 
-export const answerReceiver = new AnswerReceiver();
+export const responseReceiver = new ResponseReceiver();
