@@ -51,7 +51,8 @@ export class LogRepair {
     integrity.remove({ from: logEndOffset, to: Infinity }, ...DAMAGE_KINDS);
     integrity.onDeleted(logStartOffset);
     if (integrity.expectedEnd <= logEndOffset) integrity.expectedEnd = 0;
-    // Even a directory that was closed cleanly may be an old copy, or may have been in doubt before that stop.
+    // Even a directory that was closed cleanly may be a restored replica, or its end may have been unverified before
+    // that stop.
     integrity.isEndProven = false;
     if (isClean) integrity.endAtStop = logEndOffset;
   }
@@ -167,7 +168,7 @@ export class LogRepair {
   }
 
   /** Called when this replica begins to lead at `offset`, although its log is an older copy. */
-  onLeadingOldCopy(offset: number): void {
+  onLeadingAfterRestore(offset: number): void {
     this.#parts.integrity.restoredAt = offset;
   }
 

@@ -46,7 +46,6 @@ import { electionDeadlineMs, handleVoteRequest, handleVoteResponse, pollElection
 import { BROKER_NOT_AVAILABLE } from "./error_codes.ts";
 import type { EventOf, RaftEvent } from "./events.ts";
 import {
-  doubtLeader,
   followerDeadlineMs,
   handleBeginQuorumEpoch,
   handleEndQuorumEpoch,
@@ -55,6 +54,7 @@ import {
   observeLeader,
   pollFollower,
   pollLeaderSearch,
+  suspectLeader,
 } from "./rules/follower.ts";
 import {
   handleFetchRequest,
@@ -337,7 +337,7 @@ export class Raft {
     // If the leader refused the connection, its process has probably exited. Before an election starts, a pre-vote
     // checks that the other voters have lost the leader too.
     const { state } = replica;
-    if (state.role === "follower" && sent.to === replica.leaderId) doubtLeader(replica, state);
+    if (state.role === "follower" && sent.to === replica.leaderId) suspectLeader(replica, state);
     if (state.role === "candidate" && sent.request.type === "vote") state.tally.recordGone(sent.to);
   }
 

@@ -166,7 +166,7 @@ export class PartitionTier {
         context,
         "keeping a segment on the local disk, because its upload is not confirmed",
       ),
-      onProblem: ({ isMissing }) => isMissing ? this.#onMissed() : this.#schedule.onDoubt(),
+      onProblem: ({ isMissing }) => isMissing ? this.#onMissed() : this.#schedule.onStoreFailure(),
       onDamaged: (key, error) => this.#onFault({ key, part: LOG, error }),
     });
     this.#damageWarnings = new WarningLimiter({ clock, logger });
@@ -181,7 +181,7 @@ export class PartitionTier {
         const fields = { partition: this.#name, reason: error.message };
         if (!error.isLocal) readWarnings.warn("could not read from remote storage", fields);
         // The read may have failed because an object is truncated. Schedules a listing, which shows the object's size.
-        if (this.#isLoaded) this.#schedule.onDoubt();
+        if (this.#isLoaded) this.#schedule.onStoreFailure();
       },
     });
   }

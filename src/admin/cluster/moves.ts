@@ -63,7 +63,7 @@ export function moveOf({ topic, index, from, to, sizeBytes }: PartitionMove): Pl
 export async function movesTo<Wanted extends ReplicasWanted>(cluster: Cluster, wanted: readonly Wanted[]) {
   await cluster.refresh([...new Set(wanted.map(({ topic }) => topic))]);
   const found = wanted.map(({ topic, partition }) => cluster.known(topic)?.partitions[partition]);
-  const { moves: running, doubt } = await movesAmong(cluster, found.flatMap((one) => one ?? []));
+  const { moves: running, failure } = await movesAmong(cluster, found.flatMap((one) => one ?? []));
   const dirs = await describeLogDirs(cluster, wanted.filter((_, index) => found[index] !== undefined));
   const sizes = new Map(
     dirs.flatMap((dir) => dir.replicas).map((one) => [`${one.brokerId} ${keyOf(one)}`, one]),
@@ -81,7 +81,7 @@ export async function movesTo<Wanted extends ReplicasWanted>(cluster: Cluster, w
   // every move is requested, which is harmless.
   const needed = all.filter((move, index) => {
     const removing = running.get(keyOf(move))?.removing ?? [];
-    return removing.length > 0 || doubt !== null || found[index]?.replicas.join() !== move.to?.join();
+    return removing.length > 0 || failure !== null || found[index]?.replicas.join() !== move.to?.join();
   });
   return { all, needed };
 }

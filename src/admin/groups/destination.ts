@@ -18,7 +18,7 @@ export type Compression = "none" | "gzip" | "zstd";
 
 /** An upper bound for the overhead of a record batch. */
 const BATCH_OVERHEAD_BYTES = 200;
-/** A larger record may exceed a limit that is unknown here, so `isDoubtful` is true for it. */
+/** A larger record may exceed a limit that is unknown here, so `mayRefuse` is true for it. */
 const LARGE_BYTES = 16_384;
 
 export class Destination {
@@ -93,7 +93,7 @@ export class Destination {
   /**
    * Whether the topic may refuse a record for a reason that only its broker knows. A redrive sends such a record alone.
    */
-  isDoubtful(record: ProducerRecord): boolean {
+  mayRefuse(record: ProducerRecord): boolean {
     return recordBytes(record) + BATCH_OVERHEAD_BYTES > Math.min(LARGE_BYTES, this.#limit.bytes) ||
       ["key", "value"].some((part) => this.#configs.get(`confluent.${part}.schema.validation`) === "true");
   }

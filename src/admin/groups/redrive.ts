@@ -135,7 +135,7 @@ export const redriveGroup = changeOperation({
         ...next < position
           ? [`the next redrive sends ${offsetsText(next, position)} again, unless it begins at ${position}`]
           : [],
-        ...doubtWarnings(simulated.progress),
+        ...caveatWarnings(simulated.progress),
         ...isCut
           ? [
             `the limit of ${
@@ -205,8 +205,8 @@ function jumpWarning({ begin, end }: LetterRange, position: number): string[] {
 }
 
 /** Warns of letters whose records may come back incomplete or wrong, or may replace others. */
-function doubtWarnings({ doubts, next }: Progress): string[] {
-  const kinds = Map.groupBy(doubts.filter(({ at }) => at < next), ({ why }) => why);
+function caveatWarnings({ caveats, next }: Progress): string[] {
+  const kinds = Map.groupBy(caveats.filter(({ at }) => at < next), ({ why }) => why);
   return Array.from(kinds, ([why, { length }]) => `${counted(length, "dead-letter record")} ${why}`);
 }
 
@@ -246,7 +246,7 @@ interface Progress {
   /** The offsets of the letters that were passed over. */
   readonly skippedOffsets: number[];
   /** The letters that need a warning, each with a text that follows "N dead-letter records". */
-  readonly doubts: { readonly at: number; readonly why: string }[];
+  readonly caveats: { readonly at: number; readonly why: string }[];
   /** The topics that letters go back to. */
   readonly topics: Set<string>;
 }
@@ -381,7 +381,7 @@ class Redrive {
       next: range.begin,
       sent: 0,
       skippedOffsets: [],
-      doubts: [],
+      caveats: [],
       topics: new Set<string>(),
     };
     const sentBefore = this.sent;
@@ -452,7 +452,7 @@ class Redrive {
         if (letter.origin === "" && content !== null) {
           const why =
             "without an origin: an earlier dead-letter record has the same offset and content, so only that one is sent";
-          this.progress.doubts.push({ at: letter.at, why });
+          this.progress.caveats.push({ at: letter.at, why });
         }
         continue;
       }
@@ -469,11 +469,11 @@ class Redrive {
       const record = { ...content, headers, partition: hasPartition ? partition : undefined };
       const last = batches.at(-1);
       const refusal = destination.whyRefused(record);
-      const isAlone = refusal !== null || destination.isDoubtful(record);
+      const isAlone = refusal !== null || destination.mayRefuse(record);
       if (refusal === null && destination.isCompacted) {
         const why =
           `for the compacted topic "${topic}": each replaces a newer job with its key, even one that has not run`;
-        this.progress.doubts.push({ at: letter.at, why });
+        this.progress.caveats.push({ at: letter.at, why });
       }
       const entry = { at: letter.at, record };
       if (last?.destination === destination && !last.isAlone && !isAlone) last.records.push(entry);
@@ -538,18 +538,18 @@ class Redrive {
     const { copy } = letter;
     if (letter.isWhole) return copy;
     const original = hasPartition ? await this.#original(letter) : undefined;
-    const doubt = (why: string) => this.progress.doubts.push({ at: letter.at, why });
+    const addCaveat = (why: string) => this.progress.caveats.push({ at: letter.at, why });
     if (copy.key === null && copy.value === null) {
       // A record that is newer than its dead letter cannot be the original record. The topic must have been recreated.
       if (original === undefined || original.timestamp > letter.timestamp + CLOCK_SKEW_MS) return null;
-      doubt(
+      addCaveat(
         "without a copy: the record at the same offset is sent, which is a different record if the topic was recreated",
       );
       return original.content;
     }
     const isSame = (part: "key" | "value") => isSameList(original!.content[part] ?? [], copy[part] ?? []);
     if (original !== undefined && isSame("key") && isSame("value")) return original.content;
-    doubt("without headers: the original record is gone, so only its key and value are sent");
+    addCaveat("without headers: the original record is gone, so only its key and value are sent");
     return copy;
   }
 

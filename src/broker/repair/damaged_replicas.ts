@@ -209,7 +209,7 @@ export class DamagedReplicas {
   /** Makes one attempt at the end check. If the replica then leads, logs the records that it may lack. */
   async #checkEnd(partition: Partition): Promise<void> {
     const { others, logger } = this.#parts;
-    const { log, role: { checksOldCopy, ahead } } = partition;
+    const { log, role: { checksRestoredReplica, ahead } } = partition;
     const compared = await this.#endChecks.run(() => checkEnd(others, partition));
     if (!partition.isLeader) return;
     const offset = partition.epochStartOffset;
@@ -222,8 +222,8 @@ export class DamagedReplicas {
         offset,
       });
     }
-    if (!checksOldCopy) return;
-    log.repair.onLeadingOldCopy(offset);
+    if (!checksRestoredReplica) return;
+    log.repair.onLeadingAfterRestore(offset);
     logger.warn("began to lead from an older copy; later records that no other replica had are lost", {
       partition: log.name,
       offset,

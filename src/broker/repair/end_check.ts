@@ -7,7 +7,7 @@
  * repeats the check until the replica leads. If another log has a later leader epoch, its records also replace
  * diverging local ones. A planned leader change uses {@link copyEnds} too.
  *
- * An "old copy" is the log of the last leader that has come back in an earlier state, for example from a backup.
+ * A "restored replica" is the log of the last leader that has come back in an earlier state, for example from a backup.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -40,7 +40,7 @@ type Others = Pick<OtherReplicas, "of" | "ask">;
 export async function checkEnd(others: Others, partition: Partition): Promise<readonly NodeId[]> {
   const ids = others.of(partition);
   const { responses, compared, isInterrupted } = await copyEnds(others, partition, ids);
-  if (partition.role.checksOldCopy) await takeStart(partition, responses);
+  if (partition.role.checksRestoredReplica) await takeStart(partition, responses);
   const { log, log: { integrity } } = partition;
   if (!partition.role.awaitsEndCheck || isInterrupted && !integrity.isLossAccepted) return compared;
   if (log.isShort && (compared.length === ids.length || integrity.isLossAccepted)) {
@@ -80,9 +80,9 @@ export async function copyEnds(
 }
 
 /**
- * Deletes the records that the other replicas have deleted since this old copy was made. Only an old copy adopts their
- * log start offset: any other leader may hold the last replica of those records. With remote storage, the store knows
- * the start of the log.
+ * Deletes the records that the other replicas have deleted since the backup of this replica was made. Only a restored
+ * replica adopts their log start offset: any other leader may hold the last replica of those records. With remote
+ * storage, the store knows the start of the log.
  */
 async function takeStart(partition: Partition, responses: readonly ReplicaResponse[]): Promise<void> {
   const { log, role } = partition;
@@ -94,7 +94,7 @@ async function takeStart(partition: Partition, responses: readonly ReplicaRespon
   const start = Math.max(...responses.filter(isSameHistory).map(({ logStartOffset }) => logStartOffset));
   if (start <= log.logStartOffset || log.config.tier !== null) return;
   await role.pause(async () => {
-    if (!role.checksOldCopy || log.isBusy) return;
+    if (!role.checksRestoredReplica || log.isBusy) return;
     const deleted = rangeText({ from: log.logStartOffset, to: start });
     if (start <= log.logEndOffset) log.raiseLogStartOffset(start);
     else await log.truncateFullyAndStartAt(start, log.producers.encodeBefore(start));
@@ -138,8 +138,11 @@ function continuationOf(partition: Partition, other: ReplicaResponse): number | 
  */
 function laterHistoryStart({ log, role }: Partition, other: ReplicaResponse): number {
   const { epochs, logStartOffset, logEndOffset } = log;
-  // An empty old copy without epochs cannot show which records it has deleted, so all of the other replica's count.
-  if (epochs.earliestEpoch < 0 && !(role.checksOldCopy && logStartOffset === logEndOffset)) return Infinity;
+  // An empty restored replica without epochs cannot show which records it has deleted, so all of the other replica's
+  // count.
+  if (epochs.earliestEpoch < 0 && !(role.checksRestoredReplica && logStartOffset === logEndOffset)) {
+    return Infinity;
+  }
   const first = other.epochs.find(({ epoch }) => epoch > epochs.earliestEpoch);
   const offset = Math.max(first?.startOffset ?? Infinity, other.logStartOffset);
   return offset < other.logEndOffset ? offset : Infinity;
@@ -169,7 +172,7 @@ async function takeEnd(
   if (from === null || !isWanted()) return from === null;
   const isRepair = partition.role.predecessor === null || from < log.logEndOffset;
   // After a stop of the whole cluster, the last leader often has records that it had not yet replicated.
-  const wasWhole = from === log.logEndOffset && !log.isShort && !partition.role.checksOldCopy;
+  const wasWhole = from === log.logEndOffset && !log.isShort && !partition.role.checksRestoredReplica;
   if (isRepair) {
     if (from > log.logStartOffset && from > first.logStartOffset) {
       const found = await findFork(others, partition, { id: first.id, endOffset: from });

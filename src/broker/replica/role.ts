@@ -65,11 +65,11 @@ interface CheckingEnd extends Omit<Leading, "name"> {
   /** The leader that hands over to this replica, until its last records are copied. */
   readonly predecessor: Awaited | null;
   /** Whether the local log may have lost records, so that it must be compared with all other replicas. */
-  readonly isInDoubt: boolean;
+  readonly isEndUnverified: boolean;
   /** The replicas that probably have records beyond the local log end. The check waits for their responses. */
   readonly ahead: readonly Awaited[];
   /** Whether this replica led last, and has come back in an earlier state, for example from a backup. */
-  readonly isOldCopy: boolean;
+  readonly isRestored: boolean;
   /** Whether a follower has shown such records after this replica had begun to lead. */
   readonly isRepeated: boolean;
 }
@@ -203,19 +203,19 @@ export function isUncleanElection(before: PartitionImage | null, state: Partitio
 }
 
 function elected(before: PartitionImage | null, { state, isEndProven, nowMs }: RoleFacts): CheckingEnd {
-  // The controller lists several last known replicas if the first of them is an old copy.
+  // The controller lists several last known replicas if the first of them is a restored replica.
   const others = before?.lastKnownElr.includes(state.leader) === true ? before.lastKnownElr : [];
   const passedOver = leaderPassedOver(before, state);
   return {
     name: "checking-end",
     predecessor: isPlanned(before, state) ? { id: before.leader, untilMs: nowMs + HANDOVER_MS } : null,
-    isInDoubt: state.replicas.length > 1 && !isEndProven || passedOver !== null,
+    isEndUnverified: state.replicas.length > 1 && !isEndProven || passedOver !== null,
     ahead: (passedOver === null ? others : [passedOver]).filter((id) => id !== state.leader).map((id) => ({
       id,
       untilMs: nowMs + AHEAD_TIMEOUT_MS,
       hasOnlyUncommitted: id === passedOver,
     })),
-    isOldCopy: others.length > 1 && others[0] === state.leader,
+    isRestored: others.length > 1 && others[0] === state.leader,
     isRepeated: false,
     // The leader must not copy the records that were given up when their replica comes back.
     compared: isUncleanElection(before, state) ? state.replicas : [],
@@ -239,21 +239,27 @@ function endChecked(role: Leading | CheckingEnd, responded: readonly NodeId[], {
   const compared = [...new Set([...role.compared, ...responded])];
   if (role.name === "leading") return { ...role, compared };
   if (role.ahead.some(({ id, untilMs }) => !responded.includes(id) && nowMs < untilMs)) return role;
-  return { ...role, isInDoubt: false, ahead: [], isOldCopy: false, isRepeated: false, compared };
+  return { ...role, isEndUnverified: false, ahead: [], isRestored: false, isRepeated: false, compared };
 }
 
 function followerAhead(role: Leading | CheckingEnd, id: NodeId, { isEndProven, nowMs }: RoleFacts) {
   if (isEndProven || role.compared.includes(id)) return role;
   const ahead = [{ id, untilMs: nowMs + AHEAD_TIMEOUT_MS }];
-  return { ...checkingEnd(role), isInDoubt: true, ahead, isRepeated: true, compared: [...role.compared, id] };
+  return {
+    ...checkingEnd(role),
+    isEndUnverified: true,
+    ahead,
+    isRepeated: true,
+    compared: [...role.compared, id],
+  };
 }
 
 function checkingEnd(role: Leading | CheckingEnd): CheckingEnd {
   const nothingToCheck = {
     predecessor: null,
-    isInDoubt: false,
+    isEndUnverified: false,
     ahead: [],
-    isOldCopy: false,
+    isRestored: false,
     isRepeated: false,
   };
   return { ...nothingToCheck, ...role, name: "checking-end" };
@@ -263,7 +269,7 @@ function checkingEnd(role: Leading | CheckingEnd): CheckingEnd {
 function settle(role: SteadyRole, { isShort }: RoleFacts): SteadyRole {
   if (!isElected(role)) return role;
   const check = checkingEnd(role);
-  const mustCheck = isShort || check.isInDoubt || check.predecessor !== null;
+  const mustCheck = isShort || check.isEndUnverified || check.predecessor !== null;
   return mustCheck ? check : { name: "leading", compared: role.compared };
 }
 

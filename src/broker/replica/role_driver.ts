@@ -82,9 +82,9 @@ export class RoleDriver {
   }
 
   /** Whether that comparison waits for all replicas, because this one led last and is now an older copy. */
-  get checksOldCopy(): boolean {
+  get checksRestoredReplica(): boolean {
     const role = steadyRoleOf(this.#role);
-    return role.name === "checking-end" && role.isOldCopy;
+    return role.name === "checking-end" && role.isRestored;
   }
 
   /** The replicas for whose responses that comparison waits a limited time. */

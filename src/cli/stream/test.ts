@@ -158,12 +158,12 @@ function schemasOf(topic: string, topology: Topology): WithSchemas {
 
 /**
  * Prints which results may depend on record order, assuming the worst case: several partitions, equal timestamps within
- * a partition (twins) and across partitions (ties), out-of-order records, and arbitrary user code.
+ * a partition and across partitions, out-of-order records, and arbitrary user code.
  */
 async function explainOrder(topology: Topology, context: CliContext): Promise<number> {
   const notes = orderNotes(topology, {
     partitionsOf: () => 3,
-    hasTwins: true,
+    hasNonIncreasingTimes: true,
     hasTies: true,
     hasDisorder: true,
     hasAnyCode: true,

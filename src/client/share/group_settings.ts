@@ -110,8 +110,8 @@ export class GroupSettings {
       !this.has(OFFSET_RESET) && "a new partition's jobs are skipped until a worker has found the partition",
     ].filter(Boolean);
     if (harms.length === 0) return;
-    const doubt = this.#configs.size === 0 ? "unless the group was configured otherwise, " : "";
-    this.#cluster.options.logger.warn(doubt + harms.join("; "), { reason: obstacle });
+    const caveat = this.#configs.size === 0 ? "unless the group was configured otherwise, " : "";
+    this.#cluster.options.logger.warn(caveat + harms.join("; "), { reason: obstacle });
   }
 
   async #checkLetterTopic(): Promise<void> {

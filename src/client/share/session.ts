@@ -4,8 +4,8 @@
  * connection closes. The worker calls `exchange` whenever something is due; the session has no timers.
  *
  * With Kafka, a leader change or a failed request loses the locks. Sluice hands locks to the next leader, so the
- * partition is then "in doubt" (doubts.ts): its jobs keep running, and its acknowledgements are held back until a
- * leader confirms the locks. If none does in time, the locks are lost and their jobs are aborted.
+ * partition is then "unconfirmed" (unconfirmed_partitions.ts): its jobs keep running, and its acknowledgements are held
+ * back until a leader confirms the locks. If none does in time, the locks are lost and their jobs are aborted.
  *
  * A "place" is a topic partition, and `locks.settled` is the queue of unsent acknowledgements.
  */
@@ -30,7 +30,7 @@ import {
   type SharePlace,
   shareTopics,
 } from "./deliveries.ts";
-import { type Doubt, Doubts } from "./doubts.ts";
+import { type UnconfirmedPartition, UnconfirmedPartitions } from "./unconfirmed_partitions.ts";
 import { type Lock, Locks } from "./locks.ts";
 
 interface SessionOptions {
@@ -40,8 +40,8 @@ interface SessionOptions {
   readonly rank: number;
   /** Called when the metadata should be refreshed, because a broker or a partition leader may have changed. */
   onStale(): void;
-  /** Called after a request that has left locks in doubt. */
-  onDoubt(): void;
+  /** Called after a request that has left locks unconfirmed. */
+  onUnconfirmed(): void;
   /** Whether the group has assigned a partition to this member. The state of another one may not exist yet. */
   isAssigned(place: SharePlace): boolean;
 }
@@ -96,7 +96,7 @@ export class ShareSession {
   emptyMs = -Infinity;
   readonly #cluster: Cluster;
   readonly #options: SessionOptions;
-  readonly #doubts: Doubts;
+  readonly #unconfirmed: UnconfirmedPartitions;
   readonly #confirmations = new Confirmations();
   /** The acknowledgements of the request in flight. */
   #sent: readonly Acknowledgement[] = [];
@@ -115,7 +115,7 @@ export class ShareSession {
     this.retries = new Retries(cluster.options);
     this.locks = new Locks(cluster.options);
     this.rank = options.rank;
-    this.#doubts = new Doubts(cluster.options.clock);
+    this.#unconfirmed = new UnconfirmedPartitions(cluster.options.clock);
   }
 
   get hasLocks(): boolean {
@@ -131,9 +131,11 @@ export class ShareSession {
     return this.locks.next.renewalMs;
   }
 
-  /** When the broker is to be asked about locks in doubt, on the monotonic clock; Infinity without any. */
+  /** When the broker is to be asked about unconfirmed locks, on the monotonic clock; Infinity without any. */
   get reclaimMs(): number {
-    return this.#doubts.size === 0 ? Infinity : Math.max(this.#doubts.retryMs, this.retries.notBeforeMs);
+    return this.#unconfirmed.size === 0
+      ? Infinity
+      : Math.max(this.#unconfirmed.retryMs, this.retries.notBeforeMs);
   }
 
   /** When the broker is to be asked whether it has stored earlier acknowledgements; Infinity if nobody waits for that. */
@@ -142,18 +144,20 @@ export class ShareSession {
   }
 
   /** The partitions whose locks may be with another broker. Empty while a request is in flight. */
-  get placesInDoubt(): SharePlace[] {
-    return this.locks.isAsking && this.#connection !== null ? [] : this.#doubts.all.map(({ place }) => place);
+  get unconfirmedPlaces(): SharePlace[] {
+    return this.locks.isAsking && this.#connection !== null
+      ? []
+      : this.#unconfirmed.all.map(({ place }) => place);
   }
 
-  /** Gives the locks and acknowledgements of a partition in doubt to the session with its new leader. */
+  /** Gives the locks and acknowledgements of an unconfirmed partition to the session with its new leader. */
   handOver(place: SharePlace, heir: ShareSession): void {
     this.#supersede(place, heir.locks.of(place).map(({ delivery }) => delivery));
-    const { unconfirmed, unsent } = this.#doubts.of(place)!;
-    this.#doubts.end(place);
-    const doubt = heir.#doubts.raise(place, 0);
-    doubt.unconfirmed.push(...unconfirmed);
-    doubt.unsent.push(...unsent);
+    const { sent, unsent } = this.#unconfirmed.of(place)!;
+    this.#unconfirmed.end(place);
+    const partition = heir.#unconfirmed.mark(place, 0);
+    partition.sent.push(...sent);
+    partition.unsent.push(...unsent);
     for (const lock of this.locks.of(place)) {
       lock.renewalMs = Infinity;
       heir.locks.adopt(lock);
@@ -168,13 +172,13 @@ export class ShareSession {
    */
   async exchange(limits: FetchLimits | null): Promise<Lock[]> {
     const { locks, locks: { settled } } = this;
-    const hadRecords = this.hasLocks || this.hasAcknowledgements || this.#doubts.size > 0;
+    const hadRecords = this.hasLocks || this.hasAcknowledgements || this.#unconfirmed.size > 0;
     locks.isAsking = true;
     try {
       const nowMs = this.#nowMs();
       if (this.reclaimMs <= nowMs) await this.#reclaim();
       if (this.renewalMs <= nowMs) await this.#renew(locks.all.filter((one) => one.renewalMs < Infinity));
-      this.#doubts.holdBack(settled);
+      this.#unconfirmed.holdBack(settled);
       // Acknowledgements are normally sent in the fetch request. They need a separate request if one of them is for a
       // revoked partition, because the fetch would add that partition to the session again. A separate
       // request also brings overdue confirmations.
@@ -189,7 +193,7 @@ export class ShareSession {
         ? "lost the share session; its records may be delivered again"
         : "cannot fetch from a broker, retrying";
       if (isFatal) this.#handsLocksOver = false;
-      // Locks in doubt get their warning if they turn out to be lost.
+      // Unconfirmed locks get their warning if they turn out to be lost.
       if (hadRecords ? !this.#handsLocksOver : !isFatal && ++this.#failures === SILENT_FAILURES) {
         this.#cluster.options.logger.warn(message, { broker, reason: messageOf(error) });
       }
@@ -199,7 +203,7 @@ export class ShareSession {
       return [];
     } finally {
       locks.isAsking = false;
-      if (this.#doubts.size > 0) this.#options.onDoubt();
+      if (this.#unconfirmed.size > 0) this.#options.onUnconfirmed();
     }
   }
 
@@ -269,7 +273,7 @@ export class ShareSession {
         if (place === undefined) continue;
         isRefused = !this.#checkFetched(place, result) || isRefused;
         const { deliveries, gaps } = acquiredIn(place, result);
-        if (this.#doubts.size > 0) this.#supersede(place, deliveries);
+        if (this.#unconfirmed.size > 0) this.#supersede(place, deliveries);
         for (const gap of gaps) this.locks.settled.push(gap);
         for (const one of deliveries) acquired.push(this.locks.add(place, one, grant));
       }
@@ -310,47 +314,47 @@ export class ShareSession {
   #onLockError(place: SharePlace, errorCode: number): void {
     const why = WHY_DROPPED.get(errorCode);
     if (this.#handsLocksOver && errorInfo(errorCode).retriable) {
-      this.#markInDoubt(place, why ?? "the broker refused to renew it");
+      this.#markUnconfirmed(place, why ?? "the broker refused to renew it");
       this.#options.onStale();
     } else if (why !== undefined) this.#lose(place, why);
   }
 
-  /** Puts the locks of a partition in doubt, or gives them up if they have been so for too long. */
-  #markInDoubt(place: SharePlace, why: string): void {
-    const doubt = this.#doubts.raise(place);
+  /** Marks the locks of a partition as unconfirmed, or gives them up if they have been so for too long. */
+  #markUnconfirmed(place: SharePlace, why: string): void {
+    const partition = this.#unconfirmed.mark(place);
     const locks = this.locks.of(place);
     for (const lock of locks) lock.renewalMs = Infinity;
-    this.#doubts.holdBack(this.locks.settled);
-    const isEmpty = locks.length + doubt.unconfirmed.length + doubt.unsent.length === 0;
-    if (isEmpty || this.#doubts.isHopeless(doubt)) this.#lose(place, why);
+    this.#unconfirmed.holdBack(this.locks.settled);
+    const isEmpty = locks.length + partition.sent.length + partition.unsent.length === 0;
+    if (isEmpty || this.#unconfirmed.isHopeless(partition)) this.#lose(place, why);
   }
 
   #lose(place: SharePlace, why: string): void {
     this.locks.lose(this.locks.of(place), why);
-    this.#doubts.holdBack(this.locks.settled);
-    if (this.#doubts.giveUp(place)) this.#warnOfAcknowledgements(`${keyOf(place)}: ${why}`);
+    this.#unconfirmed.holdBack(this.locks.settled);
+    if (this.#unconfirmed.giveUp(place)) this.#warnOfAcknowledgements(`${keyOf(place)}: ${why}`);
   }
 
   /** Forgets the earlier deliveries of records that the leader has delivered again. */
   #supersede(place: SharePlace, deliveries: readonly Delivery[]): void {
     const offsets = new Set(deliveries.map(({ offset }) => offset));
-    this.#doubts.holdBack(this.locks.settled);
-    this.#doubts.supersede(place, offsets);
+    this.#unconfirmed.holdBack(this.locks.settled);
+    this.#unconfirmed.supersede(place, offsets);
     const earlier = this.locks.of(place).filter(({ delivery }) => offsets.has(delivery.offset));
     this.locks.lose(earlier, "the broker has delivered the record again");
   }
 
-  /** Asks the broker whether it has the locks that are in doubt. */
+  /** Asks the broker whether it has the locks that are unconfirmed. */
   async #reclaim(): Promise<void> {
     if (this.#epoch === OPEN_EPOCH) await this.#fetch({ maxRecords: 0, maxWaitMs: 0 }, []);
-    const asked = this.#doubts.all;
-    for (const doubt of asked) doubt.retryMs = Infinity;
-    const isUnrefuted = (doubt: Doubt) =>
-      doubt.retryMs === Infinity && this.#doubts.of(doubt.place) === doubt;
-    await this.#acknowledge(asked.flatMap(({ unconfirmed }) => unconfirmed.splice(0)));
+    const asked = this.#unconfirmed.all;
+    for (const partition of asked) partition.retryMs = Infinity;
+    const isUnrefuted = (partition: UnconfirmedPartition) =>
+      partition.retryMs === Infinity && this.#unconfirmed.of(partition.place) === partition;
+    await this.#acknowledge(asked.flatMap(({ sent }) => sent.splice(0)));
     await this.#renew(asked.filter(isUnrefuted).flatMap(({ place }) => this.locks.of(place)));
     for (const { place, unsent } of asked.filter(isUnrefuted)) {
-      this.#doubts.end(place);
+      this.#unconfirmed.end(place);
       for (const one of unsent) this.locks.settled.push(one);
     }
   }
@@ -438,9 +442,9 @@ export class ShareSession {
           : message,
       );
     }
-    for (const one of again) this.#doubts.raise(place).unconfirmed.push(one);
+    for (const one of again) this.#unconfirmed.mark(place).sent.push(one);
     // The broker may have taken repeated acknowledgements before. The renewal that follows tells about the locks.
-    if (retriable || this.#doubts.of(place) === undefined) this.#onLockError(place, errorCode);
+    if (retriable || this.#unconfirmed.of(place) === undefined) this.#onLockError(place, errorCode);
   }
 
   #warnOfAcknowledgements(reason: string): void {
@@ -478,15 +482,15 @@ export class ShareSession {
     this.#sessionPartitions = new Map();
     this.#confirmations.endAll(false);
     if (this.#handsLocksOver) {
-      for (const one of this.#sent) this.#doubts.raise(one.place).unconfirmed.push(one);
-      const all = [...this.locks.all, ...this.locks.settled, ...this.#doubts.all];
+      for (const one of this.#sent) this.#unconfirmed.mark(one.place).sent.push(one);
+      const all = [...this.locks.all, ...this.locks.settled, ...this.#unconfirmed.all];
       for (const place of new Map(all.map(({ place }) => [place.key, place])).values()) {
-        this.#markInDoubt(place, SESSION_ENDED);
+        this.#markUnconfirmed(place, SESSION_ENDED);
       }
     } else {
       this.locks.lose(this.locks.all, SESSION_ENDED);
       reportResult([...this.#sent, ...this.locks.settled.splice(0)], false);
-      for (const { place } of this.#doubts.all) this.#doubts.giveUp(place);
+      for (const { place } of this.#unconfirmed.all) this.#unconfirmed.giveUp(place);
     }
     this.#sent = [];
     this.isDry = true;

@@ -127,7 +127,7 @@ export class TopicFeed {
   #moveLocks(): void {
     const sessions = [...this.#sessions.values()];
     for (const session of sessions) {
-      for (const place of session.placesInDoubt) {
+      for (const place of session.unconfirmedPlaces) {
         const heir = sessions.find(({ wanted }) => wanted.has(place.key)) ?? session;
         if (heir !== session) session.handOver(place, heir);
       }
@@ -179,7 +179,7 @@ export class TopicFeed {
         memberId: this.#membership.memberId,
         rank: this.#options.rank,
         onStale: () => void this.#lookups.run(),
-        onDoubt: () => (this.#moveLocks(), this.#options.onChange()),
+        onUnconfirmed: () => (this.#moveLocks(), this.#options.onChange()),
         isAssigned: ({ partition }) => this.#assigned!.partitions.includes(partition),
       });
       this.#sessions.set(brokerId, session);

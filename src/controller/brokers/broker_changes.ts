@@ -26,7 +26,7 @@ interface BrokerEvent {
   /** A broker that stopped without flushing. It leaves every ISR, and may lack acknowledged records (KIP-966). */
   readonly unclean?: NodeId;
   /** Whether the broker in `unclean` has an older copy of its directory. */
-  readonly isOldCopy?: boolean;
+  readonly isRestored?: boolean;
   /** A broker that is shutting down. Other in-sync replicas take over its leaderships where possible. */
   readonly stopping?: NodeId;
 }
@@ -121,7 +121,7 @@ export interface Successor {
   /** Whether the previous process flushed all acknowledged records. */
   readonly stoppedCleanly: boolean;
   /** Whether the directory was last used by a process before the previous one, as a restored backup was. */
-  readonly isOldCopy?: boolean;
+  readonly isRestored?: boolean;
   readonly logDirs: readonly Uuid[];
 }
 
@@ -135,14 +135,14 @@ export interface Successor {
 export function replaceIncarnation(
   view: ClusterView,
   id: NodeId,
-  { stoppedCleanly, isOldCopy = false, logDirs }: Successor,
+  { stoppedCleanly, isRestored = false, logDirs }: Successor,
 ): MetadataRecordDraft[] {
   const isLossy = (partition: PartitionImage) =>
     view.isElrEnabled && (!stoppedCleanly || !isDirectoryIn(logDirs, directoryOf(partition, id)));
   return [
     ...partitionChanges(
       view,
-      { unclean: id, isOldCopy },
+      { unclean: id, isRestored },
       (partition) =>
         isLossy(partition) &&
         [partition.isr, partition.elr, partition.lastKnownElr].some((ids) => ids.includes(id)),
@@ -233,7 +233,7 @@ function partitionChanges(
 
 function partitionChangeFor(
   view: ClusterView,
-  { removed, added, unclean, isOldCopy, unregistered, stopping }: BrokerEvent,
+  { removed, added, unclean, isRestored, unregistered, stopping }: BrokerEvent,
   topic: TopicImage,
   partitionId: number,
 ): MetadataRecordDraft | null {
@@ -255,6 +255,6 @@ function partitionChangeFor(
     isr: (target.isr ?? partition.isr).filter((id) => !leaves(id)),
     election: view.isUncleanElectionEnabled(topic.name) ? "unclean" : "online",
     uncleanShutdown: unclean === undefined ? [] : [unclean],
-    oldCopy: isOldCopy ? unclean : undefined,
+    restoredReplica: isRestored ? unclean : undefined,
   }, view.partition(topic, partitionId, mayLead));
 }

@@ -237,9 +237,9 @@ function registrationRecords(
     );
   }
   const stoppedCleanly = before !== undefined && restartedWithoutLoss(before, request.previousBrokerEpoch);
-  const isOldCopy = !isSameProcess && !stoppedCleanly && request.previousBrokerEpoch >= 0 &&
+  const isRestored = !isSameProcess && !stoppedCleanly && request.previousBrokerEpoch >= 0 &&
     request.previousBrokerEpoch < (before?.epoch ?? -1);
-  if (isOldCopy) {
+  if (isRestored) {
     controller.logger.warn(
       "a broker has restarted with an older copy of its directory; the partitions that it led last wait for all their replicas",
       {
@@ -257,7 +257,7 @@ function registrationRecords(
     ...letIn(image, request.brokerId),
     ...replaceIncarnation(view, request.brokerId as NodeId, {
       stoppedCleanly,
-      isOldCopy,
+      isRestored,
       logDirs: request.logDirs,
     }),
   ];

@@ -51,7 +51,7 @@ export interface PartitionTarget {
   /** Replicas whose brokers stopped without flushing: they may lack acknowledged records (KIP-966). */
   readonly uncleanShutdown?: readonly NodeId[];
   /** A replica whose broker has come back with an older copy of its directory. Any other replica may have more. */
-  readonly oldCopy?: NodeId | undefined;
+  readonly restoredReplica?: NodeId | undefined;
   /** The start of the leader's log, if the leader reports one. */
   readonly logStart?: LogStart | null;
 }
@@ -243,7 +243,7 @@ class PartitionChange {
    * - the previous leader, if the partition had a leader,
    * - otherwise the last in-sync replica.
    *
-   * If that replica restarts with an older copy of its directory (`oldCopy`), all other replicas are appended.
+   * If that replica restarts with an older copy of its directory (`restoredReplica`), all other replicas are appended.
    *
    * In the second case Kafka leaves the list empty. So after a power loss on all machines, Kafka needs an administrator
    * to bring the partition back.
@@ -253,9 +253,9 @@ class PartitionChange {
     if (!this.#context.isElrEnabled || (record.leader ?? before.leader) !== NO_NODE) return [];
     const last = before.leader === NO_NODE ? before.isr[0] : before.leader;
     const known = record.isr?.length === 0 && last !== undefined ? [last] : before.lastKnownElr;
-    const { oldCopy } = this.#target;
-    return oldCopy !== undefined && known[0] === oldCopy
-      ? [oldCopy, ...without(this.#replicas, [oldCopy])]
+    const { restoredReplica } = this.#target;
+    return restoredReplica !== undefined && known[0] === restoredReplica
+      ? [restoredReplica, ...without(this.#replicas, [restoredReplica])]
       : known;
   }
 

@@ -68,8 +68,8 @@ function* findCorrections(log: PartitionLog): Steps<Corrections> {
   for (const segment of [...log.segments.list]) {
     const span = { from: segment.baseOffset, to: log.endOf(segment) };
     const isLast = segment === log.active;
-    const isDoubtful = span.to > (saved.at(-1) ?? 0) || integrity.within(span, "repaired").length > 0;
-    if (replay === null && !isDoubtful && !isLast) continue;
+    const needsReplay = span.to > (saved.at(-1) ?? 0) || integrity.within(span, "repaired").length > 0;
+    if (replay === null && !needsReplay && !isLast) continue;
     const current: StateReplay = replay ??
       (yield* StateReplay.at(log, span.from, snapshotsIn(context, directory)));
     let entries: TxnIndexEntry[] = [];

@@ -1,6 +1,6 @@
 /**
  * Copies logs to their target data directories, a few at a time, and replaces each log with its copy when the copy is
- * complete (KIP-113). A copy is a prefix of its log, and is emptied and restarted whenever that is in doubt, such as
+ * complete (KIP-113). A copy is a prefix of its log, and is emptied and restarted whenever that is uncertain, such as
  * after a truncation, a repair or a broker restart.
  */
 

@@ -101,9 +101,9 @@ async function search(
     const found = await runSteps(find(), { loop: log.context, what: SEARCH });
     // Fails the lookup if the log has a damaged range that could contain the correct result.
     const damagedFrom = log.integrity.unreadableFrom(log.logStartOffset)?.from ?? Infinity;
-    const isDoubtful =
+    const mayBeWrong =
       damagedFrom < (isFirstMatch && typeof found === "object" ? found?.offset ?? Infinity : Infinity);
-    return isDoubtful ? "storage-error" : found;
+    return mayBeWrong ? "storage-error" : found;
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     // A segment was removed meanwhile, so the search is repeated.

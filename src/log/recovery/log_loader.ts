@@ -121,7 +121,7 @@ function checkLogEnd(
     );
   }
   // The number of missing records is unknown in these cases, but it is at least one.
-  const minimumEnd = end === "in doubt" || missed !== undefined ? logEndOffset + 1 : 0;
+  const minimumEnd = end === "records missing" || missed !== undefined ? logEndOffset + 1 : 0;
   // A power cut may take committed records that were not synced, which is not corruption.
   const committedEnd = shutdown.hasAllWrites ? highWatermark : 0;
   // Epochs after the recovery point do not count, because a truncation may have replaced them.

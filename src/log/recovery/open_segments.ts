@@ -21,9 +21,9 @@ export interface OpenedSegments {
   /**
    * - "whole": as a clean stop has left it, so no recovery scan was needed.
    * - "scanned": as a crash has left it. Recovery has checked the unsynced batches, and cut off an incomplete one.
-   * - "in doubt": recovery has cut off a batch that was once written whole, so records are missing.
+   * - "records missing": recovery has cut off a batch that was once written whole, so records are missing.
    */
-  readonly end: "whole" | "scanned" | "in doubt";
+  readonly end: "whole" | "scanned" | "records missing";
   /**
    * The segments with damaged bytes, or with a wrong offset or leader epoch. They were not truncated and need a repair.
    */

@@ -161,7 +161,7 @@ export function* recoverSegments(
     last.sealed = false;
     if (last.indexes === null) yield* rebuildIndexes(last, options.config.indexIntervalBytes);
   }
-  const end = action === "truncate and fetch" ? "in doubt" : "scanned";
+  const end = action === "truncate and fetch" ? "records missing" : "scanned";
   return {
     list,
     nextOffset,

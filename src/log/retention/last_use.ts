@@ -10,31 +10,31 @@ import { RETENTION_CLOCK } from "../files/file_names.ts";
 import type { LogDirectory } from "../log_directory.ts";
 import { checksumOf } from "../files/checked_text.ts";
 import { join } from "../files/paths.ts";
-import type { DoubtfulTime, LastUse, RetentionClock } from "./retention_clock.ts";
+import type { LastUse, RetentionClock, SuspectJump } from "./retention_clock.ts";
 
 export function readLastUse(disk: Disk, directories: readonly LogDirectory[]): LastUse {
   const usesMs = directories.map(({ lastUseMs }) => lastUseMs).filter((one) => one !== null);
-  const doubts = directories.map(({ path }) => readDoubtful(disk, join(path, RETENTION_CLOCK)));
+  const saved = directories.map(({ path }) => readSuspectJumps(disk, join(path, RETENTION_CLOCK)));
   return {
     atMs: usesMs.length === 0 ? null : Math.max(...usesMs),
-    doubtful: doubts.find((found) => found.length > 0) ?? [],
+    suspectJumps: saved.find((found) => found.length > 0) ?? [],
   };
 }
 
-function readDoubtful(disk: Disk, path: string): readonly DoubtfulTime[] {
+function readSuspectJumps(disk: Disk, path: string): readonly SuspectJump[] {
   try {
     const found: unknown = disk.exists(path) ? JSON.parse(textOf(disk.readFile(path)) ?? "") : [];
     if (!Array.isArray(found)) return [];
-    const doubtful = found.filter(isDoubtful);
-    const checksum = found.find(Number.isInteger) ?? checksumOf(JSON.stringify(doubtful));
-    return checksum === checksumOf(JSON.stringify(doubtful)) ? doubtful : [];
+    const suspectJumps = found.filter(isSuspectJump);
+    const checksum = found.find(Number.isInteger) ?? checksumOf(JSON.stringify(suspectJumps));
+    return checksum === checksumOf(JSON.stringify(suspectJumps)) ? suspectJumps : [];
   } catch (error) {
     if (!(error instanceof DiskError || error instanceof SyntaxError)) throw error;
     return [];
   }
 }
 
-function isDoubtful(value: unknown): value is DoubtfulTime {
+function isSuspectJump(value: unknown): value is SuspectJump {
   return isFields(value) && ["fromMs", "byMs", "leftMs"].every((name) => Number.isFinite(value[name]));
 }
 
@@ -48,40 +48,40 @@ const WRITE_MS = 3_600_000;
  * Saves the recent forward jumps of the wall clock, so that retention still ignores them after a restart. Each data
  * directory has a file with the list of jumps.
  */
-export class DoubtfulTimeFiles {
+export class SuspectJumpFiles {
   readonly #disk: Disk;
   readonly #directories: readonly LogDirectory[];
   /** The list of wall-clock jumps that the files currently contain. */
-  #written: readonly DoubtfulTime[];
+  #written: readonly SuspectJump[];
 
-  constructor(disk: Disk, directories: readonly LogDirectory[], { doubtful }: LastUse) {
+  constructor(disk: Disk, directories: readonly LogDirectory[], { suspectJumps }: LastUse) {
     this.#disk = disk;
     this.#directories = directories;
-    this.#written = doubtful;
+    this.#written = suspectJumps;
   }
 
   /**
    * Writes the files if the clock jumps have changed. Ignores disk errors, because the logs on that disk will detect
    * the failure themselves.
    */
-  async update({ doubtful }: RetentionClock): Promise<void> {
-    const isKnown = doubtful.length === this.#written.length &&
-      doubtful.every(({ byMs, leftMs }, index) => {
+  async update({ suspectJumps }: RetentionClock): Promise<void> {
+    const isKnown = suspectJumps.length === this.#written.length &&
+      suspectJumps.every(({ byMs, leftMs }, index) => {
         const written = this.#written[index]!;
         return byMs === written.byMs && written.leftMs - leftMs < WRITE_MS;
       });
     if (isKnown) return;
-    this.#written = doubtful;
+    this.#written = suspectJumps;
     for (const { path, lastUseMs } of this.#directories) {
-      if (lastUseMs !== null) await this.#write(join(path, RETENTION_CLOCK), doubtful);
+      if (lastUseMs !== null) await this.#write(join(path, RETENTION_CLOCK), suspectJumps);
     }
   }
 
-  async #write(path: string, doubtful: readonly DoubtfulTime[]): Promise<void> {
+  async #write(path: string, suspectJumps: readonly SuspectJump[]): Promise<void> {
     try {
-      if (doubtful.length > 0) {
+      if (suspectJumps.length > 0) {
         // Earlier releases skip the last element, which is the checksum.
-        const content = [...doubtful, checksumOf(JSON.stringify(doubtful))];
+        const content = [...suspectJumps, checksumOf(JSON.stringify(suspectJumps))];
         await this.#disk.writeFileAtomic(path, encodeUtf8(JSON.stringify(content)));
       } else {
         await this.#disk.removeAside(path);

@@ -16,7 +16,7 @@ const JUMP_MS = 15 * 60_000;
 const IGNORE_JUMP_MS = 24 * 3_600_000;
 
 /** A recent forward jump of the wall clock. Retention ignores it for one day, in case the clock was set by mistake. */
-export interface DoubtfulTime {
+export interface SuspectJump {
   /** The wall-clock time just before the jump. */
   readonly fromMs: number;
   readonly byMs: number;
@@ -27,7 +27,7 @@ export interface DoubtfulTime {
 export interface LastUse {
   /** The wall-clock time at which the node last ran, in Unix milliseconds; null if it has never run. */
   readonly atMs: number | null;
-  readonly doubtful: readonly DoubtfulTime[];
+  readonly suspectJumps: readonly SuspectJump[];
 }
 
 interface Jump {
@@ -47,14 +47,14 @@ export class RetentionClock {
 
   constructor(
     clock: Clock,
-    { atMs, doubtful }: LastUse = { atMs: null, doubtful: [] },
+    { atMs, suspectJumps }: LastUse = { atMs: null, suspectJumps: [] },
     onJump: (byMs: number) => void = () => {},
   ) {
     this.#clock = clock;
     this.#onJump = onJump;
     const monotonicMs = clock.monotonicMs();
     this.#aheadMs = (atMs ?? clock.wallMs()) - monotonicMs;
-    this.#jumps = doubtful.map(({ leftMs, ...jump }) => ({ ...jump, untilMs: monotonicMs + leftMs }));
+    this.#jumps = suspectJumps.map(({ leftMs, ...jump }) => ({ ...jump, untilMs: monotonicMs + leftMs }));
   }
 
   /**
@@ -91,7 +91,7 @@ export class RetentionClock {
    * The forward jumps of the wall clock in the last 24 hours. Retention ignores each jump for one day. The list is
    * saved, so that it survives a restart.
    */
-  get doubtful(): readonly DoubtfulTime[] {
+  get suspectJumps(): readonly SuspectJump[] {
     const monotonicMs = this.#clock.monotonicMs();
     return this.#jumps.map(({ untilMs, ...jump }) => ({ ...jump, leftMs: untilMs - monotonicMs }));
   }

@@ -12,7 +12,7 @@ import { parsePartitionDirectoryName } from "../files/file_names.ts";
 import { diskShares } from "./disk_share.ts";
 import type { LogContext } from "../log_context.ts";
 import type { LogDirectory } from "../log_directory.ts";
-import { DoubtfulTimeFiles, readLastUse } from "./last_use.ts";
+import { readLastUse, SuspectJumpFiles } from "./last_use.ts";
 import { enforceRetention } from "./retention.ts";
 import { RetentionClock } from "./retention_clock.ts";
 
@@ -30,13 +30,13 @@ export class RetentionRunner {
   readonly clock: RetentionClock;
   readonly #context: LogContext;
   readonly #directories: readonly LogDirectory[];
-  readonly #clockFiles: DoubtfulTimeFiles;
+  readonly #clockFiles: SuspectJumpFiles;
 
   constructor(context: LogContext, directories: readonly LogDirectory[]) {
     this.#context = context;
     this.#directories = directories;
     const lastUse = readLastUse(context.disk, directories);
-    this.#clockFiles = new DoubtfulTimeFiles(context.disk, directories, lastUse);
+    this.#clockFiles = new SuspectJumpFiles(context.disk, directories, lastUse);
     this.clock = new RetentionClock(
       context.clock,
       lastUse,

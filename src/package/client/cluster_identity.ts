@@ -24,7 +24,7 @@ export class ClusterIdentity {
   /** The options for connections to whichever cluster has the addresses. */
   readonly options: ClusterOptions;
   /** Whether a connection was lost since the last check, so that the cluster may be another one by now. */
-  isInDoubt = false;
+  isUnverified = false;
   readonly #listeners = new Set<(replacement: Replacement) => void>();
   #clusterId: string | null = null;
   #replacements = 0;
@@ -34,7 +34,7 @@ export class ClusterIdentity {
       ...options,
       verify: (connection) => this.#check(connection),
       onLost: (address, error) => {
-        this.isInDoubt = true;
+        this.isUnverified = true;
         options.onLost?.(address, error);
       },
     };
@@ -61,7 +61,7 @@ export class ClusterIdentity {
 
   async #check(connection: ClientConnection): Promise<void> {
     const { clusterId } = await connection.send(metadata, { topics: [], allowAutoTopicCreation: false });
-    this.isInDoubt = false;
+    this.isUnverified = false;
     if (!clusterId) return;
     const previousId = this.#clusterId ?? clusterId;
     this.#clusterId = clusterId;

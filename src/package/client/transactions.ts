@@ -97,13 +97,13 @@ export class Transactions {
 
   /** Reconnects, so that no transaction begins with the producer id of a former cluster. */
   async #checkCluster(): Promise<void> {
-    const checked = this.#cluster.refresh([]).then(() => this.#parts.identity.isInDoubt = false);
+    const checked = this.#cluster.refresh([]).then(() => this.#parts.identity.isUnverified = false);
     // If the brokers are down, the transaction waits for them and reports that itself.
     await within(this.#cluster.options.timers, CHECK_WAIT_MS, checked.catch(() => {}));
   }
 
   async #run<T>(id: string, run: Run<T>, { signal }: CallOptions): Promise<T> {
-    if (this.#parts.identity.isInDoubt) await this.#checkCluster();
+    if (this.#parts.identity.isUnverified) await this.#checkCluster();
     if (this.#abandoned !== null) throw this.#abandoned;
     if (this.#fenced.has(id)) throw this.#fenced.get(id);
     const producer = await this.#producerOf(id);

@@ -161,7 +161,7 @@ const ELECTION_STAGGER_MS = 40;
  *
  * A false alarm is harmless: if most voters can still reach the leader, they reject the pre-vote.
  */
-export function doubtLeader(replica: Replica, state: FollowerState): void {
+export function suspectLeader(replica: Replica, state: FollowerState): void {
   const { config, nowMs } = replica;
   if (!replica.canStand) {
     const waitMs = Math.min(
@@ -254,7 +254,7 @@ export function silenceMs({ fetchMaxWaitMs }: Pick<RaftConfig, "fetchMaxWaitMs">
  */
 function silentLeaderMs(replica: Replica): number {
   if (!replica.unreachable.has(replica.leaderId)) return Infinity;
-  return Math.max(replica.leaderHeardMs + silenceMs(replica.config), replica.nextDoubtMs);
+  return Math.max(replica.leaderHeardMs + silenceMs(replica.config), replica.nextSuspicionMs);
 }
 
 /**
@@ -267,8 +267,8 @@ export function pollFollower(replica: Replica, state: FollowerState): boolean {
     return true;
   }
   if (replica.nowMs >= silentLeaderMs(replica)) {
-    replica.nextDoubtMs = replica.nowMs + PREVOTE_RETRY_MS;
-    doubtLeader(replica, state);
+    replica.nextSuspicionMs = replica.nowMs + PREVOTE_RETRY_MS;
+    suspectLeader(replica, state);
     if (replica.state !== state) return true;
   }
   pollUpkeep(replica, state);
@@ -359,8 +359,10 @@ function sendFetch(replica: Replica, to: NodeId, endpoints: readonly Endpoint[],
 export function followerDeadlineMs(replica: Replica): number {
   const state = replica.state;
   if (state.role === "follower") {
-    const doubtMs = Math.min(state.fetchDeadlineMs, silentLeaderMs(replica));
-    return isFlushed(replica) ? Math.min(doubtMs, replica.peers.readyAtMs(replica.leaderId)) : doubtMs;
+    const suspicionMs = Math.min(state.fetchDeadlineMs, silentLeaderMs(replica));
+    return isFlushed(replica)
+      ? Math.min(suspicionMs, replica.peers.readyAtMs(replica.leaderId))
+      : suspicionMs;
   }
   if (state.role !== "unattached" || !isFlushed(replica)) return Infinity;
   const { peers, searchAtMs, serverIds } = replica;

@@ -68,7 +68,7 @@ export class Replica {
   /** The time at which this process last resumed after a pause. */
   resumedMs = -Infinity;
   /** The earliest time at which a follower may start another pre-vote because its leader seems unreachable. */
-  nextDoubtMs = 0;
+  nextSuspicionMs = 0;
   /** When this replica was started, or when a voter with an epoch above 0 last refused it a vote. */
   refusedMs = 0;
 

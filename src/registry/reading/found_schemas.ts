@@ -54,10 +54,10 @@ export interface Use<Found> {
   readonly isForeign: boolean;
   /**
    * Set if the data may be a plain number whose first bytes only look like a schema id. The caller tries to decode the
-   * data anyway, and sets `hasNumbers` if that fails. After such a failure, all doubtful keys, or all doubtful values,
-   * of the topic are treated as numbers.
+   * data anyway, and sets `hasNumbers` if that fails. After such a failure, all ambiguous keys, or all ambiguous
+   * values, of the topic are treated as numbers.
    */
-  readonly doubt?: { hasNumbers: boolean };
+  readonly ambiguity?: { hasNumbers: boolean };
 }
 
 /** Returns the message that says that a key or value was not decoded, because it may be a plain number. */
@@ -199,7 +199,7 @@ export class FoundSchemas<Found extends FoundSchema> {
  * - The id of another topic's schema can occur too, for example in copied records. That id is trusted once it appears
  *   in data that does not have the size of a number (8 bytes) or, for a key, of a UUID (16 bytes).
  *
- * Data with an untrusted id is decoded on trial, and the result has `doubt` set. The trial needs a schema that
+ * Data with an untrusted id is decoded on trial, and the result has `ambiguity` set. The trial needs a schema that
  * describes a record. For a key, the schema's subject must also be named after the record type. After one failed trial,
  * the caller discards the results of the others.
  */
@@ -220,7 +220,7 @@ async function idCheckerOf<Found extends FoundSchema>(
     if (known.isProven) return { found, isForeign: true };
     const isNamedSo = subjects.has(`${recordName}`) || subjects.has(`${topic}-${recordName}`);
     return isRecord && (part === "value" || isNamedSo)
-      ? { found, isForeign: true, doubt: schemas }
+      ? { found, isForeign: true, ambiguity: schemas }
       : mayBeNumbers(data.schema);
   };
 }

@@ -218,8 +218,8 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     const task = { kind: "decode", maxJsonBytes: this.#maxJsonBytes } as const;
     for await (const outcomes of outcomesOf(pending, { task, party: `reading ${topic}` })) {
       outcomes.forEach(({ problem }, index) => {
-        const doubt = problem && pending[done + index]!.use?.doubt;
-        if (doubt) doubt.hasNumbers = true;
+        const ambiguity = problem && pending[done + index]!.use?.ambiguity;
+        if (ambiguity) ambiguity.hasNumbers = true;
       });
       for (const outcome of outcomes) {
         const one = pending[done++]!;
@@ -377,7 +377,7 @@ function decodedOf<Found extends FoundSchema>(
   { bytes, problem }: Outcome,
 ): Decoded<Found> {
   const found = use?.found ?? null;
-  if (use?.doubt?.hasNumbers) return { json: null, schema: null, problem: mayBeNumbers(use.found.id) };
+  if (use?.ambiguity?.hasNumbers) return { json: null, schema: null, problem: mayBeNumbers(use.found.id) };
   const other = writer && `it was written with schema ${writer.id}, which differs from the given schema`;
   if (problem === null) {
     return other === undefined

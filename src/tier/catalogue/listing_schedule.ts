@@ -43,7 +43,7 @@ export class ListingSchedule {
   }
 
   /** Schedules a full listing soon, because a request to the store has failed. */
-  onDoubt(): void {
+  onStoreFailure(): void {
     this.#needsFullListing = true;
   }
 

@@ -128,7 +128,7 @@ function withoutOlderTwinsOfFailures(input: readonly InputRecord[], tree: Tree):
   });
 }
 
-const hasTwins = (input: readonly InputRecord[]): boolean =>
+const hasNonIncreasingTimes = (input: readonly InputRecord[]): boolean =>
   input.some(({ time }, index) => index > 0 && time <= input[index - 1]!.time);
 
 /** In a backlog, a global table is loaded first, so a row that follows other input overtakes that input. */
@@ -137,11 +137,11 @@ const updatesGlobalTable = (input: readonly InputRecord[]): boolean =>
 
 /** What is true of a trial's input and functions, and no more, so that few programs are excused by a note. */
 export function assumptionsOf({ tree, input, unitMs }: Trial, partitions: number): Assumptions {
-  const isDisordered = hasTwins(input) || updatesGlobalTable(input) ||
+  const isDisordered = hasNonIncreasingTimes(input) || updatesGlobalTable(input) ||
     input.some(({ value }) => value === null) && sourcesOf(tree).some(extractsTime);
   return {
     partitionsOf: () => partitions,
-    hasTwins: hasTwins(input),
+    hasNonIncreasingTimes: hasNonIncreasingTimes(input),
     hasDisorder: unitMs !== undefined && isDisordered,
     hasAnyCode: nodesOf(tree).some(({ operator }) => operator === "sharedRows" || operator === "timer"),
   };
@@ -176,7 +176,8 @@ function misorderedKey(written: readonly Written[], right: readonly Written[]): 
 export function differenceOf({ tree, input }: Trial, { results, warnings }: Outcome): string | null {
   const unordered = warnings.filter(isOfResults).map(unorderedSinkOf);
   if (unordered.includes(undefined)) {
-    const isOfTwins = hasTwins(input) && warnings.some((one) => one.includes("non-increasing timestamps"));
+    const isOfTwins = hasNonIncreasingTimes(input) &&
+      warnings.some((one) => one.includes("non-increasing timestamps"));
     return hasOneAnswer(tree) && !isOfTwins
       ? `a program with one right answer is warned: ${warnings.filter(isOfResults)}`
       : null;

@@ -26,10 +26,10 @@ const plainEvents: Readonly<Record<string, RoleEvent>> = {
 function textOf(role: Role): string {
   if (role.name === "truncating") return `truncating, then ${textOf(role.next)}`;
   if (role.name !== "checking-end") return role.name;
-  const { predecessor, isInDoubt, ahead } = role;
+  const { predecessor, isEndUnverified, ahead } = role;
   const reasons = [
     predecessor && `after ${predecessor.id}`,
-    isInDoubt && "in doubt",
+    isEndUnverified && "in doubt",
     ...ahead.map(({ id }) => `behind ${id}`),
   ];
   return [role.name, ...reasons.filter(Boolean)].join(", ");

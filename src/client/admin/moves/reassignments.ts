@@ -101,23 +101,24 @@ const LOOKUP_MS = 2_000;
 
 /**
  * Returns all running reassignments by `topic-partition`. Sends no request, and returns none, if all of `partitions`
- * are fully in sync. If the request fails or times out, `moves` is empty and `doubt` has the reason; nothing is thrown.
+ * are fully in sync. If the request fails or times out, `moves` is empty and `failure` has the reason; nothing is
+ * thrown.
  */
 export async function movesAmong(
   cluster: Cluster,
   partitions: readonly PartitionMetadata[],
-): Promise<{ readonly moves: ReadonlyMap<string, Reassignment>; readonly doubt: string | null }> {
+): Promise<{ readonly moves: ReadonlyMap<string, Reassignment>; readonly failure: string | null }> {
   // A move ends when all new replicas are in sync, so the controller is not needed otherwise.
   if (partitions.every(({ isr, replicas }) => isr.length >= replicas.length)) {
-    return { moves: new Map(), doubt: null };
+    return { moves: new Map(), failure: null };
   }
   const found = await within(
     cluster.options.timers,
     LOOKUP_MS,
     listReassignments(cluster.forSlowRequests).catch(asError),
   );
-  if (Array.isArray(found)) return { moves: new Map(found.map((one) => [keyOf(one), one])), doubt: null };
-  return { moves: new Map(), doubt: found?.message ?? "the controller does not respond" };
+  if (Array.isArray(found)) return { moves: new Map(found.map((one) => [keyOf(one), one])), failure: null };
+  return { moves: new Map(), failure: found?.message ?? "the controller does not respond" };
 }
 
 /**
@@ -130,7 +131,7 @@ export async function replicationFactors(
 ): Promise<
   { readonly factors: ReadonlyMap<string, readonly number[]>; readonly warning: string | undefined }
 > {
-  const { moves, doubt } = await movesAmong(cluster, topics.flatMap(({ partitions }) => partitions));
+  const { moves, failure } = await movesAmong(cluster, topics.flatMap(({ partitions }) => partitions));
   const factors = new Map(topics.map(({ name: topic, partitions }) => {
     const counts = partitions.map(({ index, replicas }) =>
       replicas.filter((id) => !moves.get(keyOf({ topic, partition: index }))?.removing.includes(id)).length
@@ -139,8 +140,8 @@ export async function replicationFactors(
   }));
   return {
     factors,
-    warning: doubt === null
+    warning: failure === null
       ? undefined
-      : `the replication factor of a topic that is moving may be too high: ${doubt}`,
+      : `the replication factor of a topic that is moving may be too high: ${failure}`,
   };
 }

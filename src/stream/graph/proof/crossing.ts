@@ -2,16 +2,16 @@
  * The step of the static determinism check (notes.ts) that crosses a topic: computes which guarantees still hold for
  * the records that a task reads from it.
  *
- * A `Proof` maps each guarantee to null if it holds, or to a `Doubt`: the text that tells the user why it may not.
- * `without` withdraws guarantees, unless its doubt is null. "place" means that records are in time order, "turn" that
+ * A `Proof` maps each guarantee to null if it holds, or to a `Caveat`: the text that tells the user why it may not.
+ * `without` withdraws guarantees, unless its caveat is null. "place" means that records are in time order, "turn" that
  * equal times keep their write order, and "time" that stream time is deterministic. `ties` tracks the results of one
- * input record, and `twins` the records of one partition whose timestamps do not increase.
+ * input record, and `nonIncreasing` the records of one partition whose timestamps do not increase.
  */
 
 import type { Flow } from "../flow.ts";
 import type { OrderPlan } from "../order_plan.ts";
 import type { Subtopology } from "../topology.ts";
-import { common, type Doubt, type Proof, sortingDoubt, Ties, without } from "./facts.ts";
+import { type Caveat, common, type Proof, sortingCaveat, Ties, without } from "./facts.ts";
 
 export interface Layout {
   readonly flow: Flow;
@@ -20,18 +20,18 @@ export interface Layout {
   readonly partitionsOf: (topic: string) => number;
 }
 
-const LOOP: Doubt = "the topology has a cycle between tasks, so their records cannot be ordered; " +
+const LOOP: Caveat = "the topology has a cycle between tasks, so their records cannot be ordered; " +
   "move the first part into a separate application";
-const AHEAD: Doubt =
+const AHEAD: Caveat =
   "a topic that also feeds a foreign-key join or a regrouping is read ahead while a stream waits for that step; " +
   "move that step into a separate application";
-const TIED: Doubt =
+const TIED: Caveat =
   "the results of one record pass two repartition topics, and reach the second from different tasks; " +
   "set the last key before the first one";
-const TWINS: Doubt =
+const NON_INCREASING: Caveat =
   "records of one partition with non-increasing timestamps pass two repartition topics, and reach the second " +
   "from different tasks; set the last key before the first one";
-const HELD_TIME: Doubt =
+const HELD_TIME: Caveat =
   "stream time behind a repartition topic follows the commits of the tasks before it; use windows";
 
 /** `written` is what holds for the records that the program writes to `topic`; null if it writes none. */
@@ -53,7 +53,7 @@ export function afterTopic(topic: string, written: Proof | null, layout: Layout)
     partitions,
     topics: new Set([...before.topics, topic]),
     ties: spreadOut(before.ties),
-    twins: spreadOut(before.twins),
+    nonIncreasing: spreadOut(before.nonIncreasing),
   };
   if (sources.length > 1 && sources.some((one) => internal.has(one))) {
     read = without(read, ["time"], HELD_TIME);
@@ -80,9 +80,9 @@ function inTopic(topic: string, written: Proof, { flow, plan, internal, partitio
     proof = without(proof, internal.has(topic) ? ["place"] : ["place", "timely"], unsorted);
   }
   if (isSpread && proof.ties === Ties.APART) proof = without(proof, ["place"], TIED);
-  if (isSpread && proof.twins === Ties.APART) proof = without(proof, ["turn"], TWINS);
+  if (isSpread && proof.nonIncreasing === Ties.APART) proof = without(proof, ["turn"], NON_INCREASING);
   // The records of a key that come from several tasks can be sorted only by time.
-  if (proof.together !== null) proof = without(proof, ["order", "last"], sortingDoubt(proof));
-  proof = without(proof, ["sequence", "time"], sortingDoubt(proof));
+  if (proof.together !== null) proof = without(proof, ["order", "last"], sortingCaveat(proof));
+  proof = without(proof, ["sequence", "time"], sortingCaveat(proof));
   return without(proof, ["time"], inputs.length > 1 ? HELD_TIME : null);
 }

@@ -22,16 +22,16 @@ export const FACTS = {
 export type Fact = keyof typeof FACTS;
 
 /** Why a fact is not proven, and what helps. */
-export type Doubt = string;
+export type Caveat = string;
 
-/** The doubt about all results of an operator that has a note. The operators after it get none. */
-export const TOLD: Doubt = "told";
+/** The caveat about all results of an operator that has a note. The operators after it get none. */
+export const TOLD: Caveat = "told";
 
 /** Whether one input record can lead to several records, and whether these can be in different tasks. */
 export const Ties = { NONE: 0, TOGETHER: 1, APART: 2 } as const;
 
-/** A fact is proven if it has no doubt. The other fields say where the records have been. */
-export interface Proof extends Readonly<Record<Fact, Doubt | null>> {
+/** A fact is proven if it has no caveat. The other fields say where the records have been. */
+export interface Proof extends Readonly<Record<Fact, Caveat | null>> {
   /** The topics that the records have passed. */
   readonly topics: ReadonlySet<string>;
   /** The asynchronous steps that the records have passed. */
@@ -42,20 +42,20 @@ export interface Proof extends Readonly<Record<Fact, Doubt | null>> {
    * Like `ties`, for input records of one partition whose timestamps do not increase, so that sorting cannot order
    * them.
    */
-  readonly twins: number;
+  readonly nonIncreasing: number;
   /** The number of partitions of the last topic. */
   readonly partitions: number;
 }
 
-export const factsOf = (doubtOf: (fact: Fact) => Doubt | null): Record<Fact, Doubt | null> =>
-  Object.fromEntries(Object.keys(FACTS).map((fact) => [fact, doubtOf(fact as Fact)])) as never;
+export const factsOf = (caveatOf: (fact: Fact) => Caveat | null): Record<Fact, Caveat | null> =>
+  Object.fromEntries(Object.keys(FACTS).map((fact) => [fact, caveatOf(fact as Fact)])) as never;
 
 /**
- * Returns `proof` with a doubt about `facts`. An earlier doubt stays, because it is nearer to the cause. A null `doubt`
- * changes nothing.
+ * Returns `proof` with a caveat about `facts`. An earlier caveat stays, because it is nearer to the cause. A null
+ * `caveat` changes nothing.
  */
-export function without(proof: Proof, facts: readonly Fact[], doubt: Doubt | null): Proof {
-  return { ...proof, ...factsOf((fact) => proof[fact] ?? (facts.includes(fact) ? doubt : null)) };
+export function without(proof: Proof, facts: readonly Fact[], caveat: Caveat | null): Proof {
+  return { ...proof, ...factsOf((fact) => proof[fact] ?? (facts.includes(fact) ? caveat : null)) };
 }
 
 /** Returns what holds for each of `proofs`. */
@@ -65,7 +65,7 @@ export function common(proofs: readonly Proof[]): Proof {
     topics: new Set(proofs.flatMap(({ topics }) => [...topics])),
     waits: new Set(proofs.flatMap(({ waits }) => [...waits])),
     ties: Math.max(Ties.NONE, ...proofs.map(({ ties }) => ties)),
-    twins: Math.max(Ties.NONE, ...proofs.map(({ twins }) => twins)),
+    nonIncreasing: Math.max(Ties.NONE, ...proofs.map(({ nonIncreasing }) => nonIncreasing)),
     partitions: Math.max(1, ...proofs.map(({ partitions }) => partitions)),
   };
 }
@@ -90,7 +90,9 @@ export function mixed(proofs: readonly Proof[]): Proof {
       // A task lets its asynchronous steps finish before it changes to another topic, but not within a topic.
       if (differ(one.waits, other.waits)) all = without(all, ["place"], OVERTAKEN);
       const isForked = differ(one.topics, other.topics);
-      if (isForked && Math.min(one.twins, other.twins) > Ties.NONE) all = without(all, ["place"], FORKED);
+      if (isForked && Math.min(one.nonIncreasing, other.nonIncreasing) > Ties.NONE) {
+        all = without(all, ["place"], FORKED);
+      }
       const hasMoved = isForked && all.partitions > 1;
       all = { ...all, ties: Math.max(all.ties, hasMoved ? Ties.APART : Ties.TOGETHER) };
     }
@@ -98,8 +100,8 @@ export function mixed(proofs: readonly Proof[]): Proof {
   return proofs.length > 1 ? without(all, ["order", "sequence"], all.place) : all;
 }
 
-/** The doubt about whether sorting by time brings records back into the order of the input. */
-export const sortingDoubt = ({ place, turn }: Proof): Doubt | null => place ?? turn;
+/** The caveat about whether sorting by time brings records back into the order of the input. */
+export const sortingCaveat = ({ place, turn }: Proof): Caveat | null => place ?? turn;
 
 /**
  * Treats the records as events, not table updates: a key's last value is certain only if all records and their order

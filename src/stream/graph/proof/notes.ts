@@ -3,7 +3,7 @@
  * application depend only on its input, and returns a note (a warning text) for each operator where that fails.
  *
  * Facts, which are guarantees such as per-key order, start at the sources. The rules of each operator say which facts
- * it needs and preserves. A `Proof` maps each fact to null if it holds, or else to the reason for doubt. The doubt
+ * it needs and preserves. A `Proof` maps each fact to null if it holds, or else to a caveat. The caveat
  * `TOLD` marks the results of an operator that already has a note, so that downstream operators do not repeat it.
  */
 
@@ -14,8 +14,8 @@ import { internalTopics, readersOf, topicOf, type Topology } from "../topology.t
 import { afterTopic, type Layout } from "./crossing.ts";
 import {
   asEvents,
+  type Caveat,
   common,
-  type Doubt,
   type Fact,
   FACTS,
   factsOf,
@@ -27,7 +27,7 @@ import {
 } from "./facts.ts";
 import { type Operator, type Role, type Rule, RULES } from "./rules.ts";
 
-const TWO_WRITERS: Doubt =
+const TWO_WRITERS: Caveat =
   "tasks that do not wait for each other write that topic; merge() the streams, and call to() once";
 const GLOBAL_ROWS =
   "a join with a global table can give other results from run to run: it needs each row as it was at " +
@@ -37,7 +37,7 @@ const GLOBAL_ROWS =
 export interface Assumptions {
   readonly partitionsOf?: (topic: string) => number;
   /** Records of one partition may have times that do not increase. */
-  readonly hasTwins?: boolean;
+  readonly hasNonIncreasingTimes?: boolean;
   /** Records of different partitions may have the same time. */
   readonly hasTies?: boolean;
   /** A record may arrive after newer ones. */
@@ -82,7 +82,7 @@ class Prover {
   }
 
   notes(): string[] {
-    // Topics and shared stores can form cycles. Each round only adds doubts, so the rounds end.
+    // Topics and shared stores can form cycles. Each round only adds caveats, so the rounds end.
     for (let former = -1, size = 0; size !== former;) {
       const done = new Set<Node>();
       for (const node of this.#nodes) this.#proofOf(node, done);
@@ -126,7 +126,9 @@ class Prover {
       proof = { ...proof, order: common(parents).order };
     }
     // The rows of a table make no results of their own.
-    if (node.looksUp) proof = { ...proof, ties: common(parents).ties, twins: common(parents).twins };
+    if (node.looksUp) {
+      proof = { ...proof, ties: common(parents).ties, nonIncreasing: common(parents).nonIncreasing };
+    }
     for (const rule of rules) {
       problem ??= unmet(proof, rule);
       proof = rule.gives(proof, this.#operators.get(node)!);
@@ -149,7 +151,7 @@ class Prover {
     const topics = subtopology.sources.filter((topic) =>
       readersOf(this.#topology, subtopology, topic).includes(node)
     );
-    const { hasTwins, hasTies, hasDisorder } = this.#assumed;
+    const { hasNonIncreasingTimes, hasTies, hasDisorder } = this.#assumed;
     const read = mixed(topics.map((topic) => {
       const written = proofsOf(this.#nodes.filter((one) => this.#sinkOf(one) === topic));
       const before = written.length === 0 ? null : common(written);
@@ -163,11 +165,14 @@ class Prover {
       ];
       return ofInput.reduce((all, rule) => rule ? rule.gives(all) : all, proof);
     }));
-    const twins = Math.max(read.twins, hasTwins && !node.source!.repartition ? Ties.TOGETHER : Ties.NONE);
+    const nonIncreasing = Math.max(
+      read.nonIncreasing,
+      hasNonIncreasingTimes && !node.source!.repartition ? Ties.TOGETHER : Ties.NONE,
+    );
     // A pattern may have no topics yet.
     return {
       ...read,
-      twins,
+      nonIncreasing,
       topics: new Set([...read.topics, ...node.source!.pattern ? [node.source!.name] : []]),
     };
   }
@@ -192,13 +197,13 @@ class Prover {
 
 const sizeOf = (proof: Proof): number =>
   Object.keys(FACTS).filter((fact) => proof[fact as Fact] !== null).length + proof.topics.size +
-  proof.waits.size + proof.ties + proof.twins + proof.partitions;
+  proof.waits.size + proof.ties + proof.nonIncreasing + proof.partitions;
 
 /** Returns the end of the note about the first need that `proof` does not meet; null if it meets all. */
 function unmet(proof: Proof, { needs, unless }: Pick<Rule, "needs" | "unless">): string | null {
-  const doubted = needs.filter((fact) => proof[fact] !== null);
-  const first = doubted.find((one) => proof[one] !== TOLD);
-  if (first === undefined) return doubted.length > 0 ? TOLD : null;
+  const unproven = needs.filter((fact) => proof[fact] !== null);
+  const first = unproven.find((one) => proof[one] !== TOLD);
+  if (first === undefined) return unproven.length > 0 ? TOLD : null;
   // The last value is uncertain because the records or their order are.
   const fact = first !== "last"
     ? first

@@ -4,10 +4,10 @@
  *
  * A fact is a guarantee, such as "order" (per key), "sequence" (per partition), "place" (time order), "together" (each
  * key in one partition) or "alone" (only one partition); facts.ts lists all. In a `Proof`, null means that the fact
- * holds, and a `Doubt` says why it may not. `without` withdraws facts, unless its doubt is null.
+ * holds, and a `Caveat` says why it may not. `without` withdraws facts, unless its caveat is null.
  */
 
-import { asEvents, type Doubt, type Fact, type Proof, sortingDoubt, Ties, without } from "./facts.ts";
+import { asEvents, type Caveat, type Fact, type Proof, sortingCaveat, Ties, without } from "./facts.ts";
 
 /** What a rule may know of its operator. */
 export interface Operator {
@@ -26,23 +26,23 @@ export interface Rule {
   readonly unless?: string;
 }
 
-const REKEYED: Doubt =
+const REKEYED: Caveat =
   "records with new keys stay in the partitions of their old ones; call repartition() before it, unless each new key contains the old one";
-const HELD: Doubt =
+const HELD: Caveat =
   "records or rows are held back by suppress, onClose or an outer join until a later record reaches their " +
   "task; put it before that operator, keep the keys, or let a join look up a table with a history";
-const FOREIGN: Doubt =
+const FOREIGN: Caveat =
   "a foreign-key join runs asynchronously and skips outdated results, so only its last rows are deterministic; " +
   "continue with table operators, or move the first part into a separate application";
-const WAITED: Doubt =
+const WAITED: Caveat =
   "the task keeps reading while records wait in an asynchronous step; put it before that step";
-const BEHIND: Doubt =
+const BEHIND: Caveat =
   "a record may arrive after newer ones, and is then processed after them; write the input in the " +
   "order of its times, and start the application after an import has ended";
-const UNTIMED: Doubt =
+const UNTIMED: Caveat =
   'a tombstone has no value for the "timestamp" function, so its time depends on the records around it; ' +
   "use the timestamps of the records, or send deletions as values with a time and map them to null";
-const TIED: Doubt = "records with the same time in different partitions come in any order; give them " +
+const TIED: Caveat = "records with the same time in different partitions come in any order; give them " +
   "different times, or put them into one partition";
 
 const same = (input: Proof) => input;
@@ -53,7 +53,7 @@ const rows = (input: Proof): Proof => ({ ...without(input, ["records"], input.or
 
 function rekeyed(input: Proof, { isRepartitioned }: Operator): Proof {
   // A test has one partition, but must tell what more of them would do to an aggregate.
-  const ordered = without(input, ["order"], isRepartitioned ? sortingDoubt(input) : input.sequence);
+  const ordered = without(input, ["order"], isRepartitioned ? sortingCaveat(input) : input.sequence);
   return asEvents(without(ordered, ["together"], input.alone === null ? null : REKEYED));
 }
 
@@ -62,10 +62,10 @@ function counted(input: Proof): Proof {
   return { ...without(input, ["stamps"], input.order && input.place), order: null, last: null };
 }
 
-/** Results that wait for stream time. Their sequence is certain unless `doubt` is set. */
-const held = (input: Proof, doubt: Doubt | null): Proof => ({
+/** Results that wait for stream time. Their sequence is certain unless `caveat` is set. */
+const held = (input: Proof, caveat: Caveat | null): Proof => ({
   ...without(fannedOut(input), ["place"], HELD),
-  sequence: doubt === null ? null : HELD,
+  sequence: caveat === null ? null : HELD,
 });
 
 export const RULES = {

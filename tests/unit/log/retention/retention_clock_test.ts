@@ -13,15 +13,15 @@ function machine(offMs: number | null = null) {
   const now = { wallMs: START_MS, monotonicMs: 5000 };
   const seen: number[] = [];
   const clock = { wallMs: () => now.wallMs, monotonicMs: () => now.monotonicMs };
-  const lastUse = { atMs: offMs && START_MS - offMs, doubtful: [] };
+  const lastUse = { atMs: offMs && START_MS - offMs, suspectJumps: [] };
   let retention = new RetentionClock(clock, lastUse, (byMs) => seen.push(byMs));
   return {
     seen,
     /** A new process, with another monotonic clock. */
     restart() {
-      const { doubtful } = retention;
+      const { suspectJumps } = retention;
       now.monotonicMs = 100;
-      retention = new RetentionClock(clock, { atMs: now.wallMs, doubtful }, (byMs) => seen.push(byMs));
+      retention = new RetentionClock(clock, { atMs: now.wallMs, suspectJumps }, (byMs) => seen.push(byMs));
     },
     /** How old records may be, by the time that they have. */
     limitMs: (retentionMs: number) => retention.limitMs(retentionMs) - START_MS,

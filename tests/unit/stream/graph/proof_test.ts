@@ -139,7 +139,7 @@ const twice = () => numbers().selectKey(String).repartition().groupBy(String).re
 const lookUp = (options = {}) => stream("a", options).join(table("b"), () => 1);
 const ofInput: [() => unknown, Assumptions, RegExp][] = [
   [sum, { hasTies: true }, /of reduce .* as for a sum: .* the same time in different partitions/],
-  [twice, { hasTwins: true }, /of reduce .* non-increasing timestamps/],
+  [twice, { hasNonIncreasingTimes: true }, /of reduce .* non-increasing timestamps/],
   [lookUp, { hasDisorder: true }, /of join .* may arrive after newer ones/],
   [
     () => numbers().join(globalTable("b"), String, () => 1),
@@ -153,7 +153,7 @@ const ofInput: [() => unknown, Assumptions, RegExp][] = [
   ],
   [
     () => numbers().groupBy(String).count().to("out"),
-    { hasTies: true, hasTwins: true, hasDisorder: true },
+    { hasTies: true, hasNonIncreasingTimes: true, hasDisorder: true },
     /^$/,
   ],
 ];

@@ -2,19 +2,19 @@
  * The partitions whose locks a worker may have lost, because their leader has changed or a request has failed. Sluice
  * hands locks to the next leader, so the jobs go on until a leader has confirmed or refused them.
  *
- * A "doubt" is the state of one such partition in a share session (KIP-932): its retry time, and the acknowledgements
- * that are held back. This class only stores that state; `ShareSession` sends the requests.
+ * An `UnconfirmedPartition` is the state of one such partition in a share session (KIP-932): its retry time, and the
+ * acknowledgements that are held back. This class only stores that state; `ShareSession` sends the requests.
  */
 
 import type { Clock } from "../../platform/platform.ts";
 import { reportResult } from "./confirmations.ts";
 import type { Acknowledgement, SharePlace } from "./deliveries.ts";
 
-/** How long a partition may stay in doubt in one session. The time restarts in the session with a new leader. */
-const DOUBT_TIMEOUT_MS = 5_000;
+/** How long a partition may stay unconfirmed in one session. The time restarts in the session with a new leader. */
+const CONFIRMATION_TIMEOUT_MS = 5_000;
 const RETRY_MS = 100;
 
-export interface Doubt {
+export interface UnconfirmedPartition {
   readonly place: SharePlace;
   readonly sinceMs: number;
   /** When to ask the broker again, on the monotonic clock; Infinity while it is being asked. */
@@ -23,14 +23,14 @@ export interface Doubt {
    * Acknowledgements that were sent and may have taken effect. They are resent in a separate request, because their
    * rejection would fail the partition's other acknowledgements too.
    */
-  unconfirmed: Acknowledgement[];
+  sent: Acknowledgement[];
   /** Acknowledgements that are held back until the leader has confirmed the locks. */
   unsent: Acknowledgement[];
 }
 
-export class Doubts {
+export class UnconfirmedPartitions {
   readonly #clock: Clock;
-  readonly #byPlace = new Map<string, Doubt>();
+  readonly #byPlace = new Map<string, UnconfirmedPartition>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -40,7 +40,7 @@ export class Doubts {
     return this.#byPlace.size;
   }
 
-  get all(): Doubt[] {
+  get all(): UnconfirmedPartition[] {
     return [...this.#byPlace.values()];
   }
 
@@ -48,21 +48,21 @@ export class Doubts {
     return Math.min(...this.all.map(({ retryMs }) => retryMs));
   }
 
-  of({ key }: SharePlace): Doubt | undefined {
+  of({ key }: SharePlace): UnconfirmedPartition | undefined {
     return this.#byPlace.get(key);
   }
 
-  /** Begins or continues the doubt about a partition. The broker is asked again after `pauseMs`. */
-  raise(place: SharePlace, pauseMs = RETRY_MS): Doubt {
+  /** Marks a partition as unconfirmed, or keeps it so. The broker is asked again after `pauseMs`. */
+  mark(place: SharePlace, pauseMs = RETRY_MS): UnconfirmedPartition {
     const nowMs = this.#clock.monotonicMs();
-    const doubt = this.of(place) ?? { place, sinceMs: nowMs, retryMs: 0, unconfirmed: [], unsent: [] };
-    doubt.retryMs = nowMs + pauseMs;
-    this.#byPlace.set(place.key, doubt);
-    return doubt;
+    const partition = this.of(place) ?? { place, sinceMs: nowMs, retryMs: 0, sent: [], unsent: [] };
+    partition.retryMs = nowMs + pauseMs;
+    this.#byPlace.set(place.key, partition);
+    return partition;
   }
 
-  isHopeless({ sinceMs }: Doubt): boolean {
-    return this.#clock.monotonicMs() - sinceMs > DOUBT_TIMEOUT_MS;
+  isHopeless({ sinceMs }: UnconfirmedPartition): boolean {
+    return this.#clock.monotonicMs() - sinceMs > CONFIRMATION_TIMEOUT_MS;
   }
 
   end({ key }: SharePlace): void {
@@ -70,16 +70,17 @@ export class Doubts {
   }
 
   /**
-   * Ends a doubt whose acknowledgements will not be sent. Their listeners get false. Returns whether there were any.
+   * Removes a partition whose acknowledgements will not be sent. Their listeners get false. Returns whether there were
+   * any.
    */
   giveUp(place: SharePlace): boolean {
-    const { unconfirmed = [], unsent = [] } = this.of(place) ?? {};
+    const { sent = [], unsent = [] } = this.of(place) ?? {};
     this.end(place);
-    reportResult([...unconfirmed, ...unsent], false);
-    return unconfirmed.length + unsent.length > 0;
+    reportResult([...sent, ...unsent], false);
+    return sent.length + unsent.length > 0;
   }
 
-  /** Moves the acknowledgements of partitions in doubt from the send queue `settled` to their `unsent` lists. */
+  /** Moves the acknowledgements of unconfirmed partitions from the send queue `settled` to their `unsent` lists. */
   holdBack(settled: Acknowledgement[]): void {
     if (this.size === 0) return;
     for (const one of settled.splice(0)) (this.of(one.place)?.unsent ?? settled).push(one);
@@ -87,14 +88,14 @@ export class Doubts {
 
   /** Drops the outcomes of earlier deliveries of records. The broker would take them for those of the new ones. */
   supersede(place: SharePlace, offsets: ReadonlySet<number>): void {
-    const doubt = this.of(place);
-    if (doubt === undefined) return;
+    const partition = this.of(place);
+    if (partition === undefined) return;
     const isOther = ({ firstOffset, lastOffset }: Acknowledgement) =>
       firstOffset === lastOffset
         ? !offsets.has(firstOffset)
         : ![...offsets].some((offset) => firstOffset <= offset && offset <= lastOffset);
-    reportResult([...doubt.unconfirmed, ...doubt.unsent].filter((one) => !isOther(one)), false);
-    doubt.unconfirmed = doubt.unconfirmed.filter(isOther);
-    doubt.unsent = doubt.unsent.filter(isOther);
+    reportResult([...partition.sent, ...partition.unsent].filter((one) => !isOther(one)), false);
+    partition.sent = partition.sent.filter(isOther);
+    partition.unsent = partition.unsent.filter(isOther);
   }
 }
