@@ -68,7 +68,7 @@ export function isRetriable(error: unknown): boolean {
  * Whether a client that runs for long should retry. A broker's unknown error is often temporary too, for example a full
  * disk.
  */
-export function isTemporary(error: unknown): boolean {
+export function isTransient(error: unknown): boolean {
   return isRetriable(error) ||
     (error instanceof BrokerError && error.code === ErrorCode.UNKNOWN_SERVER_ERROR);
 }

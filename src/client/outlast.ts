@@ -15,14 +15,14 @@ interface RetryPolicy {
   /** Checked before and after each back-off. If it returns false, the last error is thrown. */
   isWanted(): boolean;
   /** Whether an error is temporary and should be retried. Default: {@link isOutage}. */
-  isTemporary?(error: unknown): boolean;
+  isTransient?(error: unknown): boolean;
 }
 
 /** Retries `step` until it succeeds. Throws its error if the error is permanent, or after `timeoutMs`. */
 export async function outlast<T>(
   platform: Pick<ClusterOptions, "clock" | "timers" | "random" | "logger">,
   step: () => Promise<T>,
-  { what, timeoutMs, isWanted, isTemporary = isOutage }: RetryPolicy,
+  { what, timeoutMs, isWanted, isTransient = isOutage }: RetryPolicy,
 ): Promise<T> {
   const retries = new Retries(platform, { timeoutMs, backoffMs: 100 });
   const warnings = new WarningLimiter(platform, EVERY_MINUTE);
@@ -30,7 +30,7 @@ export async function outlast<T>(
     try {
       return await step();
     } catch (error) {
-      if (!isTemporary(error) || !isWanted() || !await retries.next() || !isWanted()) throw error;
+      if (!isTransient(error) || !isWanted() || !await retries.next() || !isWanted()) throw error;
       if (!retries.isWithin(SILENT_MS)) {
         warnings.warn(`failed to ${what}; retrying`, { reason: messageOf(error) });
       }

@@ -55,11 +55,11 @@ export async function askUntilServed<T>(cluster: Cluster, ask: () => Promise<T>)
     try {
       return await ask();
     } catch (error) {
-      const isTemporary = error instanceof BrokerError && error.retriable;
-      if (isTemporary && error.code === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS) {
+      const isTransient = error instanceof BrokerError && error.retriable;
+      if (isTransient && error.code === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS) {
         cluster.options.onLoading?.(error, !retries.isWithin(LONG_WAIT_MS));
       }
-      if (!isTemporary || !await retries.next()) throw error;
+      if (!isTransient || !await retries.next()) throw error;
     }
   }
 }

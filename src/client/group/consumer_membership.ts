@@ -9,7 +9,7 @@ import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import { NetworkError } from "../../platform/network/network.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { consumerGroupHeartbeat } from "../../protocol/messages/68_consumer_group_heartbeat.ts";
-import { BrokerError, isTemporary } from "../errors.ts";
+import { BrokerError, isTransient } from "../errors.ts";
 import { Gate } from "../gate.ts";
 import { Repeater } from "../repeater.ts";
 import { NO_GENERATION, type TopicPartitions } from "./consumer_protocol.ts";
@@ -173,7 +173,7 @@ export class ConsumerMembership implements GroupMembership {
       return this.#pauses.after(heartbeatIntervalMs, { isWaiting: !isKnown || this.#target.byId.size === 0 });
     } catch (error) {
       if (this.#hasLeft) return null;
-      if (isTemporary(error) || isUnreleased(error)) {
+      if (isTransient(error) || isUnreleased(error)) {
         return this.#pauses.afterFailure(this.#heartbeatError = error);
       }
       this.failure = asError(error);

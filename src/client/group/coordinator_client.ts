@@ -123,8 +123,8 @@ export class CoordinatorClient {
           this.#cluster.options.onLoading?.(problem, !retries.isWithin(LONG_WAIT_MS));
         }
       } catch (error) {
-        const isTemporary = isConnectionError(error) || (error instanceof BrokerError && error.retriable);
-        if (!isTemporary || this.#closed || abandoned !== this.#abandoned[channel]) throw error;
+        const isTransient = isConnectionError(error) || (error instanceof BrokerError && error.retriable);
+        if (!isTransient || this.#closed || abandoned !== this.#abandoned[channel]) throw error;
         const brokerId = this.nodeId < 0 ? null : this.nodeId;
         if (brokerId !== null) this.#cluster.lostResponses++;
         problem = error instanceof BrokerError ? error : new UnreachableError(messageOf(error), brokerId);

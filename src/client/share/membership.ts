@@ -6,7 +6,7 @@ import { within } from "../../platform/time/within.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { shareGroupHeartbeat } from "../../protocol/messages/76_share_group_heartbeat.ts";
 import type { Cluster } from "../cluster.ts";
-import { BrokerError, isTemporary } from "../errors.ts";
+import { BrokerError, isTransient } from "../errors.ts";
 import { CoordinatorClient } from "../group/coordinator_client.ts";
 import { type AssignedTopic, HeartbeatPauses, JOIN_EPOCH, LEAVE_EPOCH } from "../group/heartbeats.ts";
 import { Repeater } from "../repeater.ts";
@@ -104,7 +104,7 @@ export class ShareMembership {
       return this.#pauses.after(response.heartbeatIntervalMs, { isWaiting: !this.#hasPartitions });
     } catch (error) {
       if (this.#hasLeft) return null;
-      if (isTemporary(error)) return this.#pauses.afterFailure(error);
+      if (isTransient(error)) return this.#pauses.afterFailure(error);
       onFailure(error);
       return null;
     }

@@ -215,8 +215,8 @@ export class ShareWorker {
     }
   }
 
-  /** Prepares the groups and joins them. `isTemporary` chooses the errors to retry; any other one stops the worker. */
-  async #start(isTemporary: (error: unknown) => boolean): Promise<void> {
+  /** Prepares the groups and joins them. `isTransient` chooses the errors to retry; any other one stops the worker. */
+  async #start(isTransient: (error: unknown) => boolean): Promise<void> {
     const cluster = this.#cluster;
     const { stopsWhenEmpty, waitsAtStart = false } = this.#options;
     const isWanted = () => !this.#isStopping && cluster === this.#cluster;
@@ -225,7 +225,7 @@ export class ShareWorker {
         what: "start a worker",
         timeoutMs: stopsWhenEmpty ? OUTAGE_TIMEOUT_MS : Infinity,
         isWanted: () => isWanted() && (waitsAtStart || cluster.brokers.size > 0),
-        isTemporary,
+        isTransient,
       });
     } catch (error) {
       if (isWanted()) this.#fail(error);

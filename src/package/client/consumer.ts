@@ -221,17 +221,17 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
    * Retries loading a schema while the registry is down. Any other failure is kept in the run, which throws it later.
    */
   #awaitRegistry(run: RecordRun<V, K>): Promise<void> {
-    const isTemporary = (error: unknown) => error instanceof RegistryOutage;
+    const isTransient = (error: unknown) => error instanceof RegistryOutage;
     const load = async () => {
       run.retry();
       await run.prepare();
       try {
         void run.prepare();
       } catch (error) {
-        if (isTemporary(error)) throw error;
+        if (isTransient(error)) throw error;
       }
     };
-    return outlast(this.#cluster.options, load, { ...this.#retryPolicy("load a schema"), isTemporary });
+    return outlast(this.#cluster.options, load, { ...this.#retryPolicy("load a schema"), isTransient });
   }
 
   #retryPolicy(what: string) {
@@ -388,8 +388,8 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     await this.#unlessReplaced(this.#open(isOutageOrMissingTopic));
   }
 
-  /** Creates the reader. `isTemporary` chooses the errors to retry. */
-  async #open(isTemporary: (error: unknown) => boolean): Promise<void> {
+  /** Creates the reader. `isTransient` chooses the errors to retry. */
+  async #open(isTransient: (error: unknown) => boolean): Promise<void> {
     const listener = {
       onAssigned: (partitions: TopicPartitions) => this.#onAssigned(partitions),
       onRevoked: (partitions: TopicPartitions) => this.#onRevoked(partitions, false),
@@ -401,7 +401,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     const prepare = () => prepareReader(this.#cluster, this.#options, parts);
     const create = await outlast(platform, prepare, {
       ...this.#retryPolicy("start a consumer"),
-      isTemporary,
+      isTransient,
     });
     if (this.#closing !== null || this.#isReplaced) return;
     const reader = this.#reader = create();

@@ -215,17 +215,17 @@ export class RecordSender {
     const load = async () => {
       for (let loading; (loading = schemaFor(serdes, topic)) !== null;) await loading;
     };
-    const isTemporary = (error: unknown) => error instanceof RegistryOutage;
+    const isTransient = (error: unknown) => error instanceof RegistryOutage;
     try {
       await outlast(this.#parts.platform, load, {
         what: "load a schema",
         timeoutMs: Infinity,
         isWanted,
-        isTemporary,
+        isTransient,
       });
       return true;
     } catch (error) {
-      if (isTemporary(error)) return false;
+      if (isTransient(error)) return false;
       throw error;
     }
   }

@@ -15,7 +15,7 @@ import type { FetchedRecords } from "../../consumer/fetched.ts";
 import { Fetcher } from "../../consumer/fetcher.ts";
 import type { Position } from "../../consumer/positions.ts";
 import { UNKNOWN_OFFSET } from "../../consumer/reading.ts";
-import { BrokerError, isTemporary, UnreachableError } from "../../errors.ts";
+import { BrokerError, isTransient, UnreachableError } from "../../errors.ts";
 import { Gate } from "../../gate.ts";
 import type { TopicPartition } from "../../leaders.ts";
 import { EVERY_MINUTE, SILENT_MS } from "../../warnings.ts";
@@ -240,7 +240,7 @@ export class MemberReader {
       } catch (error) {
         const isOutage = error instanceof UnreachableError && !retries.isWithin(outageTimeoutOf(options));
         if (this.#isStopped) return;
-        if (!isTemporary(error) || isOutage) throw error;
+        if (!isTransient(error) || isOutage) throw error;
         if (!retries.isWithin(SILENT_MS)) {
           this.#warnings.warn("failed to fetch committed offsets; retrying", { reason: messageOf(error) });
         }

@@ -15,7 +15,7 @@ import { syncGroup } from "../../../protocol/messages/14_sync_group.ts";
 import type { Decoded } from "../../../protocol/schema.ts";
 import { Retries } from "../../../platform/time/retries.ts";
 import type { Cluster } from "../../cluster.ts";
-import { BrokerError, isTemporary } from "../../errors.ts";
+import { BrokerError, isTransient } from "../../errors.ts";
 import { EVERY_MINUTE, SILENT_MS } from "../../warnings.ts";
 import { type Assignments, type Assignor, type AssignorMember } from "../assignors/assignor.ts";
 import { assignorOf } from "../assignors/index.ts";
@@ -421,7 +421,7 @@ export class Membership {
       this.onErrorCode(errorCode);
       if (errorCode !== ErrorCode.NONE && this.#rejoinReason === null) {
         const refusal = new BrokerError(`group "${groupId}"`, errorCode);
-        if (isTemporary(refusal)) throw refusal;
+        if (isTransient(refusal)) throw refusal;
         this.#fail(errorCode, null);
       }
       this.#failingSinceMs = null;
