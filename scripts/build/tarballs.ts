@@ -38,7 +38,12 @@ export async function packClient(destination: string): Promise<string> {
     const manifest = {
       name: "sluice-client",
       description: "A client for Sluice and Apache Kafka, on Node, Bun and Deno",
-      ...{ version, license, type, engines, main: entry.default, types: entry.types },
+      version,
+      license,
+      type,
+      engines,
+      main: entry.default,
+      types: entry.types,
       // With the second name, a program imports `sluice/client` if the tarball is installed as `sluice`.
       exports: { ".": entry, "./client": entry },
     };

@@ -153,7 +153,9 @@ export function mockBucket(options: BucketOptions = {}) {
   });
   return {
     endpoint: `${tls === undefined ? "http" : "https"}://127.0.0.1:${server.addr.port}`,
-    ...{ objects: bucket.objects, uploads: bucket.uploads, signers },
+    objects: bucket.objects,
+    uploads: bucket.uploads,
+    signers,
     [Symbol.asyncDispose]: () => server.shutdown(),
   };
 }

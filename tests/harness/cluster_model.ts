@@ -179,13 +179,13 @@ export class ModelledCluster {
       await alterQuota(cluster, [{ entityType: "user", entityName: name }], limits);
     } else if (kind === "acl") {
       await (after ? addAcls : removeAcls)(cluster, [{
-        ...{
-          resourceType: names.ResourceType.TOPIC,
-          resourceName: name,
-          patternType: names.PatternType.LITERAL,
-        },
-        ...{ principal: `User:${name}`, host: "*" },
-        ...{ operation: names.AclOperation.READ, permissionType: names.PermissionType.ALLOW },
+        resourceType: names.ResourceType.TOPIC,
+        resourceName: name,
+        patternType: names.PatternType.LITERAL,
+        principal: `User:${name}`,
+        host: "*",
+        operation: names.AclOperation.READ,
+        permissionType: names.PermissionType.ALLOW,
       }]);
     } else {
       for (const mechanism of SCRAM_MECHANISMS.filter((one) => before?.[one.name] !== after?.[one.name])) {

@@ -26,8 +26,11 @@ export const defaultGroupConfig: GroupConfig = {
   streams: {
     maxSize: 2_147_483_647,
     settingsOf: () => ({
-      ...{ initialRebalanceDelayMs: 3_000, numStandbyReplicas: 0, rackAwareAssignmentTags: [] },
-      ...{ taskOffsetIntervalMs: 60_000, acceptableRecoveryLag: 10_000 },
+      initialRebalanceDelayMs: 3_000,
+      numStandbyReplicas: 0,
+      rackAwareAssignmentTags: [],
+      taskOffsetIntervalMs: 60_000,
+      acceptableRecoveryLag: 10_000,
     }),
     sessionTimeoutMs: () => 45_000,
     heartbeatIntervalMs: () => 5_000,

@@ -83,7 +83,8 @@ function failingNetwork() {
       const line = await real.connect(address, options);
       let isCut = false;
       return {
-        ...{ local: line.local, remote: line.remote },
+        local: line.local,
+        remote: line.remote,
         closeWrite: () => line.closeWrite(),
         close: () => line.close(),
         write(bytes) {
@@ -105,7 +106,11 @@ function failingNetwork() {
 function planFile(cluster: Cluster, file: string) {
   const disk = { readFile: () => encodeUtf8(file) };
   return readClusterFile("cluster.yaml", { disk, env: () => undefined })({
-    ...{ cluster, prune: true, scope: (name) => name.startsWith("cut-"), force: false, resetSecrets: false },
+    cluster,
+    prune: true,
+    scope: (name) => name.startsWith("cut-"),
+    force: false,
+    resetSecrets: false,
     schemas: () => assert.fail("the file has no schemas"),
     hasPassword: () => Promise.resolve(null),
     note() {},

@@ -372,7 +372,10 @@ const brokerCases: readonly RightsCase[] = [
     api: 88,
     // The topology is refused after the rights are checked, because the member does not join.
     body: {
-      ...{ groupId: "absent", memberId: "nobody", memberEpoch: 7, endpointInformationEpoch: 0 },
+      groupId: "absent",
+      memberId: "nobody",
+      memberEpoch: 7,
+      endpointInformationEpoch: 0,
       topology: topologyOf({ sourceTopics: ["orders"], stateChangelogTopics: [internal("absent")] }),
     },
   },
@@ -572,15 +575,25 @@ const shareCases: readonly RightsCase[] = [
   {
     api: 78,
     body: (login: string) => ({
-      ...{ groupId: "readers", memberId: login.slice(-36), shareSessionEpoch: 0, forgottenTopicsData: [] },
-      ...{ maxWaitMs: 0, minBytes: 0, maxBytes: 1000, maxRecords: 0, batchSize: 1, ...acknowledging([]) },
+      groupId: "readers",
+      memberId: login.slice(-36),
+      shareSessionEpoch: 0,
+      forgottenTopicsData: [],
+      maxWaitMs: 0,
+      minBytes: 0,
+      maxBytes: 1000,
+      maxRecords: 0,
+      batchSize: 1,
+      ...acknowledging([]),
     }),
   },
   {
     api: 79,
     versions: [2, 2] as const,
     body: (login: string) => ({
-      ...{ groupId: "readers", memberId: login.slice(-36), shareSessionEpoch: 1 },
+      groupId: "readers",
+      memberId: login.slice(-36),
+      shareSessionEpoch: 1,
       ...acknowledging([{ firstOffset: 0, lastOffset: 0, acknowledgeTypes: [1] }]),
     }),
   },

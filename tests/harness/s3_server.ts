@@ -29,7 +29,9 @@ export async function startS3Server(): Promise<S3Server> {
   const server = new Deno.Command(program, {
     args: ["--port", `127.0.0.1:${port}`, "posix", "--sidecar", metadata, root],
     env: { ROOT_ACCESS_KEY: S3_KEYS.accessKeyId, ROOT_SECRET_KEY: S3_KEYS.secretAccessKey },
-    ...{ stdin: "null", stdout: "null", stderr: "null" },
+    stdin: "null",
+    stdout: "null",
+    stderr: "null",
   }).spawn();
   const endpoint = `http://127.0.0.1:${port}`;
   await until(
@@ -58,13 +60,14 @@ export function bucketConfigs({ endpoint }: Pick<S3Server, "endpoint">): Readonl
 
 /** No source of credentials at all. */
 export const NO_SOURCES: CredentialSources = {
-  ...{ given: null, webIdentity: null, container: null, instanceEndpoint: null },
-  ...{
-    credentialsFile: null,
-    configFile: null,
-    profile: null,
-    tokenService: { endpoint: null, region: null },
-  },
+  given: null,
+  webIdentity: null,
+  container: null,
+  instanceEndpoint: null,
+  credentialsFile: null,
+  configFile: null,
+  profile: null,
+  tokenService: { endpoint: null, region: null },
 };
 
 /** A store in the bucket `archive` of a server, below a prefix. Its warnings go to `warnings`. */
@@ -74,7 +77,11 @@ export function s3StoreAt(
   platform = denoPlatform(),
 ): Promise<ObjectStore> {
   const settings = {
-    ...{ url: "s3://archive/some/prefix", endpoint, region: null, isPathStyle: true, caFile: null },
+    url: "s3://archive/some/prefix",
+    endpoint,
+    region: null,
+    isPathStyle: true,
+    caFile: null,
     credentials: { ...NO_SOURCES, given: S3_KEYS },
     format: { chunkBytes: 1_000_000, compression: "never", keyPairId: null },
     keyPairs: new Map(),

@@ -31,8 +31,12 @@ export async function startSeaweed(
       ...["-master.peers=none", "-master.volumeSizeLimitMB=128", "-volume.max=32", "-volume.minFreeSpace=0"],
       ...portFlags.map((flag, at) => `-${flag}=${ports[at]}`),
     ],
-    ...{ cwd: folder, clearEnv: true, env: { HOME: folder, AWS_EC2_METADATA_DISABLED: "true" } },
-    ...{ stdin: "null", stdout: "null", stderr: "null" },
+    cwd: folder,
+    clearEnv: true,
+    env: { HOME: folder, AWS_EC2_METADATA_DISABLED: "true" },
+    stdin: "null",
+    stdout: "null",
+    stderr: "null",
   }).spawn();
   await using stack = new AsyncDisposableStack();
   stack.defer(async () => {

@@ -119,15 +119,15 @@ export class ShareMember {
   async fetchOnce({ acknowledge = [], ...fields }: FetchFields = {}) {
     const { queue: { groupId }, memberId } = this;
     return await this.client.send(shareFetch, 2, {
-      ...{ groupId, memberId, shareSessionEpoch: fields.shareSessionEpoch ?? this.sessionEpoch++ },
-      ...{
-        maxWaitMs: 0,
-        minBytes: 1,
-        maxBytes: 1 << 20,
-        maxRecords: 500,
-        batchSize: 500,
-        forgottenTopicsData: [],
-      },
+      groupId,
+      memberId,
+      shareSessionEpoch: fields.shareSessionEpoch ?? this.sessionEpoch++,
+      maxWaitMs: 0,
+      minBytes: 1,
+      maxBytes: 1 << 20,
+      maxRecords: 500,
+      batchSize: 500,
+      forgottenTopicsData: [],
       topics: this.#topics(acknowledge),
       ...fields,
     });
@@ -165,7 +165,9 @@ export class ShareMember {
   ): Promise<string> {
     const { queue: { groupId }, memberId } = this;
     const { errorCode, responses } = await this.client.send(shareAcknowledge, 2, {
-      ...{ groupId, memberId, shareSessionEpoch: fields.shareSessionEpoch ?? this.sessionEpoch++ },
+      groupId,
+      memberId,
+      shareSessionEpoch: fields.shareSessionEpoch ?? this.sessionEpoch++,
       isRenewAck: acknowledgements.some((one) => one.slice(2).includes(RENEW)),
       topics: this.#topics(acknowledgements, reason),
       ...fields,

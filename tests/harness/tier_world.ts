@@ -72,7 +72,10 @@ export function tierOn(
   const platform = { ...manualPlatform(disk, time), random };
   return new PartitionTier(
     {
-      ...{ store, cachedStore: store, rights: soleWriter(), isFollowing: false },
+      store,
+      cachedStore: store,
+      rights: soleWriter(),
+      isFollowing: false,
       isEncoding: store instanceof EncodedStore,
       times: TIER_TIMES,
       platform,

@@ -60,7 +60,8 @@ function kafkaInPlaceOf(nodes: TestCluster, id: number, tools: JavaTools) {
 
 Deno.test({
   name: "mixed: a rolling upgrade and the way back lose nothing, although old and new nodes are killed",
-  ...{ ignore: OLD_BINARY === undefined, ...UNSANITIZED },
+  ignore: OLD_BINARY === undefined,
+  ...UNSANITIZED,
   async fn() {
     await using nodes = await startCluster({ configs, node: () => ({ program: [OLD_BINARY!] }) });
     await createLoadTopic(nodes);
@@ -80,10 +81,12 @@ Deno.test({
 
 Deno.test({
   name: "mixed: a cluster with a node of Apache Kafka loses nothing, although nodes of both kinds are killed",
-  ...{ ignore: tools === null, ...UNSANITIZED },
+  ignore: tools === null,
+  ...UNSANITIZED,
   async fn() {
     await using nodes = await startCluster({
-      ...{ form: "controllers", configs },
+      form: "controllers",
+      configs,
       node: (id) => ({ dataDir: `${tools!.workDir}/mixed-${id}` }),
     });
     await createLoadTopic(nodes);

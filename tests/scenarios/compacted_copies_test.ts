@@ -29,8 +29,10 @@ function assertNothingCopiedAgain({ transcript }: StagedCluster): void {
 /** Brokers 1 and 2 have "t", broker 3 may get it, and tombstones wait for replicas for as long as by default. */
 async function patientCluster(): Promise<StagedCluster> {
   const staged = new StagedCluster([["broker"], ["broker"], ["broker"], ["controller"]], {
-    ...{ "log.cleaner.replica.wait.ms": 604_800_000, "replica.fetch.max.bytes": 1 },
-    ...{ "rebalance.mode": "off", "rebalance.throttle.bytes.per.second": 100 },
+    "log.cleaner.replica.wait.ms": 604_800_000,
+    "replica.fetch.max.bytes": 1,
+    "rebalance.mode": "off",
+    "rebalance.throttle.bytes.per.second": 100,
   }, LINES);
   await staged.start();
   await staged.createTopic("t", [1, 2], COMPACTED);

@@ -100,14 +100,18 @@ class StoreWorld {
     const store = this.bucket.clientOf(life);
     return new PartitionTier(
       {
-        ...{ store, cachedStore: store, rights: soleWriter(), isFollowing: false, isEncoding: false },
-        ...{ times: TIMES, platform, logger: silentLogger },
-        ...{
-          memory: new ReadMemory(platform, limits),
-          brokerId: 1 as NodeId,
-          throttleUpload: () => Promise.resolve(),
-          retentionClock: new RetentionClock(clock),
-        },
+        store,
+        cachedStore: store,
+        rights: soleWriter(),
+        isFollowing: false,
+        isEncoding: false,
+        times: TIMES,
+        platform,
+        logger: silentLogger,
+        memory: new ReadMemory(platform, limits),
+        brokerId: 1 as NodeId,
+        throttleUpload: () => Promise.resolve(),
+        retentionClock: new RetentionClock(clock),
       },
       partition,
       { log, isLeader, isNew: false, mayBeLost: false, onReadFinished() {}, onStale() {} },

@@ -29,7 +29,10 @@ async function busyCluster() {
       ...platform,
       logger: { ...silentLogger, warn: (message) => void ofClients.push(message) },
       bootstrap: staged.cluster.nodes.map(({ address }) => address),
-      ...{ clientId: "test", softwareVersion: "1", requestTimeoutMs: 30_000, connectTimeoutMs: 3000 },
+      clientId: "test",
+      softwareVersion: "1",
+      requestTimeoutMs: 30_000,
+      connectTimeoutMs: 3000,
     });
   const producer = new Producer(connect());
   every(platform.timers, 200, () => void producer.send("t", { key: null, value: new Uint8Array(1) }));

@@ -46,7 +46,13 @@ async function newService() {
   const { kafka } = await connect();
   const runs: { readonly job: Job<number>; readonly atMs: number }[] = [];
   return {
-    ...{ small, admin, kafka, warnings, events, runs, connect },
+    small,
+    admin,
+    kafka,
+    warnings,
+    events,
+    runs,
+    connect,
     wait: (ms: number) => world.runFor(ms * 1000),
     send: (topic: string, values: readonly number[]) =>
       small.until(kafka.send(topic, values.map((value) => ({ key: `k${value % 8}`, value })))),

@@ -58,8 +58,13 @@ export class StagedCluster {
     const plan: ClusterPlan = {
       nodes: roles.map((roles, at) => ({ id: at + 1, host: `10.0.0.${at + 1}`, roles, joinsLate: false })),
       quorum: roles.length === 1 ? "alone" : "named",
-      ...{ flushes: false, losesTogether: false, hasRacks: false, hasLogins: false, isTiered: false },
-      ...{ replicationFactor: roles.length, minInSync: 1 },
+      flushes: false,
+      losesTogether: false,
+      hasRacks: false,
+      hasLogins: false,
+      isTiered: false,
+      replicationFactor: roles.length,
+      minInSync: 1,
     };
     const bucket = "remote.storage.url" in settings
       ? new Bucket(this.world.scheduler, this.world.prng.fork())
@@ -197,7 +202,9 @@ export class StagedCluster {
   async createTopic(name: string, brokerIds: number[], configs: Record<string, string> = {}): Promise<void> {
     const { topics } = await this.send(brokerIds[0]!, createTopics, {
       topics: [{
-        ...{ name, numPartitions: -1, replicationFactor: -1 },
+        name,
+        numPartitions: -1,
+        replicationFactor: -1,
         assignments: [{ partitionIndex: 0, brokerIds }],
         configs: Object.entries(configs).map(([name, value]) => ({ name, value })),
       }],
@@ -243,7 +250,9 @@ export class StagedCluster {
     const producer = { producerId: this.#producerId++, producerEpoch: 0 };
     const timestamp = records[0]!.timestamp ?? this.#client.clock.wallMs();
     const bytes = batch(records.map((record) => ({ timestamp, ...record })), {
-      ...{ ...producer, baseSequence: 0, isTransactional },
+      ...producer,
+      baseSequence: 0,
+      isTransactional,
     });
     const offset = await this.#commit(topic, (leader) => leader.append(bytes, { origin: "coordinator" }));
     const transaction = (ends: "commit" | "abort") => {
@@ -280,11 +289,9 @@ export class StagedCluster {
       const request = { maxWaitMs: 0, minBytes: 0, isolationLevel, topics: [{ topic, topicId, partitions }] };
       const data = (await this.send(localId, fetch, request)).responses[0]!.partitions[0]!;
       const fetched = new FetchedRecords({ topic, partition: 0 }, {
-        ...{
-          records: data.records ?? new Uint8Array(0),
-          fromOffset: offset,
-          highWatermark: data.highWatermark,
-        },
+        records: data.records ?? new Uint8Array(0),
+        fromOffset: offset,
+        highWatermark: data.highWatermark,
         abortedTransactions: data.abortedTransactions ?? [],
       });
       fetched.forEach((

@@ -246,7 +246,10 @@ async function over(
       await lab.produce(
         topic,
         keys.map((key, at) => ({
-          ...{ key, value: encodeUtf8(`${at}`), timestamp, headers: [] },
+          key,
+          value: encodeUtf8(`${at}`),
+          timestamp,
+          headers: [],
           partition: (topic === "a" ? hashOfA : hashOfB)(key, partitions),
         })),
       );

@@ -6,7 +6,9 @@ import { SMALL_SEGMENTS, StagedCluster } from "./staged_cluster.ts";
 
 export const COMPACTED = {
   ...SMALL_SEGMENTS,
-  ...{ "cleanup.policy": "compact", "delete.retention.ms": "500", "min.cleanable.dirty.ratio": "0.01" },
+  "cleanup.policy": "compact",
+  "delete.retention.ms": "500",
+  "min.cleanable.dirty.ratio": "0.01",
 };
 
 /** Brokers 1 and 2 have the topic "t", and node 3 is the controller. */

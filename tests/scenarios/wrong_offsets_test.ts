@@ -117,7 +117,8 @@ for (const [what, harm] of Object.entries(HARMS)) {
       await staged.send(1, incrementalAlterConfigs, {
         validateOnly: false,
         resources: [{
-          ...{ resourceType: ConfigResourceType.TOPIC, resourceName: "t" },
+          resourceType: ConfigResourceType.TOPIC,
+          resourceName: "t",
           configs: [{ name: "cleanup.policy", configOperation: 0, value: "compact" }],
         }],
       });

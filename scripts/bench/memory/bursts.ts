@@ -28,15 +28,21 @@ const residentMiB = () => Math.round(residentBytes([pid]) / 2 ** 20);
 
 const bursts: Readonly<Record<string, Omit<Load, "port">>> = {
   "200 connections, 1 MB batches": {
-    ...{ connections: 200, pipelined: 1, seconds: 10 },
+    connections: 200,
+    pipelined: 1,
+    seconds: 10,
     frame: produceFrame(TOPIC, { count: 980, size: 1000 }),
   },
   "1,000 connections, 100 B records": {
-    ...{ connections: 1000, pipelined: 1, seconds: 3 },
+    connections: 1000,
+    pipelined: 1,
+    seconds: 3,
     frame: produceFrame(TOPIC, { count: 1, size: 100 }),
   },
   "a consumer, fetches of 1 MB": {
-    ...{ connections: 1, pipelined: 2, seconds: 3 },
+    connections: 1,
+    pipelined: 2,
+    seconds: 3,
     frame: fetchFrame(TOPIC, 1024 * 1024),
   },
 };

@@ -240,7 +240,11 @@ async function main(): Promise<void> {
   const runner = new PairRunner(bench);
   try {
     const session = new Session({
-      ...{ runner, ours, others, java: await javaVersion(), result: await earlier() },
+      runner,
+      ours,
+      others,
+      java: await javaVersion(),
+      result: await earlier(),
     });
     await session.run(await usable(wanted, others));
   } finally {

@@ -32,21 +32,28 @@ export function sweepPlots({ sweep }: BenchResult): Plot[] {
     {
       file: "latency.svg",
       chart: {
-        ...{ title: "p99 end to end against offered load", xLabel, yLabel: "ms (logarithmic)", logY: true },
+        title: "p99 end to end against offered load",
+        xLabel,
+        yLabel: "ms (logarithmic)",
+        logY: true,
         series: series((point) => point.figures.p99Ms),
       },
     },
     {
       file: "throughput.svg",
       chart: {
-        ...{ title: "Throughput against offered load", xLabel, yLabel: "records/s" },
+        title: "Throughput against offered load",
+        xLabel,
+        yLabel: "records/s",
         series: series((point) => point.figures.produceRecordsPerSecond),
       },
     },
     {
       file: "cpu.svg",
       chart: {
-        ...{ title: "Broker CPU against offered load", xLabel, yLabel: "% of a core" },
+        title: "Broker CPU against offered load",
+        xLabel,
+        yLabel: "% of a core",
         series: series((point) => point.figures.brokerCpuShare),
       },
     },
@@ -74,12 +81,10 @@ const RATIO_PLOTS: readonly RatioPlot[] = [
 ];
 
 const SHORT: Partial<Record<FigureName, string>> = {
-  ...{
-    produceMBps: "produce",
-    produceCpuPerGB: "produce",
-    consumeMBps: "consume",
-    consumeCpuPerGB: "consume",
-  },
+  produceMBps: "produce",
+  produceCpuPerGB: "produce",
+  consumeMBps: "consume",
+  consumeCpuPerGB: "consume",
 };
 
 function barsOf(workload: WorkloadResult, figures: readonly FigureName[]): RatioBar[] {

@@ -51,9 +51,15 @@ const served: ReadonlyMap<number, Served> = new Map([
     brokers: [{ nodeId: 1, host: address.hostname, port: address.port }],
     controllerId: 1,
     topics: (topics ?? []).map(({ name }) => ({
-      ...{ errorCode: 0, name },
+      errorCode: 0,
+      name,
       partitions: Array.from({ length: partitionCounts.get(name!) ?? 1 }, (_, partitionIndex) => ({
-        ...{ errorCode: 0, partitionIndex, leaderId: 1, leaderEpoch: 0, replicaNodes: [1], isrNodes: [1] },
+        errorCode: 0,
+        partitionIndex,
+        leaderId: 1,
+        leaderEpoch: 0,
+        replicaNodes: [1],
+        isrNodes: [1],
       })),
     })),
   })),

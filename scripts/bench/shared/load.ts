@@ -104,8 +104,11 @@ export async function run(load: Load): Promise<LoadResult> {
   const frames = concatenate(Array.from({ length: load.pipelined }, () => load.frame));
   const startMs = performance.now();
   const course: Course = {
-    ...{ frames, endMs: startMs + load.seconds * 1000 },
-    ...{ bytesLeft: load.maxBytes ?? Infinity, bytes: 0, latencies: [] },
+    frames,
+    endMs: startMs + load.seconds * 1000,
+    bytesLeft: load.maxBytes ?? Infinity,
+    bytes: 0,
+    latencies: [],
   };
   await Promise.all(connections.map((connection) => runConnection(connection, load, course)));
   const seconds = (performance.now() - startMs) / 1000;

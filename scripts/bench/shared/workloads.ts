@@ -55,15 +55,18 @@ export const workloads: readonly Workload[] = [
   {
     name: "Metadata of 1,000 partitions",
     load: { connections: 4, pipelined: 1, frame: requestFrame(metadata, 9, { topics: null }) },
-    ...{ figure: "requestsPerSecond", isWide: true },
+    figure: "requestsPerSecond",
+    isWide: true,
   },
   {
     name: "append to 1,000 partitions",
     load: {
-      ...{ connections: 1, pipelined: 2 },
+      connections: 1,
+      pipelined: 2,
       frame: produceFrame(WIDE_TOPIC, { count: 1, size: 1010 }, { partitions }),
     },
-    ...{ figure: "megabytesPerSecond", isWide: true },
+    figure: "megabytesPerSecond",
+    isWide: true,
   },
   {
     name: "fetch from 1,000 partitions",
@@ -71,7 +74,9 @@ export const workloads: readonly Workload[] = [
       connections: 1,
       pipelined: 1,
       frame: requestFrame(fetch, 12, {
-        ...{ maxWaitMs: 500, minBytes: 1, maxBytes: 50 * 1024 * 1024 },
+        maxWaitMs: 500,
+        minBytes: 1,
+        maxBytes: 50 * 1024 * 1024,
         topics: [{
           topic: WIDE_TOPIC,
           partitions: partitions.map((partition) => ({
@@ -82,7 +87,8 @@ export const workloads: readonly Workload[] = [
         }],
       }),
     },
-    ...{ figure: "megabytesPerSecond", isWide: true },
+    figure: "megabytesPerSecond",
+    isWide: true,
   },
   {
     name: "offsets of 1,000 partitions",
@@ -98,7 +104,8 @@ export const workloads: readonly Workload[] = [
         }],
       }),
     },
-    ...{ figure: "requestsPerSecond", isWide: true },
+    figure: "requestsPerSecond",
+    isWide: true,
   },
 ];
 

@@ -79,8 +79,15 @@ function addSegment(partition: TieredPartition, baseOffset: number): void {
   setPartitionLeaderEpoch(bytes, 0, 0);
   const empty = { position: 0, byteLength: 0 };
   const manifest = encodeManifest(partition, {
-    ...{ id, baseOffset, endOffset: baseOffset + 1, sizeBytes: bytes.length, brokerId: 1 as NodeId },
-    ...{ maxTimestampMs: Date.now(), copiedMs: Date.now(), hasAborted: false, isEncoded: false },
+    id,
+    baseOffset,
+    endOffset: baseOffset + 1,
+    sizeBytes: bytes.length,
+    brokerId: 1 as NodeId,
+    maxTimestampMs: Date.now(),
+    copiedMs: Date.now(),
+    hasAborted: false,
+    isEncoded: false,
     epochs: [{ epoch: 0, startOffset: baseOffset }],
     indexes: {
       offset: empty,

@@ -9,7 +9,10 @@ const MEMBER = "a-member";
 
 /** The heartbeat with which a member joins. */
 const joining = (changes: object = {}) => ({ fresh }: OddContext) => ({
-  ...{ groupId: fresh, memberId: MEMBER, memberEpoch: 0, rebalanceTimeoutMs: 60_000 },
+  groupId: fresh,
+  memberId: MEMBER,
+  memberEpoch: 0,
+  rebalanceTimeoutMs: 60_000,
   subscribedTopicNames: ["one"],
   topicPartitions: [],
   ...changes,
@@ -65,7 +68,10 @@ const heartbeat = {
   "one that says nothing new of a member that is not there": staying({ memberId: "x" }),
   "an epoch of the future": staying((epoch) => ({ memberEpoch: epoch + 1 })),
   "a member that joins again": staying({
-    ...{ memberEpoch: 0, rebalanceTimeoutMs: 60_000, subscribedTopicNames: ["one"], topicPartitions: [] },
+    memberEpoch: 0,
+    rebalanceTimeoutMs: 60_000,
+    subscribedTopicNames: ["one"],
+    topicPartitions: [],
   }),
   "other topics": staying({ subscribedTopicNames: ["three"] }),
   "a goodbye": staying({ memberEpoch: -1 }),

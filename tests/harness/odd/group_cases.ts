@@ -240,7 +240,9 @@ const initProducerId = {
   }),
   "an epoch without an id": { transactionalId: null, transactionTimeoutMs: 1_000, producerEpoch: 3 },
   "the largest id": ({ fresh }: OddContext) => ({
-    ...{ transactionalId: fresh, transactionTimeoutMs: 1_000, producerId: Number(INT64_MAX) },
+    transactionalId: fresh,
+    transactionTimeoutMs: 1_000,
+    producerId: Number(INT64_MAX),
     producerEpoch: 3,
   }),
   "an id without an epoch": { transactionalId: null, transactionTimeoutMs: 1_000, producerId: 3 },

@@ -108,7 +108,9 @@ class Talk {
     const codes = [];
     for (const partitionIndex of [0, 1]) {
       const { topics } = await this.client.send(offsetCommit, version, {
-        ...{ groupId: this.groupId, memberId, generationIdOrMemberEpoch: epoch },
+        groupId: this.groupId,
+        memberId,
+        generationIdOrMemberEpoch: epoch,
         topics: [{
           name: "two",
           partitions: [{ partitionIndex, committedOffset: 1, committedMetadata: "" }],
@@ -131,8 +133,12 @@ class Talk {
   /** Resolves with the error code of a classic JoinGroup, once that is final. */
   async joinClassic(): Promise<number> {
     const { errorCode } = await this.client.send(joinGroup, 9, {
-      ...{ groupId: this.groupId, memberId: "", sessionTimeoutMs: 10_000, rebalanceTimeoutMs: 10_000 },
-      ...{ protocolType: "consumer", protocols: [{ name: "stream", metadata: new Uint8Array() }] },
+      groupId: this.groupId,
+      memberId: "",
+      sessionTimeoutMs: 10_000,
+      rebalanceTimeoutMs: 10_000,
+      protocolType: "consumer",
+      protocols: [{ name: "stream", metadata: new Uint8Array() }],
     });
     return errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS ? await this.joinClassic() : errorCode;
   }
@@ -424,7 +430,9 @@ const conversations: Record<string, (talk: Talk) => Promise<void>> = {
     await client.send(consumerGroupHeartbeat, 1, { groupId: "consumers", ...consumer });
     await talk.beat("joins a consumer group", talk.thread("b"), { groupId: "consumers" });
     answers["description"] = await client.send(streamsGroupTopologyDescriptionUpdate, 0, {
-      ...{ groupId, memberId: "a", topologyEpoch: 0 },
+      groupId,
+      memberId: "a",
+      topologyEpoch: 0,
       topologyDescription: { subtopologies: [], globalStores: [] },
     });
     await talk.beat("leaves", a, { memberEpoch: -1 });

@@ -23,8 +23,14 @@ export function internal(name: string, more: Partial<InternalTopic> = {}): Inter
 /** A topology whose subtopologies have the ids "0", "1" and so on. */
 export function topologyOf(...parts: Partial<Subtopology>[]): Topology {
   const subtopologies = parts.map((part, index) => ({
-    ...{ subtopologyId: String(index), sourceTopics: [], sourceTopicRegex: [], stateChangelogTopics: [] },
-    ...{ repartitionSinkTopics: [], repartitionSourceTopics: [], copartitionGroups: [], ...part },
+    subtopologyId: String(index),
+    sourceTopics: [],
+    sourceTopicRegex: [],
+    stateChangelogTopics: [],
+    repartitionSinkTopics: [],
+    repartitionSourceTopics: [],
+    copartitionGroups: [],
+    ...part,
   }));
   return { epoch: 0, subtopologies };
 }
@@ -44,21 +50,21 @@ export class StreamThread {
   request(fields: Fields = {}): StreamsGroupHeartbeatRequest {
     const { groupId, memberId, instanceId = null } = this.identity;
     return {
-      ...{
-        groupId,
-        memberId,
-        instanceId,
-        memberEpoch: this.epoch,
-        endpointInformationEpoch: this.#endpointsEpoch,
-      },
-      ...{ rackId: null, rebalanceTimeoutMs: -1, topology: null, processId: null, userEndpoint: null },
-      ...{
-        clientTags: null,
-        taskOffsets: null,
-        taskEndOffsets: null,
-        shutdownApplication: false,
-        ...this.tasks,
-      },
+      groupId,
+      memberId,
+      instanceId,
+      memberEpoch: this.epoch,
+      endpointInformationEpoch: this.#endpointsEpoch,
+      rackId: null,
+      rebalanceTimeoutMs: -1,
+      topology: null,
+      processId: null,
+      userEndpoint: null,
+      clientTags: null,
+      taskOffsets: null,
+      taskEndOffsets: null,
+      shutdownApplication: false,
+      ...this.tasks,
       ...this.epoch === 0 &&
         { rebalanceTimeoutMs: 30_000, processId: memberId, clientTags: [], ...this.identity },
       ...fields,

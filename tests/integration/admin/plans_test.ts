@@ -228,8 +228,12 @@ Deno.test("a plan whose underlying state has changed is shown again, and not run
   const [path, body] = ["/consumer-groups/staler/reset", { to: "latest" }];
   const plan = await node.rest.done("POST", `${path}?plan=true`, body);
   assert.deepEqual(plan.changes, [{
-    ...{ action: "change", kind: "offset", name: "staler stale-0" },
-    ...{ details: ["1 -> 4", "3 skipped"], risk: "data", outcome: "planned" },
+    action: "change",
+    kind: "offset",
+    name: "staler stale-0",
+    details: ["1 -> 4", "3 skipped"],
+    risk: "data",
+    outcome: "planned",
   }]);
   await done("produce stale", "e\n");
   const { plan: newer } = await node.rest.refused(409, "POST", `${path}?ifPlan=${plan.id}`, { body });

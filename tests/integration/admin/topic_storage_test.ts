@@ -30,12 +30,30 @@ Deno.test("topic describe --storage: segments, offsets, sizes and what compactio
   assert.equal(sizes.length, 4);
   const sealed = sizes.slice(0, -1).reduce((sum, size) => sum + size, 0);
   assert.deepEqual(replicas[0], {
-    ...{ partition: 0, broker: 1, logDir, sizeBytes: sealed + sizes.at(-1)!, segments: 4 },
-    ...{ startOffset: 0, endOffset: 4, offsetLag: 0, cleanBytes: 0, dirtyBytes: sealed, dirtyRatio: 1 },
+    partition: 0,
+    broker: 1,
+    logDir,
+    sizeBytes: sealed + sizes.at(-1)!,
+    segments: 4,
+    startOffset: 0,
+    endOffset: 4,
+    offsetLag: 0,
+    cleanBytes: 0,
+    dirtyBytes: sealed,
+    dirtyRatio: 1,
   });
   assert.deepEqual(replicas[1], {
-    ...{ partition: 1, broker: 1, logDir, sizeBytes: 0, segments: 1 },
-    ...{ startOffset: 0, endOffset: 0, offsetLag: 0, cleanBytes: 0, dirtyBytes: 0, dirtyRatio: 0 },
+    partition: 1,
+    broker: 1,
+    logDir,
+    sizeBytes: 0,
+    segments: 1,
+    startOffset: 0,
+    endOffset: 0,
+    offsetLag: 0,
+    cleanBytes: 0,
+    dirtyBytes: 0,
+    dirtyRatio: 0,
   });
   const plain = await runCommand(words);
   assert.equal(

@@ -39,7 +39,10 @@ function appendTo(directory: string, bytes: Uint8Array, baseOffset: number): voi
 
 async function commit(client: WireClient, groupId: string): Promise<number | undefined> {
   const { topics } = await client.send(offsetCommit, 9, {
-    ...{ groupId, generationIdOrMemberEpoch: -1, memberId: "", groupInstanceId: null },
+    groupId,
+    generationIdOrMemberEpoch: -1,
+    memberId: "",
+    groupInstanceId: null,
     topics: [{
       name: "t",
       partitions: [
@@ -53,8 +56,11 @@ async function commit(client: WireClient, groupId: string): Promise<number | und
 Deno.test("records of unknown types are kept and named, over compaction and restarts", async () => {
   await using broker = await startBroker({
     configs: {
-      ...{ "offsets.topic.num.partitions": 1, "offsets.retention.check.interval.ms": 100 },
-      ...{ "log.roll.ms": 100, "log.cleaner.backoff.ms": 50, "log.cleaner.min.cleanable.ratio": 0 },
+      "offsets.topic.num.partitions": 1,
+      "offsets.retention.check.interval.ms": 100,
+      "log.roll.ms": 100,
+      "log.cleaner.backoff.ms": 50,
+      "log.cleaner.min.cleanable.ratio": 0,
     },
   });
   {

@@ -15,7 +15,10 @@ Deno.test("forwarding replaces the fetches of a follower that takes part, also a
   });
   const wire = await cluster.connect(1);
   const topics = [{
-    ...{ name: "flow", numPartitions: -1, replicationFactor: -1, configs: [] },
+    name: "flow",
+    numPartitions: -1,
+    replicationFactor: -1,
+    configs: [],
     assignments: [{ partitionIndex: 0, brokerIds: [1, 2, 3] }],
   }];
   await eventually(async () => {

@@ -32,15 +32,25 @@ const settings = {
 };
 
 const joining: Omit<ConsumerGroupHeartbeatRequest, "memberId"> = {
-  ...{ groupId: "g", memberEpoch: 0, instanceId: null, rackId: null, rebalanceTimeoutMs: 60_000 },
-  ...{ subscribedTopicNames: ["t"], subscribedTopicRegex: null, serverAssignor: null, topicPartitions: [] },
+  groupId: "g",
+  memberEpoch: 0,
+  instanceId: null,
+  rackId: null,
+  rebalanceTimeoutMs: 60_000,
+  subscribedTopicNames: ["t"],
+  subscribedTopicRegex: null,
+  serverAssignor: null,
+  topicPartitions: [],
 };
 
 /** Has the offsets topic made, and stores a position of a group without members. */
 async function commit(client: WireClient): Promise<void> {
   await client.send(findCoordinator, 4, { keyType: 0, coordinatorKeys: ["g"] });
   const request = {
-    ...{ groupId: "g", generationIdOrMemberEpoch: -1, memberId: "", groupInstanceId: null },
+    groupId: "g",
+    generationIdOrMemberEpoch: -1,
+    memberId: "",
+    groupInstanceId: null,
     topics: [{
       name: "t",
       partitions: [{
@@ -153,14 +163,13 @@ Deno.test("an empty group changes its protocol with the first member, and keeps 
 
   const joinClassic = async () => {
     const { errorCode, memberId } = await client.send(joinGroup, 3, {
-      ...{
-        groupId: "g",
-        sessionTimeoutMs: 6_000,
-        rebalanceTimeoutMs: 6_000,
-        memberId: "",
-        groupInstanceId: null,
-      },
-      ...{ protocolType: "consumer", protocols: [{ name: "range", metadata: new Uint8Array(0) }] },
+      groupId: "g",
+      sessionTimeoutMs: 6_000,
+      rebalanceTimeoutMs: 6_000,
+      memberId: "",
+      groupInstanceId: null,
+      protocolType: "consumer",
+      protocols: [{ name: "range", metadata: new Uint8Array(0) }],
     });
     return [errorCode, memberId !== ""];
   };
@@ -175,8 +184,13 @@ Deno.test("an empty group changes its protocol with the first member, and keeps 
 async function allow(client: WireClient, principal: string, topic: string): Promise<void> {
   const { results } = await client.send(createAcls, 3, {
     creations: [{
-      ...{ resourceType: ResourceType.TOPIC, resourceName: topic, resourcePatternType: PatternType.LITERAL },
-      ...{ principal, host: "*", operation: AclOperation.READ, permissionType: PermissionType.ALLOW },
+      resourceType: ResourceType.TOPIC,
+      resourceName: topic,
+      resourcePatternType: PatternType.LITERAL,
+      principal,
+      host: "*",
+      operation: AclOperation.READ,
+      permissionType: PermissionType.ALLOW,
     }],
   });
   assert.deepEqual(results.map(({ errorCode }) => errorCode), [ErrorCode.NONE]);

@@ -135,7 +135,8 @@ test("a redrive tells jobs with the same offset and value apart by their keys an
   const facts = Object.entries({ topic, partition: "0", offset: "0", group: groupId });
   const headers = facts.map(([name, value]): [string, string] => [`__dlq.errors.${name}`, value]);
   const letter = (key: string, own: string) => ({
-    ...{ key, value: "same" },
+    key,
+    value: "same",
     headers: [["own", own] as [string, string], ...headers],
   });
   await send(client, { topic: letters }, [
@@ -349,12 +350,11 @@ test("jobs are listed with their states, and one that does not run can be cancel
   const letters = `dlq.${freshTopic()}`;
   await createTopic(client, letters, { configs: { "errors.deadletterqueue.group.enable": "true" } });
   const queue = await newQueue(client, {
-    ...{
-      "share.delayed.delivery.enable": true,
-      "share.key.order.enable": true,
-      "share.retry.backoff.ms": 3_600_000,
-    },
-    ...{ "errors.deadletterqueue.topic.name": letters, "errors.deadletterqueue.whole.record.enable": true },
+    "share.delayed.delivery.enable": true,
+    "share.key.order.enable": true,
+    "share.retry.backoff.ms": 3_600_000,
+    "errors.deadletterqueue.topic.name": letters,
+    "errors.deadletterqueue.whole.record.enable": true,
   });
   const later = { headers: [["sluice-deliver-at", "4102444800000"]] } as const;
   await send(client, queue, [{ key: "a" }, { key: "a" }, { key: "b" }, { key: "c" }, later, later]);

@@ -26,15 +26,23 @@ Deno.test("streams groups: the answers are those of a real Kafka", async () => {
 const shared = sharedBroker({
   http: "127.0.0.1:0",
   configs: {
-    ...{ "group.streams.initial.rebalance.delay.ms": 0, "group.streams.assignment.interval.ms": 0 },
-    ...{ "group.streams.min.assignment.interval.ms": 0, "group.streams.max.assignment.interval.ms": 10 },
-    ...{ "group.streams.heartbeat.interval.ms": 200, "group.streams.session.timeout.ms": 300_000 },
-    ...{ "group.streams.min.heartbeat.interval.ms": 100, "group.streams.max.heartbeat.interval.ms": 400 },
-    ...{ "group.streams.min.session.timeout.ms": 500, "group.streams.max.session.timeout.ms": 300_000 },
-    ...{ "group.streams.task.offset.interval.ms": 700, "group.streams.min.task.offset.interval.ms": 600 },
-    ...{ "group.streams.num.standby.replicas": 1, "group.streams.max.standby.replicas": 1 },
+    "group.streams.initial.rebalance.delay.ms": 0,
+    "group.streams.assignment.interval.ms": 0,
+    "group.streams.min.assignment.interval.ms": 0,
+    "group.streams.max.assignment.interval.ms": 10,
+    "group.streams.heartbeat.interval.ms": 200,
+    "group.streams.session.timeout.ms": 300_000,
+    "group.streams.min.heartbeat.interval.ms": 100,
+    "group.streams.max.heartbeat.interval.ms": 400,
+    "group.streams.min.session.timeout.ms": 500,
+    "group.streams.max.session.timeout.ms": 300_000,
+    "group.streams.task.offset.interval.ms": 700,
+    "group.streams.min.task.offset.interval.ms": 600,
+    "group.streams.num.standby.replicas": 1,
+    "group.streams.max.standby.replicas": 1,
     "group.streams.max.size": 2,
-    ...{ "group.streams.acceptable.recovery.lag": 5, "group.streams.rack.aware.assignment.tags": "zone" },
+    "group.streams.acceptable.recovery.lag": 5,
+    "group.streams.rack.aware.assignment.tags": "zone",
   },
 });
 const test = wireTests(shared);
@@ -75,12 +83,11 @@ test("streams groups: the broker's configs apply, and a group's own ones within 
   assert.deepEqual([heartbeatIntervalMs, taskOffsetIntervalMs, acceptableRecoveryLag], [200, 700, 5]);
   assert.match(status!.at(-1)!.statusDetail, /Missing required client tags .*\[zone\]/);
   const beyond = {
-    ...{
-      "streams.heartbeat.interval.ms": 401,
-      "streams.session.timeout.ms": 499,
-      "streams.num.standby.replicas": 2,
-    },
-    ...{ "streams.task.offset.interval.ms": 599, "streams.assignment.interval.ms": 11 },
+    "streams.heartbeat.interval.ms": 401,
+    "streams.session.timeout.ms": 499,
+    "streams.num.standby.replicas": 2,
+    "streams.task.offset.interval.ms": 599,
+    "streams.assignment.interval.ms": 11,
   };
   for (const [name, value] of Object.entries(beyond)) {
     assert.match(await setConfigs(client, { group: "configs" }, { [name]: value }) ?? "", /than or equal to/);

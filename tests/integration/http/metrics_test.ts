@@ -321,8 +321,10 @@ const onOneNode: readonly Cause<Single>[] = [
     ],
     async happen({ wire }) {
       const queue = await newQueue(wire, {
-        ...{ "share.retry.backoff.ms": 3_600_000, "errors.deadletterqueue.topic.name": "dlq.late" },
-        ...{ "errors.deadletterqueue.whole.record.enable": true, "share.record.lock.duration.ms": 60_000 },
+        "share.retry.backoff.ms": 3_600_000,
+        "errors.deadletterqueue.topic.name": "dlq.late",
+        "errors.deadletterqueue.whole.record.enable": true,
+        "share.record.lock.duration.ms": 60_000,
       });
       const worker = new ShareMember(wire, queue);
       await send(wire, queue, 5);

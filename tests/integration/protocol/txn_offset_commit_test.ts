@@ -91,7 +91,9 @@ test("txn offset commit: what is not in the transaction, or not there, is refuse
     const partitions = [{ partitionIndex, committedOffset: 1, committedMetadata: "" }];
     const { generationId: generationIdOrMemberEpoch = -1 } = request;
     const response = await client.send(txnOffsetCommit, 3, {
-      ...{ ...producer, ...request, generationIdOrMemberEpoch },
+      ...producer,
+      ...request,
+      generationIdOrMemberEpoch,
       topics: [{ name, partitions }],
     });
     return errorInfo(response.topics[0]!.partitions[0]!.errorCode).name;

@@ -94,7 +94,10 @@ Deno.test("an import that fails at any request has true results, restores the mo
     const entries = histories.flatMap((history) => {
       const subject = `imported-${++subjects}.`;
       return history.map((deleted, index): ExportedSchema => ({
-        ...{ subject, version: index + 1, id: 1_000 + subjects * 10 + index, deleted },
+        subject,
+        version: index + 1,
+        id: 1_000 + subjects * 10 + index,
+        deleted,
         schema: JSON.stringify({ type: "fixed", name: `F${subjects}`, size: index + 1 }),
       }));
     });

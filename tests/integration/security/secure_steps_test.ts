@@ -136,7 +136,11 @@ Deno.test({
     await createTopics(cluster.client(), [{ name: TOPIC, ...shape }]);
     const history = new History();
     const target: Target = {
-      ...{ bootstrap: cluster.bootstrap, topic: TOPIC, partitions: 3, rate: 100, secured: null },
+      bootstrap: cluster.bootstrap,
+      topic: TOPIC,
+      partitions: 3,
+      rate: 100,
+      secured: null,
     };
     const before = [await kafkaJsProducer(target, history), await kafkaJsConsumer(target, history)];
 

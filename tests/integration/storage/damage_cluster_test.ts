@@ -22,7 +22,9 @@ const COUNT = 170;
 /** Brokers 1 to 3. Only the first is a controller, so that both others may be down. */
 function startBrokers(configs: Record<string, number | boolean | string> = {}): Promise<TestCluster> {
   return startCluster({
-    ...{ form: "controllers", nodes: 3, voters: 1 },
+    form: "controllers",
+    nodes: 3,
+    voters: 1,
     configs: { "replica.high.watermark.checkpoint.interval.ms": 3_600_000, ...configs },
   });
 }

@@ -35,7 +35,11 @@ async function world(partitions = 1) {
   const stateDir = Deno.makeTempDirSync();
   const bootstrap = `${shared.address.host}:${shared.address.port}`;
   return {
-    ...{ cluster, id, input, output, stateDir },
+    cluster,
+    id,
+    input,
+    output,
+    stateDir,
     values: async (topic = output) => (await committedRecords(cluster, topic)).map(([, value]) => value),
     command: (...words: string[]) => runSluice(["stream", ...words, "-b", bootstrap]),
     async start(declare: () => unknown, options: Partial<StartOptions> = {}) {

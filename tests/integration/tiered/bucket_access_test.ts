@@ -91,12 +91,13 @@ async function readBucket({ env = {}, files = {}, flags = [], bucket: options, h
   const inherited = Object.keys(Deno.env.toObject()).filter((name) => /^AWS_|_proxy$/i.test(name));
   const variables = {
     ...Object.fromEntries(inherited.map((name) => [name, ""])),
-    ...{ HOME: "~", AWS_EC2_METADATA_DISABLED: "true", AWS_EC2_METADATA_SERVICE_ENDPOINT: "BUCKET" },
-    ...{ AWS_ENDPOINT_URL: "SERVICE", AWS_ENDPOINT_URL_S3: "BUCKET" },
-    ...{
-      AWS_CONTAINER_CREDENTIALS_FULL_URI: "SERVICE/pod",
-      AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE: "~/token",
-    },
+    HOME: "~",
+    AWS_EC2_METADATA_DISABLED: "true",
+    AWS_EC2_METADATA_SERVICE_ENDPOINT: "BUCKET",
+    AWS_ENDPOINT_URL: "SERVICE",
+    AWS_ENDPOINT_URL_S3: "BUCKET",
+    AWS_CONTAINER_CREDENTIALS_FULL_URI: "SERVICE/pod",
+    AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE: "~/token",
     ...(hasProxy ? { HTTPS_PROXY: proxy.url, https_proxy: proxy.url } : {}),
     ...env,
   };
@@ -124,11 +125,14 @@ const sources: Readonly<Record<string, Setup & { readonly signer: string }>> = {
     signer: "plain us-east-1",
   },
   "a web identity, before a profile": {
-    ...{ ...config(`[default]\n${KEYS}`), env: WEB_IDENTITY, signer: "role-of-who us-east-1" },
+    ...config(`[default]\n${KEYS}`),
+    env: WEB_IDENTITY,
+    signer: "role-of-who us-east-1",
   },
   "keys in a file with a byte-order mark and CRLF": {
     files: { "~/.aws/credentials": `\ufeff[profile work]\n${KEYS}`.replaceAll("\n", "\r\n") },
-    ...{ env: { AWS_PROFILE: "work" }, signer: "plain us-east-1" },
+    env: { AWS_PROFILE: "work" },
+    signer: "plain us-east-1",
   },
   "a program": { ...config(`[default]\n${PROCESS}`), signer: "process us-east-1" },
   "a role with a source profile, and the profile's region": {
@@ -145,16 +149,19 @@ const sources: Readonly<Record<string, Setup & { readonly signer: string }>> = {
     files: {
       "~/.aws/config": SSO,
       [`~/.aws/sso/cache/${createHash("sha1").update("work").digest("hex")}.json`]: JSON.stringify({
-        ...{ accessToken: "signed-on", expiresAt: Expiration },
+        accessToken: "signed-on",
+        expiresAt: Expiration,
       }),
     },
     signer: "sso us-east-1",
   },
   "the container, where the profile names no source": {
-    ...{ ...config("[default]\noutput = json"), signer: "container us-east-1" },
+    ...config("[default]\noutput = json"),
+    signer: "container us-east-1",
   },
   "the instance": {
-    ...{ env: NO_CONTAINER, flags: ["--set", "remote.storage.instance.metadata.endpoint=SERVICE"] },
+    env: NO_CONTAINER,
+    flags: ["--set", "remote.storage.instance.metadata.endpoint=SERVICE"],
     signer: "instance us-east-1",
   },
 };
@@ -167,7 +174,8 @@ for (const [name, { signer, ...setup }] of Object.entries(sources)) {
 
 const failures: Readonly<Record<string, Setup & { readonly reason: RegExp }>> = {
   "the profile's program fails": {
-    ...{ ...config("[default]\ncredential_process = false"), reason: /profile "default": Command failed/ },
+    ...config("[default]\ncredential_process = false"),
+    reason: /profile "default": Command failed/,
   },
   "the profile's role has no source": {
     ...config(`[default]\nrole_arn = ${ROLE}`),
@@ -192,7 +200,9 @@ Deno.test("s3: a private authority is trusted when it is named, also behind a pr
   const other = await TestAuthority.make("Other authority");
   const trusting = ({ identity }: TestAuthority, hasProxy: boolean) =>
     readBucket({
-      ...{ bucket: { tls: { key, cert } }, hasProxy, files: { "~/ca.pem": identity.certificate } },
+      bucket: { tls: { key, cert } },
+      hasProxy,
+      files: { "~/ca.pem": identity.certificate },
       env: { AWS_CA_BUNDLE: "~/ca.pem", AWS_ACCESS_KEY_ID: "plain", AWS_SECRET_ACCESS_KEY: "1" },
     });
   const [proxied, refused] = await Promise.all([trusting(authority, true), trusting(other, false)]);
@@ -211,7 +221,8 @@ Deno.test("s3: a token service may have a private authority and be behind a prox
       ? answer({ what: "POST /", headers: request.headers, body: new TextDecoder().decode(request.body) })
       : serve(request);
   const { signers, stderr, tunnels } = await readBucket({
-    ...{ bucket: { tls: { key, cert }, difference }, hasProxy: true },
+    bucket: { tls: { key, cert }, difference },
+    hasProxy: true,
     files: { "~/ca.pem": authority.identity.certificate },
     env: {
       ...WEB_IDENTITY,

@@ -119,7 +119,9 @@ Deno.test("remote.storage.*: the store is told where it is and who asks", () => 
       configFile: "/config",
       tokenService: { endpoint: null, region: "eu-central-1" },
       profile: "work",
-      ...{ webIdentity: null, container: null, instanceEndpoint: null },
+      webIdentity: null,
+      container: null,
+      instanceEndpoint: null,
     },
   });
 });
@@ -191,14 +193,12 @@ rsm.config.encryption.key.pairs.new.private.key.file=/keys/new.pem
     credentials: {
       tokenService: { endpoint: null, region: "eu-central-1" },
       given: { accessKeyId: "id", secretAccessKey: "secret", sessionToken: undefined },
-      ...{
-        credentialsFile: null,
-        configFile: null,
-        profile: null,
-        webIdentity: null,
-        container: null,
-        instanceEndpoint: null,
-      },
+      credentialsFile: null,
+      configFile: null,
+      profile: null,
+      webIdentity: null,
+      container: null,
+      instanceEndpoint: null,
     },
     format: { chunkBytes: 1048576, compression: "unless-batches-are", keyPairId: "new" },
     keyPairs: new Map([

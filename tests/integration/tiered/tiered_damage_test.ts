@@ -70,7 +70,9 @@ Deno.test("tiered: the disk gives up stored records whose timestamps are in the 
   await using _ = node;
   using client = await WireClient.connect(node.address);
   await createTiered(client, place.topic, {
-    ...{ "local.retention.bytes": "-2", "local.retention.ms": "100", "remote.copy.lag.ms": "50" },
+    "local.retention.bytes": "-2",
+    "local.retention.ms": "100",
+    "remote.copy.lag.ms": "50",
     "message.timestamp.after.max.ms": "9223372036854775807",
   });
   const timestamp = Date.now() + 365 * 86_400_000;

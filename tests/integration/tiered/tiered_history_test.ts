@@ -30,14 +30,18 @@ const place = { topic: "orders" };
 async function run(folder: string, directory: string, settings: Parameters<typeof startNode>[0] = {}) {
   const node = await startNode({
     ...tieredNode(folder),
-    ...{ "remote.storage.backup.interval.ms": 20, "offsets.topic.num.partitions": 1, "log.dirs": directory },
+    "remote.storage.backup.interval.ms": 20,
+    "offsets.topic.num.partitions": 1,
+    "log.dirs": directory,
     ...settings,
   });
   const client = await WireClient.connect(node.address);
   const at = (timestamp: number, offset: number) =>
     eventually(async () => assert.equal(await offsetOf(client, place, timestamp), offset));
   return {
-    ...{ node, client, at },
+    node,
+    client,
+    at,
     /** Appends segments whose values begin with `word`, and waits until the disk has only the last one. */
     async write(word: string, segments: number) {
       const from = await offsetOf(client, place, LATEST);
@@ -209,7 +213,8 @@ Deno.test("history: a node that joins refuses a store without the cluster's mark
   await first.write("", 2);
   await until(() => first.node.image().configs.has("4:-1"), "the controller's note of the store");
   await using second = await run(other, temporaryDirectory(), {
-    ...{ "node.id": 2, "cluster.join": bootstrapOf(first.node.address) },
+    "node.id": 2,
+    "cluster.join": bootstrapOf(first.node.address),
   });
   await untilLogged(second.node, "this is not the storage that node 5 uses");
   assert.deepEqual([...Deno.readDirSync(other)], []);

@@ -107,7 +107,10 @@ async function refusesOtherStorage(directory: string): Promise<void> {
 async function createOn(client: WireClient, name: string, brokerIds: number[]): Promise<void> {
   const { topics } = await client.send(createTopics, 7, {
     topics: [{
-      ...{ name, numPartitions: -1, replicationFactor: -1, configs: [] },
+      name,
+      numPartitions: -1,
+      replicationFactor: -1,
+      configs: [],
       assignments: [{ partitionIndex: 0, brokerIds }],
     }],
     timeoutMs: 10_000,

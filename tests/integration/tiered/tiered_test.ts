@@ -41,7 +41,10 @@ async function tieredTopic(
   await fill(client, place, segments);
   await becomes(() => offsetOf(client, place, EARLIEST_LOCAL), (segments - 1) * 10);
   return {
-    ...{ node, folder, client, place },
+    node,
+    folder,
+    client,
+    place,
     async [Symbol.asyncDispose]() {
       client.close();
       await node[Symbol.asyncDispose]();

@@ -31,7 +31,8 @@ const configs = {
   "transaction.abort.timed.out.transaction.cleanup.interval.ms": "500",
   "group.streams.initial.rebalance.delay.ms": "0",
   "group.streams.num.standby.replicas": "1",
-  ...{ "group.streams.min.heartbeat.interval.ms": "300", "group.streams.heartbeat.interval.ms": "300" },
+  "group.streams.min.heartbeat.interval.ms": "300",
+  "group.streams.heartbeat.interval.ms": "300",
 };
 
 const topics = (replicationFactor: number) =>

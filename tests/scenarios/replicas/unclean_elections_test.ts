@@ -104,7 +104,8 @@ Deno.test("an empty batch at the end of a log ends no consumer's wait", async ()
   const { clock } = staged.node(1).machine;
   const startMs = clock.monotonicMs();
   const { responses } = await staged.send(1, fetch, {
-    ...{ maxWaitMs: 500, minBytes: 1 },
+    maxWaitMs: 500,
+    minBytes: 1,
     topics: [{ topic: "t", topicId, partitions }],
   });
   assert(clock.monotonicMs() - startMs >= 500);

@@ -42,7 +42,9 @@ export async function useDisks(nodes: number, ending: Ending): Promise<UsedDisks
   await staged.start();
   await staged.createTopic("events", ids, { ...SMALL_SEGMENTS, "retention.ms": "-1" });
   await staged.createTopic("table", ids, {
-    ...{ ...SMALL_SEGMENTS, "cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0.01" },
+    ...SMALL_SEGMENTS,
+    "cleanup.policy": "compact",
+    "min.cleanable.dirty.ratio": "0.01",
   });
   await fill(staged, times);
   await staged.stop(1);

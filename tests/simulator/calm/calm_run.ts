@@ -40,8 +40,10 @@ const SECONDS_PER_OPERATION = 7;
 const DISK_RATES = [60_000, 10e6];
 
 const COMPACTED = {
-  ...{ "cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0.1" },
-  ...{ "segment.index.bytes": "600", "index.interval.bytes": "0" },
+  "cleanup.policy": "compact",
+  "min.cleanable.dirty.ratio": "0.1",
+  "segment.index.bytes": "600",
+  "index.interval.bytes": "0",
 };
 
 const EXPIRING = { "retention.ms": "6000", "segment.index.bytes": "200", "index.interval.bytes": "0" };
@@ -222,7 +224,9 @@ function buildCalmCluster(world: World, plan: ClusterPlan, roundTripUs: number):
     const newConfig = () =>
       BrokerConfig.of({
         ...clusterSettings(plan, node),
-        ...{ "node.id": node.id, "log.dirs": "/data", "http.listen": "off" },
+        "node.id": node.id,
+        "log.dirs": "/data",
+        "http.listen": "off",
         "min.insync.replicas": plan.minInSync,
         "replica.lag.time.max.ms": MAX_LAG_MS,
         "log.cleaner.backoff.ms": 500,

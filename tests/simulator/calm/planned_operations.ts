@@ -59,7 +59,10 @@ export class PlannedOperations {
     const { topics } = await this.#send(createTopics, {
       timeoutMs: TIMEOUT_MS,
       topics: [{
-        ...{ name, numPartitions, replicationFactor: this.#cluster.plan.replicationFactor, assignments: [] },
+        name,
+        numPartitions,
+        replicationFactor: this.#cluster.plan.replicationFactor,
+        assignments: [],
         configs: Object.entries(configs).map(([name, value]) => ({ name, value })),
       }],
     });

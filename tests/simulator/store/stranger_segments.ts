@@ -60,8 +60,15 @@ export function putStranger(bucket: Bucket, partition: TieredPartition, stranger
   const key = segmentKey(partition, baseOffset, id);
   const empty = { position: 0, byteLength: 0 };
   const manifest = encodeManifest(partition, {
-    ...{ id, baseOffset, endOffset: baseOffset + batches.length, sizeBytes: bytes.length },
-    ...{ maxTimestampMs: 1, copiedMs: 1, brokerId: 1 as NodeId, hasAborted: false, isEncoded: false },
+    id,
+    baseOffset,
+    endOffset: baseOffset + batches.length,
+    sizeBytes: bytes.length,
+    maxTimestampMs: 1,
+    copiedMs: 1,
+    brokerId: 1 as NodeId,
+    hasAborted: false,
+    isEncoded: false,
     epochs: [{ epoch, startOffset: baseOffset }],
     indexes: {
       offset: empty,

@@ -47,8 +47,11 @@ function newReplica(): (command: string) => string[] {
     if (verb !== "assign" && verb !== "unclean") throw new Error(`unknown command "${verb}"`);
     const before = state;
     state = stateOf({
-      ...{ leader: Number(first), leaderEpoch: Number(second), isr: idsOf(isr ?? first) },
-      ...{ replicas: idsOf(replicas), leaderRecoveryState: verb === "unclean" ? 1 : 0 },
+      leader: Number(first),
+      leaderEpoch: Number(second),
+      isr: idsOf(isr ?? first),
+      replicas: idsOf(replicas),
+      leaderRecoveryState: verb === "unclean" ? 1 : 0,
     });
     return { type: "assigned", before };
   };

@@ -19,13 +19,11 @@ async function checkLoss(how: "restarted" | "fenced"): Promise<void> {
   const platform = denoPlatform();
   const network = new MemoryNetwork();
   const limits = {
-    ...{
-      maxRequestBytes: 1000,
-      maxConnections: 10,
-      maxConnectionsPerIp: 10,
-      maxIdleMs: 60_000,
-      maxInFlight: 8,
-    },
+    maxRequestBytes: 1000,
+    maxConnections: 10,
+    maxConnectionsPerIp: 10,
+    maxIdleMs: 60_000,
+    maxInFlight: 8,
   };
   const server = new Server({ ...platform, network, logger: silentLogger, limits });
   const address = server.bind("BROKER", { host: "memory", port: 0 });
@@ -88,7 +86,10 @@ Deno.test("a request after an idle time succeeds, whichever side has the shorter
     const answer = handler(unregisterBroker, () => ({ errorCode: ErrorCode.NONE, errorMessage: null }));
     server.serve("BROKER", handlerTable([answer], features));
     const peers = new Peers({
-      ...{ address: () => address, epoch: () => 1, clock: time.clock, maxIdleMs: () => ownIdleMs },
+      address: () => address,
+      epoch: () => 1,
+      clock: time.clock,
+      maxIdleMs: () => ownIdleMs,
       isAlive: () => true,
       connection: {
         network,

@@ -32,7 +32,12 @@ Deno.test("transactions: one whose predecessor cannot end keeps no other from be
   } as unknown as VerifierParts);
   const [, answer] = ["stuck", "free"].map((transactionalId, index) =>
     verifier.verify({
-      ...{ transactionalId, producerId: index, producerEpoch: 0, topic: "t", partition: 0, adds: true },
+      transactionalId,
+      producerId: index,
+      producerEpoch: 0,
+      topic: "t",
+      partition: 0,
+      adds: true,
     })
   );
   assert.equal(await answer, 0);
@@ -59,7 +64,9 @@ Deno.test("transactions: one whose partition is not replicated keeps no other fr
     for (const [producerId, topic] of ["stuck", "free"].entries()) {
       sender.send({
         markers: {
-          ...{ transactionalId: topic, producer: { producerId, producerEpoch: 0 }, isCommit: true },
+          transactionalId: topic,
+          producer: { producerId, producerEpoch: 0 },
+          isCommit: true,
           partitions: [{ topic, partition: 0 }],
           transactionVersion: 2,
         },

@@ -92,7 +92,9 @@ Deno.test("each of the joined responses hides its own aborted transactions", () 
     const fromOffset = endOffsetOf(partition);
     append(partition, [value], { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional: true });
     return new FetchedRecords({ topic: "t", partition: 0 }, {
-      ...{ records: partition.batches.at(-1)!, fromOffset, highWatermark: 9 },
+      records: partition.batches.at(-1)!,
+      fromOffset,
+      highWatermark: 9,
       abortedTransactions: isAborted ? [{ producerId: 7, firstOffset: fromOffset }] : [],
     });
   };

@@ -28,8 +28,10 @@ const text = (bytes: Uint8Array | null) => bytes === null ? null : new TextDecod
 async function recordsIn(log: PartitionLog) {
   return (await readAll(log)).flatMap((batch) =>
     [...recordsOf(batch)].map(({ offset, timestamp, key, value }) => ({
-      ...{ offset, timestamp: BigInt(timestamp) },
-      ...{ key: text(key), value: text(value) },
+      offset,
+      timestamp: BigInt(timestamp),
+      key: text(key),
+      value: text(value),
     }))
   );
 }

@@ -75,8 +75,12 @@ Deno.test("sandbox: a helper that cannot start, or that is of another version, i
     };
   };
   const fake = (stdout: string, stderr: string) => (): ChildProcess => ({
-    ...{ pid: 0, stdout: printing(stdout), stderr: printing(stderr), ended: Promise.resolve(2) },
-    ...{ write: () => Promise.resolve(), signal: () => {} },
+    pid: 0,
+    stdout: printing(stdout),
+    stderr: printing(stderr),
+    ended: Promise.resolve(2),
+    write: () => Promise.resolve(),
+    signal: () => {},
   });
   for (
     const [start, reason] of [

@@ -23,7 +23,10 @@ const limits = {
 };
 const features = () => ({ supported: [], finalized: new Map<string, number>(), finalizedEpoch: -1 });
 const login = {
-  ...{ mechanisms: ["OAUTHBEARER"], maxTokenBytes: 4_096, refusalDelayMs: 0, maxSessionMs: () => 0 },
+  mechanisms: ["OAUTHBEARER"],
+  maxTokenBytes: 4_096,
+  refusalDelayMs: 0,
+  maxSessionMs: () => 0,
   begin: () => oauthBearerExchange(() => Promise.reject(new Error("it has expired"))),
 };
 

@@ -30,12 +30,18 @@ async function storedPartition() {
   cacheDisk.makeDirectory("/data");
   const memory = readMemory();
   const cache = new ReadCache({
-    ...{ disk: cacheDisk, path: "/data/reads", maxBytes: () => 10_000_000, onFailed: assert.fail },
+    disk: cacheDisk,
+    path: "/data/reads",
+    maxBytes: () => 10_000_000,
+    onFailed: assert.fail,
   });
   const asked: number[] = [];
   const store = new CachedStore({
     store: new FolderStore(disk, "/store"),
-    ...{ batches: cache, indexes: cache, buffers: memory.buffers, onRead: (bytes) => asked.push(bytes) },
+    batches: cache,
+    indexes: cache,
+    buffers: memory.buffers,
+    onRead: (bytes) => asked.push(bytes),
   });
   const tier = tierOn(disk, log, store, memory);
   await work(tier);

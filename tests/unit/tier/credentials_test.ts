@@ -24,7 +24,8 @@ function finderOf(sources: Partial<CredentialSources>) {
     asked: 0,
     answer: (): Promise<IssuedCredentials> =>
       Promise.resolve({
-        ...{ accessKeyId: String(source.asked), secretAccessKey: "secret" },
+        accessKeyId: String(source.asked),
+        secretAccessKey: "secret",
         expiration: new Date(time.clock.wallMs() + HOUR_MS),
       }),
   };
@@ -34,7 +35,9 @@ function finderOf(sources: Partial<CredentialSources>) {
   };
   const warnings: string[] = [];
   const finder = new CredentialFinder({ ...NO_SOURCES, ...sources }, {
-    ...{ disk: denoPlatform().disk, clock: time.clock, timers: time },
+    disk: denoPlatform().disk,
+    clock: time.clock,
+    timers: time,
     aws: { ...awsProviders, ofProfile: ask, ofWebIdentity: ask, ofContainer: ask, ofInstance: ask },
     logger: { warn: (message) => warnings.push(message) },
   });

@@ -155,7 +155,10 @@ Deno.test("tier: the sizes of chunks are read only when there are as many as a s
   const decode = (transformedChunks: string) =>
     decodeChunkIndex(
       new ManifestFields({
-        ...{ type: "variable", originalChunkSize: 10, originalFileSize: 20, transformedChunks },
+        type: "variable",
+        originalChunkSize: 10,
+        originalFileSize: 20,
+        transformedChunks,
       }, "chunkIndex"),
     );
   assert.deepEqual([...decode(sizes(0, 0, 0, 2, 0, 0, 0, 4, 1, 1, 0, 0, 0, 7)).positions], [0, 5, 12]);

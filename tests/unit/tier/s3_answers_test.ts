@@ -24,7 +24,12 @@ function bucketOf(...answers: readonly ((request: Request) => Response)[]) {
   const time = new RestlessTime();
   const seen = { renewed: 0 };
   const client = new S3Client({
-    ...{ http, clock: time.clock, timers: time, random: systemRandom, bucket: "archive", isPathStyle: true },
+    http,
+    clock: time.clock,
+    timers: time,
+    random: systemRandom,
+    bucket: "archive",
+    isPathStyle: true,
     locate: () => Promise.resolve({ region: undefined, endpoint: undefined }),
     credentials: {
       find: () => Promise.resolve({ accessKeyId: "id", secretAccessKey: "secret" }),

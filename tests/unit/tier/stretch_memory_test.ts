@@ -30,7 +30,10 @@ async function storedPartition() {
   const cache = new ReadCache({ disk, path: "/data/reads", maxBytes: () => 100_000_000, onFailed() {} });
   const store = new CachedStore({
     store: new FolderStore(new CrashDisk(), "/store"),
-    ...{ batches: cache, indexes: cache, buffers: memory.buffers, onRead() {} },
+    batches: cache,
+    indexes: cache,
+    buffers: memory.buffers,
+    onRead() {},
   });
   const tier = tierOn(disk, log, store, memory);
   await work(tier);
@@ -86,7 +89,11 @@ Deno.test("tier: records that make room for others while they are read stay as t
   const found = [stretchOf(0, small), stretchOf(1, large)];
   const reads = new TieredReads({
     loader: { load: (offset: number) => Promise.resolve(found[offset]!) } as unknown as StretchLoader,
-    ...{ memory, clock: time.clock, endOffset: () => 2, onReadFinished() {}, onFailed: assert.fail },
+    memory,
+    clock: time.clock,
+    endOffset: () => 2,
+    onReadFinished() {},
+    onFailed: assert.fail,
   });
   for (const offset of [0, 1]) {
     assert.equal(reads.read(offset, WHOLE), "coming");
@@ -122,7 +129,11 @@ Deno.test("tier: a consumer that catches up for long takes the same memory again
   };
   const reads = new TieredReads({
     loader: { load } as unknown as StretchLoader,
-    ...{ memory, clock: time.clock, endOffset: () => Infinity, onReadFinished() {}, onFailed: assert.fail },
+    memory,
+    clock: time.clock,
+    endOffset: () => Infinity,
+    onReadFinished() {},
+    onFailed: assert.fail,
   });
   for (let offset = 0; offset < 100; offset++) {
     await until(() => reads.has(offset) || reads.read(offset, WHOLE) !== "coming", `offset ${offset}`);

@@ -21,19 +21,15 @@ function world() {
   const start = (terms: readonly string[]) => {
     const node = { history: new History(terms) };
     const writer = new WriterStore({
-      ...{
-        store,
-        clusterId: "one",
-        isCopy: false,
-        platform: { clock: time.clock, random },
-        logger: silentLogger,
-      },
-      ...{
-        history: () => node.history,
-        isInTouch: () => true,
-        renewalMs: () => RENEWAL_MS,
-        isHeld: () => true,
-      },
+      store,
+      clusterId: "one",
+      isCopy: false,
+      platform: { clock: time.clock, random },
+      logger: silentLogger,
+      history: () => node.history,
+      isInTouch: () => true,
+      renewalMs: () => RENEWAL_MS,
+      isHeld: () => true,
     });
     return Object.assign(writer, { use: (terms: readonly string[]) => node.history = new History(terms) });
   };

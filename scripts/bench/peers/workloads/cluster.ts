@@ -16,8 +16,14 @@ async function replicatedLatency(target: Target, bench: Bench): Promise<Figures>
   return await withTopic(target.bootstrap, REPLICATED, async (topic) => {
     const seconds = latencySeconds(bench);
     const load: LatencyLoad = {
-      ...{ bootstrap: target.bootstrap, topic, recordsPerSecond: 2000, seconds },
-      ...{ warmUpSeconds: WARM_UP_SECONDS, recordBytes: 1000, acks: "all", groups: 1 },
+      bootstrap: target.bootstrap,
+      topic,
+      recordsPerSecond: 2000,
+      seconds,
+      warmUpSeconds: WARM_UP_SECONDS,
+      recordBytes: 1000,
+      acks: "all",
+      groups: 1,
     };
     const { result, cost } = await undisturbed(() => costOf(target, () => latency(bench.clients, load)));
     const brokerCpuShare = cost.cpuSeconds / (seconds + WARM_UP_SECONDS) * 100;
@@ -57,7 +63,10 @@ function throughJava(name: string, partitions: number): Workload {
     consume: true,
   } as const;
   return {
-    ...{ name, title: `3 replicas, Java, idempotent, ${partitions} partitions`, on: "cluster", warmUp: 1 },
+    name,
+    title: `3 replicas, Java, idempotent, ${partitions} partitions`,
+    on: "cluster",
+    warmUp: 1,
     runOn: (target, bench) => runTools(target, bench, load),
   };
 }
@@ -66,19 +75,25 @@ export const clusterWorkloads: readonly Workload[] = [
   {
     name: "three-brokers-many",
     title: "3 replicas, librdkafka, many batches in flight, 12 partitions",
-    ...{ on: "cluster", warmUp: 1, runOn: (target, bench) => throughKcat(target, bench, false) },
+    on: "cluster",
+    warmUp: 1,
+    runOn: (target, bench) => throughKcat(target, bench, false),
   },
   {
     name: "three-brokers-few",
     title: "3 replicas, librdkafka, idempotent, few batches in flight, 12 partitions",
-    ...{ on: "cluster", warmUp: 1, runOn: (target, bench) => throughKcat(target, bench, true) },
+    on: "cluster",
+    warmUp: 1,
+    runOn: (target, bench) => throughKcat(target, bench, true),
   },
   throughJava("three-brokers", 12),
   throughJava("three-brokers-200", 200),
   {
     name: "three-brokers-latency",
     title: "3 replicas, 2,000 records/s, a reader at the end of the log",
-    ...{ on: "cluster", warmUp: WARM_UP, runOn: replicatedLatency },
+    on: "cluster",
+    warmUp: WARM_UP,
+    runOn: replicatedLatency,
   },
 ];
 
@@ -86,6 +101,7 @@ export const clusterWorkloads: readonly Workload[] = [
 export const replicatedGroups: Workload = {
   name: "three-brokers-groups",
   title: "3 replicas, 200 partitions, 10 groups read the same 1 KB records from the start",
-  ...{ on: "cluster", warmUp: WARM_UP },
+  on: "cluster",
+  warmUp: WARM_UP,
   runOn: (target, bench) => tenGroups(target, bench, { ...REPLICATED, partitions: 200 }),
 };

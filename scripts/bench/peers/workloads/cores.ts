@@ -58,8 +58,13 @@ function runOnCores(target: Target, bench: Bench, { batch, ...load }: PartitionL
 
 function workload(name: string, title: string, load: PartitionLoad): Workload {
   return {
-    ...{ name, title, on: "broker", against: ONE_BROKER, sides: ["--cores all", ONE_BROKER] },
-    ...{ warmUp: 1, writesMB: MOST_SENT_MB * 1.5 },
+    name,
+    title,
+    on: "broker",
+    against: ONE_BROKER,
+    sides: ["--cores all", ONE_BROKER],
+    warmUp: 1,
+    writesMB: MOST_SENT_MB * 1.5,
     runOn: (target, bench) => runOnCores(target, bench, load),
   };
 }
@@ -69,12 +74,18 @@ const ONE_SMALL = { count: 1, size: 100 };
 export const coreWorkloads: readonly Workload[] = [
   // The lightest for the sender: one write and one read for many requests.
   workload("cores-pipelined", "one 100 B record a request, 4 connections a core, 50 in flight", {
-    ...{ batch: ONE_SMALL, connections: 4, pipelined: 50 },
+    batch: ONE_SMALL,
+    connections: 4,
+    pipelined: 50,
   }),
   workload("cores-16k", "16 KiB batches, 4 connections a core, 5 in flight", {
-    ...{ batch: { count: 16, size: 1000 }, connections: 4, pipelined: 5 },
+    batch: { count: 16, size: 1000 },
+    connections: 4,
+    pipelined: 5,
   }),
   workload("cores-50-connections", "one 100 B record a request, 50 connections a core", {
-    ...{ batch: ONE_SMALL, connections: 50, pipelined: 1 },
+    batch: ONE_SMALL,
+    connections: 50,
+    pipelined: 1,
   }),
 ];

@@ -43,7 +43,10 @@ export function latencySeconds(bench: Bench): number {
 
 function workload(name: string, title: string, offer: Omit<Offer, "seconds">): Workload {
   return {
-    ...{ name, title, on: "broker", warmUp: WARM_UP },
+    name,
+    title,
+    on: "broker",
+    warmUp: WARM_UP,
     runOn: (target, bench) => runOffer(target, bench, { ...offer, seconds: latencySeconds(bench) }),
   };
 }
@@ -63,17 +66,26 @@ function seventyPercent(bench: Bench): number {
 
 export const latencyWorkloads: readonly Workload[] = [
   {
-    ...{ name: "one-by-one", title: "kafka-e2e-latency, 100 B records, acks=1", on: "broker" },
-    ...{ warmUp: WARM_UP, runOn: oneByOne },
+    name: "one-by-one",
+    title: "kafka-e2e-latency, 100 B records, acks=1",
+    on: "broker",
+    warmUp: WARM_UP,
+    runOn: oneByOne,
   },
   workload("latency-10k", "10,000 records/s of 1 KB, acks=1, one tailing group", {
-    ...{ recordsPerSecond: 10_000, groups: 1, acks: "1" },
+    recordsPerSecond: 10_000,
+    groups: 1,
+    acks: "1",
   }),
   workload("latency-10k-all", "10,000 records/s of 1 KB, acks=all, one tailing group", {
-    ...{ recordsPerSecond: 10_000, groups: 1, acks: "all" },
+    recordsPerSecond: 10_000,
+    groups: 1,
+    acks: "all",
   }),
   workload("latency-10k-10-groups", "10,000 records/s of 1 KB, acks=1, 10 tailing groups", {
-    ...{ recordsPerSecond: 10_000, groups: 10, acks: "1" },
+    recordsPerSecond: 10_000,
+    groups: 10,
+    acks: "1",
   }),
   {
     name: "latency-70",

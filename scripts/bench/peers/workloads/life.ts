@@ -84,11 +84,16 @@ async function fill(
 export const startAndIdle: Workload = {
   name: "start-and-idle",
   title: "a new node that starts, takes a record, and does nothing",
-  ...{ on: "peer", share: 2, runWith: runStart },
+  on: "peer",
+  share: 2,
+  runWith: runStart,
 };
 
 export const recovery: Workload = {
   name: "recovery",
   title: "a node that was killed",
-  ...{ on: "peer", maxPairs: 2, share: 4, runWith: recover },
+  on: "peer",
+  maxPairs: 2,
+  share: 4,
+  runWith: recover,
 };

@@ -40,14 +40,12 @@ export async function tenGroups(
   return await withTopic(target.bootstrap, shape, async (topic) => {
     const { bootstrap } = target;
     await producerPerformance(bench.clients, {
-      ...{
-        bootstrap,
-        topic,
-        records,
-        recordBytes: RECORD_BYTES,
-        acks: shape.replicationFactor === undefined ? "1" : "all",
-        configs: { "batch.size": 65_536 },
-      },
+      bootstrap,
+      topic,
+      records,
+      recordBytes: RECORD_BYTES,
+      acks: shape.replicationFactor === undefined ? "1" : "all",
+      configs: { "batch.size": 65_536 },
     });
     const { result: rate, cost } = await costOf(
       target,
@@ -118,21 +116,29 @@ const smallProduce = (topic: string) => produceFrame(topic, { count: 1, size: 10
 const rawLoads = {
   "16k": {
     frame: (topic) => produceFrame(topic, { count: 16, size: 1000 }),
-    ...{ connections: 4, pipelined: 5, kind: "produce" },
+    connections: 4,
+    pipelined: 5,
+    kind: "produce",
   },
   "1m": {
     frame: (topic) => produceFrame(topic, { count: 980, size: 1000 }),
-    ...{ connections: 2, pipelined: 2, kind: "produce" },
+    connections: 2,
+    pipelined: 2,
+    kind: "produce",
   },
   "fetch": {
     frame: (topic) => fetchFrame(topic, 1024 * 1024),
-    ...{ connections: 2, pipelined: 2, kind: "consume" },
+    connections: 2,
+    pipelined: 2,
+    kind: "consume",
   },
   "50": { frame: smallProduce, connections: 50, pipelined: 1, kind: "requests" },
   "1000": { frame: smallProduce, connections: 1000, pipelined: 1, kind: "requests" },
   "metadata": {
     frame: () => requestFrame(metadata, 9, { topics: null }),
-    ...{ connections: 10, pipelined: 1, kind: "requests" },
+    connections: 10,
+    pipelined: 1,
+    kind: "requests",
   },
 } as const satisfies Record<string, RawLoad>;
 
@@ -154,7 +160,11 @@ function raw(
 ): Workload {
   const { load, ...more } = options;
   return {
-    ...{ name, title, on: "broker", warmUp: WARM_UP, ...more },
+    name,
+    title,
+    on: "broker",
+    warmUp: WARM_UP,
+    ...more,
     writesMB: rawLoads[load].kind === "produce" ? MOST_SENT_MB * 1.5 : 300,
     runOn: (target, bench) => runRaw(target, bench, rawLoads[load]),
   };
@@ -162,12 +172,18 @@ function raw(
 
 export const manyWorkloads: readonly Workload[] = [
   {
-    ...{ name: "50-producers", title: "50 producers, 1 KB records, acks=1, 10 partitions", on: "broker" },
-    ...{ warmUp: WARM_UP, runOn: fiftyProducers },
+    name: "50-producers",
+    title: "50 producers, 1 KB records, acks=1, 10 partitions",
+    on: "broker",
+    warmUp: WARM_UP,
+    runOn: fiftyProducers,
   },
   {
-    ...{ name: "10-groups", title: "10 groups read the same 1 KB records from the start", on: "broker" },
-    ...{ warmUp: WARM_UP, runOn: tenGroups },
+    name: "10-groups",
+    title: "10 groups read the same 1 KB records from the start",
+    on: "broker",
+    warmUp: WARM_UP,
+    runOn: tenGroups,
   },
 ];
 
@@ -191,7 +207,8 @@ export const bareWorkloads: readonly Workload[] = [
   raw("bare-1m", "1 MB batches, beside the bare server", { load: "1m", against: "bare server" }),
   raw("bare-fetch", "fetches of 1 MB, beside the bare server", { load: "fetch", against: "bare server" }),
   raw("bare-50-connections", "50 connections, 100 B records, beside the bare server", {
-    ...{ load: "50", against: "bare server" },
+    load: "50",
+    against: "bare server",
   }),
 ];
 
@@ -200,7 +217,8 @@ export const tansuWorkloads: readonly Workload[] = [
   raw("tansu-16k", "16 KiB batches, beside Tansu in memory", { load: "16k", against: "Tansu" }),
   raw("tansu-fetch", "fetches of 1 MB, beside Tansu in memory", { load: "fetch", against: "Tansu" }),
   raw("tansu-50-connections", "50 connections, 100 B records, beside Tansu in memory", {
-    ...{ load: "50", against: "Tansu" },
+    load: "50",
+    against: "Tansu",
   }),
   raw("tansu-metadata", "Metadata of all topics, beside Tansu in memory", {
     load: "metadata",

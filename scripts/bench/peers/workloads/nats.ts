@@ -69,14 +69,20 @@ function latencyOfNats(target: Target, bench: Bench): Promise<Figures> {
 const isNats = ({ peer }: Target) => peer.name === "NATS";
 
 export const oneReplicatedPartition: ToolLoad = {
-  ...{ partitions: 1, replicationFactor: 3, records: RECORDS, recordBytes: RECORD_BYTES },
-  ...{ acks: "all", consume: true },
+  partitions: 1,
+  replicationFactor: 3,
+  records: RECORDS,
+  recordBytes: RECORD_BYTES,
+  acks: "all",
+  consume: true,
 };
 
 export const replicatedNats: Workload = {
   name: "nats-replicas",
   title: "3 replicas of one partition or stream, Java, beside NATS JetStream",
-  ...{ on: "cluster", against: "NATS", warmUp: WARM_UP },
+  on: "cluster",
+  against: "NATS",
+  warmUp: WARM_UP,
   runOn: (target, bench) =>
     isNats(target) ? throughNats(target, bench) : runTools(target, bench, oneReplicatedPartition),
 };
@@ -85,19 +91,30 @@ export const natsWorkloads: readonly Workload[] = [
   {
     name: "nats-1k",
     title: "1 KB records, kept in files, acknowledged, beside NATS JetStream",
-    ...{ on: "broker", against: "NATS", warmUp: WARM_UP },
+    on: "broker",
+    against: "NATS",
+    warmUp: WARM_UP,
     runOn: (target, bench) =>
       isNats(target) ? throughNats(target, bench) : runTools(target, bench, {
-        ...{ partitions: 1, records: RECORDS, recordBytes: RECORD_BYTES, acks: "1", consume: true },
+        partitions: 1,
+        records: RECORDS,
+        recordBytes: RECORD_BYTES,
+        acks: "1",
+        consume: true,
       }),
   },
   {
     name: "nats-latency-10k",
     title: "10,000 records/s of 1 KB, one tailing consumer, beside NATS JetStream",
-    ...{ on: "broker", against: "NATS", warmUp: WARM_UP },
+    on: "broker",
+    against: "NATS",
+    warmUp: WARM_UP,
     runOn: (target, bench) =>
       isNats(target) ? latencyOfNats(target, bench) : runOffer(target, bench, {
-        ...{ recordsPerSecond: RATE, groups: 1, acks: "1", seconds: latencySeconds(bench) },
+        recordsPerSecond: RATE,
+        groups: 1,
+        acks: "1",
+        seconds: latencySeconds(bench),
       }),
   },
 ];

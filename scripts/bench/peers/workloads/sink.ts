@@ -9,12 +9,16 @@ const besideSink = { on: "broker", against: "sink", warmUp: WARM_UP } as const;
 
 export const sinkWorkloads: readonly Workload[] = [
   {
-    ...{ ...besideSink, name: "sink-100-partitions", title: "100 partitions, beside the sink" },
+    ...besideSink,
+    name: "sink-100-partitions",
+    title: "100 partitions, beside the sink",
     runOn: (target, bench) => runTools(target, bench, { ...usual, partitions: 100, consume: false }),
   },
   { ...besideSink, name: "sink-50-producers", title: "50 producers, beside the sink", runOn: fiftyProducers },
   {
-    ...{ ...besideSink, name: "sink-replicas", title: "3 replicas of one partition, beside the sink" },
+    ...besideSink,
+    name: "sink-replicas",
+    title: "3 replicas of one partition, beside the sink",
     on: "cluster",
     runOn: (target, bench) => runTools(target, bench, { ...oneReplicatedPartition, consume: false }),
   },

@@ -53,7 +53,11 @@ function checkAll(what: string, answers: readonly { readonly errorCode: number }
 function createFrame(names: readonly string[], numPartitions: number): Uint8Array<ArrayBuffer> {
   return requestFrame(createTopics, 5, {
     topics: names.map((name) => ({
-      ...{ name, numPartitions, replicationFactor: 1, assignments: [], configs: [] },
+      name,
+      numPartitions,
+      replicationFactor: 1,
+      assignments: [],
+      configs: [],
     })),
     timeoutMs: 300_000,
     validateOnly: false,
@@ -177,14 +181,19 @@ export const tenTimesWorkloads: readonly Workload[] = [
   {
     name: "10x-partitions",
     title: "one node with 1,000 and with 10,000 topics of one partition",
-    ...{ on: "peer", against: TENTH, sides: ["10,000 partitions", "1,000 partitions"] },
-    ...{ maxPairs: 2, share: 3 },
+    on: "peer",
+    against: TENTH,
+    sides: ["10,000 partitions", "1,000 partitions"],
+    maxPairs: 2,
+    share: 3,
     runWith: (peer, bench) => measurePartitions(peer, bench, { topics: part(peer, 10_000), perTopic: 1 }),
   },
   {
     name: "10x-connections",
     title: "500 and 5,000 connections, Metadata on each of them, 100 at a time, then idle",
-    ...{ on: "peer", against: TENTH, sides: ["5,000 connections", "500 connections"] },
+    on: "peer",
+    against: TENTH,
+    sides: ["5,000 connections", "500 connections"],
     runWith: (peer, bench) => measureConnections(peer, bench, part(peer, 5000)),
   },
 ];

@@ -56,5 +56,9 @@ async function runSecurely(peer: Peer, bench: Bench): Promise<Figures> {
 export const tlsWorkload: Workload = {
   name: "tls",
   title: "1 KB records, acks=1, over TLS",
-  ...{ on: "peer", maxPairs: 3, share: 3, writesMB: 500, runWith: runSecurely },
+  on: "peer",
+  maxPairs: 3,
+  share: 3,
+  writesMB: 500,
+  runWith: runSecurely,
 };

@@ -129,7 +129,9 @@ export const toolWorkloads: readonly Workload[] = [
     records: 100_000,
   }),
   workload("flush", "1 KB records, acks=all, flush.messages=1", {
-    ...{ records: 60_000, acks: "all", consume: false },
+    records: 60_000,
+    acks: "all",
+    consume: false,
     topicConfigs: { "flush.messages": "1" },
   }),
   codec("gzip"),

@@ -62,7 +62,11 @@ async function commit(target: Target, bench: Bench, load: Committing): Promise<F
       () =>
         commits(bench.clients, {
           ...load,
-          ...{ bootstrap, topic, transactions, recordsEach: 10, recordBytes: RECORD_BYTES },
+          bootstrap,
+          topic,
+          transactions,
+          recordsEach: 10,
+          recordBytes: RECORD_BYTES,
         }),
     );
     return {
@@ -82,24 +86,38 @@ export const transactionWorkloads: readonly Workload[] = [
   {
     name: "transactions",
     title: "1 KB records in transactions, a commit every 100 ms",
-    ...{ on: "broker", warmUp: WARM_UP / 4, share: 4, writesMB: 1000, runOn: produceAndConsume },
+    on: "broker",
+    warmUp: WARM_UP / 4,
+    share: 4,
+    writesMB: 1000,
+    runOn: produceAndConsume,
   },
   {
     name: "1000-transactions",
     title: "1,000 transactional producers at once, 10 records of 1 KB a commit",
-    ...{ on: "broker", warmUp: WARM_UP },
+    on: "broker",
+    warmUp: WARM_UP,
     runOn: (target, bench) =>
       commit(target, bench, {
-        ...{ producers: 1000, transactions: 5, everyMs: 0, partitions: 10, replicationFactor: 1 },
+        producers: 1000,
+        transactions: 5,
+        everyMs: 0,
+        partitions: 10,
+        replicationFactor: 1,
       }),
   },
   {
     name: "400-commits",
     title: "1,000 transactional producers that commit 400 times a second together, 10 records of 1 KB each",
-    ...{ on: "broker", warmUp: WARM_UP },
+    on: "broker",
+    warmUp: WARM_UP,
     runOn: (target, bench) =>
       commit(target, bench, {
-        ...{ producers: 1000, transactions: 5, everyMs: 2500, partitions: 10, replicationFactor: 1 },
+        producers: 1000,
+        transactions: 5,
+        everyMs: 2500,
+        partitions: 10,
+        replicationFactor: 1,
       }),
   },
 ];
@@ -108,9 +126,14 @@ export const transactionWorkloads: readonly Workload[] = [
 export const replicatedTransactions: Workload = {
   name: "three-brokers-commits",
   title: "three brokers, 3 replicas, a commit every 100 ms, 10 records of 1 KB each",
-  ...{ on: "cluster", warmUp: WARM_UP },
+  on: "cluster",
+  warmUp: WARM_UP,
   runOn: (target, bench) =>
     commit(target, bench, {
-      ...{ producers: 1, transactions: 100, everyMs: COMMIT_EVERY_MS, partitions: 3, replicationFactor: 3 },
+      producers: 1,
+      transactions: 100,
+      everyMs: COMMIT_EVERY_MS,
+      partitions: 3,
+      replicationFactor: 3,
     }),
 };

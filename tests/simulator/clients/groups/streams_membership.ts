@@ -17,12 +17,18 @@ export class StreamsMembership extends HeartbeatMembership {
     const tasks = (some: readonly number[]) =>
       some.length === 0 ? [] : [{ subtopologyId: "0", partitions: [...some] }];
     const response = await this.session.sendToCoordinator(groupId, streamsGroupHeartbeat, {
-      ...{ groupId, memberId, memberEpoch, endpointInformationEpoch: 0, processId: this.#processId },
+      groupId,
+      memberId,
+      memberEpoch,
+      endpointInformationEpoch: 0,
+      processId: this.#processId,
       rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
       topology: memberEpoch === 0
         ? topologyOf({ sourceTopics: [name], stateChangelogTopics: [internal(name)] })
         : null,
-      ...{ activeTasks: tasks(partitions), standbyTasks: tasks(this.#standbys), warmupTasks: [] },
+      activeTasks: tasks(partitions),
+      standbyTasks: tasks(this.#standbys),
+      warmupTasks: [],
     });
     if (response === null) return null;
     if (response.standbyTasks !== null) this.#standbys = response.standbyTasks[0]?.partitions ?? [];

@@ -56,7 +56,9 @@ export class ShippedWorker extends Client {
   protected async act(): Promise<number> {
     const { context, prng, platform: { timers } } = this.options;
     const worker = new ShareWorker(this.#cluster, {
-      ...{ topic: this.#plan.topic, groupId: this.#plan.groupId, parallel: this.#parallel },
+      topic: this.#plan.topic,
+      groupId: this.#plan.groupId,
+      parallel: this.#parallel,
       stopsWhenEmpty: false,
       handle: (delivery, lock) => this.#handle(delivery, lock),
     });

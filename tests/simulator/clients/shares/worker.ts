@@ -62,7 +62,9 @@ export class Worker extends SessionClient {
   async #heartbeat(): Promise<void> {
     const { groupId, topic } = this.#plan;
     const response = await this.session.sendToCoordinator(groupId, shareGroupHeartbeat, {
-      ...{ groupId, memberId: this.name, memberEpoch: this.#memberEpoch },
+      groupId,
+      memberId: this.name,
+      memberEpoch: this.#memberEpoch,
       subscribedTopicNames: this.#memberEpoch === 0 ? [topic.name] : null,
     });
     if (response === null) return;
@@ -94,8 +96,12 @@ export class Worker extends SessionClient {
     );
     const response = await this.session.sendOn(place.connection, shareFetch, {
       ...this.#sessionFields(place),
-      ...{ maxWaitMs: prng.pick([0, 300]), minBytes: 1, maxBytes: prng.pick([300, 1_000_000]) },
-      ...{ maxRecords: prng.pick([1, 5, 100]), batchSize: 5, shareAcquireMode: prng.below(2) },
+      maxWaitMs: prng.pick([0, 300]),
+      minBytes: 1,
+      maxBytes: prng.pick([300, 1_000_000]),
+      maxRecords: prng.pick([1, 5, 100]),
+      batchSize: 5,
+      shareAcquireMode: prng.below(2),
       topics: [{
         topicId: topic.id,
         partitions: [{ partitionIndex: partition, acknowledgementBatches: [] }],

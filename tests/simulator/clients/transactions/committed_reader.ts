@@ -67,14 +67,12 @@ export class CommittedReader {
       partitionMaxBytes: maxBytes,
     };
     const response = await this.#session.sendOn(near ?? leader.connection, fetch, {
-      ...{
-        maxWaitMs,
-        minBytes: 1,
-        maxBytes,
-        isolationLevel: READ_COMMITTED,
-        rackId: this.#rackId,
-        sessionEpoch: -1,
-      },
+      maxWaitMs,
+      minBytes: 1,
+      maxBytes,
+      isolationLevel: READ_COMMITTED,
+      rackId: this.#rackId,
+      sessionEpoch: -1,
       topics: [{ topic: topic.name, topicId: topic.id, partitions: [wanted] }],
       forgottenTopicsData: [],
     }, { timeoutMs: maxWaitMs + 3000 });

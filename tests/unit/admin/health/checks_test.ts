@@ -21,14 +21,12 @@ type LogDir = Partial<
 /** What the doctor says of broker 1, which has these directories, and of broker 2, which does not answer. */
 async function disksWith(logDirs: readonly LogDir[], about = "disk"): Promise<string[]> {
   const results = logDirs.map((dir, index) => ({
-    ...{
-      errorCode: ErrorCode.NONE,
-      logDir: `/${index}`,
-      topics: [],
-      totalBytes: 100,
-      usableBytes: 50,
-      isSlow: false,
-    },
+    errorCode: ErrorCode.NONE,
+    logDir: `/${index}`,
+    topics: [],
+    totalBytes: 100,
+    usableBytes: 50,
+    isSlow: false,
     ...dir,
   }));
   const cluster = {
@@ -75,7 +73,11 @@ Deno.test("doctor: disks that are lost, slow, full or not told of are not well",
 
 Deno.test("doctor: a leader that came back from an older copy is named with its offset", async () => {
   const partitions = [-1, 10].map((restoredAt, partitionIndex) => ({
-    ...{ partitionIndex, segmentCount: 1, remoteSize: -1, damage: [], restoredAt },
+    partitionIndex,
+    segmentCount: 1,
+    remoteSize: -1,
+    damage: [],
+    restoredAt,
   }));
   const said = await disksWith([{ topics: [{ name: "t", partitions }] }], "records of t-");
   assert.equal(said.length, 1);

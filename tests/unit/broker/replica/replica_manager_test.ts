@@ -178,8 +178,11 @@ async function uncheckedTopic() {
     const image = emptyImage("c");
     const topics = new Map(
       [before, after].filter((one) => one !== null).map((one) => [one.id, {
-        ...{ id: one.id, name: one.name, partitions: [0] },
-        ...{ before: one === before ? one : null, after: one === after ? one : null },
+        id: one.id,
+        name: one.name,
+        partitions: [0],
+        before: one === before ? one : null,
+        after: one === after ? one : null,
       }]),
     );
     const named = after === null ? image.topics : {

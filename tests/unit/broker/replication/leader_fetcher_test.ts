@@ -50,8 +50,13 @@ class World implements AsyncDisposable {
   readonly #network = new MemoryNetwork();
   /** The response to a comparison of batches. By default the leader has none to compare. */
   compared: ReplicaResponse | null = {
-    ...{ id: nodeId(1), logStartOffset: 0, logEndOffset: Infinity, highWatermark: 0, missingTo: -1 },
-    ...{ epochs: [], batches: new Uint8Array(0) },
+    id: nodeId(1),
+    logStartOffset: 0,
+    logEndOffset: Infinity,
+    highWatermark: 0,
+    missingTo: -1,
+    epochs: [],
+    batches: new Uint8Array(0),
   };
   readonly #server: Server;
   readonly #waiting: ((response: FetchResponse) => void)[] = [];
@@ -96,7 +101,11 @@ class World implements AsyncDisposable {
       topics: topics.map(({ name, partitions }) => ({
         name,
         partitions: partitions.map(({ partition: index, snapshotId }) => ({
-          ...{ index, errorCode: this.producersError, snapshotId, size: 0, position: 0 },
+          index,
+          errorCode: this.producersError,
+          snapshotId,
+          size: 0,
+          position: 0,
           unalignedRecords: this.log?.producers.encodeBefore(snapshotId.endOffset) ?? new Uint8Array(0),
         })),
       })),

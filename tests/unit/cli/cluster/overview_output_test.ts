@@ -8,19 +8,26 @@ import { FakeProcess, platformWith } from "../fake_process.ts";
 async function headingFor(machines: readonly string[]): Promise<string> {
   const process = new FakeProcess({ args: [], isTerminal: true, environment: { NO_COLOR: "1" } });
   const brokers = machines.map((machine, index): ClusterStatus["brokers"][number] => ({
-    ...{
-      id: index + 1,
-      host: "10.0.0.1",
-      port: 9092 + index,
-      machine,
-      rack: null,
-      isFenced: false,
-      state: "alive",
-    },
-    ...{ leaders: 0, replicas: 0, sizeBytes: 0, lostDirectories: [], build: null },
+    id: index + 1,
+    host: "10.0.0.1",
+    port: 9092 + index,
+    machine,
+    rack: null,
+    isFenced: false,
+    state: "alive",
+    leaders: 0,
+    replicas: 0,
+    sizeBytes: 0,
+    lostDirectories: [],
+    build: null,
   }));
   const totals = {
-    ...{ topics: 0, partitions: 0, replicas: 0, underReplicated: 0, underMinIsr: 0, offline: 0 },
+    topics: 0,
+    partitions: 0,
+    replicas: 0,
+    underReplicated: 0,
+    underMinIsr: 0,
+    offline: 0,
     reassigning: 0,
   };
   const overview = { clusterId: "ID", quorum: null, brokers, totals, reassignments: null };

@@ -17,7 +17,11 @@ function changingLeaders(isVoter: boolean) {
   const stateOf = (replicaId: number) => ({ replicaId, replicaDirectoryId: DIRECTORY, logEndOffset: 9 });
   fake.handle(describeQuorum, () => {
     const partition = {
-      ...{ partitionIndex: 0, errorCode: 0, leaderId: 0, leaderEpoch: 1, highWatermark: 9 },
+      partitionIndex: 0,
+      errorCode: 0,
+      leaderId: 0,
+      leaderEpoch: 1,
+      highWatermark: 9,
       currentVoters: [0, 4, ...votes ? [3] : []].map(stateOf),
       observers: votes ? [] : [stateOf(3)],
     };

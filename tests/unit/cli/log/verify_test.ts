@@ -261,7 +261,12 @@ Deno.test("verify: missing indexes are noted, they are built again", async () =>
     message: "the index is missing; the broker will rebuild it",
   });
   assert.deepEqual({ ...summary, seconds: 0 }, {
-    ...{ type: "summary", directory: found.directory, ...counts, damages: 0, notes: 1, seconds: 0 },
+    type: "summary",
+    directory: found.directory,
+    ...counts,
+    damages: 0,
+    notes: 1,
+    seconds: 0,
   });
 });
 

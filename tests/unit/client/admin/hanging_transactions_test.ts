@@ -7,7 +7,11 @@ import { describeProducers } from "../../../../src/protocol/messages/61_describe
 function clusterWith(startOffsets: readonly number[]): Cluster {
   const asked = startOffsets.values();
   const producerOf = (currentTxnStartOffset: number) => ({
-    ...{ producerId: 7, producerEpoch: 0, lastSequence: 0, lastTimestamp: 1, coordinatorEpoch: 0 },
+    producerId: 7,
+    producerEpoch: 0,
+    lastSequence: 0,
+    lastTimestamp: 1,
+    coordinatorEpoch: 0,
     currentTxnStartOffset,
   });
   return {

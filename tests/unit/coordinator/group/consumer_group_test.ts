@@ -17,7 +17,10 @@ Deno.test("consumer group: the first member has everything at once", () => {
   assert.deepEqual(heldBy(one), ["a-0 a-1 a-2 b-0"]);
   const { groupState, groupEpoch, assignmentEpoch, assignorName, members } = world.describe();
   assert.deepEqual({ groupState, groupEpoch, assignmentEpoch, assignorName }, {
-    ...{ groupState: "Stable", groupEpoch: 2, assignmentEpoch: 2, assignorName: "uniform" },
+    groupState: "Stable",
+    groupEpoch: 2,
+    assignmentEpoch: 2,
+    assignorName: "uniform",
   });
   assert.deepEqual(members[0]!.assignment, members[0]!.targetAssignment);
 });
@@ -290,7 +293,9 @@ Deno.test("consumer group: what the log refuses has not happened", () => {
   assert.equal(world.replies.size, 0, "the second waits for the first");
   driver.appendFailed(driver.inFlight[0]!.appendId, ErrorCode.NOT_ENOUGH_REPLICAS);
   assert.deepEqual(world.replies.get(first), {
-    ...{ errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE, memberEpoch: 0, heartbeatIntervalMs: 0 },
+    errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE,
+    memberEpoch: 0,
+    heartbeatIntervalMs: 0,
   });
   driver.appendAll();
   assert.equal((world.replies.get(second) as { memberEpoch: number }).memberEpoch, 2);

@@ -173,15 +173,22 @@ export class ClassicMember {
     if (this.#step === "beat") return { type: "heartbeat", token, context, request: who };
     if (this.#step === "sync") {
       const request = {
-        ...{ ...who, protocolType: "consumer", protocolName: "range" },
+        ...who,
+        protocolType: "consumer",
+        protocolName: "range",
         assignments: this.#assignments,
       };
       return { type: "syncGroup", token, context, request };
     }
     this.#isOther = false;
     const request = {
-      ...{ groupId: GROUP, memberId, groupInstanceId, sessionTimeoutMs: 30_000, reason: null },
-      ...{ rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS, protocolType: "consumer" },
+      groupId: GROUP,
+      memberId,
+      groupInstanceId,
+      sessionTimeoutMs: 30_000,
+      reason: null,
+      rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
+      protocolType: "consumer",
       protocols: [{ name: "range", metadata: this.#subscription() }],
     };
     return { type: "joinGroup", token, context, request };

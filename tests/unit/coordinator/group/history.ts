@@ -137,7 +137,11 @@ export class History {
       return { type: "endTransaction", marker };
     }
     const request = {
-      ...{ groupId, ...transaction, transactionalId: "t", generationIdOrMemberEpoch: -1, memberId: "" },
+      groupId,
+      ...transaction,
+      transactionalId: "t",
+      generationIdOrMemberEpoch: -1,
+      memberId: "",
       groupInstanceId: null,
       topics: [{
         name: "t",

@@ -283,8 +283,11 @@ Deno.test("stored ranges merge as single offsets would: the higher count wins, t
   };
   for (let round = 0; round < 2000; round++) {
     const batches = Array.from({ length: prng.below(8) }, () => prng.below(30)).map((firstOffset) => ({
-      ...{ firstOffset, lastOffset: firstOffset + prng.below(10) },
-      ...{ deliveryState: prng.pick([0, 2]), deliveryCount: prng.below(2), retryAtMs: -1 },
+      firstOffset,
+      lastOffset: firstOffset + prng.below(10),
+      deliveryState: prng.pick([0, 2]),
+      deliveryCount: prng.below(2),
+      retryAtMs: -1,
     }));
     const startOffset = prng.below(10);
     const merged = new StateBatches(batches, startOffset).toArray();

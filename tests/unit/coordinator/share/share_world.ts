@@ -9,9 +9,16 @@ import type { Checkpoint, ShareSettings } from "../../../../src/coordinator/shar
 import { partitionPoint } from "../../../../src/core/collections/lists.ts";
 
 export const plain: ShareSettings = {
-  ...{ lockMs: 1000, deliveryLimit: 5, maxLocks: 100, mayRenew: true, hasDeadLetters: true },
+  lockMs: 1000,
+  deliveryLimit: 5,
+  maxLocks: 100,
+  mayRenew: true,
+  hasDeadLetters: true,
   copiesWholeRecords: false,
-  ...{ backoffMs: 0, maxBackoffMs: 400, delays: false, ordersKeys: false },
+  backoffMs: 0,
+  maxBackoffMs: 400,
+  delays: false,
+  ordersKeys: false,
 };
 
 /** A log, the state that a coordinator has stored, and a leader. */

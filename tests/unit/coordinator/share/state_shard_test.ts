@@ -29,14 +29,12 @@ function initialized(partition = { leaderEpoch: 1 }) {
 }
 
 const accept = (offset: number): StateOperation => ({
-  ...{
-    type: "write",
-    stateEpoch: 1,
-    leaderEpoch: 0,
-    startOffset: 0,
-    deliveryCompleteCount: 1,
-    checkpoint: null,
-  },
+  type: "write",
+  stateEpoch: 1,
+  leaderEpoch: 0,
+  startOffset: 0,
+  deliveryCompleteCount: 1,
+  checkpoint: null,
   stateBatches: [{
     firstOffset: offset,
     lastOffset: offset,

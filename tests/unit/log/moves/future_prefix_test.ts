@@ -13,7 +13,10 @@ import { appended, manualPlatform, ManualTime, readAll, tinyConfig } from "../..
 const topicId = "yZb7s2CqTLepIWqJH7Yd8w" as Uuid;
 const COMPACTED: LogConfig = {
   ...tinyConfig,
-  ...{ cleanupDelete: false, cleanupCompact: true, minCleanableDirtyRatio: 0, deleteRetentionMs: 100 },
+  cleanupDelete: false,
+  cleanupCompact: true,
+  minCleanableDirtyRatio: 0,
+  deleteRetentionMs: 100,
 };
 
 /** A node whose mover copies only as many slices as the test allows. */
@@ -49,7 +52,11 @@ async function start(config: LogConfig, disk = new CrashDisk(), time = new Manua
     log().highWatermark = log().logEndOffset;
   }
   return {
-    ...{ disk, time, logs, log, write },
+    disk,
+    time,
+    logs,
+    log,
+    write,
     async copy(count: number): Promise<void> {
       slices = count;
       await mover.move(log(), logs.directories[1]!);

@@ -14,7 +14,11 @@ function segment(
 ): TieredSegment {
   return {
     id: `${baseOffset}-${endOffset}` as Uuid,
-    ...{ baseOffset, endOffset, sizeBytes: endOffset - baseOffset, maxTimestampMs: 0, copiedMs: 0 },
+    baseOffset,
+    endOffset,
+    sizeBytes: endOffset - baseOffset,
+    maxTimestampMs: 0,
+    copiedMs: 0,
     brokerId: 1 as NodeId,
     hasAborted: false,
     isEncoded: false,

@@ -30,7 +30,9 @@ Deno.test("tier: no more reads run and wait than the configs allow, and each has
 Deno.test("tier: a reader that goes on gets much at once, unless others wait", async () => {
   const time = new ManualTime();
   const memory = new ReadMemory({ clock: time.clock, timers: time }, {
-    ...{ running: () => 1, waiting: () => 10, isThrottled: () => false },
+    running: () => 1,
+    waiting: () => 10,
+    isThrottled: () => false,
   });
   const sizes: number[] = [];
   let end = () => {};

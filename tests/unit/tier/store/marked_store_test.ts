@@ -12,7 +12,9 @@ import { filesOn, fillLog, logOf, readStored, tierOn, work } from "../../../harn
 function storeOn(disk: CrashDisk, folder = "/store", store = new FolderStore(disk, folder)): MarkedStore {
   disk.makeDirectory("/data");
   return new MarkedStore({
-    ...{ store, url: `file://${folder}`, clusterId: "one" },
+    store,
+    url: `file://${folder}`,
+    clusterId: "one",
     note: new StoreNote(disk, "/data"),
     whyNotMark: () => null,
     onNoted() {},

@@ -91,7 +91,9 @@ Deno.test("tier: who reads what another has read does not ask the store, whereve
   const asked: number[] = [];
   const store = new CachedStore({
     store: new FolderStore(remote, "/store"),
-    ...{ batches: cache, indexes: cache, buffers: new ReadBuffers() },
+    batches: cache,
+    indexes: cache,
+    buffers: new ReadBuffers(),
     onRead: (length) => asked.push(length),
   });
   const first = tierOn(remote, log, store);

@@ -50,7 +50,10 @@ async function restored(
     topics: topics.map(({ name, partitions }) => ({
       name,
       partitions: partitions.map(({ partitionIndex, timestamp }) => ({
-        ...{ partitionIndex, errorCode: ErrorCode.NONE, timestamp: -1, leaderEpoch: 0 },
+        partitionIndex,
+        errorCode: ErrorCode.NONE,
+        timestamp: -1,
+        leaderEpoch: 0,
         offset: timestamp === EARLIEST ? 0 : isolationLevel === READ_COMMITTED ? openFrom : 3,
       })),
     })),

@@ -15,12 +15,21 @@ import {
 function storedWith(letters: string, index = 0): StoredPartition {
   const segments = [...letters].map((letter, at) =>
     ({
-      ...{ id: letter.padEnd(22, "A"), baseOffset: at * 10, endOffset: at * 10 + 10, sizeBytes: 100 },
-      ...{ maxTimestampMs: 1, copiedMs: 2, brokerId: 1, epochs: [], indexes: { transaction: null } },
+      id: letter.padEnd(22, "A"),
+      baseOffset: at * 10,
+      endOffset: at * 10 + 10,
+      sizeBytes: 100,
+      maxTimestampMs: 1,
+      copiedMs: 2,
+      brokerId: 1,
+      epochs: [],
+      indexes: { transaction: null },
     }) as unknown as TieredSegment
   );
   return {
-    ...{ topic: "orders", topicId: "T".padEnd(22, "A"), index },
+    topic: "orders",
+    topicId: "T".padEnd(22, "A"),
+    index,
     segments: new Map(segments.map((segment) => [segment.id, segment])),
     inForce: segments.map((segment) => ({ segment, from: segment.baseOffset, to: segment.endOffset })),
   } as unknown as StoredPartition;
