@@ -67,7 +67,11 @@ export async function clustersOf(
       });
     } catch (error) {
       if (!(error instanceof UsageError || error instanceof CommandError)) throw error;
-      await sayLine(context, `${context.command}: the context "${name}" is left out: ${messageOf(error)}`);
+      await sayLine(
+        context,
+        `${context.command}: the context "${name}" is left out: ${messageOf(error)} ` +
+          `(flags with credentials apply only to "${first}"; save them in this context)`,
+      );
     }
   }
   return clusters;
