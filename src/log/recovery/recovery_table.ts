@@ -37,7 +37,7 @@ export const ACTIONS = {
   "truncate torn write": "truncate there and warn; a write that a kill interrupted was never acknowledged",
   "truncate": "truncate there, and set aside the rest and all later segments",
   "truncate and fetch":
-    "truncate there; the partition serves nobody until the other replicas have been asked for the rest",
+    "truncate there; the partition is unavailable until any other replicas have been queried for the rest",
 } as const;
 
 export interface RecoveryCase<Facts, Action extends keyof typeof ACTIONS> {
@@ -233,7 +233,7 @@ export const SCAN_CASES: readonly RecoveryCase<
   {
     name: "valid segment",
     fault: "none",
-    found: "the last batch is valid, and no unsynced offsets are missing after it",
+    found: "the segment is empty or ends with a valid batch, and no unsynced offsets are missing after it",
     when: { stop: "none", hasUnsyncedGap: false },
     action: "keep",
   },
@@ -268,7 +268,7 @@ export const SCAN_CASES: readonly RecoveryCase<
   {
     name: "corrupt last batch",
     fault: "flipped bits",
-    found: "the last batch was safely written, but has a wrong checksum",
+    found: "the last batch is complete and was safely written, but has a wrong checksum",
     when: { stop: "wrong checksum", wasWritten: true },
     action: "truncate and fetch",
   },
