@@ -6,7 +6,7 @@ const log: readonly Mutation[] = [
   {
     name: "transactions: tell consumers nothing of what was aborted",
     in: "finish",
-    find: "abortedTransactions(partition.log, wanted.fetchOffset, records)",
+    find: "abortedTransactions(partition.log, firstServedOffset(wanted, records), records)",
     replace: "[]",
   },
   {

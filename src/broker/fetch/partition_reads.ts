@@ -172,7 +172,7 @@ function readStored(
   return {
     ...described,
     records,
-    abortedTransactions: read.abortedBetween(wanted.fetchOffset, records.endOffset),
+    abortedTransactions: read.abortedBetween(firstServedOffset(wanted, records), records.endOffset),
   };
 }
 
@@ -234,11 +234,20 @@ function finish(
   const described = describe(partition, reader, records);
   if (!reader.readCommitted) return described;
   if (partition.log.integrity.needsRepair) return refuseIfTransactional(described, records);
-  const aborted = abortedTransactions(partition.log, wanted.fetchOffset, records);
+  const aborted = abortedTransactions(partition.log, firstServedOffset(wanted, records), records);
   return aborted.length === 0 ? described : {
     ...described,
     abortedTransactions: aborted.map(({ producerId, firstOffset }) => ({ producerId, firstOffset })),
   };
+}
+
+/**
+ * Returns the offset from which a response lists aborted transactions. A transaction that ends in a gap before the first
+ * batch must not be listed: the consumer would get no marker for it, and so discard the producer's later transactions.
+ * A flipped bit in a marker's offset, which no checksum covers, can leave such a gap in a compacted log.
+ */
+function firstServedOffset({ fetchOffset }: FetchedPartition, { baseOffset }: RecordsSource): number {
+  return Math.max(fetchOffset, baseOffset);
 }
 
 /**

@@ -91,7 +91,7 @@ export function readCached(
   const header = new HeaderReader(segment.file(), segment.sizeBytes);
   if (!findFirst(header, { ...options, index })) return null;
   if (options.skipEmptyBatches === true && header.recordsCount === 0) return null;
-  const { position, sizeBytes } = header;
+  const { position, sizeBytes, baseOffset } = header;
   const isLarge = sizeBytes > options.maxBytes;
   // Returns no records if the first batch does not fit. This is common: when a fetch response is nearly full, each
   // further partition gets only the little space that remains.
@@ -108,7 +108,14 @@ export function readCached(
   // read verifies them.
   if (!segment.isSound(position, to)) return null;
   const isIntact = () => log.truncations === truncations;
-  const records = new FileRecords({ segment, position, byteLength: to - position, endOffset, isIntact });
+  const records = new FileRecords({
+    segment,
+    position,
+    byteLength: to - position,
+    baseOffset,
+    endOffset,
+    isIntact,
+  });
   return { kind: "records", records };
 }
 

@@ -18,6 +18,7 @@ export interface RecordsPlace {
   readonly segment: Segment;
   readonly position: number;
   readonly byteLength: number;
+  readonly baseOffset: number;
   readonly endOffset: number;
   /**
    * Returns false if the log was truncated since the read, because the file may then hold other records at this
@@ -36,6 +37,10 @@ export class FileRecords implements RecordsSource {
 
   get byteLength(): number {
     return this.#place.byteLength;
+  }
+
+  get baseOffset(): number {
+    return this.#place.baseOffset;
   }
 
   get endOffset(): number {
@@ -84,7 +89,7 @@ export function fileToSend(segment: Segment): DiskFile {
 }
 
 /** Keeps a segment's file open while part of it is being sent. */
-export function holdRange(place: Omit<RecordsPlace, "endOffset">): HeldFile {
+export function holdRange(place: Omit<RecordsPlace, "baseOffset" | "endOffset">): HeldFile {
   const { segment, position, byteLength } = place;
   const file = fileToSend(segment);
   segment.pins++;

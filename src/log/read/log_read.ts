@@ -3,7 +3,7 @@
 import { assert } from "../../core/assert.ts";
 import type { BytesSource } from "../../core/bytes/bytes.ts";
 import type { HeldMemory } from "../../platform/network/held_bytes.ts";
-import { BatchCursor } from "../../records/batch.ts";
+import { BatchCursor, BatchView } from "../../records/batch.ts";
 
 export interface ReadOptions {
   /** Read only below this offset: the high watermark, the last stable offset or the log end offset. */
@@ -27,6 +27,8 @@ export interface ReadOptions {
 
 /** The complete record batches that a read returns, ready to be written to a response. */
 export interface RecordsSource extends BytesSource {
+  /** The base offset of the first batch; -1 when there is none. */
+  readonly baseOffset: number;
   /** The offset after the last batch; -1 when there is none. */
   readonly endOffset: number;
   /** The batches are sent straight from their file if the network supports that. False by default. */
@@ -75,6 +77,11 @@ export class BorrowedBytes implements RecordsSource {
     this.#giveBack = giveBack;
   }
 
+  get baseOffset(): number {
+    assert(this.#bytes !== null, "records are asked for before they are written");
+    return this.byteLength === 0 ? -1 : new BatchView(this.#bytes).baseOffset;
+  }
+
   get endOffset(): number {
     assert(this.#bytes !== null, "records are asked for before they are written");
     const cursor = new BatchCursor(this.#bytes);
@@ -105,7 +112,7 @@ export class BorrowedBytes implements RecordsSource {
 
 export const NO_RECORDS: ReadRecords = {
   kind: "records",
-  records: { byteLength: 0, endOffset: -1, writeTo() {} },
+  records: { byteLength: 0, baseOffset: -1, endOffset: -1, writeTo() {} },
 };
 export const OUT_OF_RANGE: ReadRefused = { kind: "offset-out-of-range" };
 export const STORAGE_ERROR: ReadRefused = { kind: "storage-error" };

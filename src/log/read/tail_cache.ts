@@ -7,6 +7,7 @@
  */
 
 import type { HeldFile } from "../../platform/network/held_bytes.ts";
+import { BatchView } from "../../records/batch.ts";
 import { fileToSend, holdRange, recordsCutOff, SENT_FROM_BYTES } from "./file_records.ts";
 import type { ReadOptions, RecordsSource } from "./log_read.ts";
 import type { Segment } from "../segments/segment.ts";
@@ -106,6 +107,7 @@ export class TailCache {
  */
 export class TailSlice implements RecordsSource {
   readonly byteLength: number;
+  readonly baseOffset: number;
   readonly #chunk: TailChunk;
   readonly #from: number;
   readonly #length: number;
@@ -117,6 +119,7 @@ export class TailSlice implements RecordsSource {
     this.#from = from;
     this.#length = to - from;
     this.#rest = rest;
+    this.baseOffset = from < to ? new BatchView(chunk.bytes, from).baseOffset : -1;
     this.#truncations = chunk.owner.truncations();
     this.byteLength = this.#length + (rest === null ? 0 : rest.byteLength);
   }

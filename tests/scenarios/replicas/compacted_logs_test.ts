@@ -1,7 +1,9 @@
 /** A key that was deleted stays deleted on replicas that were away, restored or damaged. */
 
 import assert from "node:assert/strict";
+import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
 import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
+import { BatchView, setBaseOffset } from "../../../src/records/batch.ts";
 import { unlikeTables } from "../../simulator/checks/table_likeness.ts";
 import { place } from "../../simulator/disk/copies.ts";
 import type { Directory } from "../../simulator/disk/directory.ts";
@@ -280,4 +282,45 @@ Deno.test("a repair from a replica that is less compacted brings no deleted key 
   await staged.preferLeaders();
   assert.deepEqual(tableOf(await staged.read("t")), ["fill=x", "kept=v"]);
   assert.deepEqual(unlikeTables(staged.cluster), []);
+});
+
+Deno.test("an abort marker whose offset has flipped into a gap does not abort later transactions", async () => {
+  const staged = await twoReplicas({
+    ...MERGED,
+    "index.interval.bytes": "4096",
+    "delete.retention.ms": "600000",
+  });
+  await writeKeys(staged);
+  const aborted = await staged.begin("t", [{ key: "aborted", value: "v" }]);
+  await fill(staged, 2);
+  // Compaction leaves a gap in place of these batches once their producers have expired.
+  await staged.wait(2000);
+  const markerOffset = await aborted.transaction("abort");
+  await compactAll(staged);
+  await staged.stop(2, 1);
+  const { machine } = staged.node(1);
+  const [marker] = segmentFiles(logOf(machine.medium.root)).flatMap(({ content, batches }) =>
+    batches.filter(({ nextOffset }) => nextOffset === markerOffset + 1).map(({ position }) => ({
+      content,
+      position,
+    }))
+  );
+  setBaseOffset(marker!.content.view(), marker!.position, markerOffset - 1);
+  machine.wasDamaged = true;
+  await staged.start();
+  await staged.preferLeaders();
+  // A consumer that has received the marker continues at this offset. The second fetch is served from the page cache.
+  const partitions = [{ partition: 0, fetchOffset: markerOffset, partitionMaxBytes: 1 }];
+  const topics = [{ topic: "t", topicId: staged.replica(1, "t")!.topicId, partitions }];
+  for (const _ of [1, 2]) {
+    const { responses } = await staged.send(1, fetch, {
+      maxWaitMs: 0,
+      minBytes: 0,
+      isolationLevel: 1,
+      topics,
+    });
+    const { records, abortedTransactions } = responses[0]!.partitions[0]!;
+    assert(new BatchView(records!).baseOffset > markerOffset);
+    assert.deepEqual(abortedTransactions, []);
+  }
 });
