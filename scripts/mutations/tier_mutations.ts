@@ -6,7 +6,7 @@ const bugs: readonly Mutation[] = [
   {
     name: "tiers: give up on the disk what is not in the store",
     in: "removeOld",
-    find: "else if (end > log.logStartOffset) log.giveUpCopied(end);",
+    find: "else if (end > log.logStartOffset) log.expireTieredTo(end);",
     replace: "else log.expireTo(Math.min(log.active.baseOffset, log.highWatermark), fileDeleteDelayMs);",
   },
   {

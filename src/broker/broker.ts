@@ -97,7 +97,7 @@ export interface BrokerOptions {
    * For heartbeats: the ids that mark objects in remote storage, if this node has saved them but the metadata lacks
    * them.
    */
-  readonly storeTerms?: LifecycleOptions["storeTerms"];
+  readonly remoteStorageTerms?: LifecycleOptions["remoteStorageTerms"];
   /** The schema registry, for topics that validate the schemas of their records. */
   readonly schemas: () => Promise<RegisteredSchemas>;
   readonly connections: BrokerContext["connections"];
@@ -223,7 +223,7 @@ export class Broker {
     this.#publisher = new MetadataPublisher({
       context: this.#context,
       epoch: () => this.epoch,
-      onInForce: (image, change) => this.#parts.onMetadata(change, image),
+      onApplied: (image, change) => this.#parts.onMetadata(change, image),
     });
     this.#replication = this.#newReplication(this.#context, others);
     this.#assignments = new DirectoryAssignments({
@@ -273,13 +273,13 @@ export class Broker {
       shares.coordinator.shards,
       shares.coordinator,
       autoTopics,
-      // The order of this list matters. This entry makes a metadata image visible to requests, so it must come after
-      // the components that apply the image.
+      // Makes a metadata image visible to requests, so it must come after the coordinators. `MetadataPublisher` updates
+      // the logs and roles before any entry of this list gets the image.
       { onMetadata: (_, image) => metadata.publish(image), stop: () => metadata.close() },
       shares,
       {
         onMetadata: ({ brokers }) => this.#replication.onBrokers(brokers),
-        onAlterPartitionNeeded: (partition) => isr.onWish(partition),
+        onAlterPartitionNeeded: (partition) => isr.onAlterPartitionNeeded(partition),
         onRole: (partition) => this.#follow(partition),
         onGone: (partition) => fetchers.onGone(partition),
         onExpired: (partition) => fetchers.onExpired(partition),
@@ -291,7 +291,7 @@ export class Broker {
       })),
       {
         onMetadata: (change) => this.#assignments.onMetadata(change),
-        onLate: (partition) => this.#assignments.tell(partition),
+        onOpenedLate: (partition) => this.#assignments.tell(partition),
         onMoved: (partition) => this.#assignments.tell(partition),
         stop: () => this.#assignments.stop(),
       },
@@ -306,7 +306,7 @@ export class Broker {
       this.#context.mirrors,
       // Some logs are opened only after startup. Such a log may have an unfinished move to another log directory, so
       // the moves are restarted whenever one of these logs is opened.
-      { onLate: () => logMoves.start(), stop: () => logMoves.stop() },
+      { onOpenedLate: () => logMoves.start(), stop: () => logMoves.stop() },
       {
         // Sends a heartbeat at once if topics change while a disk is full. The heartbeat reports the full disk, so that
         // the controller can move new partitions to other brokers.
@@ -597,7 +597,7 @@ export class Broker {
       disks: () => this.#disks(),
       // The controller's rebalancer needs the defaults that decide which records this broker retains.
       topicDefaults: () => decidingConfigs(config.topic()),
-      storeTerms: this.#options.storeTerms,
+      remoteStorageTerms: this.#options.remoteStorageTerms,
       onRegistered: () => {
         this.#options.logs.noteBrokerEpoch(this.epoch);
         this.#publisher.catchUp();

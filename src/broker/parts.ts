@@ -19,7 +19,7 @@ export class Parts implements Required<Part> {
   readonly onAlterPartitionNeeded = this.#event("onAlterPartitionNeeded");
   readonly onRole = this.#event("onRole");
   readonly onLateRole = this.#event("onRole", "onLateRole");
-  readonly onLate = this.#event("onRole", "onLateRole", "onLate");
+  readonly onOpenedLate = this.#event("onRole", "onLateRole", "onOpenedLate");
   readonly onGone = this.#event("onGone");
   readonly onDamaged = this.#event("onDamaged");
   readonly onExpired = this.#event("onExpired");

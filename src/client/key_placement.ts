@@ -51,7 +51,7 @@ export interface Sampling {
   /** The topic config `key.partitioner`, if the caller knows it. */
   readonly config?: string | undefined;
   readonly part?: Part | undefined;
-  /** Takes the sample even if the partitioner is known without one. */
+  /** Takes the sample even if the partitioner is known without one, provided that the client may read the topic. */
   readonly needsSample?: boolean;
   /** Receives each sampled record. */
   readonly onRecord?: ((record: FetchedRecord) => void) | undefined;

@@ -14,7 +14,7 @@
  *   durable.
  * - The broker's replica manager sets {@link PartitionLog.highWatermark}, and the log manager saves it. Retention and
  *   the last stable offset depend on the high watermark.
- * - Errors from invalid requests or from the disk are returned, not thrown: {@link AppendRefused}, {@link ReadRefused}.
+ * - Appends and reads return their errors: {@link AppendRefused}, {@link ReadRefused}. Other methods may throw.
  *   A disk failure takes the log offline, and all later appends and reads are refused. A transient error, such as a
  *   full disk, fails only the operation.
  * - Reads of damaged offsets are refused until a repair (`damage/`) has restored the batches or declared them lost.
@@ -93,7 +93,7 @@ export class PartitionLog {
    * With tiered storage, retention calls this function instead of {@link expireTo}. The function deletes local segments
    * only after checking that remote storage still has them.
    */
-  giveUpCopied: ((offset: number) => void) | null = null;
+  expireTieredTo: ((offset: number) => void) | null = null;
   /**
    * A second limit for the size of a segment, set by retention. The lower of this limit and `segment.bytes` applies.
    */
@@ -169,7 +169,8 @@ export class PartitionLog {
   }
   /**
    * The last leader epochs that have committed records, including records that are missing at the end. They are saved
-   * outside the log's directory, so that they outlast it. Epoch 0 is omitted, because no record can be older.
+   * outside the log's directory, so that they outlast it. Recovery detects an outdated log by a saved epoch above its
+   * latest one. Epoch 0 can never be higher, so it is omitted.
    */
   get committedEpochs(): readonly EpochEntry[] {
     const { formerEpochs, expectedEnd } = this.integrity;

@@ -134,7 +134,10 @@ export class BrokerPart {
       schemas: () => context.schemas.forRecords(),
       connections: () => listeners.server.clientConnections,
       loadMirroring: (parts) => loadMirroring(context, parts),
-      ...(remote && { tiering: (parts) => remote.tieringFor(parts), storeTerms: () => remote.reportedTerms }),
+      ...(remote && {
+        tiering: (parts) => remote.tieringFor(parts),
+        remoteStorageTerms: () => remote.reportedTerms,
+      }),
     });
     context.onFailure(() => broker.stop());
     quorum.member.quorum.onImage((image, change) => broker.onImage(image, change));

@@ -27,8 +27,8 @@ export interface AppendPoint {
  * Builds the records to append at the log position `at`. If there are none, the append only waits until the existing
  * records are committed.
  *
- * The function may be asynchronous. If the log grows while it runs, which is rare, it is called again with the new
- * position.
+ * The function may be asynchronous. If the log grows or the epoch changes while it runs, which is rare, it is called
+ * again with the new position.
  */
 export type MakeRecords = (
   at: AppendPoint,
@@ -96,7 +96,7 @@ export class Appends {
 
   /**
    * Proposes an append. `made` holds the records if they were already built, and is null otherwise. They are built
-   * again if the log end offset has changed since then.
+   * again if the log end offset or the leader epoch has changed since then.
    */
   #propose(append: Append, made: PreparedBatch | null): void {
     let written = made;

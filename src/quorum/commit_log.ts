@@ -1,8 +1,8 @@
 /**
  * Delivers the committed batches of the metadata log to `onBatch` in order, once each, except for those that an
- * installed snapshot replaces. It stores nothing on disk. Batches that this node has just appended as the leader are
- * still in memory. All others are read from the log and applied to the metadata image, in steps, so that a long replay
- * does not block the event loop.
+ * installed snapshot replaces. It stores nothing on disk. The leader caches its new metadata batches in memory. All
+ * others, including its control batches, are read from the log and applied to the metadata image, in steps, so that a
+ * long replay does not block the event loop.
  */
 
 import { assert } from "../core/assert.ts";
@@ -20,7 +20,7 @@ import type { MetadataLog } from "./files/metadata_log.ts";
 import type { PreparedBatch } from "./prepared_records.ts";
 
 export interface CommittedBatch extends MetadataBatch {
-  /** The in-memory batch, if this node appended it as the leader. Null for any other batch. */
+  /** The batch that {@link CommitLog.appended} cached. Null for a batch that was read from the log. */
   readonly own: PreparedBatch | null;
   /** The content of the batch if it is a control batch. Null for any other batch. */
   readonly control: ControlSummary | null;
@@ -31,7 +31,7 @@ interface CommitLogOptions {
   readonly log: Pick<MetadataLog, "read">;
   readonly platform: Pick<Platform, "clock" | "timers">;
   readonly startOffset: Offset;
-  /** Applies batches to the metadata image. It is not used for batches that this node appended itself. */
+  /** Applies batches to the metadata image. It is not used for cached batches. */
   readonly loader: ImageLoader;
   /**
    * Receives a committed batch and its changes. `updates` is null for a cached batch, which the receiver must apply

@@ -6,7 +6,7 @@
  */
 
 import type { Subtopology, Topology } from "./graph/topology.ts";
-import { delayBefore, heldSubtopologies, staysBehind, upstreamOf } from "./graph/upstream.ts";
+import { delayBefore, hasDelayedStreamTime, heldSubtopologies, upstreamOf } from "./graph/upstream.ts";
 import type { Task } from "./task/task.ts";
 
 interface Held {
@@ -19,7 +19,7 @@ export class LocalTime {
 
   constructor(topology: Topology) {
     for (const one of heldSubtopologies(topology)) {
-      if (!staysBehind(topology, one)) continue;
+      if (!hasDelayedStreamTime(topology, one)) continue;
       this.#held.set(one, { upstream: upstreamOf(topology, one), delayMs: delayBefore(topology, one) });
     }
   }

@@ -593,7 +593,7 @@ export class PartitionTier {
   /** Stops this tier's work. Called when the broker stops or is no longer the leader, or remote storage is disabled. */
   close(): void {
     this.#isClosed = true;
-    this.#owner.log.giveUpCopied = null;
+    this.#owner.log.expireTieredTo = null;
     this.#owner.log.copiedTo = 0;
     this.reads.close();
   }
@@ -617,7 +617,7 @@ export class PartitionTier {
     this.#inForce = parts.filter(({ to }) => to > start);
     this.#stored.noteFirst(this.#inForce[0]?.from ?? Infinity);
     this.#endOffset = parts.at(-1)?.to ?? this.#endOffset;
-    log.giveUpCopied = (offset) => void this.#release.run(log, this.#inForce, offset);
+    log.expireTieredTo = (offset) => void this.#release.run(log, this.#inForce, offset);
     log.copiedTo = this.#isReconciled ? storedUpTo(parts, log.logStartOffset) : 0;
     if (log.copiedTo <= log.logStartOffset) this.#release.failure = null;
   }

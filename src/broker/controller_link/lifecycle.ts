@@ -64,7 +64,7 @@ export interface LifecycleOptions extends Registrant, Pick<Platform, "clock" | "
    * Objects in remote storage are marked with an id, called a controller term. The field lists the terms that this node
    * has saved locally and that are missing from the metadata.
    */
-  readonly storeTerms?: (() => BrokerHeartbeatRequest["storeTerms"]) | undefined;
+  readonly remoteStorageTerms?: (() => BrokerHeartbeatRequest["storeTerms"]) | undefined;
   /** Called when the broker has registered and received its broker epoch. */
   readonly onRegistered: () => void;
   /** Called when the controller has accepted a heartbeat. */
@@ -337,7 +337,7 @@ export class BrokerLifecycle {
         disks: this.#mustReportLoads ? this.#options.disks?.() ?? null : null,
         topicDefaults: this.#options.topicDefaults?.() ?? null,
         confirmsChanges: true,
-        storeTerms: this.#options.storeTerms?.() ?? null,
+        storeTerms: this.#options.remoteStorageTerms?.() ?? null,
       }, timeouts);
       if (response.errorCode === ErrorCode.STALE_BROKER_EPOCH && !isShutdownRequest) {
         if (await this.#wasRemoved() && !this.#detectReadmission()) {

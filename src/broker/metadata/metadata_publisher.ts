@@ -28,7 +28,7 @@ export interface PublisherOptions {
   /** The epoch that the controller gave this broker; -1 before it is registered. */
   readonly epoch: () => number;
   /** Called when an image has been applied and may be published. */
-  readonly onInForce: (image: MetadataImage, change: MetadataChange) => void;
+  readonly onApplied: (image: MetadataImage, change: MetadataChange) => void;
 }
 
 export class MetadataPublisher {
@@ -74,12 +74,12 @@ export class MetadataPublisher {
    * event loop iterations.
    */
   #apply(image: MetadataImage, change: MetadataChange): void {
-    const { context: { metadata, platform, replicas }, onInForce } = this.#options;
+    const { context: { metadata, platform, replicas }, onApplied } = this.#options;
     const begin = () => runSteps(this.#begin(image, change), { loop: platform, what: "metadata" });
     const begun = this.#applying === null ? begin() : this.#applying.then(begin);
-    if (!(begun instanceof Promise)) return onInForce(image, change);
+    if (!(begun instanceof Promise)) return onApplied(image, change);
     const applied = begun.then(() => {
-      if (!replicas.isClosed) onInForce(image, change);
+      if (!replicas.isClosed) onApplied(image, change);
       if (this.#applying === applied) this.#applying = null;
     });
     this.#applying = applied;

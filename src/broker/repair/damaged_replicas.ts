@@ -303,7 +303,7 @@ function dropUpToTieredSegment(log: PartitionLog): void {
     segment.sizeBytes === 0 && segment.baseOffset < log.copiedTo &&
     log.integrity.within({ from: segment.baseOffset, to: log.endOf(segment) }, "missing").length > 0
   );
-  if (last !== undefined && !log.isBusy) log.giveUpCopied?.(Math.min(log.copiedTo, log.endOf(last)));
+  if (last !== undefined && !log.isBusy) log.expireTieredTo?.(Math.min(log.copiedTo, log.endOf(last)));
 }
 
 /** The offsets that a log lacks, ascending. */

@@ -72,7 +72,7 @@ export interface ReplicaEvents {
   /**
    * Called when a partition is opened after a delay, because its log could not be opened when the metadata was applied.
    */
-  readonly onLate: (partition: Partition) => void;
+  readonly onOpenedLate: (partition: Partition) => void;
   /** Called when a partition is removed from this broker. */
   readonly onGone: (partition: Partition) => void;
   /** Called when a partition's log is damaged or has gone offline. */
@@ -589,7 +589,7 @@ export class ReplicaManager {
     this.#open(hosted, index, state);
     const partition = hosted.partitions[index];
     if (!state.replicas.includes(this.#parts.nodeId)) this.#moveAway(hosted, index, state);
-    else if (partition !== undefined) this.events.onLate(partition);
+    else if (partition !== undefined) this.events.onOpenedLate(partition);
     else if (this.awaitedDirectory(hosted.name, index) !== undefined) {
       this.#parts.onAwaiting({ topicId: hosted.id, index });
     }

@@ -61,7 +61,7 @@ export class RoleDriver {
   }
 
   /** Whether the replica was elected, and still does not serve after the time that a handover may take. */
-  get isOverdue(): boolean {
+  get isHandoverOverdue(): boolean {
     return this.#context.clock.monotonicMs() - this.#waitingSinceMs > HANDOVER_MS;
   }
 

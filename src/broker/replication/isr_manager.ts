@@ -76,7 +76,7 @@ export class IsrManager {
   }
 
   /** Queues a partition whose leader wants to change its ISR, and starts a request if none is in progress. */
-  onWish(partition: Partition): void {
+  onAlterPartitionNeeded(partition: Partition): void {
     this.#queued.add(partition);
     if (!this.#isSending && !this.#stopped) void this.#sendQueued();
   }

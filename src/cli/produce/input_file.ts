@@ -1,6 +1,7 @@
 /**
- * Extra passes of `sluice produce` over a JSON `--file`, which send nothing. One checks the schema ids of exported
- * records, and one scans their keys to choose partitions. Neither runs for a pipe, which cannot be read twice.
+ * Extra passes of `sluice produce` over a JSON `--file`, which send nothing. One checks the decoded JSON of exported
+ * records against their schemas, and one scans their keys to choose partitions. Neither runs for a pipe, which cannot
+ * be read twice.
  */
 
 import type { FileScan } from "../../admin/records/input/export_sources.ts";
@@ -29,7 +30,7 @@ export interface InputFile {
  * Throws {@link CommandError} if the decoded JSON of an exported record does not match the schema that its id names.
  * This runs before anything is sent, because rerunning a partly failed import would store the other lines twice.
  */
-export async function checkSchemaIds(file: InputFile, writer: RecordWriter): Promise<void> {
+export async function checkDecodedExports(file: InputFile, writer: RecordWriter): Promise<void> {
   const exported = (part: Draft["key"]) =>
     part instanceof JsonPart && part.schema === "original" ? part : null;
   for await (const batch of batchesOf(file, DECODED)) {

@@ -96,7 +96,7 @@ export class Placing {
     });
   }
 
-  /** Retries a lookup during an outage, for up to the producer's delivery timeout. */
+  /** Retries a lookup during an outage, for up to the producer's default delivery timeout. */
   #withRetries(step: () => Promise<void>): Promise<void> {
     const { cluster, interrupts } = this.#parts;
     return outlast(cluster.options, step, {
@@ -150,8 +150,8 @@ export class Placing {
 
   /**
    * Throws {@link UsageError} if --tombstone sends a text key to a compacted topic with binary keys, where it would
-   * delete nothing. An explicit partition or partitioner skips the check. Without --tombstone, null
-   * values, as in JSON input, are not checked.
+   * delete nothing. An explicit partition, or a partitioner other than "keep", skips the check. Without --tombstone,
+   * null values, as in JSON input, are not checked.
    */
   checkTombstoneKey(key: Draft["key"]): void {
     const { topic, tombstone, partition, partitioner = "keep" } = this.#parts.options;
@@ -164,7 +164,7 @@ export class Placing {
     );
   }
 
-  /** Whether a placed record must be left out, because it would replace a newer one. */
+  /** Whether a placed record must be dropped, because it would replace a newer one that is already sent. */
   isSuperseded(record: InputRecord): boolean {
     if (this.#newest === null || record.origin === undefined || record.key === null) return false;
     return this.#newest.isSuperseded(record, this.#target.partitionOf(record));

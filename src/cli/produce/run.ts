@@ -28,7 +28,7 @@ import { Placing } from "./placing.ts";
 import { recordMaker } from "./records.ts";
 import { Tally } from "./tally.ts";
 import { beginTransaction, endTransaction, orAbort } from "./transaction.ts";
-import { checkSchemaIds, keyScanOf } from "./input_file.ts";
+import { checkDecodedExports, keyScanOf } from "./input_file.ts";
 
 /**
  * The bounds of the producer's batch size. They are above the client library's default, because a tool in a pipe needs
@@ -142,7 +142,7 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
     if (placing === undefined) return true;
     // A transaction is aborted after an error, and needs no check.
     if (file !== null && !options.transaction) {
-      await interrupts.unlessInterrupted(checkSchemaIds(file, writer!));
+      await interrupts.unlessInterrupted(checkDecodedExports(file, writer!));
     }
     if (writer !== null && !interrupts.asked) await interrupts.unlessInterrupted(writer.register());
     if (interrupts.asked) return true;

@@ -14,7 +14,7 @@ export async function beginTransaction(cluster: Cluster, random: Random): Promis
   return await Transaction.begin(cluster, { transactionalId, timeoutMs: TIMEOUT_MS });
 }
 
-/** Commits the transaction when all its records are stored, and aborts it otherwise. */
+/** Commits the transaction if `shouldCommit` is true, and aborts it otherwise. */
 export async function endTransaction(transaction: Transaction, shouldCommit: boolean): Promise<void> {
   if (shouldCommit) return await transaction.commit();
   // A failed abort is ignored: the coordinator aborts the transaction after the timeout, or has already done so.

@@ -13,9 +13,9 @@ const OFFSET_BYTES = 8;
 
 /**
  * Lowers the base offset of the last batch in the file of `active` if an offset gap precedes it, and if without that
- * gap the log ends exactly at `endOffset`, where it was closed. Otherwise consumers and followers would get its records
- * a second time. Not for a segment with compacted batches. Returns a description of the change, or null. Throws
- * DiskError.
+ * gap the log ends exactly at `endOffset`, where it was closed. An offset that is too high would make consumers and
+ * followers get the batch twice. The segment must have no compacted batches. Returns a description of the change, or
+ * null. Throws DiskError.
  */
 export function* correctLastOffset(active: Segment, endOffset: number): Steps<string | null> {
   let last = { position: 0, expected: 0, found: 0, nextOffset: active.baseOffset, endPosition: 0 };

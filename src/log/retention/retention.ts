@@ -66,8 +66,8 @@ async function removeOld(
   if (log.isBusy || log.truncations !== truncations) return;
   const tooMuch = retentionBytes < 0 ? 0 : endOfSurplus(log, log.sizeBytes - retentionBytes);
   const end = Math.max(tooOld, tooMuch);
-  if (log.giveUpCopied === null || !isTiered(log)) log.expireTo(end, fileDeleteDelayMs);
-  else if (end > log.logStartOffset) log.giveUpCopied(end);
+  if (log.expireTieredTo === null || !isTiered(log)) log.expireTo(end, fileDeleteDelayMs);
+  else if (end > log.logStartOffset) log.expireTieredTo(end);
   if (isTiered(log)) await rollExpiredActive(log, clock);
   const share = options.maxBytes ?? Infinity;
   if (log.sizeBytes <= share) return;

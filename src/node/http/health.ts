@@ -210,7 +210,7 @@ function partitions({ broker }: CheckedBroker, nameOf: NameOf): HealthCheck {
 
 function writeProblem({ state, role, isLeader, hasEnoughInSync, tier }: Partition): string | null {
   if (state.leader < 0) return "has no leader";
-  if (role.isOverdue) return "is waiting for records of other replicas";
+  if (role.isHandoverOverdue) return "is waiting for records of other replicas";
   if (tier?.isEndUnknown && tier.sample.failure !== null) return "is waiting for remote storage";
   return isLeader && !hasEnoughInSync ? "has too few in-sync replicas for acks=all" : null;
 }

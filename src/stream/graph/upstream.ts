@@ -60,10 +60,10 @@ export function delayBefore(topology: Topology, subtopology: Subtopology): numbe
 }
 
 /** Whether a {@link delayBefore} keeps the stream time of `subtopology` back: its own, or one further upstream. */
-export function staysBehind(topology: Topology, subtopology: Subtopology): boolean {
+export function hasDelayedStreamTime(topology: Topology, subtopology: Subtopology): boolean {
   if (hasProcessor(subtopology)) return false;
   return delayBefore(topology, subtopology) > 0 ||
-    upstreamOf(topology, subtopology).some((one) => staysBehind(topology, one));
+    upstreamOf(topology, subtopology).some((one) => hasDelayedStreamTime(topology, one));
 }
 
 /** Whether anything in a subtopology depends on stream time. */

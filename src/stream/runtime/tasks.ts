@@ -24,7 +24,7 @@ import type { OrderPlan } from "../graph/order_plan.ts";
 import { SortedInput, type SortMemory } from "./order/sorted_input.ts";
 import type { Outbox } from "./output/outbox.ts";
 import { restoreStores } from "./state/restore.ts";
-import { staysBehind } from "../graph/upstream.ts";
+import { hasDelayedStreamTime } from "../graph/upstream.ts";
 import { RunningTask, type Stall } from "./running_task.ts";
 import type { StreamClusters } from "./session.ts";
 import type { DroppingJoins } from "./dropping_joins.ts";
@@ -49,7 +49,7 @@ interface TasksParts extends Tallies {
   readonly globals: GlobalTables;
   readonly state: StateParts;
   readonly plan: OrderPlan;
-  /** Whether all members of the group know order headers. */
+  /** Whether all members of the group support the header by which readers sort repartition topics. */
   readonly writesOrder: () => boolean;
   /** How long an asynchronous step may take, in milliseconds. */
   readonly stepTimeoutMs: number;
@@ -67,7 +67,7 @@ interface NewTask {
    * The metadata of the task's last offset commit, which holds saved times such as its stream time. Empty for a new
    * task.
    */
-  readonly marks: string;
+  readonly commitMetadata: string;
 }
 
 export class Tasks {
@@ -114,8 +114,8 @@ export class Tasks {
         }
         // The task's saved timestamps are in the metadata of its committed offsets. Any source partition will do,
         // because all have the same metadata. Only a newly added source has none.
-        const marks = inputs.map((input) => committed.get(keyOf(input))?.metadata).find((text) => text);
-        this.#start({ subtopology, partition, inputs, marks: marks ?? "" });
+        const metadata = inputs.map((input) => committed.get(keyOf(input))?.metadata).find((text) => text);
+        this.#start({ subtopology, partition, inputs, commitMetadata: metadata ?? "" });
       }
     }
     this.#reportTasks();
@@ -217,7 +217,7 @@ export class Tasks {
     return topics.some((topic) => this.#parts.clusters.writes.known(topic)?.partitions.length !== 1);
   }
 
-  #start({ subtopology, partition, inputs: unsorted, marks }: NewTask): void {
+  #start({ subtopology, partition, inputs: unsorted, commitMetadata }: NewTask): void {
     const { clusters, options, outbox, state, globals, standbys, stepTimeoutMs, plan, writesOrder } =
       this.#parts;
     const { clock, timers } = clusters.reads.options;
@@ -228,7 +228,7 @@ export class Tasks {
       partition,
       wallMs: clock.wallMs(),
       globals,
-      marks,
+      marks: commitMetadata,
       state: local.state,
       host: {
         send: (topic, record) => outbox.send(topic, record),
@@ -257,7 +257,7 @@ export class Tasks {
     const running = new RunningTask({
       plan,
       hasOneSource: inputs.length === 1 && !isAfterLoop && upstream.every(({ length }) => length === 1) &&
-        !this.#hasSeveralPartitions(upstream.flat()) && !staysBehind(options.topology, subtopology),
+        !this.#hasSeveralPartitions(upstream.flat()) && !hasDelayedStreamTime(options.topology, subtopology),
       task,
       local,
       fill: new TableFill(clusters.writes, local.state, { stores: subtopology.stores, inputs }),

@@ -19,13 +19,13 @@ import { Aggregates, SessionWindowedStream, WindowedStream } from "./windowed_st
  * its results forever, in a store with a changelog.
  */
 export class GroupedStream<K, V> extends Aggregates<K, V, K> {
-  readonly #made: StreamParts;
+  readonly #stream: StreamParts;
   readonly #name: string | undefined;
   #placed: StreamParts | null = null;
 
-  constructor(made: StreamParts, name: string | undefined) {
+  constructor(stream: StreamParts, name: string | undefined) {
     super();
-    this.#made = made;
+    this.#stream = stream;
     this.#name = name;
   }
 
@@ -69,7 +69,7 @@ export class GroupedStream<K, V> extends Aggregates<K, V, K> {
    * repartition topic.
    */
   #partitioned(): StreamParts {
-    return this.#placed ??= partitionedByKey(this.#made, { name: this.#name, purpose: "grouped" });
+    return this.#placed ??= partitionedByKey(this.#stream, { name: this.#name, purpose: "grouped" });
   }
 
   protected aggregateWith<A>(

@@ -3,9 +3,9 @@
  * ("hash") for the application's `own` repartition topics among them. The partitioner of a source topic comes from its
  * config or from a sample of its keys. If several fit the sources, the choice is repeated at the first record.
  *
- * A mismatch is reported, not corrected. It prevents the start if the key schemas differ, or if the topics have not
- * been processed together yet. Otherwise it is a warning. While the application runs, keys in unexpected partitions are
- * only counted for a warning.
+ * A mismatch is reported, not corrected. It prevents the start if the key schemas differ, if the group has several
+ * topics and the application has no committed offsets, or if a new join source causes it. Otherwise it is a warning.
+ * While the application runs, keys in unexpected partitions are only counted for a warning.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -163,7 +163,7 @@ export class KeyRouting {
     // The key schema of a repartition topic is chosen only once the topic exists. Until then, it is too early to
     // compare serialized keys.
     const awaitsKeySchema = isDryRun && own.some((one) => placingSerdeOf(topology, one)?.beforeWriting);
-    const placed = { sources, own, count, hash: routing.hash, isEarly: awaitsKeySchema };
+    const placed = { sources, own, count, hash: routing.hash, awaitsKeySchema };
     const problem = await this.#problemOf(routing, placed);
     if (problem === null) {
       routing.expected = own.length === 0 || isProvisional ? fitting : [routing.hash!];
@@ -239,7 +239,10 @@ export class KeyRouting {
     { committed, processed, preventsStart }: Progress & { readonly preventsStart: boolean },
   ): Promise<string> {
     const topology = this.#topology;
-    const { advice, losesRows } = adviceOn(split, placed, { read: processed, stores: knownStores(topology) });
+    const { advice, losesState } = adviceOn(split, placed, {
+      read: processed,
+      stores: knownStores(topology),
+    });
     // Following the advice can change the partitioner of the repartition topics. Their unprocessed records would then
     // be in the wrong partitions.
     const backlogs = await Promise.all(
@@ -248,7 +251,7 @@ export class KeyRouting {
     const reset = `run "sluice stream reset ${topology.applicationId}"`;
     if (this.#isPinnedByState(placed)) return `${advice}, or only ${reset}`;
     // An application that runs despite the mismatch builds its state from misplaced keys.
-    const needsReset = losesRows || !preventsStart || backlogs.some(Boolean);
+    const needsReset = losesState || !preventsStart || backlogs.some(Boolean);
     return needsReset ? `${advice}; then ${reset}` : advice;
   }
 

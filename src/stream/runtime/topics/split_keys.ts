@@ -28,7 +28,7 @@ export interface Placed {
   /** The hash of the group; null if its sources have none in common, and the program places no key. */
   readonly hash: PartitionerName | null;
   /** Whether the bytes of the own keys are still unknown: their schema is chosen only when their topic exists. */
-  readonly isEarly: boolean;
+  readonly awaitsKeySchema: boolean;
 }
 
 export interface Split {
@@ -42,27 +42,31 @@ export async function splitOf(topology: Topology, placed: Placed): Promise<Split
 }
 
 /**
- * Says which sources to repartition. `losesRows` is set if no choice keeps the rows of all that the program has `read`.
+ * Says which sources to repartition. `losesState` is set if every choice loses state built from the keys already
+ * `read`.
  */
 export function adviceOn(
   { cause }: Split,
   { sources, own, hash }: Placed,
   { read, stores }: { readonly read: readonly SourceKeys[]; readonly stores: readonly KnownStore[] },
-): { readonly advice: string; readonly losesRows: boolean } {
-  if (cause === "counts") return { advice: "call repartition() after merge()", losesRows: false };
-  const { moved, losesRows } = (own.length > 0 ? [hash!] : PARTITIONER_NAMES).map((kept) => {
+): { readonly advice: string; readonly losesState: boolean } {
+  if (cause === "counts") return { advice: "call repartition() after merge()", losesState: false };
+  const { moved, losesState } = (own.length > 0 ? [hash!] : PARTITIONER_NAMES).map((kept) => {
     const odd = sources.filter((one) => placementOf(one) === "other" || !one.hashes.includes(kept));
     const moved = (cause === "hashes" && odd.length > 0 ? odd : sources).map(({ topic }) => topic);
-    const losesRows = read.some(({ topic, keys, hashes }) =>
+    const losesState = read.some(({ topic, keys, hashes }) =>
       moved.includes(topic) && keys.length > 0 &&
       stores.filter(isPlacedBy(topic)).some(({ isFilled }) =>
         isFilled || cause !== "hashes" || !hashes.includes(kept)
       )
     );
-    return { moved, losesRows };
-  }).sort((a, b) => Number(a.losesRows) - Number(b.losesRows) || a.moved.length - b.moved.length)[0]!;
+    return { moved, losesState };
+  }).sort((a, b) => Number(a.losesState) - Number(b.losesState) || a.moved.length - b.moved.length)[0]!;
   const call = `stream(topic).repartition(${cause === "hashes" ? "" : '{ key: "json" }'})`;
-  return { advice: `read "${moved.join('" and "')}" with ${call}, and add toTable() for a table`, losesRows };
+  return {
+    advice: `read "${moved.join('" and "')}" with ${call}, and add toTable() for a table`,
+    losesState,
+  };
 }
 
 /** The ids are part of the hashed bytes. Each table of a CDC connector has an id of its own. */
@@ -90,9 +94,9 @@ function differingHashes({ sources, own, hash }: Placed): Split | null {
 /** Finds a key that is in two partitions, or that another topic of the group would write as other bytes. */
 async function differingBytes(
   topology: Topology,
-  { sources, own, count, hash, isEarly }: Placed,
+  { sources, own, count, hash, awaitsKeySchema }: Placed,
 ): Promise<Split | null> {
-  if (isEarly) return null;
+  if (awaitsKeySchema) return null;
   const seen = new Map<string, PlacedKey & { readonly topic: string }>();
   for (const { topic, keys } of sources) {
     const serde = placingSerdeOf(topology, topic)!;

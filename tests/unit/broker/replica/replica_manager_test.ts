@@ -33,7 +33,7 @@ const noEvents: ReplicaEvents = {
   onAlterPartitionNeeded() {},
   onRole() {},
   onLateRole() {},
-  onLate() {},
+  onOpenedLate() {},
   onGone() {},
   onDamaged() {},
   onExpired() {},
@@ -171,7 +171,7 @@ async function uncheckedTopic() {
     timers: time,
     hasFailed: () => false,
     untilUnneeded: () => unneeded.promise,
-    events: { ...noEvents, onLate: ({ topicId }) => late.push(topicId) },
+    events: { ...noEvents, onOpenedLate: ({ topicId }) => late.push(topicId) },
   });
   /** Brings a topic into force in place of another one. */
   const publish = (before: TopicImage | null, after: TopicImage | null) => {

@@ -73,7 +73,7 @@ async function world(state = stateOf({ isr: [1, 2] })) {
 /** Lets follower 3 catch up, so that the leader wants it in the ISR. */
 async function catchUp({ leader, manager }: { leader: TestReplica; manager: IsrManager }): Promise<void> {
   fetchFrom(leader, 3, leader.log.logEndOffset, 30);
-  manager.onWish(leader.partition);
+  manager.onAlterPartitionNeeded(leader.partition);
   await settle();
 }
 
@@ -179,7 +179,7 @@ Deno.test("followers are looked at every half of replica.lag.time.max.ms", async
     await settle();
   }
   assert.equal(here.leader.wishes, 1, "follower 3 has fallen behind");
-  here.manager.onWish(here.leader.partition);
+  here.manager.onAlterPartitionNeeded(here.leader.partition);
   await settle();
   assert.deepEqual(here.controller.asked, ["1,2"]);
   here.manager.stop();
@@ -190,7 +190,7 @@ Deno.test("a smaller ISR counts only with the metadata, as min.insync.replicas m
   const { leader: { partition }, manager, time } = here;
   appendTo(here.leader, 1);
   time.advance(1_100);
-  manager.onWish(partition);
+  manager.onAlterPartitionNeeded(partition);
   await settle();
   assert.deepEqual(here.controller.asked, ["1"]);
   assert.equal(partition.highWatermark, 0);
@@ -204,7 +204,7 @@ Deno.test("a smaller ISR counts only with the metadata, as min.insync.replicas m
 Deno.test("that a leader's log is whole is told until it is heard (KIP-704)", async () => {
   const here = await world(stateOf({ isr: [1], leaderRecoveryState: 1 }));
   here.controller.answers.push("lost", { partition: ErrorCode.INELIGIBLE_REPLICA });
-  here.manager.onWish(here.leader.partition);
+  here.manager.onAlterPartitionNeeded(here.leader.partition);
   await settle();
   for (let attempt = 0; attempt < 2; attempt++) {
     here.time.advance(600);

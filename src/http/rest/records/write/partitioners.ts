@@ -121,8 +121,8 @@ function placedIn<T extends InputRecord>(
     const namesMissingPartition = !isExported(one) && (one.partition ?? 0) >= target.count;
     const record = target.checked(namesMissingPartition ? one : target.placed(one, chosen, mayRevealKeys));
     if (newest === null || record.origin === undefined || record.key === null) return record;
-    // A record is superseded if a newer one with its key came earlier, from another source partition. Superseded
-    // records are sent first, so that compaction keeps the newer ones.
+    // A record is superseded if a newer one with its key came earlier, from another source partition. Nothing is sent
+    // yet, so it need not be dropped: it is sent first, and compaction keeps the newer one.
     return newest.isSuperseded(record, target.partitionOf(record))
       ? { ...record, isSuperseded: true }
       : record;
