@@ -72,7 +72,7 @@ export interface LifecycleOptions extends Registrant, Pick<Platform, "clock" | "
 }
 
 /** How long a graceful stop waits for the controller to move leaders away. */
-const SHUTDOWN_TIMEOUT_MS = 5_000;
+export const SHUTDOWN_TIMEOUT_MS = 5_000;
 /**
  * How long a stopping broker tries to reach a controller. The timeout is short, because all controllers may already be
  * down when the whole cluster is stopping.

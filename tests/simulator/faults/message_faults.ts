@@ -1,5 +1,6 @@
 /** Faults that are triggered by a message: delayed messages, and voters that end right after their vote. */
 
+import { SHUTDOWN_TIMEOUT_MS } from "../../../src/broker/controller_link/lifecycle.ts";
 import type { Prng } from "../../../src/core/prng.ts";
 import type { AlterPartitionRequest } from "../../../src/protocol/messages/56_alter_partition.ts";
 import type { BrokerHeartbeatRequest } from "../../../src/protocol/messages/63_broker_heartbeat.ts";
@@ -110,7 +111,10 @@ export class MessageFaults implements Eavesdropper {
 
   onHeartbeat(_: string, { wantShutDown }: BrokerHeartbeatRequest, pair: ConnectionPair): void {
     if (!wantShutDown || !this.#isTriggered(this.#farewell)) return;
-    pair.client.outgoing.stall(1000 * (2200 + this.#farewell.prng.below(3000)));
+    // The heartbeat must arrive after the broker has given up waiting, and its next process has registered.
+    const lateUs = 1000 * (SHUTDOWN_TIMEOUT_MS + 1000 + this.#farewell.prng.below(3000));
+    pair.client.outgoing.stall(lateUs);
+    this.#lateUntilUs = this.#world.scheduler.nowUs + lateUs + 1e6;
   }
 
   /**
