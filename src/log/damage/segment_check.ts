@@ -4,7 +4,7 @@
  */
 
 import type { Steps } from "../../core/work/steps.ts";
-import { firstOffsetOf, MisplacedBatches } from "../segments/batch_order.ts";
+import { firstOffsetOf, isMisplaced, MisplacedBatches } from "../segments/batch_order.ts";
 import type { LogView } from "../log_view.ts";
 import { scanBatches } from "../segments/segment_scan.ts";
 import type { Segment } from "../segments/segment.ts";
@@ -61,6 +61,11 @@ export interface SegmentCheckOptions {
   readonly isWanted?: (gap: OffsetRange) => boolean;
   /** Selects the placeholder batches that are reported as gaps too; by default none. */
   readonly isReplaced?: (placeholder: OffsetRange) => boolean;
+  /**
+   * If two adjacent batches are out of order after an offset gap, either may have the wrong offset. With this option
+   * both are reported as a gap; by default only the first is.
+   */
+  readonly distrustsBoth?: boolean;
   /** Called with the position that the check has reached. */
   readonly onProgress?: (position: number) => void;
 }
@@ -69,7 +74,8 @@ export interface SegmentCheckOptions {
 export function* checkSegment(
   log: LogView,
   segment: Segment,
-  { isWanted = () => false, isReplaced = () => false, onProgress }: SegmentCheckOptions = {},
+  { isWanted = () => false, isReplaced = () => false, distrustsBoth = false, onProgress }:
+    SegmentCheckOptions = {},
 ): Steps<SegmentFindings> {
   const endOffset = log.endOf(segment);
   const gaps: Gap[] = [];
@@ -81,9 +87,10 @@ export function* checkSegment(
   let lastCrc = 0;
   let fault: string | null = null;
   let start = { offset: from, position };
+  let distrustsNext = false;
   const endGap = (to: number, endPosition: number) => {
-    const isMisplaced = misplaced.mayFill({ from, to });
-    if (isMisplaced) {
+    const hasMisplaced = misplaced.mayFill({ from, to });
+    if (hasMisplaced) {
       const isGivenUp = log.integrity.hasGivenUp({ from, to }) &&
         log.integrity.givenUpTo(Math.max(from, log.logStartOffset)) >= to;
       if (!isGivenUp) fault ??= WRONG_OFFSET;
@@ -95,7 +102,7 @@ export function* checkSegment(
     // leaves such batches in the file.
     if (fault !== null) gaps.push({ from, to, position, endPosition, fault, start });
     // A placeholder beside batches with wrong offsets could make those pass for valid, and hide the batches after them.
-    else if (from < to && !isMisplaced && isWanted({ from, to })) {
+    else if (from < to && !hasMisplaced && isWanted({ from, to })) {
       gaps.push({ from, to, position, endPosition: position, fault, start });
     }
     fault = null;
@@ -104,8 +111,17 @@ export function* checkSegment(
     endOffset,
     checkCrc: true,
     onFault: (found) => (fault ??= found, true),
-    onMisplaced: (batch) => misplaced.add(batch),
+    onMisplaced: (batch) => {
+      misplaced.add(batch);
+      const conflictsOnlyWithNext = !isMisplaced(batch, { from, to: endOffset }, null);
+      distrustsNext = distrustsBoth && conflictsOnlyWithNext &&
+        !log.integrity.hasGivenUp({ from, to: batch.nextOffset });
+    },
     onBatch: (batch, at) => {
+      if (distrustsNext) {
+        distrustsNext = false;
+        return misplaced.add(batch);
+      }
       const { baseOffset, nextOffset, partitionLeaderEpoch: epoch } = batch;
       endGap(firstOffsetOf(batch, from), at);
       if (at > position || baseOffset > from) start = { offset: baseOffset, position: at };

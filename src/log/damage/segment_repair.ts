@@ -272,7 +272,13 @@ class SegmentRepair {
     // crashed before it recorded the loss leaves the same state.
     const isReplaced = (range: OffsetRange) =>
       range.to > log.logStartOffset && integrity.within(range, "missing").length > 0;
-    const { gaps, oddEpochs, placeholders } = yield* checkSegment(log, this.#old, { isWanted, isReplaced });
+    // Without compaction there are no gaps, so the batch after a gap is the wrong one.
+    const distrustsBoth = log.mayBeCompacted && !this.#isAlone;
+    const { gaps, oddEpochs, placeholders } = yield* checkSegment(log, this.#old, {
+      isWanted,
+      isReplaced,
+      distrustsBoth,
+    });
     for (const odd of oddEpochs) yield* this.#correctEpoch(odd);
     // If the batches are valid, the read failed because of a corrupt index.
     if (gaps.length === 0) {
