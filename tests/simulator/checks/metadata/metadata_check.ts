@@ -4,7 +4,9 @@
  */
 
 import type { MetadataChange } from "../../../../src/metadata/change.ts";
-import type { MetadataImage, PartitionImage } from "../../../../src/metadata/image.ts";
+import { directoryOf, LOST_DIRECTORY } from "../../../../src/metadata/directories.ts";
+import { ELIGIBLE_LEADER_REPLICAS_VERSION } from "../../../../src/metadata/features.ts";
+import { type MetadataImage, type PartitionImage, topicConfigs } from "../../../../src/metadata/image.ts";
 import type { Findings } from "../../findings.ts";
 import type { SimNode } from "../../cluster/sim_node.ts";
 import { differenceOf } from "./image_differences.ts";
@@ -47,6 +49,11 @@ export class MetadataCheck {
         this.#findings.require(
           state.leader < 0 || state.isr.every((member) => image.brokers.get(member)?.fenced !== true),
           "who is in sync is not fenced",
+          () => `${name}-${index} on ${host} at ${image.offset}: ${JSON.stringify(state)}`,
+        );
+        this.#findings.require(
+          !dropsEligibleReplica(image, name, { before: before?.partitions[index], after: state }),
+          "a replica that stops below min.insync.replicas stays eligible",
           () => `${name}-${index} on ${host} at ${image.offset}: ${JSON.stringify(state)}`,
         );
       }
@@ -129,4 +136,24 @@ function isMovedEarly(before: PartitionImage, after: PartitionImage): boolean {
   return after.addingReplicas.length === 0 && after.removingReplicas.length === 0 &&
     old.some((id) => !after.replicas.includes(id)) &&
     after.replicas.some((id) => !old.includes(id) && !after.isr.includes(id));
+}
+
+/**
+ * Whether a stopping replica has left an ISR that is now too small, without becoming eligible (KIP-966). No record
+ * would be lost to such a bug here, because faults spare the last eligible replica.
+ */
+function dropsEligibleReplica(
+  image: MetadataImage,
+  topic: string,
+  { before, after }: { readonly before: PartitionImage | undefined; readonly after: PartitionImage },
+): boolean {
+  if (before?.partitionEpoch !== after.partitionEpoch - 1 || after.leaderRecoveryState !== 0) return false;
+  if (image.features.get(ELIGIBLE_LEADER_REPLICAS_VERSION) !== 1) return false;
+  const minInSync = Number(topicConfigs(image, topic).get("min.insync.replicas") ?? 1);
+  if (after.isr.length >= Math.min(minInSync, after.replicas.length)) return false;
+  const stopping = before.isr.filter((id) =>
+    image.brokers.get(id)?.inControlledShutdown && after.replicas.includes(id) &&
+    directoryOf(after, id) !== LOST_DIRECTORY
+  );
+  return stopping.some((id) => !after.isr.includes(id) && !after.elr.includes(id));
 }
