@@ -12,6 +12,8 @@ export const damageMutations: readonly Mutation[] = [
     in: "checkInventory",
     find: "if (open === null) return NO_FINDINGS;",
     replace: "if (open === null || closed.length > 0) return NO_FINDINGS;",
+    // The search for gaps finds the same losses without an inventory.
+    and: [{ in: "readDifferences", find: "(yield* findGaps(log, listedTo))", replace: "[]" }],
   },
   {
     name: "damage: serve batches without verifying them",
