@@ -351,7 +351,9 @@ export class ClusterWatch {
       all.set(name, seen);
     }
     // An empty log may restart at a lower offset, where the batch with its leader's first record begins.
-    const wasEmpty = seen.logStartOffset === seen.highWatermark;
+    // Retention may have emptied it since the last sample.
+    const wasEmpty = seen.logStartOffset === seen.highWatermark ||
+      this.#givenUp.startBeforeRestart(replica.log) >= seen.highWatermark;
     this.#world.findings.require(
       highWatermark >= seen.highWatermark || wasEmpty || !isDurable,
       "a replica's high watermark does not move back",

@@ -13,6 +13,7 @@ export class GivenUpCheck {
   readonly #watched = new WeakSet<PartitionLog>();
   /** By topic id and index: the offset below which the retention of some replica has deleted the records. */
   readonly #expired = new Map<string, number>();
+  readonly #startsBeforeRestart = new WeakMap<object, number>();
 
   constructor(findings: Findings, cluster: SimCluster) {
     this.#findings = findings;
@@ -21,6 +22,11 @@ export class GivenUpCheck {
 
   expiredBelow({ topicId, index }: Partition): number {
     return this.#expired.get(`${topicId}-${index}`) ?? 0;
+  }
+
+  /** The start offset that a log had when it was last restarted at another offset; 0 if it never was. */
+  startBeforeRestart(log: object): number {
+    return this.#startsBeforeRestart.get(log) ?? 0;
   }
 
   /** Begins to watch the log of a replica, unless it is watched already. */
@@ -40,6 +46,7 @@ export class GivenUpCheck {
     };
     log.truncateFullyAndStartAt = (offset, producers) => {
       this.#checkCut(node, replica, 0);
+      this.#startsBeforeRestart.set(log, log.logStartOffset);
       return truncateFullyAndStartAt.call(log, offset, producers);
     };
   }
