@@ -112,7 +112,10 @@ const coordinator: readonly Mutation[] = [
     in: "MarkerSender.#deliver",
     find: "for (const share of shares) this.#retry(share);",
     replace: "",
-    nodes: "3..5",
+    // The request must fail while its coordinator keeps running.
+    exactly: ["cut-link", "reset", "pause"],
+    nodes: "3",
+    seconds: 20,
   },
 ];
 
