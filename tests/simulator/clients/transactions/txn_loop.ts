@@ -128,7 +128,11 @@ export class TxnLoop extends SessionClient {
   /** The process ends with its last request in flight: its successor must wait for the result. */
   #leave(): false {
     const client = this.#client;
-    this.options.context.world.spawn(`${this.name} (last word)`, async () => {
+    const { context, platform, prng } = this.options;
+    // Without a delay, the commit nearly always completes before the successor fetches its offsets.
+    const delayMs = prng.pick([0, 500]);
+    context.world.spawn(`${this.name} (last word)`, async () => {
+      await platform.timers.sleep(delayMs);
       await client.end(true);
       client.close();
     });
