@@ -359,8 +359,7 @@ const replicas: readonly Mutation[] = [
   {
     name: "replication: compact by what is not replicated",
     exactly: ["cut-leader"],
-    seconds: 60,
-    seeds: 100,
+    seconds: 20,
     in: "planCompaction",
     find: "log.lastStableOffset, log.recoveryPoint",
     replace: "log.recoveryPoint",

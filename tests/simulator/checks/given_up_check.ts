@@ -49,6 +49,17 @@ export class GivenUpCheck {
       this.#startsBeforeRestart.set(log, log.logStartOffset);
       return truncateFullyAndStartAt.call(log, offset, producers);
     };
+    const { onCompacted } = log.cleaning;
+    log.cleaning.onCompacted = (offset) => {
+      // An uncommitted record may be truncated later, so it must not replace an earlier value of its key.
+      this.#findings.require(
+        offset <= Math.max(log.highWatermark, log.firstDirtyOffset),
+        "compaction stays below the high watermark",
+        () =>
+          `${log.name} on ${node.machine.host}: compacted to ${offset}, committed to ${log.highWatermark}`,
+      );
+      onCompacted.call(log.cleaning, offset);
+    };
   }
 
   /** A follower gives up only what follows the point where its log diverges from the leader's, whatever the election. */
