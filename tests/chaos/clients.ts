@@ -174,15 +174,21 @@ function kafkaJs({ bootstrap, secured }: Target, clientId: string): Kafka {
 }
 
 /**
- * Does `action` again while kafkajs gives up: it takes a connection that ends during a login for a wrong password, and
- * does not try again on that.
+ * Whether kafkajs has given up because the setup of a connection was interrupted. It takes that for a wrong password, or
+ * sends a request before it knows the API versions.
  */
-async function untilLoggedIn<T>(action: () => Promise<T>, gaveUp = () => {}): Promise<T> {
+function isInterruptedSetup(error: unknown): boolean {
+  return error instanceof Error &&
+    (error.name === "KafkaJSSASLAuthenticationError" || error.message === "Broker not connected");
+}
+
+/** Repeats `action` while it fails with such an error. */
+async function untilConnected<T>(action: () => Promise<T>, gaveUp = () => {}): Promise<T> {
   for (;;) {
     try {
       return await action();
     } catch (error) {
-      if (!(error instanceof Error) || error.name !== "KafkaJSSASLAuthenticationError") throw error;
+      if (!isInterruptedSetup(error)) throw error;
       gaveUp();
       await new Promise((resolve) => setTimeout(resolve, RETRY.initialRetryTime));
     }
@@ -202,7 +208,7 @@ export async function kafkaJsProducer(target: Target, history: History, name = "
     await producer.connect();
     return producer;
   };
-  let producer: Producer | null = await untilLoggedIn(open);
+  let producer: Producer | null = await untilConnected(open);
   let isStopping = false;
   let problem: string | null = null;
   const close = async () => {
@@ -226,7 +232,7 @@ export async function kafkaJsProducer(target: Target, history: History, name = "
   };
   const work = async () => {
     while (!isStopping) {
-      await untilLoggedIn(sendSome, () => {
+      await untilConnected(sendSome, () => {
         history.restarts++;
         void close();
       });
@@ -262,7 +268,7 @@ export async function kafkaJsConsumer(target: Target, history: History): Promise
       retry: { ...RETRY, restartOnFailure: () => Promise.resolve(true) },
     });
     consumer.on(consumer.events.CRASH, ({ payload }) => {
-      if (!payload.restart && !isStopping) void untilLoggedIn(open).catch(failed);
+      if (!payload.restart && !isStopping) void untilConnected(open).catch(failed);
     });
     // kafkajs does not retry a subscription whose broker stops.
     await eventually(async () => {
@@ -280,7 +286,7 @@ export async function kafkaJsConsumer(target: Target, history: History): Promise
     });
   };
   const failed = (error: unknown) => history.violated(`${name}: ${error}`);
-  await untilLoggedIn(open);
+  await untilConnected(open);
   const close = async () => {
     isStopping = true;
     await consumer.disconnect().catch(() => {});
