@@ -6,6 +6,8 @@ import type { ProducerSnapshotEntry, ProducerSnapshotWriter } from "./producer_s
 
 /** The number of batches kept per producer to detect duplicates: as many as a producer may have in flight. */
 const BATCHES_KEPT = 5;
+/** The number of batches kept from earlier leader epochs: enough for three changes within a request timeout. */
+const EARLIER_BATCHES_KEPT = 3 * BATCHES_KEPT;
 
 /** Sequences go from 0 to 2^31-1 and then begin at 0 again. */
 const SEQUENCES = 2147483648;
@@ -30,6 +32,16 @@ function firstSequenceOf(batch: WrittenBatch): number {
   return first < 0 ? first + SEQUENCES : first;
 }
 
+function findOriginal(
+  batches: readonly WrittenBatch[],
+  { baseSequence, lastSequence }: BatchView,
+): WrittenBatch | null {
+  for (const written of batches) {
+    if (written.lastSequence === lastSequence && firstSequenceOf(written) === baseSequence) return written;
+  }
+  return null;
+}
+
 export function sequenceAfter(sequence: number): number {
   return (sequence + 1) % SEQUENCES;
 }
@@ -45,6 +57,14 @@ export class ProducerEntry {
   currentTxnFirstOffset = -1;
   /** The last batches of the current epoch, oldest first; empty if the epoch has only markers. */
   readonly batches: WrittenBatch[] = [];
+  /** The leader epoch of the last batch; -1 if it is unknown. */
+  #leaderEpoch = -1;
+  /**
+   * The last batches of earlier leader epochs. The Java producer limits its requests per connection, so it goes on
+   * writing to a new leader while it waits for the old one. It then retries batches that are no longer among the last
+   * five, until its delivery timeout. Copies and snapshots omit these batches.
+   */
+  #earlierBatches: readonly WrittenBatch[] | null = null;
 
   constructor(producerId: Long) {
     this.producerId = producerId;
@@ -63,16 +83,18 @@ export class ProducerEntry {
   /** If `batch` is a duplicate of a remembered batch, returns the remembered batch. Otherwise returns null. */
   findDuplicate(batch: BatchView): WrittenBatch | null {
     if (batch.producerEpoch !== this.producerEpoch) return null;
-    const { baseSequence, lastSequence } = batch;
-    for (const written of this.batches) {
-      if (written.lastSequence === lastSequence && firstSequenceOf(written) === baseSequence) return written;
-    }
-    return null;
+    const recent = findOriginal(this.batches, batch);
+    if (recent !== null || this.#earlierBatches === null) return recent;
+    const earlier = findOriginal(this.#earlierBatches, batch);
+    if (earlier === null) return null;
+    // Sequences wrap around, so a very old batch may have the sequences of a new one.
+    return this.batches.at(-1)!.lastOffset - earlier.lastOffset < SEQUENCES / 2 ? earlier : null;
   }
 
   /** Notes a batch of records whose last offset is `lastOffset`. */
   addBatch(batch: BatchView, lastOffset: number): void {
     this.adoptEpoch(batch.producerEpoch);
+    if (batch.partitionLeaderEpoch !== this.#leaderEpoch) this.#onLeaderEpoch(batch.partitionLeaderEpoch);
     // Reuses the object of the oldest batch, to avoid an allocation for every appended batch.
     const written = this.batches.length === BATCHES_KEPT
       ? this.batches.shift()!
@@ -85,6 +107,13 @@ export class ProducerEntry {
     this.lastTimestampMs = written.timestampMs;
   }
 
+  #onLeaderEpoch(leaderEpoch: number): void {
+    this.#leaderEpoch = leaderEpoch;
+    if (this.batches.length === 0) return;
+    const copies = this.batches.map((written) => ({ ...written }));
+    this.#earlierBatches = [...this.#earlierBatches ?? [], ...copies].slice(-EARLIER_BATCHES_KEPT);
+  }
+
   /**
    * Switches to the producer epoch `epoch`. A new epoch starts at sequence 0, so the batches of the old epoch are
    * dropped.
@@ -92,6 +121,7 @@ export class ProducerEntry {
   adoptEpoch(epoch: number): void {
     if (epoch === this.producerEpoch) return;
     this.batches.length = 0;
+    this.#earlierBatches = null;
     this.producerEpoch = epoch;
   }
 

@@ -253,7 +253,7 @@ export class ProducerState {
     return isFirstMissing ? "out-of-order-sequence" : null;
   }
 
-  /** Finds the original of a duplicate `batch` among its producer's last five batches; null if `batch` is new. */
+  /** Finds the original of a duplicate `batch` among its producer's remembered batches; null if `batch` is new. */
   findDuplicate(batch: BatchView): WrittenBatch | null {
     return this.#producers.get(batch.producerId)?.findDuplicate(batch) ?? null;
   }

@@ -15,12 +15,13 @@ const LAST_SEQUENCE = 2147483647;
 function batch(
   baseSequence: number,
   count = 1,
-  options: { epoch?: number; transactional?: boolean } = {},
+  options: { epoch?: number; transactional?: boolean; leaderEpoch?: number } = {},
 ): BatchView {
   const values = Array.from({ length: count }, () => "v");
   return new BatchView(batchOf(values, {
     producerId: 7,
     producerEpoch: options.epoch ?? 0,
+    partitionLeaderEpoch: options.leaderEpoch ?? 0,
     baseSequence,
     isTransactional: options.transactional ?? false,
   }));
@@ -73,6 +74,25 @@ Deno.test("the last five batches are recognised when they come again, the sixth 
   }
   assert.equal(state.findDuplicate(batch(10, 1)), null, "the same first sequence but fewer records");
   assert.equal(state.findDuplicate(batch(10, 2, { epoch: 1 })), null, "another epoch");
+});
+
+Deno.test("the last five batches of each of three earlier leader epochs are recognised too", () => {
+  const seen = Array.from({ length: 50 }, (_, at) => batch(at, 1, { leaderEpoch: Math.floor(at / 10) }));
+  const { state, end } = stateAfter(...seen);
+  for (const [offset, each] of seen.entries()) {
+    const isKept = offset >= 10 && offset % 10 >= 5;
+    assert.equal(state.findDuplicate(each)?.lastOffset, isKept ? offset : undefined);
+  }
+  state.apply(batch(0, 1, { epoch: 1, leaderEpoch: 4 }), end, end);
+  assert.equal(state.findDuplicate(batch(39, 1, { epoch: 1 })), null, "another producer epoch");
+});
+
+Deno.test("a batch of an earlier leader epoch is no original after the sequences have wrapped around", () => {
+  const { state } = stateAfter(batch(0));
+  for (let sequence = LAST_SEQUENCE - 5; sequence <= LAST_SEQUENCE; sequence++) {
+    state.apply(batch(sequence, 1, { leaderEpoch: 1 }), sequence, sequence);
+  }
+  assert.equal(state.findDuplicate(batch(0)), null);
 });
 
 Deno.test("an older epoch is fenced and a newer one begins at sequence 0", () => {
