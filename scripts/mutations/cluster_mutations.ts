@@ -320,7 +320,7 @@ const controller: readonly Mutation[] = [
   },
   {
     name: "controller: take any process of a broker into the ISR",
-    exactly: ["late-request"],
+    exactly: ["late-request", "kill", "slow-network"],
     seconds: 20,
     in: "isrProblem",
     find: "members.every(isEligible) ? null : ErrorCode.INELIGIBLE_REPLICA",
