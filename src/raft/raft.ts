@@ -186,7 +186,7 @@ export class Raft {
     const heardMs = state.role === "leader"
       ? majorityHeardMs(replica, state)
       : state.role === "follower"
-      ? replica.leaderHeardMs
+      ? replica.leaderRespondedMs
       : -Infinity;
     if (heardMs === Infinity) return true;
     // After this process was paused, the first messages that it reads may be old and do not prove a live connection. So

@@ -97,3 +97,11 @@ Deno.test("raft: a replica is in touch while it hears of the quorum", () => {
   alone.lead();
   assert.equal(alone.raft.isInTouch(alone.nowMs + 60_000), true);
 });
+
+Deno.test("raft: a replica that has only learned who leads is not in touch yet", () => {
+  const replica = new TestReplica({ id: 1 });
+  replica.follow(2, 3);
+  assert.equal(replica.raft.isInTouch(replica.nowMs), false);
+  replica.answerFetch();
+  assert.equal(replica.raft.isInTouch(replica.nowMs), true);
+});
