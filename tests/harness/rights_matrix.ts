@@ -7,12 +7,15 @@ import type { Address } from "../../src/platform/network/network.ts";
 import { metadata } from "../../src/protocol/messages/03_metadata.ts";
 import { offsetCommit } from "../../src/protocol/messages/08_offset_commit.ts";
 import { offsetFetch } from "../../src/protocol/messages/09_offset_fetch.ts";
+import { findCoordinator } from "../../src/protocol/messages/10_find_coordinator.ts";
 import { saslHandshake } from "../../src/protocol/messages/17_sasl_handshake.ts";
 import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
 import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";
+import { initProducerId } from "../../src/protocol/messages/22_init_producer_id.ts";
 import { createAcls } from "../../src/protocol/messages/30_create_acls.ts";
 import { saslAuthenticate } from "../../src/protocol/messages/36_sasl_authenticate.ts";
 import { createDelegationToken } from "../../src/protocol/messages/38_create_delegation_token.ts";
+import { listTransactions } from "../../src/protocol/messages/66_list_transactions.ts";
 import { apiByKey } from "../../src/protocol/messages/index.ts";
 import type { Api } from "../../src/protocol/schema.ts";
 import {
@@ -157,6 +160,7 @@ export async function connect(address: Address, user: string): Promise<WireClien
 export async function askAll(target: RightsTarget): Promise<Record<string, RightsAnswers[]>> {
   const ids = await prepare(target);
   await commitOffset(target);
+  await createTransactionalId(target);
   const answers = new Map<RightsCase, Map<number, Map<string, string[]>>>();
   await Promise.all(users.map((user) =>
     askAs(user.name, target, (one, version, answer) => {
@@ -182,6 +186,24 @@ export async function commitOffset(target: RightsTarget): Promise<void> {
     }],
   });
   check("commit an offset", committed!.partitions[0]!.errorCode);
+}
+
+/** ListTransactions must find this id, whether or not another user has initialized it already. */
+async function createTransactionalId(target: RightsTarget): Promise<void> {
+  using admin = await connect(target.broker, "admin");
+  const request = {
+    transactionalId: "payments",
+    transactionTimeoutMs: 1000,
+    producerId: -1,
+    producerEpoch: -1,
+  };
+  await becomes(async () => {
+    await admin.send(findCoordinator, 3, { key: request.transactionalId, keyType: 1 });
+    return (await admin.send(initProducerId, 4, request)).errorCode;
+  }, 0);
+  // All partitions of the coordinator must be loaded.
+  const filters = { stateFilters: [], producerIdFilters: [] };
+  await becomes(async () => (await admin.send(listTransactions, 0, filters)).errorCode, 0);
 }
 
 /** Finds the versions that the listeners of a node offer to a client with this software name. */
