@@ -9,7 +9,7 @@
  */
 
 import type { BatchSource } from "./compaction/compaction_bounds.ts";
-import { DAMAGE_KINDS, isReported } from "./damage/integrity.ts";
+import { DAMAGE_KINDS, isReported, isUnreadable } from "./damage/integrity.ts";
 import type { FoundDamage } from "./damage/inventory_check.ts";
 import { type CopySource, repairSegments, replaceStaleSegments } from "./damage/segment_repair.ts";
 import type { EpochEntry } from "./files/leader_epoch_cache.ts";
@@ -38,7 +38,8 @@ export class LogRepair {
   /** Marks the segments that were found missing or changed when the log was opened. */
   onOpened(damage: readonly FoundDamage[], { isClean }: { readonly isClean: boolean }): void {
     const { integrity, state: { logStartOffset, logEndOffset } } = this.#parts;
-    if (integrity.needsRepair) this.reportDamage(UNFINISHED);
+    // "repaired" ranges are no corruption: they are also left when a compacted log has been copied again.
+    if (integrity.ranges.some(isUnreadable)) this.reportDamage(UNFINISHED);
     for (const { reason, ...range } of damage) {
       const isPutBack = integrity.hasGivenUp(range);
       if (isPutBack) integrity.isRestoring = true;

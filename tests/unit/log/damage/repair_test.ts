@@ -77,6 +77,25 @@ Deno.test("a missing segment is refused, and comes back with its aborted transac
   assert.deepEqual(aborted.map(({ firstOffset, lastOffset }) => [firstOffset, lastOffset]), [[0, 17]]);
 });
 
+Deno.test("a restart reports an unfinished repair as corruption only if records are unreadable", async () => {
+  const { bases, reopen, source, remove } = await closedLog();
+  const { log } = await reopen();
+  log.repair.markStale("the test says so");
+  await log.repair.replaceStale(source);
+  assert.equal(log.integrity.stale, null);
+  await log.close();
+  const copied = await reopen();
+  assert.deepEqual([copied.events, copied.log.integrity.needsRepair], [[], true]);
+  await copied.log.finishRepair();
+  await copied.log.close();
+
+  remove(bases[1]!);
+  const { log: corrupt } = await reopen();
+  await corrupt.repair.fillGaps(answer("unknown"));
+  await corrupt.close();
+  assert.deepEqual((await reopen()).events.map(({ kind }) => kind), ["damaged"]);
+});
+
 Deno.test("an index of aborted transactions that is missing or changed is built again", async () => {
   for (const isRemoved of [true, false]) {
     const { disk, bases, reopen } = await closedLog();
