@@ -1,8 +1,9 @@
-/** No checksum covers the base offset of a batch. Whatever value it takes, no batch of a compacted log is lost. */
+/** No checksum covers the base offset of a batch. These tests try every wrong value in a compacted log. */
 
 import assert from "node:assert/strict";
 import type { CopySource } from "../../../../src/log/damage/segment_repair.ts";
 import { offsetPath } from "../../../../src/log/files/file_names.ts";
+import { rangeText } from "../../../../src/log/offset_range.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";
 import { batches, BatchView, setBaseOffset } from "../../../../src/records/batch.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
@@ -31,6 +32,8 @@ const intactReplica: CopySource = ({ from, to }) => {
   return Promise.resolve({ ...found, to: next.nextOffset, batches: next.view });
 };
 
+const noReplica: CopySource = ({ to }) => Promise.resolve({ kind: "lost", to });
+
 async function openWithWrongOffset(
   index: number,
   wrongOffset: number,
@@ -53,7 +56,7 @@ async function openWithWrongOffset(
 }
 
 /** Reads the log batch by batch, and repairs it if a read is refused. */
-async function readAndRepair(log: PartitionLog): Promise<BatchView[]> {
+async function readAndRepair(log: PartitionLog, source: CopySource): Promise<BatchView[]> {
   const served: BatchView[] = [];
   let isRepaired = false;
   for (let offset = 0; offset < END_OFFSET; offset = served.at(-1)?.nextOffset ?? 0) {
@@ -65,7 +68,7 @@ async function readAndRepair(log: PartitionLog): Promise<BatchView[]> {
       continue;
     }
     assert(!isRepaired, "one repair is enough");
-    await log.repair.fillGaps(intactReplica);
+    await log.repair.fillGaps(source, { isAlone: source === noReplica });
     await log.finishRepair();
     isRepaired = true;
   }
@@ -78,13 +81,33 @@ for (const indexIntervalBytes of [0, 200, 4096]) {
     for (const [index, [baseOffset, count]] of LAYOUT.entries()) {
       for (let wrongOffset = 0; wrongOffset <= END_OFFSET; wrongOffset++) {
         const log = await openWithWrongOffset(index, wrongOffset, indexIntervalBytes);
-        const served = await readAndRepair(log);
+        const served = await readAndRepair(log, intactReplica);
         // An offset that keeps the order of the batches cannot be recognized as wrong.
         const keepsOrder = wrongOffset >= (WRITTEN[index - 1]?.nextOffset ?? 0) &&
           wrongOffset + count <= (WRITTEN[index + 1]?.baseOffset ?? END_OFFSET);
         const identify = (batch: BatchView) => keepsOrder ? batch.crc : `${batch.baseOffset} ${batch.crc}`;
         if (served.map(identify).join() !== WRITTEN.map(identify).join()) {
           failures.push(`${baseOffset} as ${wrongOffset}: served ${served.map((batch) => batch.baseOffset)}`);
+        }
+        await log.close();
+      }
+    }
+    assert.deepEqual(failures, []);
+  });
+
+  Deno.test(`an only replica loses at most one batch, and reports a loss (index interval ${indexIntervalBytes})`, async () => {
+    const failures: string[] = [];
+    for (const [index, [baseOffset]] of LAYOUT.entries()) {
+      for (let wrongOffset = 0; wrongOffset <= END_OFFSET; wrongOffset++) {
+        const log = await openWithWrongOffset(index, wrongOffset, indexIntervalBytes);
+        const served = new Set((await readAndRepair(log, noReplica)).map(({ crc }) => crc));
+        const hidden = WRITTEN.filter(({ crc }) => !served.has(crc)).map((batch) => batch.baseOffset);
+        // The reported offsets are not compared, because the log cannot tell which of two conflicting batches is right.
+        const reported = log.integrity.within({ from: 0, to: END_OFFSET }, "lost");
+        if (hidden.length > (reported.length > 0 ? 1 : 0)) {
+          failures.push(
+            `${baseOffset} as ${wrongOffset}: hid ${hidden}, reported ${reported.map(rangeText)}`,
+          );
         }
         await log.close();
       }
