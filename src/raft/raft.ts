@@ -182,12 +182,9 @@ export class Raft {
    */
   isInTouch(nowMs: number): boolean {
     const replica = this.#replica;
-    const { state } = replica;
-    const heardMs = state.role === "leader"
-      ? majorityHeardMs(replica, state)
-      : state.role === "follower"
-      ? replica.leaderRespondedMs
-      : -Infinity;
+    const { role } = replica.state;
+    if (role !== "leader" && role !== "follower") return false;
+    const heardMs = this.lastContactMs;
     if (heardMs === Infinity) return true;
     // After this process was paused, the first messages that it reads may be old and do not prove a live connection. So
     // the replica counts as disconnected for `#maxSilenceMs` after a pause.
