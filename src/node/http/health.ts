@@ -151,10 +151,8 @@ function storage({ broker }: CheckedBroker): HealthCheck[] {
       ? "Every log directory has free space."
       : `Nearly full, so produce requests are rejected: ${full.join(", ")}.`,
   );
-  return [
-    { ...directories, isNeededForReady: failed.length === disks.length },
-    { ...reserve, isNeededForReady: full.length === disks.length },
-  ];
+  const isNeededForReady = disks.every((disk) => !disk.isOnline || disk.isFull);
+  return [{ ...directories, isNeededForReady }, { ...reserve, isNeededForReady }];
 }
 
 /**

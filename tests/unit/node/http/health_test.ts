@@ -65,6 +65,8 @@ Deno.test("one of several directories may fail or be full: the others take what 
   assert.equal(failing(node), "disk-space!");
   node.disks = [{ ...disk!, isOnline: false }];
   assert.equal(failing(node), "log-directories!");
+  node.disks = [{ ...disk!, isOnline: false }, { ...disk!, path: "b", isFull: true }];
+  assert.equal(failing(node), "log-directories!,disk-space!");
 });
 
 Deno.test("logs that are still being checked keep a broker of a cluster from being ready, but not the only one", () => {
