@@ -352,8 +352,8 @@ export class ClusterWatch {
     }
     // An empty log may restart at a lower offset, where the batch with its leader's first record begins.
     // Retention may have emptied it since the last sample.
-    const wasEmpty = seen.logStartOffset === seen.highWatermark ||
-      this.#givenUp.startBeforeRestart(replica.log) >= seen.highWatermark;
+    const startBeforeRestart = this.#givenUp.takeStartBeforeRestart(replica.log);
+    const wasEmpty = seen.logStartOffset === seen.highWatermark || startBeforeRestart >= seen.highWatermark;
     this.#world.findings.require(
       highWatermark >= seen.highWatermark || wasEmpty || !isDurable,
       "a replica's high watermark does not move back",

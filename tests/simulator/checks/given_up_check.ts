@@ -13,7 +13,7 @@ export class GivenUpCheck {
   readonly #watched = new WeakSet<PartitionLog>();
   /** By topic id and index: the offset below which the retention of some replica has deleted the records. */
   readonly #expired = new Map<string, number>();
-  readonly #startsBeforeRestart = new WeakMap<object, number>();
+  readonly #restarts = new WeakMap<object, { readonly startBefore: number; isComplete: boolean }>();
 
   constructor(findings: Findings, cluster: SimCluster) {
     this.#findings = findings;
@@ -24,9 +24,11 @@ export class GivenUpCheck {
     return this.#expired.get(`${topicId}-${index}`) ?? 0;
   }
 
-  /** The start offset that a log had when it was last restarted at another offset; 0 if it never was. */
-  startBeforeRestart(log: object): number {
-    return this.#startsBeforeRestart.get(log) ?? 0;
+  /** If a log was restarted at another offset since the last call, the start offset that it had before; otherwise 0. */
+  takeStartBeforeRestart(log: object): number {
+    const restart = this.#restarts.get(log);
+    if (restart?.isComplete) this.#restarts.delete(log);
+    return restart?.startBefore ?? 0;
   }
 
   /** Begins to watch the log of a replica, unless it is watched already. */
@@ -46,8 +48,12 @@ export class GivenUpCheck {
     };
     log.truncateFullyAndStartAt = (offset, producers) => {
       this.#checkCut(node, replica, 0);
-      this.#startsBeforeRestart.set(log, log.logStartOffset);
-      return truncateFullyAndStartAt.call(log, offset, producers);
+      const restart = { startBefore: log.logStartOffset, isComplete: false };
+      this.#restarts.set(log, restart);
+      const truncation = truncateFullyAndStartAt.call(log, offset, producers);
+      const onComplete = () => restart.isComplete = true;
+      void truncation.then(onComplete, onComplete);
+      return truncation;
     };
     const { onCompacted } = log.cleaning;
     log.cleaning.onCompacted = (offset) => {
