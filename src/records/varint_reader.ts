@@ -5,12 +5,13 @@ import { DecodeError } from "../core/errors.ts";
 import type { Long } from "../core/bytes/long.ts";
 
 /**
- * A cursor that reads varints from a byte array. It has a fast path for varints of one or two bytes, which are nearly
+ * A cursor that reads varints from a byte array. It has a fast path for varints of up to three bytes, which are nearly
  * all varints in records.
  */
 export class VarintReader {
   readonly bytes: Uint8Array;
   position = 0;
+  #general: ByteReader | null = null;
 
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;
@@ -31,7 +32,13 @@ export class VarintReader {
       const raw = (first & 127) | (second << 7);
       return (raw >>> 1) ^ -(raw & 1);
     }
-    const reader = new ByteReader(bytes, position);
+    const third = bytes[position + 2]!;
+    if (third < 128) {
+      this.position = position + 3;
+      const raw = (first & 127) | ((second & 127) << 7) | (third << 14);
+      return (raw >>> 1) ^ -(raw & 1);
+    }
+    const reader = this.#generalReader();
     const value = reader.readVarint();
     this.position = reader.position;
     return value;
@@ -44,7 +51,7 @@ export class VarintReader {
       this.position++;
       return (first >>> 1) ^ -(first & 1);
     }
-    const reader = new ByteReader(this.bytes, this.position);
+    const reader = this.#generalReader();
     const value = reader.readVarlong();
     this.position = reader.position;
     return value;
@@ -58,5 +65,12 @@ export class VarintReader {
     }
     this.position = at + length;
     return at;
+  }
+
+  /** Returns a reader for longer varints at the current position. It is reused, because a batch may have thousands. */
+  #generalReader(): ByteReader {
+    const reader = this.#general ??= new ByteReader(this.bytes);
+    reader.position = this.position;
+    return reader;
   }
 }

@@ -7,7 +7,7 @@ import { fromHex } from "./golden.ts";
 
 Deno.test("varints and varlongs of every length read as written", () => {
   const int32 = fc.integer({ min: -0x80000000, max: 0x7fffffff });
-  const small = fc.integer({ min: -70, max: 9000 });
+  const small = fc.nat(28).chain((bits) => fc.integer({ min: -(2 ** bits), max: 2 ** bits }));
   fc.assert(
     fc.property(
       fc.array(fc.oneof(small, int32)),
@@ -26,7 +26,7 @@ Deno.test("varints and varlongs of every length read as written", () => {
 });
 
 Deno.test("a varint that is cut off or too long is a DecodeError", () => {
-  for (const hex of ["", "80", "8080", "80808080", "ffffffffff7f"]) {
+  for (const hex of ["", "80", "8080", "808080", "80808080", "ffffffffff7f"]) {
     assert.throws(() => new VarintReader(fromHex(hex)).readVarint(), DecodeError, hex);
     if (hex.length < 12) assert.throws(() => new VarintReader(fromHex(hex)).readVarlong(), DecodeError, hex);
   }
