@@ -7,6 +7,7 @@
 
 import { ClusterRight, GroupRight, TopicRight, TransactionRight } from "../../security/acl/rights.ts";
 import type { Sender } from "../sender.ts";
+import { groupOfSeries, topicOfSeries } from "./history/series_names.ts";
 import type { GroupSnapshot, Layout, Pulse } from "./snapshot.ts";
 
 /** Removes the data that one user may not see from a `Layout` (brokers and topics) and from its live updates. */
@@ -83,17 +84,13 @@ export class AclFilter {
  * recorded series. A series of a group also needs DESCRIBE on that group.
  */
 export function seriesFilter(sender: Sender, names: readonly string[]): (series: string) => boolean {
-  const topicOf = (series: string) => /^(?:in|end):([^/]+)|^out:([\w.-]+)>/.exec(series)?.slice(1).join("");
   const seesTopic = (topic: string | undefined) =>
     topic === undefined || sender.has(TopicRight.DESCRIBE, topic);
-  const seesSums = sender.has(ClusterRight.DESCRIBE) && names.map(topicOf).every(seesTopic);
+  const seesSums = sender.has(ClusterRight.DESCRIBE) && names.map(topicOfSeries).every(seesTopic);
   return (series) => {
-    const topic = topicOf(series);
-    // Extracts the group id from a series name of the form `out:TOPIC>GROUP` or `out:GROUP`. A group id may itself
-    // contain ">", so `out:A>B` is ambiguous: the group is either `B` or `A>B`.
-    const [, name] = /^(?:lag|out):(.+)$/s.exec(series) ?? [];
-    const groups = name === undefined ? [] : [name.slice(name.indexOf(">") + 1), ...seesSums ? [name] : []];
+    const topic = topicOfSeries(series);
+    const groupId = groupOfSeries(series);
     return (topic === undefined ? seesSums : seesTopic(topic)) &&
-      groups.every((id) => sender.has(GroupRight.DESCRIBE, id));
+      (groupId === undefined || sender.has(GroupRight.DESCRIBE, groupId));
   };
 }

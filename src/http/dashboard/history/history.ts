@@ -5,14 +5,13 @@
  * browser, and adds a sample for each live update (`Pulse`).
  *
  * Record rates are computed from partition offsets, so they cover the whole cluster, whichever broker serves the page.
- *
- * The series `in`, `in:TOPIC` and `in:TOPIC/PARTITION` are produce rates. `out`, `out:GROUP` and `out:TOPIC>GROUP` are
- * consume rates, measured from committed offsets. `end:TOPIC/PARTITION` is an end offset, and `lag:GROUP` a total lag.
+ * series_names.ts lists the series.
  */
 
 import { isLagComplete, totalLag } from "../../../core/lag.ts";
 import type { GroupSnapshot, Layout, Past, Pulse } from "../snapshot.ts";
 import { Speed } from "./speed.ts";
+import { groupRateSeries } from "./series_names.ts";
 
 const KEPT_S = 3_600;
 /** Samples older than this many seconds are thinned out to a lower time resolution. */
@@ -225,7 +224,7 @@ function seriesOfPartition(place: string): readonly string[] {
 function seriesOfReader(place: string): readonly string[] {
   const [topic = "", , ...group] = place.split("/");
   const groupId = group.join("/");
-  return ["out", `out:${groupId}`, `out:${topic}>${groupId}`];
+  return ["out", groupRateSeries(groupId), `out:${topic}>${groupId}`];
 }
 
 function gaugesOf({ local, quorum, groups }: Pulse): Map<string, number> {

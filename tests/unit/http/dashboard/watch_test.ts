@@ -6,6 +6,7 @@ import { AclFilter, seriesFilter } from "../../../../src/http/dashboard/acl_filt
 import { anybody, type Sender } from "../../../../src/http/sender.ts";
 import { ClusterRight, GroupRight, TransactionRight } from "../../../../src/security/acl/rights.ts";
 import { layoutOf } from "./layout_of.ts";
+import { groupRateSeries } from "../../../../src/http/dashboard/history/series_names.ts";
 
 const seenBy = (sender: Sender, pulse: Pulse) => new AclFilter(sender, layoutOf([1])).pulse(pulse);
 
@@ -99,6 +100,17 @@ Deno.test("a user with few rights gets the history of their topics and groups on
   ];
   assert.deepEqual(names.filter(seriesFilter(seesB, names)), ["in:b", "end:b/0", "out:b>b"]);
   assert.deepEqual(names.filter(seriesFilter(anybody, names)), names);
+});
+
+Deno.test("a series needs DESCRIBE on its own group only, whatever characters the group id has", () => {
+  const ids = ["b", "b>b", ">b", ""];
+  const seriesOf = (id: string) => [groupRateSeries(id), `out:b>${id}`, `lag:${id}`];
+  const names = ids.flatMap(seriesOf);
+  for (const id of ids) {
+    const sender: Sender = { ...anybody, has: (right, name) => right !== GroupRight.DESCRIBE || name === id };
+    assert.deepEqual(names.filter(seriesFilter(sender, names)), seriesOf(id));
+  }
+  assert.deepEqual(names.filter(seriesFilter(seesB, names)), ["out:b>b"]);
 });
 
 Deno.test("a user who may describe all topics but not the cluster gets no cluster data", () => {

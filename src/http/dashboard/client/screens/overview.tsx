@@ -43,6 +43,7 @@ function Headline() {
 }
 
 function Totals() {
+  // Reading the signal renders this component again after each live update.
   beat.value;
   const { value: now } = pulse;
   const topics = topicViews.value;

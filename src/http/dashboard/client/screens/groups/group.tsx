@@ -25,6 +25,7 @@ import { path } from "../../api.ts";
 import { useResponse } from "../../state/response.ts";
 import { type OutputOf } from "../../../../../admin/operation.ts";
 import { type describeGroup } from "../../../../../admin/groups/describe.ts";
+import { groupRateSeries } from "../../../history/series_names.ts";
 
 function ownerOf(group: GroupView, topic: string, partition: number): string {
   const owners = group.members.filter(({ assigned }) =>
@@ -173,7 +174,7 @@ function GroupBody({ group }: { group: GroupView }) {
       <Figures
         items={[
           { label: "Lag", value: lagText(group, compact), unit: "records" },
-          { label: "Consumes", value: rate(latestRate(`out:${groupId}`)) },
+          { label: "Consumes", value: rate(latestRate(groupRateSeries(groupId))) },
           { label: "Members", value: members.length },
           { label: "Assignor", value: assignor === "" ? UNKNOWN : visible(assignor), tone: "words" },
           { label: "Coordinator", value: `Broker ${coordinator}` },

@@ -10,6 +10,7 @@ import { Programs } from "../../manage/programs.tsx";
 import { beat, groups as known, latestRate, mayHideGroups } from "../../state/live.ts";
 import { useAddress } from "../../state/route.ts";
 import { type GroupView, groupViews, mayMissGroups, whyGroupsAreMissing } from "../../state/view.ts";
+import { groupRateSeries } from "../../../history/series_names.ts";
 
 const tones: Readonly<Record<string, Tone>> = { Stable: "good", Empty: "plain", Dead: "bad" };
 
@@ -33,8 +34,8 @@ const columns: readonly SortableColumn<GroupView>[] = [
     id: "out",
     head: "Consumes",
     class: "number",
-    value: ({ groupId }) => latestRate(`out:${groupId}`),
-    cell: ({ groupId }) => rate(latestRate(`out:${groupId}`)),
+    value: ({ groupId }) => latestRate(groupRateSeries(groupId)),
+    cell: ({ groupId }) => rate(latestRate(groupRateSeries(groupId))),
   },
   { id: "coordinator", head: "Coordinator", class: "number", value: ({ coordinator }) => coordinator },
 ];
