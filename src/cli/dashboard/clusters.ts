@@ -17,6 +17,7 @@ import { type CliContext, ExitCode, sayLine } from "../context.ts";
 import { contextFile, contextNames } from "../shared/connection/context_files.ts";
 import { CommandError } from "../exit.ts";
 import { jaasOfUser } from "../shared/connection/login.ts";
+import { MissingPassword } from "../shared/connection/password.ts";
 import { openSchemasLazily } from "../shared/schemas/later_sources.ts";
 import { HiddenRegistry, openRegistry, type RegistryOptions } from "../shared/schemas/registry.ts";
 import { type RegistryClient, RegistryRefusal } from "../shared/schemas/registry_client.ts";
@@ -67,10 +68,12 @@ export async function clustersOf(
       });
     } catch (error) {
       if (!(error instanceof UsageError || error instanceof CommandError)) throw error;
+      const hint = error instanceof MissingPassword
+        ? ` (flags with credentials apply only to "${first}"; save them in this context)`
+        : "";
       await sayLine(
         context,
-        `${context.command}: the context "${name}" is left out: ${messageOf(error)} ` +
-          `(flags with credentials apply only to "${first}"; save them in this context)`,
+        `${context.command}: the context "${name}" is left out: ${messageOf(error)}${hint}`,
       );
     }
   }

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
+import { jaasOfUser } from "../../../src/cli/shared/connection/login.ts";
 import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { TestAuthority } from "../../harness/certificates.ts";
 import { runCommand } from "../../harness/command.ts";
@@ -12,6 +13,24 @@ import { Rest } from "../../harness/rest.ts";
 
 const namesOf = async (rest: Rest) =>
   (await rest.done("GET", "/topics")).topics.map(({ name }: { name: string }) => name);
+
+Deno.test("it names the contexts that it leaves out, and mentions credentials only for a missing password", async () => {
+  const env = { XDG_CONFIG_HOME: temporaryDirectory(), SLUICE_CONTEXT: "first" };
+  const contexts = {
+    first: "",
+    locked: `security.protocol=SASL_PLAINTEXT\nsasl.jaas.config=${jaasOfUser("ann")}`,
+    mistyped: "security.protocol=TSL",
+  };
+  Deno.mkdirSync(`${env.XDG_CONFIG_HOME}/sluice`);
+  for (const [name, configs] of Object.entries(contexts)) {
+    const text = `bootstrap.servers=127.0.0.1:${freePort()}\n${configs}\n`;
+    Deno.writeTextFileSync(`${env.XDG_CONFIG_HOME}/sluice/${name}.properties`, text);
+  }
+  await using dashboard = await startDashboard(["--timeout", "1s"], env);
+  await eventually(() => assert.match(dashboard.said(), /"mistyped" is left out: .*TSL.*\n/));
+  assert.match(dashboard.said(), /"locked" is left out: missing password.*apply only to "first"/);
+  assert.doesNotMatch(dashboard.said(), /"mistyped".*apply only/);
+});
 
 Deno.test("it serves all contexts, also beside one that is down, and --read-only refuses changes", async () => {
   await using broker = await startBroker();

@@ -19,14 +19,17 @@ export interface PasswordPlace {
   readonly question: string;
 }
 
+/** No password was given, and there is no terminal for a prompt. */
+export class MissingPassword extends UsageError {}
+
 /** Whether a password is given, so that no prompt is needed. */
 export function hasPassword({ file, variable }: PasswordPlace, { process }: CliContext): boolean {
   return file !== undefined || Boolean(process.env(variable));
 }
 
 /**
- * Reads the password from its file, its environment variable or a prompt. Throws {@link UsageError} if none is given
- * and there is no terminal for a prompt.
+ * Reads the password from its file, its environment variable or a prompt. Throws {@link MissingPassword} if none is
+ * given and there is no terminal for a prompt.
  */
 export async function readPassword(place: PasswordPlace, context: CliContext): Promise<string> {
   const { process } = context;
@@ -92,7 +95,7 @@ export async function readLine(stdin: InputStream): Promise<Uint8Array> {
 async function ask({ question, flag, variable }: PasswordPlace, context: CliContext): Promise<string> {
   const { stdin } = context.process;
   if (!stdin.isTerminal || stdin.setRaw === undefined) {
-    throw new UsageError(
+    throw new MissingPassword(
       `missing password, and there is no terminal to ask for it; pass ${flag} FILE or set ${variable}`,
     );
   }
