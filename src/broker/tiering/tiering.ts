@@ -261,8 +261,10 @@ export class Tiering {
     this.#running++;
     try {
       if (task.tier instanceof PartitionTier) await this.#removals.get(task.partition)?.whenIdle;
-      if (this.#isCurrent(task)) await this.#work(task);
-      this.#onDone(task);
+      if (this.#isCurrent(task)) {
+        await this.#work(task);
+        this.#onDone(task);
+      }
     } catch (error) {
       this.#onFailed(task, error);
     }
