@@ -167,7 +167,7 @@ export const SEGMENT_CASES: readonly RecoveryCase<
 
 export interface EndFacts {
   readonly isClean: boolean;
-  /** The batches after the last index entry are valid, and end where the file ends. */
+  /** The batches after the last index entry have valid headers, and end where the file ends. */
   readonly isReadable: boolean;
   /** A clean shutdown saved another log end offset than the last batch has. */
   readonly hasOtherEnd: boolean;
@@ -190,14 +190,15 @@ export const END_CASES: readonly RecoveryCase<
   {
     name: "clean shutdown",
     fault: "none",
-    found: "the last batches are valid and end at the saved offset",
+    found: "the last batches are complete and end at the saved offset; their checksums are not verified",
     when: { isReadable: true, hasOtherEnd: false },
     action: "resume",
   },
   {
     name: "wrong end offset",
     fault: "flipped bits",
-    found: "an active segment without compacted batches does not end with valid batches at the saved offset",
+    found:
+      "an active segment without compacted batches does not end with complete batches at the saved offset",
     when: { hasOtherEnd: true, isDense: true },
     action: "correct and scan last",
   },
