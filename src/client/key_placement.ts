@@ -19,7 +19,7 @@ import { topicRights } from "./admin/access/rights.ts";
 import { topicConfigValues } from "./admin/configs.ts";
 import { AclOperation } from "../security/acl/names.ts";
 
-/** How many partitions are read, and how much of each. */
+/** How many partitions are read, and how much of each. With large records, the fetch ends before `MAX_RECORDS`. */
 const MAX_PARTITIONS = 16;
 const MAX_RECORDS = 200;
 const FETCH_BYTES = 65_536;

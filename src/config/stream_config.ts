@@ -1,6 +1,6 @@
 /**
- * The configs that stream applications use. They are a subset of the configs of Kafka Streams, including those of its
- * producer and consumer.
+ * The configs that stream applications use. Most are configs of Kafka Streams or of its producer and consumer.
+ * `key.partitioner` and `repartition.sort.max.bytes` exist only in Sluice.
  */
 
 import { UsageError } from "../core/errors.ts";
@@ -37,7 +37,7 @@ export const streamTable = {
   "linger.ms": int("How long a batch waits for more records.", null, NOT_NEGATIVE),
   "max.partition.fetch.bytes": int("The maximum bytes per partition in a fetch.", null, POSITIVE),
   "max.poll.interval.ms": int("How long a rebalance waits for an instance.", null, POSITIVE),
-  "max.request.size": int("The maximum record size.", null, POSITIVE),
+  "max.request.size": int("The maximum size of a produce request, and so of a record.", null, POSITIVE),
   "metadata.max.age.ms": int("How often to look for new partitions.", null, POSITIVE),
   "num.standby.replicas": int("As --standby-replicas.", null, NOT_NEGATIVE),
   "processing.guarantee": choice("As --guarantee.", "exactly_once_v2", {

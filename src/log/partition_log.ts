@@ -214,7 +214,7 @@ export class PartitionLog {
    * the topic has changed to another cleanup policy.
    */
   get mayBeCompacted(): boolean {
-    // The records that have replaced those removed by compaction all lie below `replacementsEnd`.
+    // Compaction has removed records only below `replacementsEnd`.
     return this.config.cleanupCompact || this.compaction.replacementsEnd > this.logStartOffset;
   }
   /** Whether compaction or a repair may have left batches without records. */
@@ -266,11 +266,11 @@ export class PartitionLog {
   get closed(): boolean {
     return this.#closed;
   }
-  /** Everything below this offset survives a crash and is not scanned by recovery. */
+  /** Recovery scans from this offset, because the records and the indexes below it are durable. */
   get recoveryPoint(): number {
     return this.#parts.flusher.recoveryPoint;
   }
-  /** All records below this offset survive a crash. */
+  /** The records below this offset are durable, although their indexes may not be. */
   get flushedOffset(): number {
     return this.#parts.flusher.flushedOffset;
   }
@@ -515,7 +515,7 @@ export class PartitionLog {
     this.#parts.producers.expire(nowMs, expirationMs);
   }
 
-  /** Removes the expired segments: all that end at or before `offset`. */
+  /** Removes the expired segments. `offset` is the end of the last one. */
   expireTo(offset: number, deleteDelayMs: number): void {
     if (offset <= this.logStartOffset || this.#isClosing) return;
     let end = offset;

@@ -69,7 +69,7 @@ export async function runProduce(options: ProduceOptions, context: CliContext): 
       source.close();
     }
   });
-  const inputError = tally.unread;
+  const { inputError } = tally;
   if (inputError !== null) {
     // The records before the error remain stored, except in a transaction.
     const end = options.transaction
@@ -140,7 +140,7 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
       Placing.open({ cluster, options, configs, scan, interrupts }),
     );
     if (placing === undefined) return true;
-    // A transaction is aborted after an error, and needs no check.
+    // A transaction needs no check of the file in advance, because an error aborts all its records.
     if (file !== null && !options.transaction) {
       await interrupts.unlessInterrupted(checkDecodedExports(file, writer!));
     }
@@ -207,7 +207,7 @@ async function sendLines(
       tally.onFailure("interrupted before the brokers had stored all records", tally.underWay);
     }
     if (transaction !== undefined) {
-      tally.isAborted = tally.failed > 0 || tally.unread !== null || interrupts.asked;
+      tally.isAborted = tally.failed > 0 || tally.inputError !== null || interrupts.asked;
       await endTransaction(transaction, !tally.isAborted);
     }
     return interrupts.asked;

@@ -20,7 +20,7 @@ export class Tally {
    * The error that stopped the reading of the input, or null. Records after that point are missing from the counts,
    * because their number is unknown.
    */
-  unread: string | null = null;
+  inputError: string | null = null;
   /** The first few reasons why records were not stored. */
   readonly reasons: string[] = [];
 

@@ -8,7 +8,7 @@ import { denoLockDirectory } from "./deno_lock.ts";
 import { denoNetwork } from "./deno_network.ts";
 import { FsDisk } from "../disk/fs_disk.ts";
 import { isCached } from "../linux_calls.ts";
-import { NetworkLook } from "./network_look.ts";
+import { NetworkPoll } from "./network_poll.ts";
 import { nodeDatagrams } from "../node/node_datagrams.ts";
 import { systemLookUp } from "../network/system_lookup.ts";
 import { systemRandom } from "../system_random.ts";
@@ -18,7 +18,7 @@ import { TurnQueue } from "./turn_queue.ts";
 
 const turnQueue = new TurnQueue({
   nextTurn: (task) => void setImmediate(task),
-  afterNetwork: new NetworkLook().after,
+  afterNetwork: new NetworkPoll().after,
   nowMs: () => performance.now(),
 });
 

@@ -36,8 +36,8 @@ interface Routing extends KeyGroup {
   hash: PartitionerName | null;
   /** The partitioners that fit all keys so far. Empty if keys are not checked. */
   expected: readonly PartitionerName[];
-  /** While the sources leave the partitioner open: the topics whose first record fixes it. */
-  fixedBy: readonly string[];
+  /** While the sources leave the partitioner open: the topics whose first record decides it. */
+  decidedBy: readonly string[];
 }
 
 /** The application's progress in the sources of one key group. */
@@ -87,7 +87,7 @@ export class KeyRouting {
       ...group,
       hash: null,
       expected: [],
-      fixedBy: [],
+      decidedBy: [],
     }));
     this.#byTopic = new Map(
       this.#routings.flatMap((one) => [...one.sources, ...one.own].map((topic) => [topic, one])),
@@ -112,7 +112,7 @@ export class KeyRouting {
   async check(fetched: FetchedRecords, warnings: RecordWarnings): Promise<void> {
     const { topic, partition } = fetched;
     for (const routing of this.#routings) {
-      if (routing.fixedBy.includes(topic)) await this.#chooseAndCheck(routing, { isStart: false });
+      if (routing.decidedBy.includes(topic)) await this.#chooseAndCheck(routing, { isStart: false });
     }
     const routing = this.#byTopic.get(topic);
     if (routing === undefined || routing.expected.length === 0 || routing.own.includes(topic)) return;
@@ -155,7 +155,7 @@ export class KeyRouting {
     }
     // Later records may narrow the choice, but only in a group that has sources.
     const isProvisional = isStart && configured === null && sources.length > 0 && fitting.length > 1;
-    routing.fixedBy = isProvisional
+    routing.decidedBy = isProvisional
       ? own.flatMap((topic) => [topic, ...new Flow(topology).before(topic)])
       : [];
     if (!hasState) return;

@@ -122,7 +122,7 @@ function placedIn<T extends InputRecord>(
     const record = target.checked(namesMissingPartition ? one : target.placed(one, chosen, mayRevealKeys));
     if (newest === null || record.origin === undefined || record.key === null) return record;
     // A record is superseded if a newer one with its key came earlier, from another source partition. Nothing is sent
-    // yet, so it need not be dropped: it is sent first, and compaction keeps the newer one.
+    // yet, so it need not be dropped: the flag makes the caller send it first, and compaction keeps the newer one.
     return newest.isSuperseded(record, target.partitionOf(record))
       ? { ...record, isSuperseded: true }
       : record;

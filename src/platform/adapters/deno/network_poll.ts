@@ -11,13 +11,13 @@
 /** After this many iterations of the event loop, Deno has certainly polled the network. */
 const TURNS_PER_POLL = 61;
 
-export class NetworkLook {
+export class NetworkPoll {
   #waiting: (() => void)[] = [];
   #turnsLeft = 0;
 
   /**
-   * Calls `task` after the next network poll. Tasks run in the order of the calls, each in its own `setImmediate`
-   * callback. A task that is added during a countdown shares that countdown.
+   * Calls `task` when the current countdown ends, and starts one if none is running. The network is polled at least
+   * once per countdown. Tasks run in the order of the calls, each in its own `setImmediate` callback.
    */
   readonly after = (task: () => void): void => {
     if (this.#waiting.push(task) > 1) return;

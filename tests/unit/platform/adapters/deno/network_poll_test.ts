@@ -1,7 +1,7 @@
 /** Whoever waits for Deno to look at the network does not go on before it has. */
 
 import assert from "node:assert/strict";
-import { NetworkLook } from "../../../../../src/platform/adapters/deno/network_look.ts";
+import { NetworkPoll } from "../../../../../src/platform/adapters/deno/network_poll.ts";
 
 const TURN_MS = 0.1;
 
@@ -19,7 +19,7 @@ Deno.test("what has come is read before a long work goes on, however busy the lo
     listener.accept(),
   ]);
   const busy = new AbortController();
-  const look = new NetworkLook();
+  const poll = new NetworkPoll();
   try {
     keepAwake(busy.signal);
     for (let round = 0; round < 20; round++) {
@@ -27,7 +27,7 @@ Deno.test("what has come is read before a long work goes on, however busy the lo
       const reading = receiver.read(new Uint8Array(1)).then(() => isRead = true);
       await new Promise((resolve) => setImmediate(resolve));
       await sender.write(new Uint8Array(1));
-      await new Promise<void>(look.after);
+      await new Promise<void>(poll.after);
       assert.ok(isRead, `round ${round}: the byte was there before the look`);
       await reading;
     }
@@ -38,10 +38,10 @@ Deno.test("what has come is read before a long work goes on, however busy the lo
 });
 
 Deno.test("those who wait for the same look go on in their order, and each ends a step before the next", async () => {
-  const look = new NetworkLook();
+  const poll = new NetworkPoll();
   const steps: string[] = [];
   await Promise.all(["a", "b", "c"].map(async (name) => {
-    await new Promise<void>(look.after);
+    await new Promise<void>(poll.after);
     steps.push(`${name}1`);
     await Promise.resolve();
     steps.push(`${name}2`);
