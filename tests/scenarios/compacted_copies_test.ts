@@ -2,6 +2,8 @@
 
 import assert from "node:assert/strict";
 import { reportedMissing } from "../../src/broker/repair/damaged_replicas.ts";
+import { ConfigResourceType } from "../../src/metadata/image.ts";
+import { incrementalAlterConfigs } from "../../src/protocol/messages/44_incremental_alter_configs.ts";
 import { unlikeTables } from "../simulator/checks/table_likeness.ts";
 import { segmentFiles } from "../simulator/disk/segment_files.ts";
 import { passes } from "./passes.ts";
@@ -65,6 +67,29 @@ Deno.test("a tombstone waits for a replica that is away, and goes after its retu
   assert.equal((await staged.read("t")).get(offset), "gone=");
   await staged.start();
   await compactAway(staged, offset);
+  assert.deepEqual(unlikeTables(staged.cluster), []);
+  assertNothingCopiedAgain(staged);
+});
+
+Deno.test("a follower that is killed after it has fetched compacted records does not copy the log again", async () => {
+  const staged = await twoReplicas(COMPACTED, LINES);
+  await writeKeys(staged);
+  await staged.stop(2);
+  await fill(staged, 3);
+  await compactAll(staged);
+  // A roll or a compaction would save the follower's inventory anyway.
+  const configs = Object.entries({ "segment.index.bytes": "1048576", "min.compaction.lag.ms": "3600000" })
+    .map(([name, value]) => ({ name, value, configOperation: 0 }));
+  await staged.send(1, incrementalAlterConfigs, {
+    validateOnly: false,
+    resources: [{ resourceType: ConfigResourceType.TOPIC, resourceName: "t", configs }],
+  });
+  await staged.start();
+  await staged.reach(() => staged.cluster.isWhole);
+  await staged.wait(200);
+  staged.node(2).crash("process");
+  await staged.start();
+  await staged.reach(() => staged.cluster.isWhole);
   assert.deepEqual(unlikeTables(staged.cluster), []);
   assertNothingCopiedAgain(staged);
 });

@@ -34,6 +34,8 @@ const CONCURRENT_COMPARISONS = 64;
 /** How often a leader may accept a fetch and not respond to the comparison, before the follower goes on without it. */
 const MAX_FAILURES = 3;
 
+const REPLACEMENTS_UNKNOWN = "a crash left it unknown how far the fetched records were compacted";
+
 export class LogComparisons {
   readonly #parts: LogComparisonsParts;
   readonly #runs = new LimitedRuns(CONCURRENT_COMPARISONS);
@@ -71,7 +73,9 @@ export class LogComparisons {
       }
     } else if (isAccepted || !epochsDiverge(followed, found.other)) {
       if (found.isForked) return repairs.cutFork(followed, found);
-      if (lacksReplacements(found.other, log, compaction)) log.repair.markStale(REPLACEMENTS_LOST);
+      if (lacksReplacements(found.other, log, compaction)) {
+        log.repair.markStale(compaction.replacementsEpoch < 0 ? REPLACEMENTS_UNKNOWN : REPLACEMENTS_LOST);
+      }
       followed.isCompared = true;
     }
     fetch(followed);
@@ -98,7 +102,7 @@ function lacksReplacements(
   log: PartitionLog,
   { replacementsEnd, replacementsEpoch }: SavedBounds,
 ): boolean {
-  // A copy that crashed before its first inventory does not know whose records it counts on.
+  // A copy that crashed before it saved its inventory does not know whose records it counts on.
   if (replacementsEpoch < 0) return replacementsEnd > log.logEndOffset && !log.isShort;
   const { endOffset } = new LeaderEpochCache(leader.epochs).endOffsetFor(
     replacementsEpoch,
