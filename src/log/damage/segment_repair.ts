@@ -348,7 +348,7 @@ class SegmentRepair {
     repaired.abortedTxns = this.#old.abortedTxns;
     repaired.seal();
     // Marks all bytes of the new file as unverified, so that the next read verifies their checksums.
-    repaired.writtenFrom = repaired.sizeBytes;
+    repaired.trusted.clear();
     const damaged = gaps.filter(({ fault, position, endPosition }) =>
       fault !== null && position < endPosition
     );

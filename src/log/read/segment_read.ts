@@ -136,7 +136,7 @@ function verifiedBatches(
     segment.readBuffers.release(bytes);
     return new SegmentDamage(end);
   }
-  segment.noteSound(position + wanted.from, position + end);
+  segment.trusted.onVerified(position + wanted.from, position + end);
   return bytes.subarray(wanted.from, end);
 }
 

@@ -140,7 +140,9 @@ export class TailSlice implements RecordsSource {
       !ratherFile || byteLength < SENT_FROM_BYTES || segment.deleted || !this.#chunk.owner.holds(this.#chunk)
     ) return null;
     const from = position + this.#from;
-    if (!segment.isSound(from, from + byteLength) || segment.file().isCached?.(from, byteLength) !== true) {
+    if (
+      !segment.trusted.covers(from, from + byteLength) || segment.file().isCached?.(from, byteLength) !== true
+    ) {
       return null;
     }
     return holdRange({ segment, position: from, byteLength, isIntact: this.#chunk.owner.watch() });

@@ -37,7 +37,7 @@ export class LogFiles {
     const last = this.segments.at(-1);
     // The creation time of the last segment is not stored. Its modification time is used instead, as an upper bound.
     if (last !== undefined) {
-      last.createdMs -= Math.max(0, context.clock.wallMs() - context.disk.modifiedMs(last.path(LOG_SUFFIX)));
+      last.createdMs -= Math.max(0, context.clock.wallMs() - last.modifiedMs());
     }
   }
 

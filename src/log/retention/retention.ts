@@ -9,7 +9,6 @@ import { type Steps, waitFor } from "../../core/work/steps.ts";
 import { DiskError } from "../../platform/disk.ts";
 import { isReported } from "../damage/integrity.ts";
 import { overlaps } from "../offset_range.ts";
-import { LOG_SUFFIX } from "../files/file_names.ts";
 import { refuseFailure } from "../append/log_appender.ts";
 import { largestTimestamp } from "../read/list_offsets.ts";
 import type { PartitionLog } from "../partition_log.ts";
@@ -147,7 +146,7 @@ function endOfExcess(log: PartitionLog, excessBytes: number): number {
 export async function newestMs(log: PartitionLog, segment: Segment): Promise<number> {
   const largestMs = await largestTimestamp(log, segment);
   const timestampMs = largestMs >= 0 ? largestMs : firstTimestampOf(segment);
-  return timestampMs >= 0 ? Number(timestampMs) : log.context.disk.modifiedMs(segment.path(LOG_SUFFIX));
+  return timestampMs >= 0 ? Number(timestampMs) : segment.modifiedMs();
 }
 
 /**
@@ -159,7 +158,7 @@ export async function newestMs(log: PartitionLog, segment: Segment): Promise<num
  */
 export async function writtenMs(log: PartitionLog, segment: Segment): Promise<number> {
   const timestampMs = await newestMs(log, segment);
-  return Math.min(timestampMs, log.context.disk.modifiedMs(segment.path(LOG_SUFFIX)));
+  return Math.min(timestampMs, segment.modifiedMs());
 }
 
 /**

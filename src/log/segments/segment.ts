@@ -3,8 +3,8 @@
  * last (active) segment of a log is written. The indexes of the active segment stay in memory, and are saved to their
  * files by the log's flusher after the segment is sealed, or at a clean shutdown.
  *
- * The segment also holds its aborted transactions, and tracks which bytes may be served without checksum verification
- * ("sound" bytes). A pool may close its file at any time unless it is pinned; the next use reopens it.
+ * The segment also holds its aborted transactions. A pool may close its file at any time unless it is pinned; the next
+ * use reopens it.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -27,6 +27,7 @@ import { OffsetIndex } from "./offset_index.ts";
 import type { ReadBuffers } from "../read/read_buffers.ts";
 import type { Poolable, SegmentPool } from "./segment_pool.ts";
 import { TIME_INDEX_ENTRY_BYTES, TimeIndex } from "./time_index.ts";
+import { TrustedBytes } from "./trusted_bytes.ts";
 import { TxnIndex } from "./txn_index.ts";
 
 /**
@@ -39,22 +40,6 @@ const LOG_LAST = SEGMENT_FILE_SUFFIXES.toReversed();
  * cannot be rebuilt from the segment's batches. A crash must therefore never leave the `.log` file without that index.
  */
 export const ABORTED_LAST = [TIME_INDEX_SUFFIX, OFFSET_INDEX_SUFFIX, LOG_SUFFIX, TXN_INDEX_SUFFIX];
-
-/**
- * How long verified bytes of a segment are trusted. After that they are verified again, because the operating system
- * may have re-read them from the disk. Each append restarts this period.
- */
-const TRUST_MS = 10 * 60_000;
-/**
- * The interval at which a segment checks whether another process has modified its file. The check runs only while the
- * segment is being read.
- */
-const REVIEW_INTERVAL_MS = 1000;
-/**
- * The tolerance when a file's modification time is compared with this process's clock, because the two differ in
- * precision.
- */
-const CLOCK_SLACK_MS = 10;
 
 /** Both indexes of a segment, which are built and dropped together. */
 export interface SegmentIndexes {
@@ -116,14 +101,10 @@ export class Segment implements Poolable, GrowingFile {
    * not keep the segment's file open.
    */
   indexPins = 0;
-  /**
-   * This process wrote all bytes at or after this file position, so they need no verification. Earlier bytes may have
-   * been corrupted on the disk.
-   */
-  writtenFrom: number;
+  /** The bytes that may be served without verification. */
+  readonly trusted: TrustedBytes;
 
   readonly #disk: Disk;
-  readonly #clock: Clock;
   readonly #directory: string;
   readonly #pool: SegmentPool;
   readonly #writeBack: WriteBack | undefined;
@@ -133,16 +114,6 @@ export class Segment implements Poolable, GrowingFile {
   #file: DiskFile | null = null;
   #closed = false;
   #bytesSinceIndexEntry = 0;
-  /** The batches between the file positions `#checkedFrom` and `#checkedTo` have been read and verified. */
-  #checkedFrom = 0;
-  #checkedTo = 0;
-  /**
-   * Two times in Unix milliseconds:
-   * - `#trustedSinceMs`: when this process last wrote the file or began to verify it
-   * - `#reviewedMs`: when this process last checked the file's modification time
-   */
-  #trustedSinceMs = 0;
-  #reviewedMs = 0;
 
   constructor(
     context: {
@@ -161,12 +132,12 @@ export class Segment implements Poolable, GrowingFile {
     },
   ) {
     this.#disk = context.disk;
-    this.#clock = context.clock;
+    this.trusted = new TrustedBytes(this, context.clock);
     this.#directory = context.directory;
     this.#pool = context.pool;
     this.#writeBack = context.writeBack;
     this.baseOffset = state.baseOffset;
-    this.sizeBytes = this.writtenFrom = state.sizeBytes;
+    this.sizeBytes = state.sizeBytes;
     this.createdMs = state.createdMs;
     this.maxTimestampOffset = state.baseOffset;
     this.#suffix = state.suffix ?? "";
@@ -177,50 +148,9 @@ export class Segment implements Poolable, GrowingFile {
     return this.#pool.readBuffers;
   }
 
-  /** Notes that the batches in a range of the file were read and verified. */
-  noteSound(from: number, to: number): void {
-    this.#trustedSinceMs ||= this.#clock.wallMs();
-    if (from > this.#checkedTo || to < this.#checkedFrom) {
-      this.#checkedFrom = from;
-      this.#checkedTo = to;
-    } else {
-      this.#checkedFrom = Math.min(this.#checkedFrom, from);
-      this.#checkedTo = Math.max(this.#checkedTo, to);
-    }
-  }
-
-  /**
-   * Returns true if the byte range needs no checksum verification, because this process has recently written or
-   * verified it.
-   */
-  isSound(from: number, to: number): boolean {
-    this.#reviewTrust();
-    if (from >= this.writtenFrom) return true;
-    return from >= this.#checkedFrom && (to <= this.#checkedTo || this.#checkedTo >= this.writtenFrom);
-  }
-
-  #reviewTrust(): void {
-    const nowMs = this.#clock.wallMs();
-    if (Math.abs(nowMs - this.#reviewedMs) < REVIEW_INTERVAL_MS) return;
-    this.#reviewedMs = nowMs;
-    if (nowMs - this.#trustedSinceMs < TRUST_MS && !this.#isModified(nowMs)) return;
-    this.#trustedSinceMs = this.#checkedFrom = this.#checkedTo = 0;
-    this.writtenFrom = this.sizeBytes;
-  }
-
-  /** Returns true if another process has modified or removed the file. */
-  #isModified(nowMs: number): boolean {
-    try {
-      const modifiedMs = this.#disk.modifiedMs(this.path(LOG_SUFFIX)) - CLOCK_SLACK_MS;
-      // A modification time in the future does not count as a modification. It only means that the file server's clock
-      // is ahead.
-      return modifiedMs > this.#trustedSinceMs && modifiedMs <= nowMs;
-    } catch (error) {
-      // After a disk error, treats the file as modified. The next read then verifies the data, and reports the error if
-      // the disk is failing.
-      if (!(error instanceof DiskError)) throw error;
-      return true;
-    }
+  /** The modification time of the `.log` file. Throws DiskError. */
+  modifiedMs(): number {
+    return this.#disk.modifiedMs(this.path(LOG_SUFFIX));
   }
 
   /** Throws DiskError if another program has removed or cut the `.log` file. */
@@ -308,7 +238,7 @@ export class Segment implements Poolable, GrowingFile {
       throw error;
     }
     this.sizeBytes = position + bytes.length;
-    this.#trustedSinceMs = this.#clock.wallMs();
+    this.trusted.onAppended(position);
     this.#writeBack?.onWritten(this, position);
   }
 
@@ -515,7 +445,6 @@ export class Segment implements Poolable, GrowingFile {
   truncate(sizeBytes: number): void {
     this.file().truncate(sizeBytes);
     this.sizeBytes = sizeBytes;
-    this.writtenFrom = Math.min(this.writtenFrom, sizeBytes);
   }
 
   /** True once the files are named `.deleted`: they are not part of the log any more, and are removed soon. */

@@ -12,7 +12,14 @@ import { NetworkError } from "../../../../src/platform/network/network.ts";
 import { batches } from "../../../../src/records/batch.ts";
 import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
-import { appended, batchOf, bytesOf, logContext, tinyConfig } from "../../../harness/log_world.ts";
+import {
+  appended,
+  batchOf,
+  bytesOf,
+  logContext,
+  ManualTime,
+  tinyConfig,
+} from "../../../harness/log_world.ts";
 
 /** A disk that says what of its files is cached: everything, nothing, or what lies before some position. */
 class CachingDisk extends CrashDisk {
@@ -27,8 +34,8 @@ class CachingDisk extends CrashDisk {
 const config = { ...tinyConfig, segmentBytes: 400_000, maxMessageBytes: 300_000 };
 
 /** A log on `disk` that keeps so much in memory. */
-async function open(disk: CrashDisk, tailCacheBytes = 0): Promise<PartitionLog> {
-  const { context } = logContext(disk, { tailCacheBytes });
+async function open(disk: CrashDisk, tailCacheBytes = 0, time = new ManualTime()): Promise<PartitionLog> {
+  const { context } = logContext(disk, { tailCacheBytes, time });
   const none = { recoveryPoint: 0, logStartOffset: 0, highWatermark: 0 };
   return await openLog(context, {
     directory: "/t-0",
@@ -131,6 +138,42 @@ function readCached(log: PartitionLog, offset: number, maxBytes: number): FileRe
   return read.records;
 }
 
+/** Reads records that must not be served from the page cache unverified, and returns the kind of the result. */
+async function loadedKind(log: PartitionLog, offset: number, maxBytes: number): Promise<string> {
+  const read = log.read(offset, maxBytes, { upTo: log.logEndOffset, minOneBatch: true });
+  assert(read.kind === "cold", `offset ${offset} is served without verification`);
+  return (await read.load()).kind;
+}
+
+/** A log with three batches, of which the last has been corrupted on the disk. */
+async function corruptedAfterWriting(time = new ManualTime()) {
+  const disk = new CachingDisk();
+  const log = await open(disk, 0, time);
+  append(log, [50_000, 50_000, 50_000]);
+  disk.open(log.active.path(".log")).write(Uint8Array.of(0), 125_000);
+  return { disk, log };
+}
+
+Deno.test("bytes that read-ahead has brought back from the disk are verified", async () => {
+  const { disk, log } = await corruptedAfterWriting();
+  disk.cachedBytes = 0;
+  assert.equal(await loadedKind(log, 0, 60_000), "records");
+  disk.cachedBytes = Infinity;
+  assert.equal(await loadedKind(log, 2, 60_000), "corrupt-message");
+  log.abandon();
+});
+
+Deno.test("appends do not keep the earlier bytes of a segment from being verified", async () => {
+  const time = new ManualTime();
+  const { log } = await corruptedAfterWriting(time);
+  for (let minute = 0; minute < 10; minute++) {
+    time.advance(60_000);
+    append(log, [100]);
+  }
+  assert.equal(await loadedKind(log, 2, 60_000), "corrupt-message");
+  log.abandon();
+});
+
 Deno.test("only what is cached, and was written since the log was opened, is read at once", async () => {
   const disk = new CachingDisk();
   const log = await open(disk);
@@ -144,6 +187,8 @@ Deno.test("only what is cached, and was written since the log was opened, is rea
   // The index leads to the batch before, of which nothing is needed but its size.
   assert.equal(log.read(1, 40_000, options).kind, "cold");
   disk.cachedBytes = Infinity;
+  // These bytes have come back from the disk, so they are verified once.
+  assert.equal(await loadedKind(log, 0, 200_000), "records");
   assert.equal(readCached(log, 1, 60_000).endOffset, 2);
   assert.equal(readCached(log, 2, 60_000).endOffset, 3);
   await log.close();
