@@ -15,7 +15,6 @@ import { checkSegment, firstDamage } from "../log/damage/segment_check.ts";
 import { newestMs } from "../log/retention/retention.ts";
 import type { Segment } from "../log/segments/segment.ts";
 import { TxnIndex } from "../log/segments/txn_index.ts";
-import type { DiskFile } from "../platform/disk.ts";
 import { crc32c } from "../records/checksums/crc32c.ts";
 import { INDEXES, LOG, MANIFEST, segmentKey, type TieredPartition } from "./catalogue/object_keys.ts";
 import { contentOf, type ObjectStore, StoreError } from "./store/object_store.ts";
@@ -64,7 +63,7 @@ export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promis
   const key = segmentKey(partition, segment.baseOffset, id);
   let mayHaveManifest = false;
   try {
-    const described = await segment.withFile((file) => copyFiles(store, { ...copy, id }, { key, file }));
+    const described = await segment.withFile(() => copyFiles(store, { ...copy, id }, key));
     if (isWanted()) {
       mayHaveManifest = true;
       await store.put(key + MANIFEST, contentOf(encodeManifest(partition, described)));
@@ -99,14 +98,14 @@ async function verifyLocalSegment(
 async function copyFiles(
   store: ObjectStore,
   copy: SegmentCopy & { readonly id: Uuid },
-  { key, file }: { readonly key: string; readonly file: DiskFile },
+  key: string,
 ): Promise<TieredSegment> {
   const { truncations } = copy.log;
   const { indexes, described } = await describe(copy);
   await store.put(key + LOG, {
     byteLength: described.sizeBytes,
     async read(target, position) {
-      const got = await file.read(target, position);
+      const got = await copy.segment.read(target, position);
       if (got < target.length) {
         throw new StoreError(`cannot upload ${key}: the segment was truncated during the upload`, {
           isLocal: copy.log.truncations !== truncations || copy.segment.deleted,

@@ -20,7 +20,7 @@ export class OrderedBatches {
     options: { readonly from: number; readonly windowBytes: number },
   ) {
     this.#reader = new SegmentReader(
-      { read: (target, position) => segment.withFile((file) => file.read(target, position)) },
+      segment,
       { ...options, to: segment.sizeBytes, checks: "all", maxWholeBytes: Infinity },
     );
     this.#nextOffset = segment.baseOffset;

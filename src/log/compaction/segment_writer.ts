@@ -59,7 +59,7 @@ export class SegmentWriter {
     for (let at = 0; at < this.#position; at = segment.sizeBytes) {
       assert(source !== null, "what was kept is in the segment that is copied");
       const part = this.#buffer.subarray(0, Math.min(this.#buffer.length, this.#position - at));
-      const length = yield* waitFor(source.withFile((file) => file.read(part, at)));
+      const length = yield* waitFor(source.read(part, at));
       assert(length === part.length, "what was read from a segment can be read again");
       this.#write(part);
       yield segment.room();

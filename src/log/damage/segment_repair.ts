@@ -366,7 +366,7 @@ class SegmentRepair {
     const buffer = new Uint8Array(Math.min(COPY_BYTES, to - from));
     for (let at = from; at < to; at += buffer.length) {
       const part = buffer.subarray(0, Math.min(buffer.length, to - at));
-      const length = yield* waitFor(this.#old.withFile((file) => file.read(part, at)));
+      const length = yield* waitFor(this.#old.read(part, at));
       if (length < part.length) throw new Stopped("the file has changed since its check");
       repaired.write(part);
       yield repaired.room();

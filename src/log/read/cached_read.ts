@@ -10,8 +10,6 @@ import type { SegmentList } from "../segments/log_segments.ts";
 import { FileRecords } from "./file_records.ts";
 import { NO_RECORDS, type ReadOptions, type ReadRecords } from "./log_read.ts";
 import type { OffsetIndex } from "../segments/offset_index.ts";
-import type { Segment } from "../segments/segment.ts";
-import type { TrustedBytes } from "../segments/trusted_bytes.ts";
 
 export interface CachedReadOptions extends ReadOptions {
   readonly offset: number;
@@ -29,16 +27,14 @@ class HeaderReader extends BatchView {
   position = 0;
   readonly #file: DiskFile;
   readonly #end: number;
-  readonly #trusted: TrustedBytes;
   /** The bytes from `#cachedFrom` to `#cachedTo` of the file are known to be in the page cache. */
   #cachedFrom = 0;
   #cachedTo = 0;
 
-  constructor(segment: Segment) {
+  constructor(file: DiskFile, end: number) {
     super(scratch);
-    this.#file = segment.file();
-    this.#end = segment.sizeBytes;
-    this.#trusted = segment.trusted;
+    this.#file = file;
+    this.#end = end;
   }
 
   /** Returns true if this range of the file is in the page cache. Any part beyond the end of the file is ignored. */
@@ -47,10 +43,7 @@ class HeaderReader extends BatchView {
     const isApart = position < this.#cachedFrom || position > this.#cachedTo;
     const from = isApart ? position : this.#cachedTo;
     if (!isApart && to <= from) return true;
-    if (this.#file.isCached?.(from, to - from) !== true) {
-      this.#trusted.onEvicted(from, to);
-      return false;
-    }
+    if (this.#file.isCached?.(from, to - from) !== true) return false;
     if (isApart) this.#cachedFrom = position;
     this.#cachedTo = to;
     return true;
@@ -95,7 +88,7 @@ export function readCached(
   const segment = segments.list[segments.indexOf(options.offset)];
   const index = segment?.indexes?.offsets;
   if (segment === undefined || index === undefined) return null;
-  const header = new HeaderReader(segment);
+  const header = new HeaderReader(segment.file(), segment.sizeBytes);
   if (!findFirst(header, { ...options, index })) return null;
   if (options.skipEmptyBatches === true && header.recordsCount === 0) return null;
   const { position, sizeBytes, baseOffset } = header;

@@ -150,7 +150,7 @@ function hasHeader({ at, bytes }: BatchView, remaining: number): boolean {
 
 async function readUpTo(segment: Segment, position: number, length: number): Promise<Uint8Array> {
   const bytes = segment.readBuffers.acquire(length);
-  const read = await segment.withFile((file) => file.read(bytes, position));
+  const read = await segment.read(bytes, position);
   return bytes.subarray(0, read);
 }
 

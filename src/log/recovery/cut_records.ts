@@ -55,7 +55,7 @@ export class CutRecords {
         for (const { from, to } of parts) {
           for (let at = from; at < to && written < MAX_CUT_BYTES;) {
             const part = buffer.subarray(0, Math.min(buffer.length, to - at, MAX_CUT_BYTES - written));
-            const length = await segment.withFile((source) => source.read(part, at));
+            const length = await segment.read(part, at);
             if (length === 0) break;
             file.write(part.subarray(0, length), written);
             at += length;

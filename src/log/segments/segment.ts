@@ -206,6 +206,15 @@ export class Segment implements Poolable, GrowingFile {
     }
   }
 
+  /** Reads from the `.log` file, and returns the number of bytes. Throws DiskError. */
+  read(target: Uint8Array, position: number): Promise<number> {
+    return this.withFile((file) => {
+      const length = Math.min(target.length, this.sizeBytes - position);
+      if (length > 0 && file.isCached?.(position, length) === false) this.trusted.onDiskRead(position);
+      return file.read(target, position);
+    });
+  }
+
   /** Sets the segment's indexes after they were loaded or built. */
   useIndexes(indexes: SegmentIndexes): void {
     this.indexes = indexes;

@@ -207,10 +207,9 @@ export function* scanBatches(segment: Segment, options: SegmentScanOptions): Ste
     nextOffset: from === 0 ? baseOffset : null,
     endOffset: Math.min(endOffset, baseOffset + MAX_RELATIVE_OFFSET + 1),
   };
-  const file = segment.file();
   segment.pins++;
   try {
-    return yield* scanSegment(file, { ...options, from, to, order });
+    return yield* scanSegment(segment, { ...options, from, to, order });
   } finally {
     segment.pins--;
   }

@@ -57,15 +57,11 @@ export class TrustedBytes {
     this.#verifiedTo = isApart ? to : Math.max(this.#verifiedTo, to);
   }
 
-  /**
-   * Called when some bytes between these positions are not in the page cache. A trusted range that overlaps them also
-   * loses its later bytes, because read-ahead may load those from the disk.
-   */
-  onEvicted(from: number, to: number): void {
-    if (to > this.#writtenFrom) this.#writtenFrom = Infinity;
-    if (to > this.#verifiedFrom && from < this.#verifiedTo) {
-      this.#verifiedTo = Math.max(from, this.#verifiedFrom);
-    }
+  /** Called before a read that needs the disk. Read-ahead may load any later byte too. */
+  onDiskRead(position: number): void {
+    this.#writtenFrom = Infinity;
+    this.#verifiedFrom = Math.min(this.#verifiedFrom, position);
+    this.#verifiedTo = Math.min(this.#verifiedTo, position);
   }
 
   clear(): void {

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { FileRecords, SENT_FROM_BYTES } from "../../../../src/log/read/file_records.ts";
+import { offsetForTimestamp } from "../../../../src/log/read/list_offsets.ts";
 import { openLog } from "../../../../src/log/recovery/log_loader.ts";
 import { NO_RECORDS, type ReadOptions } from "../../../../src/log/read/log_read.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";
@@ -154,14 +155,21 @@ async function corruptedAfterWriting(time = new ManualTime()) {
   return { disk, log };
 }
 
-Deno.test("bytes that read-ahead has brought back from the disk are verified", async () => {
-  const { disk, log } = await corruptedAfterWriting();
-  disk.cachedBytes = 0;
-  assert.equal(await loadedKind(log, 0, 60_000), "records");
-  disk.cachedBytes = Infinity;
-  assert.equal(await loadedKind(log, 2, 60_000), "corrupt-message");
-  log.abandon();
-});
+const DISK_READS: Record<string, (log: PartitionLog) => unknown> = {
+  "a fetch": (log) => loadedKind(log, 0, 60_000),
+  "a search by time": (log) => offsetForTimestamp(log, 0),
+};
+
+for (const [what, readFromDisk] of Object.entries(DISK_READS)) {
+  Deno.test(`bytes that read-ahead has loaded during ${what} are verified`, async () => {
+    const { disk, log } = await corruptedAfterWriting();
+    disk.cachedBytes = 0;
+    await readFromDisk(log);
+    disk.cachedBytes = Infinity;
+    assert.equal(await loadedKind(log, 2, 60_000), "corrupt-message");
+    log.abandon();
+  });
+}
 
 Deno.test("appends do not keep the earlier bytes of a segment from being verified", async () => {
   const time = new ManualTime();
@@ -187,8 +195,6 @@ Deno.test("only what is cached, and was written since the log was opened, is rea
   // The index leads to the batch before, of which nothing is needed but its size.
   assert.equal(log.read(1, 40_000, options).kind, "cold");
   disk.cachedBytes = Infinity;
-  // These bytes have come back from the disk, so they are verified once.
-  assert.equal(await loadedKind(log, 0, 200_000), "records");
   assert.equal(readCached(log, 1, 60_000).endOffset, 2);
   assert.equal(readCached(log, 2, 60_000).endOffset, 3);
   await log.close();
