@@ -10,6 +10,8 @@ interface Flip {
   readonly content: FileContent;
   readonly at: number;
   readonly written: number;
+  /** If the byte is in the leader epoch of a batch, the offset after that batch; otherwise null. */
+  readonly epochBatchEnd: number | null;
 }
 
 /** The damage of one replica. */
@@ -48,9 +50,9 @@ export class DamageLedger {
         .some((one) => one.node === node && one.topicId === topicId && one.index === index);
   }
 
-  /** The damage that nodes must find and repair by themselves: everything except bit flips in an active segment. */
+  /** The damage that nodes must find and repair by themselves. */
   get unrepaired(): string[] {
-    return this.#current().filter((damage) => !isInActiveSegment(damage))
+    return this.#current().filter((damage) => !mayStayUnnoticed(damage))
       .map((damage) => `${replicaOf(damage)?.log.name ?? damage.topicId} on ${damage.node.machine.host}`);
   }
 
@@ -86,8 +88,10 @@ function flippedSegments({ node, flip }: Damage, { log }: Partition) {
   );
 }
 
-function isInActiveSegment(damage: Damage): boolean {
+/** The scrubber skips the active segment, and a log keeps no leader epochs with which to compare its deleted batches. */
+function mayStayUnnoticed(damage: Damage): boolean {
   const replica = replicaOf(damage);
   if (replica === undefined || replica.log.integrity.needsRepair) return false;
-  return flippedSegments(damage, replica).includes(replica.log.active);
+  const isInDeletedEpoch = (damage.flip?.epochBatchEnd ?? Infinity) <= replica.log.logStartOffset;
+  return flippedSegments(damage, replica).some((one) => one === replica.log.active || isInDeletedEpoch);
 }

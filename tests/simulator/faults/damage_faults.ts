@@ -7,7 +7,7 @@ import type { Partition } from "../../../src/broker/replica/partition.ts";
 import type { Prng } from "../../../src/core/prng.ts";
 import { CLEAN_SHUTDOWN_MARKER, INVENTORY, LOG_SUFFIX } from "../../../src/log/files/file_names.ts";
 import { baseName, parentOf } from "../../../src/log/files/paths.ts";
-import { BATCH_HEADER_BYTES, MAGIC_AT } from "../../../src/records/batch.ts";
+import { BATCH_HEADER_BYTES, LOG_OVERHEAD_BYTES, MAGIC_AT } from "../../../src/records/batch.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import { Directory } from "../disk/directory.ts";
 import { FileContent } from "../disk/file_content.ts";
@@ -60,7 +60,14 @@ export class DamageFaults {
     const at = from + prng.below((prng.chance(0.5) ? position + BATCH_HEADER_BYTES : endPosition) - from);
     const { content } = file;
     const { topicId, index } = target.replica;
-    this.#cluster.damage.add({ node, topicId, index, flip: { content, at, written: content.view()[at]! } });
+    const isInEpoch = at >= position + LOG_OVERHEAD_BYTES && at < position + MAGIC_AT;
+    const flip = {
+      content,
+      at,
+      written: content.view()[at]!,
+      epochBatchEnd: isInEpoch ? batch.nextOffset : null,
+    };
+    this.#cluster.damage.add({ node, topicId, index, flip });
     this.#flip(target, { name: file.name, content, at }, prng);
   }
 
