@@ -162,6 +162,7 @@ class Compaction {
         map: this.#map,
         producers: log.producers,
         outcomes: this.#outcomes,
+        compactedTo: log.compaction.compactedTo,
         nowMs: log.context.clock.wallMs(),
         deleteRetentionMs: log.config.deleteRetentionMs,
         releaseDeletions: (batch, overdueMs) => this.#releaseDeletions(batch, { overdueMs, elsewhere }),

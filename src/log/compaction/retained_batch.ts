@@ -31,6 +31,8 @@ export interface RetentionRules {
   readonly producers: KnownProducers;
   /** The outcomes (commit or abort) of the log's transactions. Null until compaction finds a transactional batch. */
   readonly outcomes: TxnOutcomes | null;
+  /** The offset up to which the log was compacted before this pass. */
+  readonly compactedTo: number;
   /** The wall time. */
   readonly nowMs: number;
   readonly deleteRetentionMs: number;
@@ -123,10 +125,20 @@ export class BatchFilter {
     this.#readRecords(this.#batch, batch.payload);
   }
 
+  /**
+   * Returns the delete horizon of a batch, or null if it needs a new one. A horizon counts only where this log is
+   * compacted. Elsewhere, such as in a batch from another replica, consumers can still read the deleted records.
+   */
+  #horizonOf(batch: BatchView): number | null {
+    return batch.hasDeleteHorizon && batch.lastOffset < this.#rules.compactedTo
+      ? Number(batch.baseTimestamp)
+      : null;
+  }
+
   /** Whether the tombstones or the marker of a batch have outlived their delete horizon, and no replica needs them. */
   #mayLoseDeletions(batch: BatchView): boolean {
     const { nowMs, releaseDeletions } = this.#rules;
-    const overdueMs = nowMs - (horizonOf(batch) ?? Infinity);
+    const overdueMs = nowMs - (this.#horizonOf(batch) ?? Infinity);
     return overdueMs >= 0 && releaseDeletions(batch, overdueMs);
   }
 
@@ -154,7 +166,7 @@ export class BatchFilter {
   }
 
   get #needsHorizon(): boolean {
-    return this.#kept.hasTombstone && !this.#batch.hasDeleteHorizon;
+    return this.#kept.hasTombstone && this.#horizonOf(this.#batch) === null;
   }
 
   #judgeSome(cursor: RecordCursor, count: number): boolean {
@@ -279,7 +291,7 @@ export class BatchFilter {
     const hasRetainedBatches = this.#inTxn.delete(batch.producerId);
     if (hasRetainedBatches || batch.producerId < 0) return batch;
     if (batch.recordsCount > 0) {
-      if (!batch.hasDeleteHorizon) return withHorizon(batch, nowMs + deleteRetentionMs);
+      if (this.#horizonOf(batch) === null) return withHorizon(batch, nowMs + deleteRetentionMs);
       if (!this.#mayLoseDeletions(batch)) return batch;
     }
     const entry = producers.find(batch.producerId);
@@ -375,11 +387,6 @@ class KeptRecords {
       at += part.length;
     }
   }
-}
-
-/** The time from which the tombstones in a batch may be removed; undefined when none was set. */
-function horizonOf(batch: BatchView): number | undefined {
-  return batch.hasDeleteHorizon ? Number(batch.baseTimestamp) : undefined;
 }
 
 /**

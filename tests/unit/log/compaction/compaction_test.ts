@@ -111,7 +111,6 @@ function compactModel(
 ): ModelRecord[] {
   const last = new Map<string, number>();
   for (const { key, offset } of model) if (offset >= range.from && offset < range.end) last.set(key!, offset);
-  // Segments are copied whole, and tombstones are noted wherever they are met.
   return model.filter((record) => {
     if (record.offset >= range.end) return true;
     if (record.offset < (last.get(record.key!) ?? -1)) return false;
@@ -139,18 +138,21 @@ Deno.test("compaction keeps what a simple model keeps, in one pass or in many", 
       );
       model = compactModel(model, { from, end: result.firstDirtyOffset }, nowMs);
       assert.deepEqual(await recordsIn(log), plain(model), `seed ${seed} round ${round}`);
-      noteTombstones(log, model, nowMs);
+      await noteTombstones(log, model, nowMs);
       if (prng.chance(0.5)) time.advance(DELETE_RETENTION_MS);
     }
     assert.equal(log.sizeBytes, log.segments.list.reduce((sum, segment) => sum + segment.sizeBytes, 0));
   }
 });
 
-/** Tombstones in segments that were copied have a horizon now. */
-function noteTombstones(log: PartitionLog, model: readonly ModelRecord[], nowMs: number): void {
-  if (log.firstDirtyOffset === 0) return;
-  const { list } = log.segments;
-  const end = list[log.segments.indexOf(log.firstDirtyOffset - 1) + 1]?.baseOffset ?? log.logEndOffset;
+/** The retention of a tombstone begins once its whole batch is compacted, so that the deleted values are gone. */
+async function noteTombstones(
+  log: PartitionLog,
+  model: readonly ModelRecord[],
+  nowMs: number,
+): Promise<void> {
+  const end =
+    (await readAll(log)).findLast(({ nextOffset }) => nextOffset <= log.firstDirtyOffset)?.nextOffset ?? 0;
   for (const record of model) {
     if (record.value === null && record.offset < end) record.horizonMs ??= nowMs + DELETE_RETENTION_MS;
   }
