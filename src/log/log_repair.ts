@@ -215,6 +215,16 @@ export class LogRepair {
     if (this.#log.mayBeCompacted) compaction.onSparse(source, Math.min(logEndOffset, source.highWatermark));
   }
 
+  /**
+   * Durably records that compacted batches of `source` are about to be appended. After a crash, a log with such batches
+   * and without this record must be copied again. Throws DiskError.
+   */
+  expectCompacted(source: BatchSource): Promise<void> {
+    const { state, inventory } = this.#parts;
+    state.compaction.onSparse(source, state.logEndOffset);
+    return this.#log.context.pool.flushes.run(() => inventory.save());
+  }
+
   /** Marks all records as stale: they stay readable until a repair has replaced them with the leader's. */
   markStale(reason: string): void {
     const { integrity, state: { logStartOffset: from, logEndOffset: to, compaction } } = this.#parts;

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { reportedMissing } from "../../src/broker/repair/damaged_replicas.ts";
+import { batchAt } from "../../src/broker/repair/fork.ts";
 import { ConfigResourceType } from "../../src/metadata/image.ts";
 import { incrementalAlterConfigs } from "../../src/protocol/messages/44_incremental_alter_configs.ts";
 import { unlikeTables } from "../simulator/checks/table_likeness.ts";
@@ -71,7 +72,21 @@ Deno.test("a tombstone waits for a replica that is away, and goes after its retu
   assertNothingCopiedAgain(staged);
 });
 
-Deno.test("a follower that is killed after it has fetched compacted records does not copy the log again", async () => {
+Deno.test("a returning replica keeps an expired tombstone in the pass that removes the deleted value", async () => {
+  const staged = await patientCluster();
+  await staged.stop(2);
+  const offset = await staged.write("t", [{ key: "gone", value: null }]);
+  for (const _ of [1, 2, 3]) await compactAll(staged);
+  staged.node(2).start();
+  await staged.reach(() => (staged.replica(2, "t")?.log.firstDirtyOffset ?? 0) > offset);
+  // A consumer may have read the value from this replica a moment ago.
+  const batch = await batchAt(staged.replica(2, "t")!.log, offset);
+  assert.deepEqual([batch?.baseOffset, batch?.recordsCount], [offset, 1]);
+  for (const _ of [1, 2]) await compactAll(staged);
+  await staged.reach(() => staged.replica(2, "t")!.log.compaction.deletionsEnd > offset);
+});
+
+Deno.test("a follower that is killed as soon as it has fetched compacted records does not copy the log again", async () => {
   const staged = await twoReplicas(COMPACTED, LINES);
   await writeKeys(staged);
   await staged.stop(2);
@@ -84,9 +99,8 @@ Deno.test("a follower that is killed after it has fetched compacted records does
     validateOnly: false,
     resources: [{ resourceType: ConfigResourceType.TOPIC, resourceName: "t", configs }],
   });
-  await staged.start();
-  await staged.reach(() => staged.cluster.isWhole);
-  await staged.wait(200);
+  staged.node(2).start();
+  await staged.reach(() => (staged.replica(2, "t")?.log.logEndOffset ?? 0) > KEYS.length);
   staged.node(2).crash("process");
   await staged.start();
   await staged.reach(() => staged.cluster.isWhole);

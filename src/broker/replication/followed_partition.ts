@@ -117,6 +117,13 @@ export class FollowedPartition {
     return hasUnprovenStart(position, { logStartOffset: leader.logStartOffset, config });
   }
 
+  /** Whether the fetched records come from the compacted part of the leader's log, and the log does not expect that yet. */
+  entersCompacted({ compaction, highWatermark }: FetchedData): boolean {
+    if (!compaction) return false;
+    const { logEndOffset, compaction: { replacementsEnd } } = this.partition.log;
+    return replacementsEnd <= logEndOffset && logEndOffset < highWatermark;
+  }
+
   /** Appends the received records and applies the leader's high watermark and log start offset. Synchronous. */
   take({ records, highWatermark, logStartOffset, compaction: bounds = null }: ReplicatedData): Taken {
     const { partition } = this;

@@ -350,6 +350,7 @@ export class LeaderFetcher {
       followed.take({ ...data, records: null });
       return this.#resume(followed, SPACE_CHECK_MS);
     }
+    if (followed.entersCompacted(data)) return void this.#repairs.expectCompacted(followed, data);
     const taken = followed.take(data);
     switch (taken) {
       case "grown":

@@ -17,6 +17,7 @@ import { NODE_GRACE_MS, WarningLimiter } from "../../core/warning_limiter.ts";
 import { cutOffset } from "../../log/divergence.ts";
 import { keepRecords } from "../../log/recovery/cut_records.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
+import { DiskError } from "../../platform/disk.ts";
 import { BatchView } from "../../records/batch.ts";
 import type { Comparison } from "../repair/fork.ts";
 import type { FetchedData, FollowedPartition } from "./followed_partition.ts";
@@ -235,6 +236,22 @@ export class LogRepairs {
     void partition.flushed(partition.log.logEndOffset).then((durable) =>
       resume(followed, durable ? 0 : backoffMs)
     );
+  }
+
+  /** Drops the fetched records, and fetches them again once the log has saved that they are compacted. */
+  async expectCompacted(followed: FollowedPartition, data: FetchedData): Promise<void> {
+    const { hold, resume } = this.#parts;
+    const { leaderEpoch, partition: { log } } = followed;
+    const { highWatermark, compaction: bounds = null } = data;
+    hold(followed);
+    try {
+      await log.repair.expectCompacted({ highWatermark, leaderEpoch, bounds });
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      // After a temporary error, the log's upkeep repeats the save.
+      if (!error.isTransient) log.fail(error);
+    }
+    resume(followed, 0);
   }
 
   /**

@@ -190,23 +190,10 @@ export class LogAppender {
         this.#parts.integrity.add({ kind: "lost", from: Math.max(from, state.logStartOffset), to });
       }
     }
-    if (checked.sparseTo > 0 && this.#log.isRepairable) this.#recordCompacted(checked.sparseTo);
+    // Only the inventory file records that the log has compacted batches. Recovery notices the loss of that file only
+    // if the log has at least two segments.
+    if (checked.sparseTo > 0 && this.#log.isRepairable) this.#rollIf(() => this.#parts.segments.count === 1);
     return this.#appended({ baseOffset, lastOffset, appendedAtMs: nowMs, duplicate: false });
-  }
-
-  /**
-   * Saves in the background that the log has compacted batches up to `offset`. A follower that crashes before its
-   * inventory records them must copy the whole log again.
-   */
-  #recordCompacted(offset: number): void {
-    const { segments, inventory } = this.#parts;
-    // Recovery notices the loss of the inventory only if the log has at least two segments.
-    this.#rollIf(() => segments.count === 1);
-    if (offset <= (inventory.saved?.compaction.replacementsEnd ?? 0)) return;
-    this.#context.pool.flushes.run(async () => {
-      // A truncation and a clean shutdown save the inventory themselves.
-      if (!this.#log.isBusy) await inventory.save();
-    }).catch((error) => refuseFailure(this.#log, error));
   }
 
   #refuseOffline(cause: DiskError): AppendRefused {
