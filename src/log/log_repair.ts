@@ -222,7 +222,10 @@ export class LogRepair {
   expectCompacted(source: BatchSource): Promise<void> {
     const { state, inventory } = this.#parts;
     state.compaction.onSparse(source, state.logEndOffset);
-    return this.#log.context.pool.flushes.run(() => inventory.save());
+    return this.#log.context.pool.flushes.run(async () => {
+      // A truncation that has begun meanwhile saves the inventory itself.
+      if (!this.#log.isBusy) await inventory.save();
+    });
   }
 
   /** Marks all records as stale: they stay readable until a repair has replaced them with the leader's. */

@@ -3,6 +3,7 @@
  * - It truncates the log where the two logs diverge.
  * - It empties the log and restarts it at the leader's log start offset.
  * - It marks a compacted log as stale, so that its segments are replaced with the leader's.
+ * - It records that compacted batches will follow.
  * - It waits and lets the follower try again.
  *
  * The fetcher calls this class. Committed records that a truncation removes are saved in `.cut` files, except when a
