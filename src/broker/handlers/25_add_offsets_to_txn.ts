@@ -12,6 +12,8 @@ import { fencedErrorCode } from "../transactions/errors.ts";
 
 /** The first version whose clients know PRODUCER_FENCED (KIP-588). */
 const FIRST_FENCED_VERSION = 2;
+/** How long a request waits for `__consumer_offsets`. It waits longer than others, because kafkajs does not retry it. */
+const CREATION_TIMEOUT_MS = 10_000;
 
 export function addOffsetsToTxnHandler(broker: BrokerContext): Handler {
   return handler(addOffsetsToTxn, async (request, context) => {
@@ -25,13 +27,10 @@ export function addOffsetsToTxnHandler(broker: BrokerContext): Handler {
     const { shards } = broker.groups;
     // Locates the group's coordinator, which creates `__consumer_offsets` if needed. A transaction may commit offsets
     // before any consumer has used the group.
-    const located = await shards.locate(groupId);
+    await shards.locate(groupId);
+    await broker.metadata.waitFor(({ topics }) => topics.byName.has(shards.topic), CREATION_TIMEOUT_MS);
     const partition = shards.partitionFor(groupId);
-    if (partition === undefined) {
-      return {
-        errorCode: typeof located === "number" ? ErrorCode.COORDINATOR_NOT_AVAILABLE : located.errorCode,
-      };
-    }
+    if (partition === undefined) return { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE };
     const { errorCode } = await broker.transactions.ask({
       type: "addPartitions",
       transactionalId,
