@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
+import { checkCluster } from "../../src/admin/health/operations.ts";
 import { pauseMirror, resumeMirror } from "../../src/admin/mirrors/change.ts";
 import { deleteMirror, promoteMirror } from "../../src/admin/mirrors/promote.ts";
 import { verifyMirror } from "../../src/admin/mirrors/verify.ts";
@@ -221,6 +222,20 @@ mirrorTest("a promoted topic is not mirrored again, while the others continue", 
   await assert.rejects(lab.status(), /there is no mirror/);
   await lab.target.produce("orders-eu", ["b"]);
   await lab.untilValues("orders-eu", ["0:a", "1:b"]);
+});
+
+mirrorTest("doctor reports it while its source is unreachable", async (lab) => {
+  const untilFinding = (pattern: RegExp) =>
+    lab.eventually(async () => {
+      const { findings } = await checkCluster.run(lab.target.client, {});
+      const { status, detail } = findings.find(({ check }) => check === "mirrors")!;
+      assert.match(`${status}: ${detail}`, pattern);
+    });
+  await untilFinding(/^ok: mirror "production" is running$/);
+  lab.setCut(true);
+  await untilFinding(/^wrong: mirror "production" is stalled: orders-0: cannot reach the source/);
+  lab.setCut(false);
+  await untilFinding(/^ok/);
 });
 
 Deno.test("mirror: it starts at a time, and keeps to its rate", () => {

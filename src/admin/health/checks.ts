@@ -16,6 +16,7 @@ import type { Finding } from "./finding.ts";
 import { listPrograms } from "../programs.ts";
 import { messageOf } from "../../core/errors.ts";
 import { offsetsText } from "../change.ts";
+import { mirrorFindings } from "./mirrors.ts";
 
 /** A disk is reported as a problem when less than this fraction of it is free. */
 const MIN_FREE_FRACTION = 0.1;
@@ -49,6 +50,7 @@ export async function findingsOf(
     ...remoteStorage(dirs),
     ...await programFindings(cluster),
     ...await deadLetterFindings(cluster),
+    ...await mirrorFindings(cluster),
   ];
 }
 

@@ -115,7 +115,7 @@ function mirrorState({ state, topics, partitions, notices }: MirrorDescription):
   return state === "running" && isStalled ? "stalled" : state;
 }
 
-function statusOf(mirror: MirrorDescription): MirrorStatus {
+export function statusOf(mirror: MirrorDescription): MirrorStatus {
   const { name, source, registry, topicPatterns, groupPatterns } = mirror;
   const byTopic = Map.groupBy(mirror.partitions, ({ topic }) => topic);
   return {
