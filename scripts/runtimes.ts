@@ -13,7 +13,8 @@ export function denoPath(): string {
 /** The Bun version that everything is tested and compiled with. */
 export const BUN_VERSION = "1.4.5";
 
-function runs(command: string, args: readonly string[]): boolean {
+/** Whether a command exists and succeeds. */
+export function runs(command: string, args: readonly string[]): boolean {
   try {
     return new Deno.Command(command, { args: [...args], stdout: "null", stderr: "null" }).outputSync()
       .success;
@@ -51,13 +52,4 @@ export function oldestNodeCommand(): readonly [string, ...string[]] {
   const [oldest, major] = /(\d+)\.\d+/.exec(npm.engines.node)!;
   const test = `process.exit(parseInt(process.versions.node) === ${major} ? 0 : 1)`;
   return runs("node", ["-e", test]) ? ["node"] : ["npx", "-y", `node@${oldest}`];
-}
-
-/** Whether a client that a test needs is there. On CI (the variable CI is set) a missing one fails the test. */
-export function hasProgram(command: string, args: readonly string[] = ["--version"]): boolean {
-  if (runs(command, args)) return true;
-  if (Deno.env.get("CI")) {
-    throw new Error(`${command} ${args.join(" ")} does not run; on CI every client must be there`);
-  }
-  return false;
 }

@@ -30,6 +30,9 @@ export async function cached(key: string, make: (path: string) => Promise<boolea
 export async function mavenClassPath(pom: string): Promise<string | null> {
   const file = await cached(readFileSync(pom, "utf8"), async (path) => {
     if (!isInstalled("javac") || !isInstalled("mvn")) return false;
+    // Maven processes that download the same file into one repository can fail.
+    using lock = await Deno.open(`${CACHE}/maven.lock`, { create: true, write: true });
+    await lock.lock(true);
     const words = ["-q", "-B", "-f", pom, "dependency:build-classpath", `-Dmdep.outputFile=${path}`];
     return (await runProgram("mvn", ["-o", ...words])).success || (await runProgram("mvn", words)).success;
   });

@@ -2,10 +2,11 @@
 
 import { type Consumer, Kafka, logLevel, type Producer } from "kafkajs";
 import { javaProgram } from "../../scripts/testing/java.ts";
-import { hasProgram } from "../../scripts/runtimes.ts";
 import { javaAccess, kafkaJsAccess, librdkafkaAccess } from "../harness/client_access.ts";
 import { eventually } from "../harness/eventually.ts";
 import { spareKafkaJsWorkers } from "../harness/patient_clients.ts";
+import { DEBIAN_LIBRDKAFKA } from "../harness/requirements.ts";
+import { requires } from "../harness/requires.ts";
 import type { Secured } from "../harness/secured.ts";
 import { javaClassPath } from "../interop/clients/java.ts";
 import type { History } from "./history.ts";
@@ -36,7 +37,7 @@ export interface WorkingClient {
 }
 
 export function hasConfluent(): boolean {
-  return hasProgram(PYTHON, ["-c", "import confluent_kafka"]);
+  return requires(DEBIAN_LIBRDKAFKA).areAvailable();
 }
 
 /** Clients that are programs of their own: they take the same words and tell the same things. */

@@ -8,8 +8,10 @@ import { contentOf, type ObjectStore, StoreError } from "../../src/tier/store/ob
 import { temporaryDirectory } from "../harness/broker.ts";
 import { damaged, element, mockBucket } from "../harness/bucket_mock.ts";
 import { bucketServices } from "../harness/bucket_services.ts";
-import { hasNoS3Server, s3StoreAt, sendSigned, startS3Server } from "../harness/s3_server.ts";
-import { hasNoSeaweed, startSeaweed } from "../harness/seaweed_server.ts";
+import { S3_SERVER, SEAWEEDFS } from "../harness/requirements.ts";
+import { requires } from "../harness/requires.ts";
+import { s3StoreAt, sendSigned, startS3Server } from "../harness/s3_server.ts";
+import { startSeaweed } from "../harness/seaweed_server.ts";
 
 const MIB = 1024 * 1024;
 
@@ -113,13 +115,13 @@ async function repeatsDamagedUploads(endpoint: string): Promise<void> {
   assert.equal(seen.size, 3);
 }
 
-const servers = [["versitygw", startS3Server, hasNoS3Server], ["SeaweedFS", startSeaweed, hasNoSeaweed], [
-  "a mock of Amazon",
-  mockBucket,
-  false,
-]] as const;
-for (const [name, start, ignore] of servers) {
-  Deno.test(`a bucket of ${name} is a store of objects`, { ignore }, async () => {
+const servers = [
+  ["versitygw", startS3Server, [S3_SERVER]],
+  ["SeaweedFS", startSeaweed, [SEAWEEDFS]],
+  ["a mock of Amazon", mockBucket, []],
+] as const;
+for (const [name, start, requirements] of servers) {
+  requires(...requirements).test(`a bucket of ${name} is a store of objects`, async () => {
     await using server = await start();
     await conforms(await s3StoreAt(server.endpoint));
     await abortsLeftUploads(server.endpoint);
@@ -127,9 +129,8 @@ for (const [name, start, ignore] of servers) {
   });
 }
 
-Deno.test(
+requires(SEAWEEDFS).test(
   "a versioned bucket of SeaweedFS with Object Lock is a store of objects",
-  { ignore: hasNoSeaweed },
   async () => {
     await using server = await startSeaweed({ "x-amz-bucket-object-lock-enabled": "true" });
     const retention = element("DefaultRetention", element("Mode", "COMPLIANCE"), element("Days", 1));

@@ -9,8 +9,14 @@ const decodeOutput = async (child: Deno.ChildProcess) => {
   return { code, stdout: textOf(stdout), stderr: textOf(stderr), bytes: stdout };
 };
 
-function eachRuntime(name: string, check: (runtime: Runtime) => Promise<void>): void {
-  for (const runtime of runtimes) Deno.test(`process on ${runtime.name}: ${name}`, () => check(runtime));
+function eachRuntime(
+  name: string,
+  check: (runtime: Runtime) => Promise<void>,
+  { ignore = false } = {},
+): void {
+  for (const runtime of runtimes) {
+    Deno.test(`process on ${runtime.name}: ${name}`, { ignore }, () => check(runtime));
+  }
 }
 
 eachRuntime("stdin reaches stdout unchanged and the exit code arrives", async (runtime) => {
@@ -59,13 +65,12 @@ eachRuntime("a reader that goes away is a broken pipe, not a crash", async (runt
 });
 
 eachRuntime("input and output that fail are errors of a disk", async ({ name, command }) => {
-  if (Deno.build.os !== "linux") return;
   const redirected = ["sh", "-c", 'exec "$0" "$@" </ >/dev/full', ...command] as const;
   const child = startChild({ name, command: redirected }, ["failures"]);
   await child.stdin.close();
   const { stderr } = await decodeOutput(child);
   assert.match(stderr, /^DiskError: read standard input: .+\nDiskError: write the output: .+\n$/);
-});
+}, { ignore: Deno.build.os !== "linux" });
 
 eachRuntime("a signal reaches its handler as often as it comes", async (runtime) => {
   const child = startChild(runtime, ["signal"]);

@@ -1,20 +1,24 @@
 /** A browser for the tests of the dashboard. Whatever the page complains about is kept, for the test to look at. */
 
 import { type Browser, chromium, type Page } from "playwright-core";
-import { hasProgram } from "../../scripts/runtimes.ts";
+import type { Requirement } from "./requires.ts";
 
 /** The headless shell needs a third of the processor time of the whole browser. */
 const names = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
 
-/** The browser's path; null where there is none (on CI that fails). */
+/** The browser's path; null where there is none. */
 export function findBrowser(): string | null {
   const chosen = Deno.env.get("SLUICE_CHROMIUM");
   if (chosen !== undefined) return chosen;
   const found = names.find((name) => onPath(name));
-  if (found !== undefined) return onPath(found);
-  hasProgram(names[0]!);
-  return null;
+  return found === undefined ? null : onPath(found);
 }
+
+export const BROWSER: Requirement = {
+  name: "Chromium",
+  remedy: "apt-get install chromium-headless-shell, or set SLUICE_CHROMIUM to its path",
+  isMet: () => findBrowser() !== null,
+};
 
 function onPath(name: string): string | null {
   for (const directory of (Deno.env.get("PATH") ?? "").split(":")) {

@@ -4,7 +4,9 @@
  */
 
 import { temporaryDirectory } from "./broker.ts";
+import type { Requirement } from "./requires.ts";
 import { sluiceProgram } from "./sluice_command.ts";
+import { runs } from "../../scripts/runtimes.ts";
 
 const UNSHARE = ["--user", "--map-root-user", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
 const LIMIT_MS = 300_000;
@@ -32,12 +34,12 @@ export interface Scene {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** Whether this system lets a user make such namespaces. */
-export function hasNamespaces(): boolean {
-  if (Deno.build.os !== "linux") return false;
-  return new Deno.Command("unshare", { args: [...UNSHARE, "ip", "link", "set", "lo", "up"] }).outputSync()
-    .success;
-}
+export const USER_NAMESPACES: Requirement = {
+  name: "permission to create user and network namespaces",
+  remedy: "run the tests as root on Linux, with iproute2 installed",
+  isPrivilege: true,
+  isMet: () => runs("unshare", [...UNSHARE, "ip", "link", "set", "lo", "up"]),
+};
 
 /** The commands in the `sh` and `console` blocks of a page, and those of Sluice in its tables. */
 export function commandsIn(page: string): PageCommand[] {

@@ -10,8 +10,6 @@ import { temporaryDirectory } from "./broker.ts";
 import { until } from "./eventually.ts";
 
 const program = Deno.env.get("SLUICE_S3_SERVER");
-/** Whether tests that need the server are left out. With CI set they fail instead. */
-export const hasNoS3Server = program === undefined && Deno.env.get("CI") === undefined;
 
 export const S3_KEYS = { accessKeyId: "tester", secretAccessKey: "secret-of-tester" };
 

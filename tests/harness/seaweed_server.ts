@@ -7,8 +7,6 @@ import { until } from "./eventually.ts";
 import { S3_KEYS, sendSigned } from "./s3_server.ts";
 
 const program = Deno.env.get("SLUICE_SEAWEEDFS");
-/** Whether tests that need it are left out. With CI set they fail instead. */
-export const hasNoSeaweed = program === undefined && Deno.env.get("CI") === undefined;
 
 /** `headers` are those of the request that makes the bucket. */
 export async function startSeaweed(

@@ -9,6 +9,7 @@ import { metadata } from "../../src/protocol/messages/03_metadata.ts";
 import { batch } from "../harness/batches.ts";
 import { becomes } from "../harness/eventually.ts";
 import { createTopic, freshTopic, offsetOf, produceTo } from "../harness/requests.ts";
+import { requires } from "../harness/requires.ts";
 import { WireClient } from "../harness/wire.ts";
 import { clientKinds, sharedClients } from "./clients/all.ts";
 import type { AdminOperations, InteropClient } from "./clients/client.ts";
@@ -131,24 +132,22 @@ async function offsets(admin: Admin, wire: WireClient): Promise<void> {
 
 /** An idempotent producer leaves its id in the partition (KIP-98). */
 async function producers(client: InteropClient, wire: WireClient): Promise<void> {
-  if (client.admin.producerIds === undefined) return;
   const topic = freshTopic("admin");
   await createTopic(wire, topic);
   const record = { key: null, value: new Uint8Array(3), headers: [], timestamp: Date.now() };
   await client.produce({ topic, partition: 0, codec: "none", idempotent: true }, [record]);
-  const ids = await client.admin.producerIds({ topic, partition: 0 });
+  const ids = await client.admin.producerIds!({ topic, partition: 0 });
   assert.equal(ids.length, 1);
   assert.ok(ids[0]! >= 0);
 }
 
 for (const kind of clientKinds) {
-  Deno.test({
+  requires(...kind.requirements).test({
     name: `interop: administration with ${kind.name}`,
     sanitizeOps: false,
     sanitizeResources: false,
     fn: async (t) => {
       const client = clients.get(kind);
-      if (client === null) return;
       using wire = await WireClient.connect(clients.address);
       const { admin } = client;
       await t.step("describe the cluster", async () => {
@@ -160,7 +159,7 @@ for (const kind of clientKinds) {
       await t.step("topics and partitions", () => topics(admin, wire));
       await t.step("configs", () => configs(admin, wire));
       await t.step("offsets and records", () => offsets(admin, wire));
-      await t.step("producers", () => producers(client, wire));
+      if (admin.producerIds !== undefined) await t.step("producers", () => producers(client, wire));
     },
   });
 }

@@ -2,12 +2,14 @@
 
 import assert from "node:assert/strict";
 import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
-import { findBrowser, TestBrowser } from "../harness/browser.ts";
+import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
 import { runCommand } from "../harness/command.ts";
 import { becomes, eventually } from "../harness/eventually.ts";
 import { Scrape } from "../harness/metrics.ts";
 import { fitsAndEscapes, passesAxe } from "../harness/page_checks.ts";
 import { createTopic } from "../harness/requests.ts";
+import { NEWEST_LIBRDKAFKA, OLD_LIBRDKAFKA } from "../harness/requirements.ts";
+import { requires } from "../harness/requires.ts";
 import { otlp, subscribed } from "../harness/telemetry.ts";
 import { WireClient } from "../harness/wire.ts";
 
@@ -29,10 +31,8 @@ async function reported(): Promise<string> {
 }
 
 for (const release of [null, "2.5.0", "2.6.1", "2.8.0"]) {
-  Deno.test({
+  requires(NEWEST_LIBRDKAFKA, ...release === null ? [] : [OLD_LIBRDKAFKA]).test({
     name: `librdkafka ${release ?? "(newest)"} reports under any subscription, and is forgotten when it ends`,
-    ignore: (python === undefined || (release !== null && oldReleases === undefined)) &&
-      Deno.env.get("CI") === undefined,
     async fn() {
       await subscribe(300);
       using client = await WireClient.connect(shared.address);
@@ -76,9 +76,8 @@ for (const release of [null, "2.5.0", "2.6.1", "2.8.0"]) {
   });
 }
 
-Deno.test({
+requires(BROWSER).test({
   name: "the dashboard shows a client's report beside its connection, as text",
-  ignore: browserPath === null,
   async fn() {
     await subscribe(600_000);
     using client = await WireClient.connect(shared.address);

@@ -11,7 +11,9 @@ import { eventually } from "../harness/eventually.ts";
 import { temporaryDirectory } from "../harness/broker.ts";
 import { appendValues, untilValuesAre } from "../harness/leader_records.ts";
 import { produceTo } from "../harness/requests.ts";
+import { requires } from "../harness/requires.ts";
 import { type KafkaAdmin, startKafkaAdmin } from "./tools/kafka_admin.ts";
+import { KAFKA_TOOLS } from "./tools/requirement.ts";
 
 const directory = temporaryDirectory();
 const VALUES = Array.from({ length: 200 }, (_, index) => `${index} ${"x".repeat(1000)}`);
@@ -270,7 +272,7 @@ const steps = {
   "a broker is unregistered": unregister,
 } as const;
 
-Deno.test({
+requires(KAFKA_TOOLS).test({
   name: "interop: Kafka's own tools administer a cluster",
   sanitizeOps: false,
   sanitizeResources: false,
@@ -284,7 +286,6 @@ Deno.test({
       node: (id) => ({ args: ["--rack", id === 4 ? "r1" : `r${id}`] }),
     });
     await using kafka = await startKafkaAdmin(nodes.bootstrap);
-    if (kafka === null) return;
     for (const [name, step] of Object.entries(steps)) {
       // What a step leaves half done would make the next ones fail, too.
       if (!await t.step(name, () => step(nodes, kafka))) break;

@@ -10,7 +10,9 @@ import { becomes } from "../harness/eventually.ts";
 import { createTopic, freshTopic, produceTo, readAll, tryFetch } from "../harness/requests.ts";
 import { WireClient } from "../harness/wire.ts";
 import { dumpLogSegments, kafkaTools } from "../harness/kafka_tools.ts";
+import { requires } from "../harness/requires.ts";
 import { clientKinds } from "./clients/all.ts";
+import { KAFKA_TOOLS } from "./tools/requirement.ts";
 
 const configs = { "log.roll.ms": 100, "log.cleaner.backoff.ms": 50, "log.cleaner.min.cleanable.ratio": 0 };
 
@@ -41,9 +43,8 @@ Deno.test("real clients read a compacted topic to its end, from any offset", asy
   const { records } = await tryFetch(wire, { topic }, offsets[0]! + 1);
   assert.equal(recordsIn(records).length > 0, true, "consumers are not given batches without records alone");
   for (const kind of clientKinds) {
-    await t.step(kind.name, async () => {
+    await requires(...kind.requirements).step(t, kind.name, async () => {
       await using client = await kind.start(bootstrapOf(broker.address));
-      if (client === null) return;
       for (const [index, from] of [0, offsets[0]! + 1, offsets[1]! + 3, offsets[3]!].entries()) {
         const expected = offsets.filter((offset) => offset >= from);
         const target = { topic, partition: 0, offset: from, count: expected.length };
@@ -56,9 +57,8 @@ Deno.test("real clients read a compacted topic to its end, from any offset", asy
 
 const tools = await kafkaTools();
 
-Deno.test({
+requires(KAFKA_TOOLS).test({
   name: "kafka-dump-log has nothing against compacted segments and their indexes",
-  ignore: tools === null,
   async fn() {
     await using broker = await startBroker({ configs: { ...configs, "log.index.interval.bytes": 100 } });
     using wire = await WireClient.connect(broker.address);

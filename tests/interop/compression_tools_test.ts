@@ -1,6 +1,5 @@
 /**
- * The codecs against the C programs, both ways: gzip, zstd, lz4 and Debian's python3-snappy. On CI a missing program
- * fails the tests; elsewhere its tests are skipped and say so.
+ * The codecs against the C programs, both ways: gzip, zstd, lz4 and Debian's python3-snappy.
  */
 
 import assert from "node:assert/strict";
@@ -8,8 +7,9 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import process from "node:process";
 import { compress, type CompressionName, decompress } from "../../src/records/compression/codec.ts";
+import { debianPackage, pythonModule } from "../harness/requirements.ts";
+import { requires } from "../harness/requires.ts";
 import { samples } from "../unit/records/compression/samples.ts";
 
 type Command = readonly [program: string, ...args: string[]];
@@ -29,11 +29,6 @@ function run(command: Command, input: Uint8Array): Uint8Array {
   } finally {
     rmSync(directory, { recursive: true });
   }
-}
-
-function works(command: Command): boolean {
-  const [program, ...args] = command;
-  return spawnSync(program, args, { input: "" }).status === 0;
 }
 
 /** Debian's modules are those of /usr/bin/python3, whatever another python3 comes first in the path. */
@@ -87,15 +82,11 @@ const tools: readonly Tool[] = [
   },
 ];
 
-const mayMiss = process.env["CI"] !== "true";
-
 for (const { codec, aptPackage, probe, compressors, decompressor } of tools) {
-  const ignore = mayMiss && !works(probe);
-  const note = ignore ? ` (skipped: install ${aptPackage})` : "";
+  const tool = debianPackage(aptPackage, probe);
 
-  Deno.test({
-    name: `${decompressor.join(" ")} reads what Sluice compresses with ${codec}${note}`,
-    ignore,
+  requires(tool).test({
+    name: `${decompressor.join(" ")} reads what Sluice compresses with ${codec}`,
     fn: () => {
       for (const [name, bytes] of samples) {
         assert.deepEqual(run(decompressor, compress(codec, bytes)), bytes, name);
@@ -104,9 +95,8 @@ for (const { codec, aptPackage, probe, compressors, decompressor } of tools) {
   });
 
   for (const compressor of compressors) {
-    Deno.test({
-      name: `Sluice reads what ${compressor.join(" ")} compresses${note}`,
-      ignore,
+    requires(tool).test({
+      name: `Sluice reads what ${compressor.join(" ")} compresses`,
       fn: () => {
         for (const [name, bytes] of samples) {
           const compressed = run([...compressor, "-c"], bytes);
@@ -117,8 +107,7 @@ for (const { codec, aptPackage, probe, compressors, decompressor } of tools) {
   }
 }
 
-const ignoreSnappy = mayMiss && !works([PYTHON, "-c", "import snappy"]);
-const snappyNote = ignoreSnappy ? " (skipped: install python3-snappy)" : "";
+const SNAPPY = pythonModule("snappy");
 
 /** The raw snappy of a xerial stream's chunks. */
 function chunksOf(stream: Uint8Array): Uint8Array[] {
@@ -130,9 +119,8 @@ function chunksOf(stream: Uint8Array): Uint8Array[] {
   return chunks;
 }
 
-Deno.test({
-  name: `libsnappy reads the chunks of Sluice's xerial streams${snappyNote}`,
-  ignore: ignoreSnappy,
+requires(SNAPPY).test({
+  name: "libsnappy reads the chunks of Sluice's xerial streams",
   fn: () => {
     for (const [name, bytes] of samples) {
       const parts = chunksOf(compress("snappy", bytes)).map((
@@ -143,9 +131,8 @@ Deno.test({
   },
 });
 
-Deno.test({
-  name: `Sluice reads raw snappy of libsnappy${snappyNote}`,
-  ignore: ignoreSnappy,
+requires(SNAPPY).test({
+  name: "Sluice reads raw snappy of libsnappy",
   fn: () => {
     for (const [name, bytes] of samples) {
       assert.deepEqual(

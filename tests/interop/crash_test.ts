@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import { bootstrapOf, startBroker } from "../harness/broker.ts";
 import { createTopic, readAll } from "../harness/requests.ts";
+import { requires } from "../harness/requires.ts";
 import { WireClient } from "../harness/wire.ts";
 import { java } from "./clients/java.ts";
 import { confluent } from "./clients/python.ts";
@@ -16,14 +17,13 @@ const KILLS = 2;
 const encoder = new TextEncoder();
 
 for (const kind of [confluent, java]) {
-  Deno.test({
+  requires(...kind.requirements).test({
     name: `interop: an idempotent producer of ${kind.name} survives ${KILLS} kills of its broker`,
     sanitizeOps: false,
     sanitizeResources: false,
     fn: async () => {
       await using broker = await startBroker();
       await using client = await kind.start(bootstrapOf(broker.address));
-      if (client === null) return;
       {
         using wire = await WireClient.connect(broker.address);
         await createTopic(wire, "t");

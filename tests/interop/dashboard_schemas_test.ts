@@ -1,14 +1,14 @@
 /** Records that have schemas, in a real browser: decoded, with the schema beside them. */
 
 import assert from "node:assert/strict";
-import { findBrowser, TestBrowser } from "../harness/browser.ts";
+import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
+import { requires } from "../harness/requires.ts";
 import { startRestNode } from "../harness/rest.ts";
 
 const browserPath = findBrowser();
 
-Deno.test({
+requires(BROWSER).test({
   name: "the dashboard shows a record decoded, with the subject, version and text of its schema",
-  ignore: browserPath === null,
   async fn() {
     await using node = await startRestNode();
     const { rest } = node;
@@ -60,9 +60,8 @@ Deno.test({
   },
 });
 
-Deno.test({
+requires(BROWSER).test({
   name: "an edit in the dashboard keeps the Protobuf message type, and says what it loses",
-  ignore: browserPath === null,
   async fn() {
     await using node = await startRestNode();
     const { rest } = node;
@@ -86,9 +85,8 @@ Deno.test({
   },
 });
 
-Deno.test({
+requires(BROWSER).test({
   name: "an edit in the dashboard is stored as it is typed, in the type that the page reads",
-  ignore: browserPath === null,
   async fn() {
     await using node = await startRestNode();
     const { rest } = node;
@@ -116,9 +114,8 @@ Deno.test({
   },
 });
 
-Deno.test({
+requires(BROWSER).test({
   name: "an edit of a key keeps the bytes of the value, whichever type the page reads it as",
-  ignore: browserPath === null,
   async fn() {
     await using node = await startRestNode();
     const { rest } = node;
@@ -142,9 +139,8 @@ Deno.test({
   },
 });
 
-Deno.test({
+requires(BROWSER).test({
   name: "the dashboard says when the topic that it follows has lost its position",
-  ignore: browserPath === null,
   async fn() {
     await using node = await startRestNode();
     await node.rest.done("POST", "/topics/t/produce", { value: "a" });
@@ -160,9 +156,8 @@ Deno.test({
   },
 });
 
-Deno.test({
+requires(BROWSER).test({
   name: "a record that is sent again goes to the partition that has its key",
-  ignore: browserPath === null,
   async fn() {
     await using node = await startRestNode();
     const { rest } = node;

@@ -1,14 +1,14 @@
 /** An ended session must not look like an outage of the cluster. */
 
 import assert from "node:assert/strict";
-import { findBrowser, TestBrowser } from "../harness/browser.ts";
+import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
+import { requires } from "../harness/requires.ts";
 import { startRestNode } from "../harness/rest.ts";
 
 const browserPath = findBrowser();
 
-Deno.test({
+requires(BROWSER).test({
   name: "a page whose session has ended asks for a login, once no dialog is open",
-  ignore: browserPath === null,
   async fn() {
     await using node = await startRestNode();
     await using browser = await TestBrowser.open(browserPath!);

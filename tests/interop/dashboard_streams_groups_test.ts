@@ -3,19 +3,19 @@
 import assert from "node:assert/strict";
 import { findCoordinator } from "../../src/protocol/messages/10_find_coordinator.ts";
 import { startBroker } from "../harness/broker.ts";
-import { findBrowser, TestBrowser } from "../harness/browser.ts";
+import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
 import { becomes } from "../harness/eventually.ts";
 import { fitsAndEscapes } from "../harness/page_checks.ts";
 import { createTopic } from "../harness/requests.ts";
+import { requires } from "../harness/requires.ts";
 import { conversationConfigs } from "../harness/streams_groups/conversations.ts";
 import { StreamThread, topologyOf } from "../harness/streams_groups/thread.ts";
 import { WireClient } from "../harness/wire.ts";
 
 const browserPath = findBrowser();
 
-Deno.test({
+requires(BROWSER).test({
   name: "the dashboard shows the tasks and the problems of a streams group, as text",
-  ignore: browserPath === null,
   async fn() {
     const session = {
       "group.streams.session.timeout.ms": 600_000,

@@ -4,16 +4,16 @@ import assert from "node:assert/strict";
 import { stream } from "../../src/stream/index.ts";
 import { deployment, report } from "../../src/stream/deploy/programs.ts";
 import { createProgramTopics, storePrograms } from "../../src/stream/deploy/topic.ts";
-import { findBrowser, TestBrowser } from "../harness/browser.ts";
+import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
 import { clientOf } from "../harness/client.ts";
+import { requires } from "../harness/requires.ts";
 import { startRestNode } from "../harness/rest.ts";
 import { createStreamTopics, startInstance, store } from "../harness/stream_world.ts";
 
 const browserPath = findBrowser();
 
-Deno.test({
+requires(BROWSER).test({
   name: "the dashboard shows the operators and stores of a program, and why one that brokers run has failed",
-  ignore: browserPath === null,
   async fn() {
     await using node = await startRestNode({ "group.initial.rebalance.delay.ms": "0" });
     const bootstrap = [...node.node.addresses.values()];

@@ -1,13 +1,13 @@
 /** A browser opens only six connections to one server. More tabs than that must keep working. */
 
-import { findBrowser, TestBrowser } from "../harness/browser.ts";
+import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
+import { requires } from "../harness/requires.ts";
 import { startRestNode } from "../harness/rest.ts";
 
 const browserPath = findBrowser();
 
-Deno.test({
+requires(BROWSER).test({
   name: "seven visible tabs of the dashboard all get responses and live updates",
-  ignore: browserPath === null,
   async fn() {
     await using node = await startRestNode();
     await node.rest.done("POST", "/topics/t/produce", { value: "first" });

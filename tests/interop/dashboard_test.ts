@@ -6,10 +6,11 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import type { Past } from "../../src/http/dashboard/snapshot.ts";
-import { findBrowser, TestBrowser, type WatchedPage, type Window } from "../harness/browser.ts";
+import { BROWSER, findBrowser, TestBrowser, type WatchedPage, type Window } from "../harness/browser.ts";
 import { DemoProcess } from "../harness/demo.ts";
 import { becomes } from "../harness/eventually.ts";
 import { fitsAndEscapes, isSound } from "../harness/page_checks.ts";
+import { requires } from "../harness/requires.ts";
 
 const browserPath = findBrowser();
 const MOVES_WITHIN_MS = 120_000;
@@ -426,9 +427,8 @@ async function isolationAndPausesAreSeen({ page }: WatchedPage): Promise<void> {
   }
 }
 
-Deno.test({
+requires(BROWSER).test({
   name: "the dashboard shows a cluster, changes it, and sees it fail and recover",
-  ignore: browserPath === null,
   async fn(t) {
     await using demo = await DemoProcess.start();
     await using browser = await TestBrowser.open(browserPath!);

@@ -5,7 +5,9 @@
 
 import assert from "node:assert/strict";
 import { BrokerProcess, temporaryDirectory } from "../harness/broker.ts";
+import { requires } from "../harness/requires.ts";
 import { type KafkaAdmin, startKafkaAdmin, type ToolName } from "./tools/kafka_admin.ts";
+import { KAFKA_TOOLS } from "./tools/requirement.ts";
 
 const RECORDS = 30;
 
@@ -85,13 +87,15 @@ async function others(kafka: KafkaAdmin, partition: number): Promise<void> {
   assert.equal((await offsets(kafka, "--time", "earliest"))[partition], `orders:${partition}:5`);
 }
 
-Deno.test("Kafka's tools: offsets of topics and groups, log levels, client metrics, transactions", async () => {
-  await using broker = new BrokerProcess({});
-  await broker.start();
-  await using kafka = await startKafkaAdmin(`${broker.address.host}:${broker.address.port}`);
-  if (kafka === null) return;
-  const partition = await fill(kafka);
-  await resetInAllWays(kafka, partition);
-  await levels(kafka);
-  await others(kafka, partition);
-});
+requires(KAFKA_TOOLS).test(
+  "Kafka's tools: offsets of topics and groups, log levels, client metrics, transactions",
+  async () => {
+    await using broker = new BrokerProcess({});
+    await broker.start();
+    await using kafka = await startKafkaAdmin(`${broker.address.host}:${broker.address.port}`);
+    const partition = await fill(kafka);
+    await resetInAllWays(kafka, partition);
+    await levels(kafka);
+    await others(kafka, partition);
+  },
+);

@@ -14,9 +14,11 @@ import { becomes, eventually, until } from "../harness/eventually.ts";
 import { kafkaTools } from "../harness/kafka_tools.ts";
 import { commitTransaction, type OpenTransaction, openTransaction } from "../harness/open_transaction.ts";
 import { createTopic, offsetOf, produceTo, readAll, untilLed } from "../harness/requests.ts";
+import { requires } from "../harness/requires.ts";
 import { ACCEPT, newQueue, type Queue, RELEASE, send, ShareMember } from "../harness/share_member.ts";
 import { WireClient } from "../harness/wire.ts";
 import { fillBroker, filledOffsets, filledPartitions } from "./fill_broker.ts";
+import { KAFKA_TOOLS } from "./tools/requirement.ts";
 
 const tools = await kafkaTools();
 
@@ -161,9 +163,8 @@ async function assertDescribesStorage(bootstrap: string, logDir: string): Promis
 }
 
 for (const end of ["stop", "kill"] as const) {
-  Deno.test({
+  requires(KAFKA_TOOLS).test({
     name: `takeover: Apache Kafka serves what Sluice wrote, and Sluice what Kafka has added to it (${end})`,
-    ignore: tools === null,
     async fn() {
       const name = `takeover-${end}`;
       const dataDir = `${tools!.workDir}/${name}`;

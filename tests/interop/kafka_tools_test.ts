@@ -10,8 +10,10 @@ import { runCommand } from "../harness/command.ts";
 import { until } from "../harness/eventually.ts";
 import { dumpLogSegments, type JavaTools, kafkaTools } from "../harness/kafka_tools.ts";
 import { createTopic, produceTo } from "../harness/requests.ts";
+import { requires } from "../harness/requires.ts";
 import { WireClient } from "../harness/wire.ts";
 import { fillBroker } from "./fill_broker.ts";
+import { KAFKA_TOOLS } from "./tools/requirement.ts";
 
 const tools = await kafkaTools();
 
@@ -157,9 +159,8 @@ async function assertInternalTopicsDecoded(tools: JavaTools, dataDir: string): P
   assert.deepEqual(types, own);
 }
 
-Deno.test({
+requires(KAFKA_TOOLS).test({
   name: "kafka-dump-log: reads everything that Sluice wrote, after clean stops, a crash and recovery",
-  ignore: tools === null,
   async fn() {
     await using broker = new BrokerProcess({
       configs: {
@@ -190,9 +191,8 @@ async function fill(broker: BrokerProcess, round: number): Promise<void> {
   await fillBroker(client, round);
 }
 
-Deno.test({
+requires(KAFKA_TOOLS).test({
   name: "kafka-dump-log: reads what compaction has left",
-  ignore: tools === null,
   async fn() {
     await using broker = new BrokerProcess({ configs: { "log.cleaner.backoff.ms": 50 } });
     await broker.start();

@@ -8,7 +8,9 @@ import { runCommand } from "../harness/command.ts";
 import { kafkaTools } from "../harness/kafka_tools.ts";
 import { openTransaction } from "../harness/open_transaction.ts";
 import { createTopic, freshTopic, offsetOf } from "../harness/requests.ts";
+import { requires } from "../harness/requires.ts";
 import { WireClient } from "../harness/wire.ts";
+import { KAFKA_TOOLS } from "./tools/requirement.ts";
 
 const tools = await kafkaTools();
 // Only a broker that asks no coordinator lets in what hangs: as Kafka did before KIP-890.
@@ -73,9 +75,8 @@ Deno.test("interop: sluice transaction finds and ends what is open and what hang
   assert.equal(await sluice("list", "--hanging"), "");
 });
 
-Deno.test({
+requires(KAFKA_TOOLS).test({
   name: "interop: kafka-transactions finds and ends what is open and what hangs",
-  ignore: tools === null,
   fn: async () => {
     using wire = await WireClient.connect(broker.address);
     const [topic, forgotten] = [freshTopic("open"), freshTopic("forgotten")];

@@ -4,11 +4,12 @@
  */
 
 import { root, runProgram } from "../../scripts/checks/check.ts";
-import { hasProgram } from "../../scripts/runtimes.ts";
 import { manualPages } from "../../src/manual/pages.ts";
 import { temporaryDirectory } from "../harness/broker.ts";
-import { commandsIn, hasNamespaces, runPage, type Scene } from "../harness/manual_script.ts";
-import { javaClassPath } from "./clients/java.ts";
+import { commandsIn, runPage, type Scene, USER_NAMESPACES } from "../harness/manual_script.ts";
+import { GO } from "../harness/requirements.ts";
+import { requires } from "../harness/requires.ts";
+import { JAVA_CLIENT, javaClassPath } from "./clients/java.ts";
 
 const BROKER = "serve 'sluice broker'";
 const ORDERS =
@@ -231,10 +232,9 @@ async function clientGuidesScene(): Promise<Scene> {
 
 /** Installs nothing: the clients are those of the other tests. */
 async function clientsScene(): Promise<Scene> {
-  const jars = hasProgram("mvn") ? await javaClassPath() : "";
-  if (jars === null) throw new Error("Maven cannot resolve Kafka's Java client");
+  const jars = requires(JAVA_CLIENT).areAvailable() ? (await javaClassPath())! : "";
   const franz = `${root}tests/interop/secure/franz`;
-  const hasGo = hasProgram("go", ["version"]);
+  const hasGo = requires(GO).areAvailable();
   const downloads = (name: string) =>
     new Deno.Command("go", {
       args: ["mod", "download", `-modfile=${name}.mod`],
@@ -258,13 +258,11 @@ async function clientsScene(): Promise<Scene> {
   };
 }
 
-const ignore = !hasNamespaces();
-
 for (const name of ["README", ...manualPages.map(({ name }) => name)]) {
   const page = Deno.readTextFileSync(name === "README" ? `${root}README.md` : `${root}src/manual/${name}.md`);
   // The generated references have only independent examples, which unit tests parse.
   if (name === "configs" || name === "cli" || commandsIn(page).length === 0) continue;
-  Deno.test(`the commands of ${name} run`, { ignore }, async () => {
+  requires(USER_NAMESPACES).test(`the commands of ${name} run`, async () => {
     const given = SCENES[name] ?? { setup: `${BROKER}; ${ORDERS}` };
     const scene = typeof given === "function" ? await given() : given;
     await runPage(page, { ...scene, replace: [...scene.replace ?? [], ...EVERYWHERE] });

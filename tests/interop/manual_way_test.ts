@@ -5,7 +5,8 @@
 
 import assert from "node:assert/strict";
 import { root } from "../../scripts/checks/check.ts";
-import { commandsIn, hasNamespaces, runPage } from "../harness/manual_script.ts";
+import { commandsIn, runPage, USER_NAMESPACES } from "../harness/manual_script.ts";
+import { requires } from "../harness/requires.ts";
 
 /** The text of a page from a heading on. */
 function section(page: string, heading: string): string {
@@ -96,9 +97,8 @@ test "$(sluice consume archived --from start --count 1)" = stored
 `;
 }
 
-Deno.test(
+requires(USER_NAMESPACES).test(
   "one cluster follows the manual from its first node to a restore",
-  { ignore: !hasNamespaces() },
   () =>
     runPage("", {
       setup: script(),

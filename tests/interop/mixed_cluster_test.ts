@@ -12,10 +12,13 @@ import { acknowledged, createLoadTopic, TOPIC, underLoad } from "../chaos/under_
 import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { eventually } from "../harness/eventually.ts";
 import { type JavaTools, kafkaTools } from "../harness/kafka_tools.ts";
+import { requires } from "../harness/requires.ts";
 import { sluiceProgram } from "../harness/sluice_command.ts";
+import { KAFKA_TOOLS } from "./tools/requirement.ts";
 
 const OLD_BINARY = Deno.env.get("SLUICE_OLD_BINARY");
-const tools = Deno.env.has("SLUICE_MIXED_WITH_KAFKA") ? await kafkaTools() : null;
+const IS_ENABLED = Deno.env.has("SLUICE_MIXED_WITH_KAFKA");
+const tools = IS_ENABLED ? await kafkaTools() : null;
 const UNSANITIZED = { sanitizeOps: false, sanitizeResources: false };
 const configs = { "leader.imbalance.check.interval.seconds": 1 };
 const KAFKA_ID = 3;
@@ -79,9 +82,9 @@ Deno.test({
   },
 });
 
-Deno.test({
+requires(KAFKA_TOOLS).test({
   name: "mixed: a cluster with a node of Apache Kafka loses nothing, although nodes of both kinds are killed",
-  ignore: tools === null,
+  ignore: !IS_ENABLED,
   ...UNSANITIZED,
   async fn() {
     await using nodes = await startCluster({

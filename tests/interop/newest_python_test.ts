@@ -5,12 +5,13 @@
 
 import assert from "node:assert/strict";
 import { startBroker } from "../harness/broker.ts";
+import { NEWEST_LIBRDKAFKA } from "../harness/requirements.ts";
+import { requires } from "../harness/requires.ts";
 
 const python = Deno.env.get("SLUICE_PYTHON");
 
-Deno.test({
+requires(NEWEST_LIBRDKAFKA).test({
   name: "the newest confluent-kafka lists topics and follows patterns, and Quix Streams keeps its state",
-  ignore: python === undefined && Deno.env.get("CI") === undefined,
   fn: async () => {
     assert.ok(python !== undefined, "SLUICE_PYTHON names no interpreter");
     await using broker = await startBroker();

@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import { compressionNames } from "../../src/records/compression/codec.ts";
 import { createTopic, freshTopic, readAll } from "../harness/requests.ts";
+import { requires } from "../harness/requires.ts";
 import { isSampled } from "../harness/sample.ts";
 import { WireClient } from "../harness/wire.ts";
 import { clientKinds, sharedClients } from "./clients/all.ts";
@@ -76,13 +77,12 @@ async function consumeAll(consumer: InteropClient, topic: string, logged: readon
 }
 
 for (const [row, kind] of clientKinds.entries()) {
-  Deno.test({
+  requires(...kind.requirements).test({
     name: `interop: what ${kind.name} produces, every client reads`,
     sanitizeOps: false,
     sanitizeResources: false,
     fn: async (t) => {
       const producer = clients.get(kind);
-      if (producer === null) return;
       using wire = await WireClient.connect(clients.address);
       const topic = freshTopic("interop");
       await createTopic(wire, topic, { partitions: compressionNames.length });
@@ -90,9 +90,11 @@ for (const [row, kind] of clientKinds.entries()) {
       for (const [column, other] of clientKinds.entries()) {
         // In the gate, each client reads what two clients have produced.
         if (!isSampled(row + column, 3)) continue;
-        const consumer = clients.get(other);
-        if (consumer === null) continue;
-        await t.step(`${other.name} reads it`, () => consumeAll(consumer, topic, logged));
+        await requires(...other.requirements).step(
+          t,
+          `${other.name} reads it`,
+          () => consumeAll(clients.get(other), topic, logged),
+        );
       }
     },
   });

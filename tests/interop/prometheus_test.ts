@@ -11,6 +11,8 @@ import { type BrokerProcess, startBroker, temporaryDirectory } from "../harness/
 import { eventually } from "../harness/eventually.ts";
 import { GroupMember } from "../harness/group_member.ts";
 import { createTopic, produceTo, tryFetch, tryProduce } from "../harness/requests.ts";
+import { debianPackage } from "../harness/requirements.ts";
+import { requires } from "../harness/requires.ts";
 import { WireClient } from "../harness/wire.ts";
 
 async function run(command: string, args: readonly string[], input = ""): Promise<string> {
@@ -28,19 +30,16 @@ async function run(command: string, args: readonly string[], input = ""): Promis
   return code === 0 ? said : `${command} ended with ${code}: ${said}`;
 }
 
-function isInstalled(command: string): boolean {
-  try {
-    return new Deno.Command(command, { args: ["--version"], stdout: "null", stderr: "null" }).outputSync()
-      .success;
-  } catch {
-    return false;
-  }
-}
-
-const ignore = !isInstalled("promtool") || !isInstalled("prometheus");
+const PROMETHEUS = debianPackage("prometheus");
+const PROMTOOL = debianPackage("prometheus", ["promtool", "--version"]);
 
 function prometheus(name: string, fn: () => Promise<void>): void {
-  Deno.test({ name: `prometheus: ${name}`, ignore, fn, sanitizeOps: false, sanitizeResources: false });
+  requires(PROMETHEUS, PROMTOOL).test({
+    name: `prometheus: ${name}`,
+    fn,
+    sanitizeOps: false,
+    sanitizeResources: false,
+  });
 }
 
 /** A broker in which most that is measured has happened. */

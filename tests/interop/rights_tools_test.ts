@@ -6,7 +6,9 @@
 import assert from "node:assert/strict";
 import { bootstrapOf, temporaryDirectory } from "../harness/broker.ts";
 import { startNode, type TestNode } from "../harness/node.ts";
+import { requires } from "../harness/requires.ts";
 import { type KafkaAdmin, startKafkaAdmin } from "./tools/kafka_admin.ts";
+import { KAFKA_TOOLS } from "./tools/requirement.ts";
 
 const directory = temporaryDirectory();
 let node: TestNode;
@@ -21,7 +23,7 @@ Deno.test.beforeAll(async () => {
     "cluster.first.users": "admin:adm1n",
     "delegation.token.secret.key": "a secret of the nodes",
   });
-  tools = await startKafkaAdmin(bootstrapOf(node.node.addresses.get("PLAINTEXT")!));
+  if (KAFKA_TOOLS.isMet()) tools = await startKafkaAdmin(bootstrapOf(node.node.addresses.get("PLAINTEXT")!));
 });
 Deno.test.afterAll(async () => {
   await tools?.[Symbol.asyncDispose]();
@@ -29,13 +31,11 @@ Deno.test.afterAll(async () => {
 });
 
 function toolTest(name: string, fn: (tools: KafkaAdmin) => Promise<void>): void {
-  Deno.test({
+  requires(KAFKA_TOOLS).test({
     name,
     sanitizeOps: false,
     sanitizeResources: false,
-    fn: async () => {
-      if (tools !== null) await fn(tools);
-    },
+    fn: () => fn(tools!),
   });
 }
 

@@ -3,10 +3,11 @@
 import assert from "node:assert/strict";
 import { bootstrapOf } from "../harness/broker.ts";
 import { runCommand } from "../harness/command.ts";
+import { NEWEST_LIBRDKAFKA } from "../harness/requirements.ts";
+import { requires } from "../harness/requires.ts";
 import { type RestNode, startRestNode } from "../harness/rest.ts";
 
 const python = Deno.env.get("SLUICE_PYTHON");
-const ignore = python === undefined && Deno.env.get("CI") === undefined;
 const types = ["avro", "json", "protobuf"] as const;
 
 const registryOf = ({ node }: RestNode) => `http://127.0.0.1:${node.httpAddress!.port}`;
@@ -25,10 +26,9 @@ const envOf = (node: RestNode) => ({
   SLUICE_REGISTRY: registryOf(node),
 });
 
-Deno.test({
+requires(NEWEST_LIBRDKAFKA).test({
   name:
     "confluent-kafka: what its serialisers write is readable everywhere, with ids in bytes and in headers",
-  ignore,
   async fn() {
     await using node = await startRestNode();
     await client(node, "write");
@@ -46,9 +46,8 @@ Deno.test({
   },
 });
 
-Deno.test({
+requires(NEWEST_LIBRDKAFKA).test({
   name: "confluent-kafka: its deserialisers read what sluice produce writes",
-  ignore,
   async fn() {
     await using node = await startRestNode();
     const dir = await Deno.makeTempDir();

@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { startBroker } from "../../src/package/start_broker.ts";
 import { startCluster } from "../harness/cluster.ts";
+import { NEWEST_LIBRDKAFKA, REGISTRY_CLIENTS } from "../harness/requirements.ts";
+import { type Requirement, requires } from "../harness/requires.ts";
 import { Rest } from "../harness/rest.ts";
 
 interface Registry {
@@ -14,7 +16,7 @@ interface Registry {
 /** A program that writes and reads a value with each serialiser of a client, and what it prints. */
 interface Serialisers {
   readonly name: string;
-  readonly isThere: boolean;
+  readonly requirement: Requirement;
   readonly run: (registry: Registry) => readonly string[];
   readonly env?: Record<string, string>;
   readonly printed: string;
@@ -27,19 +29,19 @@ const order = `{"id":7,"name":"pen"}`;
 const clients: readonly Serialisers[] = [
   {
     name: "confluent-kafka of PyPI",
-    isThere: python !== undefined,
+    requirement: NEWEST_LIBRDKAFKA,
     run: ({ url, bootstrap }) => [python!, "-B", "tests/interop/clients/schema_registry.py", url, bootstrap],
     printed: "avro 7\njson 7\nprotobuf 7\n",
   },
   {
     name: "confluent-kafka of PyPI, with references,",
-    isThere: python !== undefined,
+    requirement: NEWEST_LIBRDKAFKA,
     run: ({ url }) => [python!, "-B", "tests/interop/clients/schema_references.py", url],
     printed: ["avro", "json", "protobuf"].map((one) => `${one} 123456789012\n`.repeat(3)).join(""),
   },
   {
     name: "the clients of npm",
-    isThere: npmClients !== undefined,
+    requirement: REGISTRY_CLIENTS,
     run: ({ url }) => ["node", "tests/interop/clients/schema_registry.cjs", url],
     env: { NODE_PATH: npmClients ?? "" },
     printed: ["confluent-avro", "confluent-json", "kafkajs-avro", "kafkajs-json", "kafkajs-protobuf"]
@@ -55,20 +57,17 @@ async function check({ run, env = {}, printed }: Serialisers, registry: Registry
 }
 
 for (const client of clients) {
-  Deno.test({
+  requires(client.requirement).test({
     name: `schema registry: ${client.name} write and read records`,
-    ignore: !client.isThere && Deno.env.get("CI") === undefined,
     async fn() {
-      assert.ok(client.isThere, "the client is not installed");
       await using broker = await startBroker();
       await check(client, { url: broker.schemaRegistry, bootstrap: broker.bootstrap });
     },
   });
 }
 
-Deno.test({
+requires(NEWEST_LIBRDKAFKA, REGISTRY_CLIENTS).test({
   name: "schema registry: clients go on when the leader of its topic is killed",
-  ignore: !clients.some(({ isThere }) => isThere),
   sanitizeOps: false,
   sanitizeResources: false,
   async fn() {
@@ -79,7 +78,7 @@ Deno.test({
     const urls = nodes.ids.map((id) => nodes.node(id).httpUrl);
     const checkAll = async (all: readonly string[]) => {
       const registry = { url: all.join(","), bootstrap: nodes.bootstrap };
-      await Promise.all(clients.filter(({ isThere }) => isThere).map((client) => check(client, registry)));
+      await Promise.all(clients.map((client) => check(client, registry)));
     };
     await checkAll(urls);
     const { partitions } = await new Rest(urls[0]!).done("GET", "/topics/_schemas");

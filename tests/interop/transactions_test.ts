@@ -5,9 +5,13 @@ import { offsetFetch } from "../../src/protocol/messages/09_offset_fetch.ts";
 import { bootstrapOf } from "../harness/broker.ts";
 import { becomes } from "../harness/eventually.ts";
 import { createTopic, freshTopic } from "../harness/requests.ts";
+import { requires } from "../harness/requires.ts";
 import { runSluice } from "../harness/sluice_command.ts";
 import { WireClient } from "../harness/wire.ts";
-import { clientKinds, sharedClients } from "./clients/all.ts";
+import { sharedClients } from "./clients/all.ts";
+import { java } from "./clients/java.ts";
+import { kafkaJs } from "./clients/kafkajs.ts";
+import { confluent } from "./clients/python.ts";
 
 const clients = sharedClients();
 
@@ -20,14 +24,14 @@ async function committedOffset(wire: WireClient, group: string, topic: string): 
   return Number(groups[0]!.topics[0]!.partitions[0]!.committedOffset);
 }
 
-for (const kind of clientKinds) {
-  Deno.test({
+for (const kind of [kafkaJs, confluent, java]) {
+  requires(...kind.requirements).test({
     name: `interop: transactions of ${kind.name}`,
     sanitizeOps: false,
     sanitizeResources: false,
     fn: async () => {
-      const transact = clients.get(kind)?.admin.transact;
-      if (transact === undefined) return;
+      const transact = clients.get(kind).admin.transact;
+      assert.ok(transact !== undefined, `${kind.name} has no transactions`);
       using wire = await WireClient.connect(clients.address);
       const topic = freshTopic("txn");
       await createTopic(wire, topic);

@@ -10,6 +10,7 @@ import { txnMarkerBatch } from "../../src/records/txn_marker.ts";
 import { batch } from "../harness/batches.ts";
 import { bootstrapOf, startBroker } from "../harness/broker.ts";
 import { createTopic } from "../harness/requests.ts";
+import { requires } from "../harness/requires.ts";
 import { WireClient } from "../harness/wire.ts";
 import { clientKinds } from "./clients/all.ts";
 
@@ -73,9 +74,8 @@ Deno.test("real clients read past empty batches, marks, placeholders and markers
   const offsets = views.filter((one) => one.recordsCount > 0 && !one.isControl).map((one) => one.baseOffset);
   const markers = views.filter((one) => one.isControl).map((one) => one.baseOffset);
   for (const kind of clientKinds) {
-    await t.step(kind.name, async () => {
+    await requires(...kind.requirements).step(t, kind.name, async () => {
       await using client = await kind.start(bootstrapOf(broker.address));
-      if (client === null) return;
       for (const from of [0, offsets[1]! + 1, offsets[2]! + 1]) {
         const expected = offsets.filter((offset) => offset >= from);
         const found: number[] = [];

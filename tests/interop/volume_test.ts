@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { createTopic, freshTopic, offsetOf } from "../harness/requests.ts";
+import { requires } from "../harness/requires.ts";
 import { WireClient } from "../harness/wire.ts";
 import { clientKinds, sharedClients } from "./clients/all.ts";
 import type { SentRecord } from "./clients/client.ts";
@@ -28,23 +29,20 @@ function indexOf(value: Uint8Array | null): number {
 for (const kind of clientKinds) {
   // kcat is started anew for every record in these tests.
   if (kind.name === "kcat") continue;
-  Deno.test({
+  requires(...kind.requirements).test({
     name: `interop: ${kind.name} produces ${COUNT} records and every client reads them in order`,
     sanitizeOps: false,
     sanitizeResources: false,
     fn: async (t) => {
       const client = clients.get(kind);
-      if (client === null) return;
       using wire = await WireClient.connect(clients.address);
       const topic = freshTopic("volume");
       await createTopic(wire, topic);
       await client.produce({ topic, partition: 0, codec: "gzip", idempotent: true }, manyRecords());
       assert.equal(await offsetOf(wire, { topic }, -1), COUNT);
       for (const other of clientKinds) {
-        const consumer = clients.get(other);
-        if (consumer === null) continue;
-        await t.step(`${other.name} reads them`, async () => {
-          const records = await consumer.consume({ topic, partition: 0, offset: 0, count: COUNT });
+        await requires(...other.requirements).step(t, `${other.name} reads them`, async () => {
+          const records = await clients.get(other).consume({ topic, partition: 0, offset: 0, count: COUNT });
           assert.deepEqual(records.map((one) => indexOf(one.value)), [...Array(COUNT).keys()]);
           assert.deepEqual(records.map((one) => one.offset), [...Array(COUNT).keys()]);
         });
@@ -54,13 +52,12 @@ for (const kind of clientKinds) {
 }
 
 for (const kind of clientKinds) {
-  Deno.test({
+  requires(...kind.requirements).test({
     name: `interop: ${kind.name} produces a record of nearly 1 MB to a topic that is not there yet`,
     sanitizeOps: false,
     sanitizeResources: false,
     fn: async () => {
       const client = clients.get(kind);
-      if (client === null) return;
       const topic = freshTopic("auto");
       const value = new Uint8Array(1_000_000).fill(7);
       const record = { key: null, value, headers: [], timestamp: Date.now() };

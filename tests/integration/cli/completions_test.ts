@@ -1,7 +1,8 @@
 /** The completions in the shells that they are for; shells that are not installed are left out. */
 
 import assert from "node:assert/strict";
-import { hasProgram } from "../../../scripts/runtimes.ts";
+import { debianPackage } from "../../harness/requirements.ts";
+import { requires } from "../../harness/requires.ts";
 
 const completions = new URL("../../../completions/", import.meta.url).pathname;
 
@@ -97,9 +98,8 @@ function assertOffers(printed: string, [line, wanted, unwanted]: (typeof cases)[
   }
 }
 
-Deno.test({
+requires(debianPackage("bash")).test({
   name: "completions: bash offers commands, options, values and topics",
-  ignore: !hasProgram("bash"),
   fn: async () => {
     for (const one of cases) {
       const words = one[0].split(" ").map((word) => `"${word}"`).join(" ");
@@ -132,9 +132,8 @@ END
   );
 }
 
-Deno.test({
+requires(debianPackage("bash")).test({
   name: "completions: bash quotes the names of others, and runs nothing that stands in them",
-  ignore: !hasProgram("bash"),
   fn: async () => {
     const all = await bashReplies("sluice group describe ''");
     const read = await inShell("bash", `printf '%s\\n' ${all.trim().replaceAll("\n", " ")}`);
@@ -162,9 +161,8 @@ Deno.test({
   },
 });
 
-Deno.test({
+requires(debianPackage("fish")).test({
   name: "completions: fish offers the names of others as they are",
-  ignore: !hasProgram("fish"),
   fn: async () => {
     const script =
       `source ${completions}sluice.fish; complete -C "sluice group describe " | string split -f1 \\t`;
@@ -173,9 +171,8 @@ Deno.test({
   },
 });
 
-Deno.test({
+requires(debianPackage("zsh")).test({
   name: "completions: zsh quotes the names of others",
-  ignore: !hasProgram("zsh"),
   fn: async () => {
     const offered = await inShell("zsh", zshScript(["sluice group describe ", ["billing", "co:lon:x"], []]));
     for (const quoted of ["my\\ group", "it\\'s", "\\$\\(touch\\ ran\\)", "\\;touch\\ ran", "\\*"]) {
@@ -184,9 +181,8 @@ Deno.test({
   },
 });
 
-Deno.test({
+requires(debianPackage("fish")).test({
   name: "completions: fish offers commands, options, values and topics",
-  ignore: !hasProgram("fish"),
   fn: async () => {
     for (const one of cases) {
       const script = `source ${completions}sluice.fish; complete -C "${one[0]}" | string split -f1 \\t`;
@@ -195,9 +191,8 @@ Deno.test({
   },
 });
 
-Deno.test({
+requires(debianPackage("zsh")).test({
   name: "completions: zsh offers commands, options, values and topics",
-  ignore: !hasProgram("zsh"),
   fn: async () => {
     await Promise.all(cases.map(async (one) => assertOffers(await inShell("zsh", zshScript(one)), one)));
   },

@@ -2,16 +2,16 @@
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { hasProgram } from "../../../scripts/runtimes.ts";
 import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
+import { debianPackage } from "../../harness/requirements.ts";
+import { requires } from "../../harness/requires.ts";
 
 const page = Deno.readTextFileSync(new URL("../../../src/manual/backup.md", import.meta.url));
 const linesOf = (items: readonly object[]) => items.map((one) => `${JSON.stringify(one)}\n`).join("");
 
-Deno.test(
+requires(debianPackage("jq")).test(
   "a converted position is that of the first unread copy",
-  { ignore: !hasProgram("jq") },
   async () => {
     await using broker = await startBroker({ configs: { "offsets.topic.num.partitions": 1 } });
     const directory = temporaryDirectory();

@@ -31,8 +31,10 @@ import { observe } from "../../chaos/observers.ts";
 import { readLogs } from "../../chaos/read_logs.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { startCluster, type TestCluster } from "../../harness/cluster.ts";
+import { type Requirement, requires } from "../../harness/requires.ts";
 import { Secured } from "../../harness/secured.ts";
 import { TEST_SEED } from "../../harness/sample.ts";
+import { JAVA_CLIENT } from "../../interop/clients/java.ts";
 
 const SHORT_SECONDS = 10;
 const seconds = Number(Deno.env.get("SLUICE_CHAOS_SECONDS") ?? SHORT_SECONDS);
@@ -52,7 +54,7 @@ interface Surroundings {
 async function startClients(target: Target, history: History): Promise<WorkingClient[]> {
   const clients = [await kafkaJsProducer(target, history), await kafkaJsConsumer(target, history)];
   // A short run would be over before Java has begun.
-  const java = seconds > SHORT_SECONDS ? await javaWorker() : null;
+  const java = seconds > SHORT_SECONDS && requires(JAVA_CLIENT).areAvailable() ? await javaWorker() : null;
   for (const kind of [hasConfluent() ? librdkafka : null, java]) {
     if (kind !== null) {
       clients.push(workerProducer(kind, target, history), workerConsumer(kind, target, history));
@@ -144,8 +146,16 @@ async function told(surroundings: Surroundings): Promise<void> {
   }
 }
 
-function chaos(name: string, fn: () => Promise<void>): void {
-  Deno.test({
+const networkProblem = await labProblem();
+const NETWORK_LAB: Requirement = {
+  name: "permission to create network links",
+  remedy: "run the tests as root on Linux, with iproute2 installed",
+  isPrivilege: true,
+  isMet: () => networkProblem === null,
+};
+
+function chaos(name: string, fn: () => Promise<void>, requirements: readonly Requirement[] = []): void {
+  requires(...requirements).test({
     name: `chaos: ${name}, ${seconds} s (seed ${seed})`,
     sanitizeOps: false,
     sanitizeResources: false,
@@ -156,13 +166,8 @@ function chaos(name: string, fn: () => Promise<void>): void {
 chaos("processes killed, paused, restarted and wiped", () => told({ lab: null, secured: null }));
 
 chaos("links cut and slowed too, everything over TLS with logins", async () => {
-  const problem = await labProblem();
-  if (problem !== null) {
-    console.log(`skipped: ${problem}`);
-    return;
-  }
   await using lab = await NetworkLab.open(3);
   // Brokers, controllers and clients speak TLS and log in to each other: reconnecting takes many more steps.
   const secured = await Secured.make(lab.ids.map((id) => lab.hostOf(id)));
   await told({ lab, secured });
-});
+}, [NETWORK_LAB]);

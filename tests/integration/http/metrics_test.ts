@@ -25,8 +25,9 @@ import { becomes, until } from "../../harness/eventually.ts";
 import { GroupMember, subscriptionTo } from "../../harness/group_member.ts";
 import { moves, Scrape, type Watched } from "../../harness/metrics.ts";
 import { createTopic, produceTo, setConfigs, tryFetch, tryProduce } from "../../harness/requests.ts";
+import { requires } from "../../harness/requires.ts";
 import { newQueue, REJECT, RENEW, send, SHARE_CONFIGS, ShareMember } from "../../harness/share_member.ts";
-import { hasTinyDisks, withTinyDisk } from "../../harness/tiny_disk.ts";
+import { TINY_DISKS, withTinyDisk } from "../../harness/tiny_disk.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 /** What happens, and what that moves. */
@@ -354,9 +355,7 @@ Deno.test({
   }
 });
 
-Deno.test({
-  name: "metrics: a disk that is nearly full",
-  ignore: !hasTinyDisks,
+requires(TINY_DISKS).test("metrics: a disk that is nearly full", {
   sanitizeOps: false,
   sanitizeResources: false,
 }, async () => {

@@ -1,6 +1,8 @@
 /** The examples in src/manual/rest.md, run as they stand there. */
 
 import assert from "node:assert/strict";
+import { debianPackage } from "../../harness/requirements.ts";
+import { requires } from "../../harness/requires.ts";
 import { startRestNode } from "../../harness/rest.ts";
 
 const text = Deno.readTextFileSync(new URL("../../../src/manual/rest.md", import.meta.url));
@@ -8,15 +10,7 @@ const examples = [...text.matchAll(/```sh\n([\s\S]*?)```/g)].flatMap(([, block])
   block!.trim().split("\n")
 );
 
-function hasCurl(): boolean {
-  try {
-    return new Deno.Command("curl", { args: ["--version"], stdout: "null" }).outputSync().success;
-  } catch {
-    return false;
-  }
-}
-
-Deno.test({ name: "every example of the REST interface works", ignore: !hasCurl() }, async () => {
+requires(debianPackage("curl")).test("every example of the REST interface works", async () => {
   await using node = await startRestNode({
     "offsets.topic.num.partitions": "1",
     "group.initial.rebalance.delay.ms": "0",

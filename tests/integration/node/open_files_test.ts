@@ -7,18 +7,18 @@ import { batch } from "../../harness/batches.ts";
 import { type BrokerProcess, startBroker } from "../../harness/broker.ts";
 import { until } from "../../harness/eventually.ts";
 import { createTopic, produceTo, readAll } from "../../harness/requests.ts";
+import { debianPackage } from "../../harness/requirements.ts";
+import { requires } from "../../harness/requires.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 const FILES = 128;
 const PARTITIONS = 150;
-const hasLimits = Deno.build.os === "linux" &&
-  (await new Deno.Command("prlimit", { stdout: "null" }).output().catch(() => null))?.success === true;
+const PRLIMIT = debianPackage("util-linux", ["prlimit"]);
 
 /** Declares a test of a broker that may open {@link FILES} files. */
 function testWithFewFiles(name: string, check: (broker: BrokerProcess) => Promise<void>): void {
-  Deno.test({
+  requires(PRLIMIT).test({
     name: `open files: ${name}`,
-    ignore: !hasLimits,
     sanitizeOps: false,
     sanitizeResources: false,
     fn: async () => {
@@ -81,10 +81,10 @@ testWithFewFiles(
   },
 );
 
-Deno.test({
+requires(PRLIMIT).test({
   name: "open files: HTTP connections that wait for nothing leave enough for logs and for Kafka's clients",
   // Deno closes no idle connections.
-  ignore: !hasLimits || Deno.env.get("SLUICE_BINARY") === undefined,
+  ignore: Deno.env.get("SLUICE_BINARY") === undefined,
   sanitizeOps: false,
   sanitizeResources: false,
   fn: async () => {

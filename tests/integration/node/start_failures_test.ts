@@ -3,7 +3,8 @@
 
 import assert from "node:assert/strict";
 import { type BrokerOptions, startBroker, StartFailure, temporaryDirectory } from "../../harness/broker.ts";
-import { hasTinyDisks, makeReadOnly, withTinyDisk } from "../../harness/tiny_disk.ts";
+import { requires } from "../../harness/requires.ts";
+import { TINY_DISKS, withTinyDisk } from "../../harness/tiny_disk.ts";
 
 /** What a broker says that must not start. */
 async function refusal(options: BrokerOptions): Promise<{ code: number; stderr: string; stdout: string }> {
@@ -94,9 +95,8 @@ Deno.test({
   },
 });
 
-Deno.test({
+requires(TINY_DISKS).test({
   name: "start: a full disk is said, not a stack trace",
-  ignore: !hasTinyDisks,
   sanitizeOps: false,
   sanitizeResources: false,
   fn: async () => {
@@ -109,9 +109,8 @@ Deno.test({
   },
 });
 
-Deno.test({
+requires(TINY_DISKS).test({
   name: "start: a used directory on a disk without any room is refused with a way out that works",
-  ignore: !hasTinyDisks,
   sanitizeOps: false,
   sanitizeResources: false,
   fn: async () => {
@@ -134,17 +133,15 @@ Deno.test({
   },
 });
 
-Deno.test({
+requires(TINY_DISKS).test({
   name: "start: a directory on a read-only file system is named",
-  ignore: !hasTinyDisks,
   sanitizeOps: false,
   sanitizeResources: false,
   fn: async () => {
     await withTinyDisk(1024 * 1024, async (path) => {
-      if (!await makeReadOnly(path)) return;
       const ended = await refusal({ dataDir: `${path}/data` });
       assertClear(ended, /read-only|permission|denied/i);
       assert.ok(ended.stderr.includes(path), ended.stderr);
-    });
+    }, { isReadOnly: true });
   },
 });

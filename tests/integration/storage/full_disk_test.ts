@@ -11,7 +11,8 @@ import { batch } from "../../harness/batches.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";
 import { commitTransaction, openTransaction } from "../../harness/open_transaction.ts";
 import { createTopic, offsetOf, readAll, tryProduce } from "../../harness/requests.ts";
-import { hasTinyDisks, withTinyDisk } from "../../harness/tiny_disk.ts";
+import { requires } from "../../harness/requires.ts";
+import { TINY_DISKS, withTinyDisk } from "../../harness/tiny_disk.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 const DISK_BYTES = 48 * 1024 * 1024;
@@ -26,9 +27,8 @@ async function fill(client: WireClient, topic: string): Promise<{ taken: number;
   throw new Error("the disk never became full");
 }
 
-Deno.test({
+requires(TINY_DISKS).test({
   name: "full disk: produce is refused retriably, reads, commits and starts go on, and room heals it",
-  ignore: !hasTinyDisks,
   sanitizeOps: false,
   sanitizeResources: false,
   fn: () =>

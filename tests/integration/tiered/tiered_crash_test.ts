@@ -4,7 +4,9 @@ import assert from "node:assert/strict";
 import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { offsetOf } from "../../harness/requests.ts";
-import { bucketConfigs, hasNoS3Server, startS3Server } from "../../harness/s3_server.ts";
+import { S3_SERVER } from "../../harness/requirements.ts";
+import { requires } from "../../harness/requires.ts";
+import { bucketConfigs, startS3Server } from "../../harness/s3_server.ts";
 import { createTiered, fill, filled, readTiered, storedFiles, tieredNode } from "../../harness/tiered.ts";
 import { WireClient } from "../../harness/wire.ts";
 
@@ -36,9 +38,8 @@ Deno.test("tiered: a broker that is killed while it copies to a folder loses not
   await killTimeAndAgain(folder, tieredNode(folder));
 });
 
-Deno.test({
+requires(S3_SERVER).test({
   name: "tiered: a broker that is killed while it copies to a bucket loses nothing",
-  ignore: hasNoS3Server,
   async fn() {
     await using server = await startS3Server();
     await killTimeAndAgain(server.folder, { ...tieredNode(server.folder), ...bucketConfigs(server) });

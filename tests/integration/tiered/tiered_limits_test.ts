@@ -5,7 +5,9 @@ import { temporaryDirectory } from "../../harness/broker.ts";
 import { becomes, until } from "../../harness/eventually.ts";
 import { startNode } from "../../harness/node.ts";
 import { offsetOf, setConfigs, tryFetch } from "../../harness/requests.ts";
-import { bucketConfigs, hasNoS3Server, startS3Server } from "../../harness/s3_server.ts";
+import { S3_SERVER } from "../../harness/requirements.ts";
+import { requires } from "../../harness/requires.ts";
+import { bucketConfigs, startS3Server } from "../../harness/s3_server.ts";
 import {
   createTiered,
   fill,
@@ -93,10 +95,9 @@ Deno.test("remote.log.manager.fetch.*: the next segment is read when the rate is
   await until(async () => await sizeAt(30) > 0, "the segment that waits");
 });
 
-Deno.test({
+requires(S3_SERVER).test({
   name:
     "remote.storage.cache.size.bytes, remote.log.index.file.cache.total.size.bytes: what was read stays so far",
-  ignore: hasNoS3Server,
   async fn() {
     await using server = await startS3Server();
     const directory = temporaryDirectory();

@@ -12,7 +12,9 @@ import { startNode } from "../../harness/node.ts";
 import { startNodes } from "../../harness/node_cluster.ts";
 import { openTransaction } from "../../harness/open_transaction.ts";
 import { check, createTopic, offsetOf, produceTo, readAll, untilLed } from "../../harness/requests.ts";
-import { bucketConfigs, hasNoS3Server, startS3Server } from "../../harness/s3_server.ts";
+import { S3_SERVER } from "../../harness/requirements.ts";
+import { requires } from "../../harness/requires.ts";
+import { bucketConfigs, startS3Server } from "../../harness/s3_server.ts";
 import { createTiered, fill, filled, readTiered, storedFiles, tieredNode } from "../../harness/tiered.ts";
 import { WireClient } from "../../harness/wire.ts";
 
@@ -303,9 +305,8 @@ Deno.test("recover: refuses a directory with data, and storage without a cluster
   assert.deepEqual([...Deno.readDirSync(full)].map(({ name }) => name), ["meta.properties"]);
 });
 
-Deno.test({
+requires(S3_SERVER).test({
   name: "recover: from a bucket of an S3 server",
-  ignore: hasNoS3Server,
   async fn() {
     await using server = await startS3Server();
     const bucket = bucketConfigs(server);

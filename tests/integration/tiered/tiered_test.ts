@@ -11,9 +11,11 @@ import { bootstrapOf } from "../../harness/broker.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";
 import { openTransaction } from "../../harness/open_transaction.ts";
 import { parseMetrics } from "../../harness/metrics.ts";
-import { bucketConfigs, hasNoS3Server, startS3Server } from "../../harness/s3_server.ts";
+import { bucketConfigs, startS3Server } from "../../harness/s3_server.ts";
 import { runSluice } from "../../harness/sluice_command.ts";
 import { createTopic, offsetOf, setConfigs, tryFetch } from "../../harness/requests.ts";
+import { S3_SERVER } from "../../harness/requirements.ts";
+import { requires } from "../../harness/requires.ts";
 import {
   createTiered,
   deleteBelow,
@@ -331,9 +333,8 @@ Deno.test("tiered: topic describe and metrics say what is where", async () => {
   assert.deepEqual(partition.remote, { sizeBytes: stored, copyLagBytes: 0, failure: null });
 });
 
-Deno.test({
+requires(S3_SERVER).test({
   name: "tiered: a bucket serves as a folder does",
-  ignore: hasNoS3Server,
   async fn() {
     await using server = await startS3Server();
     await using tiered = await tieredTopic(10, {}, bucketConfigs(server));

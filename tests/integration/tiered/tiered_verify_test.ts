@@ -3,7 +3,9 @@
 import assert from "node:assert/strict";
 import { runCommand } from "../../harness/command.ts";
 import { until } from "../../harness/eventually.ts";
-import { bucketConfigs, hasNoS3Server, startS3Server } from "../../harness/s3_server.ts";
+import { S3_SERVER } from "../../harness/requirements.ts";
+import { requires } from "../../harness/requires.ts";
+import { bucketConfigs, startS3Server } from "../../harness/s3_server.ts";
 import { createTiered, fill, startTieredNode, storedFiles } from "../../harness/tiered.ts";
 import { WireClient } from "../../harness/wire.ts";
 
@@ -80,9 +82,8 @@ Deno.test("verify: a folder without segments, and other places, are refused", as
   assert.equal(other.code, 2);
 });
 
-Deno.test({
+requires(S3_SERVER).test({
   name: "verify: a bucket",
-  ignore: hasNoS3Server,
   async fn() {
     await using server = await startS3Server();
     const bucket = bucketConfigs(server);

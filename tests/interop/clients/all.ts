@@ -1,5 +1,6 @@
 /** All the clients, and how the tests of a file share them. */
 
+import assert from "node:assert/strict";
 import type { Address } from "../../../src/platform/network/network.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import type { ClientKind, InteropClient } from "./client.ts";
@@ -18,23 +19,20 @@ export const clientKinds: readonly ClientKind[] = [
   java,
 ];
 
-/**
- * One broker and one client of each kind for all tests of a file. A client that is not installed is left out; on
- * CI its test fails.
- */
+/** One broker and one client of each installed kind for all tests of a file. */
 export function sharedClients(): {
   readonly address: Address;
-  get(kind: ClientKind): InteropClient | null;
+  get(kind: ClientKind): InteropClient;
 } {
   const shared = sharedBroker();
   const clients = new Map<ClientKind, InteropClient>();
   Deno.test.beforeAll(async () => {
-    await Promise.all(clientKinds.map(async (kind) => {
+    const installed = clientKinds.filter(({ requirements }) => requirements.every((one) => one.isMet()));
+    await Promise.all(installed.map(async (kind) => {
       const client = await kind.start(bootstrapOf(shared.address)).catch((error) => {
         throw new Error(`start ${kind.name}`, { cause: error });
       });
-      if (client !== null) clients.set(kind, client);
-      else if (kind.optional !== true && Deno.env.get("CI")) throw new Error(`${kind.name} is missing`);
+      clients.set(kind, client);
     }));
   });
   Deno.test.afterAll(async () => {
@@ -44,6 +42,6 @@ export function sharedClients(): {
     get address() {
       return shared.address;
     },
-    get: (kind) => clients.get(kind) ?? null,
+    get: (kind) => clients.get(kind) ?? assert.fail(`${kind.name} is not installed`),
   };
 }

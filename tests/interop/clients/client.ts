@@ -1,6 +1,7 @@
 /** What the interop tests want of a Kafka client, whatever it is written in. */
 
 import type { CompressionName } from "../../../src/records/compression/codec.ts";
+import type { Requirement } from "../../harness/requires.ts";
 
 /** A record to produce. */
 export interface SentRecord {
@@ -96,12 +97,11 @@ export interface InteropClient extends AsyncDisposable {
   consume(target: ConsumeTarget): Promise<ReadRecord[]>;
 }
 
-/** A way to get a client, or null where the library is not installed. */
+/** A client library, and how to start it. */
 export interface ClientKind {
   readonly name: string;
-  /** Whether it may be missing on CI. */
-  readonly optional?: boolean;
-  start(bootstrap: string): Promise<InteropClient | null>;
+  readonly requirements: readonly Requirement[];
+  start(bootstrap: string): Promise<InteropClient>;
 }
 
 /** The same records are sent and seen by most libraries. */

@@ -1,6 +1,7 @@
-/** Kafka's own Java client, where there is a JDK and Maven. It may be missing everywhere. */
+/** Kafka's own Java client, where there is a JDK and Maven. */
 
 import { javaProgram, mavenClassPath } from "../../../scripts/testing/java.ts";
+import { javaLibraries } from "../../harness/requirements.ts";
 import type { ClientKind } from "./client.ts";
 import { startJsonLinesClient } from "./json_lines_client.ts";
 
@@ -11,12 +12,13 @@ export function javaClassPath(): Promise<string | null> {
   return mavenClassPath(`${here}pom.xml`);
 }
 
+export const JAVA_CLIENT = javaLibraries("the Kafka Java client", await javaClassPath());
+
 export const java: ClientKind = {
   name: "java",
-  optional: true,
+  requirements: [JAVA_CLIENT],
   start: async (bootstrap) => {
-    const jars = await javaClassPath();
-    if (jars === null) return null;
+    const jars = (await javaClassPath())!;
     const words = await javaProgram(`${here}JavaClient.java`, jars);
     return await startJsonLinesClient("java", "java", [...words, bootstrap]);
   },

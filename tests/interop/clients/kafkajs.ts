@@ -196,5 +196,6 @@ async function offsetAt(
 
 export const kafkaJs: ClientKind = {
   name: "kafkajs",
+  requirements: [],
   start: (bootstrap) => new KafkajsClient(bootstrap).connect(),
 };

@@ -1,7 +1,7 @@
 /** kcat (Debian), one process an operation. */
 
 import { Buffer } from "node:buffer";
-import { hasProgram } from "../../../scripts/runtimes.ts";
+import { KCAT } from "../../harness/requirements.ts";
 import type { ClientKind, ConsumeTarget, InteropClient, Point, ReadRecord, SentRecord } from "./client.ts";
 import type { ProduceTarget } from "./client.ts";
 
@@ -143,8 +143,8 @@ async function offsetAt(
 
 export const kcat: ClientKind = {
   name: "kcat",
-  start: (bootstrap): Promise<InteropClient | null> => {
-    if (!hasProgram("kcat", ["-V"])) return Promise.resolve(null);
+  requirements: [KCAT],
+  start: (bootstrap): Promise<InteropClient> => {
     return Promise.resolve({
       name: "kcat",
       codecs: ["none", "gzip", "snappy", "lz4", "zstd"],

@@ -194,5 +194,6 @@ function adminOperations(admin: Admin): Partial<AdminOperations> {
 
 export const platformatic: ClientKind = {
   name: "@platformatic/kafka",
+  requirements: [],
   start: (bootstrap) => Promise.resolve(new PlatformaticClient(bootstrap)),
 };

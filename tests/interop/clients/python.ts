@@ -1,6 +1,6 @@
 /** The two Python clients of Debian. The system's interpreter has them; another one on the PATH may not. */
 
-import { hasProgram } from "../../../scripts/runtimes.ts";
+import { pythonModule } from "../../harness/requirements.ts";
 import type { ClientKind, InteropClient } from "./client.ts";
 import { startJsonLinesClient } from "./json_lines_client.ts";
 
@@ -9,8 +9,8 @@ const PYTHON = "/usr/bin/python3";
 function pythonClient(name: string, module: string, changes: Partial<InteropClient> = {}): ClientKind {
   return {
     name,
+    requirements: [pythonModule(module)],
     start: async (bootstrap) => {
-      if (!hasProgram(PYTHON, ["-c", `import ${module}`])) return null;
       const path = new URL(`${name.replace("-", "_")}_client.py`, import.meta.url).pathname;
       return { ...await startJsonLinesClient(name, PYTHON, ["-B", path, bootstrap]), ...changes };
     },

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { smallBroker, startRealKafka } from "../../../scripts/golden/real_kafka.ts";
 import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
-import { findBrowser, TestBrowser } from "../../harness/browser.ts";
+import { BROWSER, findBrowser, TestBrowser } from "../../harness/browser.ts";
 import { TestAuthority } from "../../harness/certificates.ts";
 import { runCommand } from "../../harness/command.ts";
 import { startDashboard } from "../../harness/dashboard_process.ts";
@@ -16,7 +16,9 @@ import { checkOfflinePartition } from "../../harness/library/reading.ts";
 import { checkOperations } from "../../harness/operations.ts";
 import { checkPlansOfFiles, checkResultsOfFailures } from "../../harness/plan_properties.ts";
 import { checkExports, checkSearches } from "../../harness/record_properties.ts";
+import { requires } from "../../harness/requires.ts";
 import { Rest } from "../../harness/rest.ts";
+import { KAFKA_TOOLS } from "../tools/requirement.ts";
 import { checkClusterFile } from "./cluster_file.ts";
 import { checkPages } from "./pages.ts";
 import { admitBob, NODE_CONFIGS } from "./scene.ts";
@@ -24,7 +26,7 @@ import { admitBob, NODE_CONFIGS } from "./scene.ts";
 const tools = await kafkaTools();
 const browserPath = findBrowser();
 
-Deno.test("the dashboard and the client work with Apache Kafka", { ignore: tools === null }, async (t) => {
+requires(KAFKA_TOOLS).test("the dashboard and the client work with Apache Kafka", async (t) => {
   const directory = temporaryDirectory();
   const authority = await TestAuthority.make();
   const { key, certificate } = await authority.issue("kafka", { hosts: ["127.0.0.1"] });
@@ -66,8 +68,8 @@ Deno.test("the dashboard and the client work with Apache Kafka", { ignore: tools
   const rest = new Rest(dashboard.url, "admin:a");
   await eventually(async () => assert.equal((await rest.done("GET", "/cluster/status")).quorum.leaderId, 1));
   await checkOperations(t, rest);
-  if (browserPath !== null) {
-    await using browser = await TestBrowser.open(browserPath);
+  if (requires(BROWSER).areAvailable()) {
+    await using browser = await TestBrowser.open(browserPath!);
     await checkPages(t, browser, {
       url: dashboard.url,
       broker: { host: "127.0.0.1", port: kafka.port },

@@ -1,12 +1,13 @@
 /** The check of the keyboard finds what it should, also on a page that keeps moving. */
 
 import assert from "node:assert/strict";
-import { findBrowser, TestBrowser } from "../../harness/browser.ts";
+import { BROWSER, findBrowser, TestBrowser } from "../../harness/browser.ts";
 import { worksByKeyboard } from "../../harness/page_checks.ts";
+import { requires } from "../../harness/requires.ts";
 
 const browserPath = findBrowser();
 
-Deno.test("the walk by keyboard tells a fault from a page that moves", { ignore: !browserPath }, async () => {
+requires(BROWSER).test("the walk by keyboard tells a fault from a page that moves", async () => {
   await using browser = await TestBrowser.open(browserPath!);
   const { page } = await browser.show();
   const walk = async (control: string) => {

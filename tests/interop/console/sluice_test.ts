@@ -2,13 +2,14 @@
 
 import assert from "node:assert/strict";
 import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
-import { findBrowser, TestBrowser } from "../../harness/browser.ts";
+import { BROWSER, findBrowser, TestBrowser } from "../../harness/browser.ts";
 import { startCluster } from "../../harness/cluster.ts";
 import { runCommand } from "../../harness/command.ts";
 import { startDashboard } from "../../harness/dashboard_process.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { Rest } from "../../harness/rest.ts";
 import { createTopic } from "../../harness/requests.ts";
+import { requires } from "../../harness/requires.ts";
 import {
   newQueue,
   progressOf,
@@ -24,16 +25,15 @@ import { NODE_CONFIGS } from "./scene.ts";
 import { press, shows, submit } from "./steps.ts";
 
 const browserPath = findBrowser();
-const ignore = browserPath === null;
 
 let browser: TestBrowser;
-if (!ignore) {
+if (browserPath !== null) {
   Deno.test.beforeAll(async () => void (browser = await TestBrowser.open(browserPath)));
   Deno.test.afterEach(() => browser.closePages());
   Deno.test.afterAll(() => browser[Symbol.asyncDispose]());
 }
 
-Deno.test("the pages work on a node", { ignore }, async (t) => {
+requires(BROWSER).test("the pages work on a node", async (t) => {
   await using broker = await startBroker({ http: "127.0.0.1:0", configs: NODE_CONFIGS });
   await checkPages(t, browser, {
     url: broker.httpUrl,
@@ -43,7 +43,7 @@ Deno.test("the pages work on a node", { ignore }, async (t) => {
   });
 });
 
-Deno.test("one click finds one record in a million", { ignore }, async () => {
+requires(BROWSER).test("one click finds one record in a million", async () => {
   await using broker = await startBroker({ http: "127.0.0.1:0", configs: { "num.partitions": 3 } });
   const input = Array.from(
     { length: 1_000_000 },
@@ -79,9 +79,8 @@ Deno.test("one click finds one record in a million", { ignore }, async () => {
   assert.deepEqual([later.length, (await values()).slice(100)], [500, later.slice(0, 400)]);
 });
 
-Deno.test(
+requires(BROWSER).test(
   "drain and balance show their moves first, and records go to another cluster",
-  { ignore },
   async () => {
     await using cluster = await startCluster({
       nodes: 2,
@@ -148,9 +147,8 @@ Deno.test(
   },
 );
 
-Deno.test(
+requires(BROWSER).test(
   "records that are sent again are counted first, and stay in their partition",
-  { ignore },
   async () => {
     await using broker = await startBroker({ http: "127.0.0.1:0" });
     const rest = new Rest(broker.httpUrl);
@@ -192,9 +190,8 @@ Deno.test(
   },
 );
 
-Deno.test(
+requires(BROWSER).test(
   "a copy is refused if its schema id means other data there, and an edit keeps its members",
-  { ignore },
   async () => {
     await using main = await startBroker({ http: "127.0.0.1:0" });
     await using other = await startBroker({ http: "127.0.0.1:0" });
@@ -236,7 +233,7 @@ Deno.test(
   },
 );
 
-Deno.test("an edited header keeps its line ends, and one in base64 says so", { ignore }, async () => {
+requires(BROWSER).test("an edited header keeps its line ends, and one in base64 says so", async () => {
   await using broker = await startBroker({ http: "127.0.0.1:0" });
   const rest = new Rest(broker.httpUrl);
   const binary = { key: "id", value: "<binary: see valueBase64>", valueBase64: "/wAB" };
@@ -258,9 +255,8 @@ Deno.test("an edited header keeps its line ends, and one in base64 says so", { i
   assert.deepEqual(complaints, []);
 });
 
-Deno.test(
+requires(BROWSER).test(
   "the page of a share group sends its dead letters back, and shows them as lag",
-  { ignore },
   async () => {
     await using broker = await startBroker({ http: "127.0.0.1:0", configs: SHARE_CONFIGS });
     using client = await WireClient.connect(broker.address);
@@ -285,7 +281,7 @@ Deno.test(
   },
 );
 
-Deno.test("a second try notices a deleted record and a new target", { ignore }, async () => {
+requires(BROWSER).test("a second try notices a deleted record and a new target", async () => {
   await using broker = await startBroker({ http: "127.0.0.1:0" });
   const sluice = async (line: string, input = "") => {
     const ran = await runCommand([...line.split(" "), "-b", bootstrapOf(broker.address)], { input });
@@ -311,7 +307,7 @@ Deno.test("a second try notices a deleted record and a new target", { ignore }, 
   assert.equal(await sluice("consume to --exit"), "1\n2\n");
 });
 
-Deno.test("a CSV export names refused columns and values that are not decoded", { ignore }, async () => {
+requires(BROWSER).test("a CSV export names refused columns and values that are not decoded", async () => {
   await using broker = await startBroker({ http: "127.0.0.1:0" });
   const rest = new Rest(broker.httpUrl);
   await rest.done("POST", "/topics/coded/produce", {
@@ -333,9 +329,8 @@ Deno.test("a CSV export names refused columns and values that are not decoded", 
   assert(await page.getByRole("button", { name: "Export", exact: true }).isDisabled());
 });
 
-Deno.test(
+requires(BROWSER).test(
   "a program's topics are folded, a key follows the hash, and a record is copied",
-  { ignore },
   async () => {
     await using broker = await startBroker({ http: "127.0.0.1:0" });
     const rest = new Rest(broker.httpUrl);

@@ -9,6 +9,7 @@ import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts
 import { offsetFetch } from "../../../src/protocol/messages/09_offset_fetch.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { createTopic, freshTopic } from "../../harness/requests.ts";
+import { requires } from "../../harness/requires.ts";
 import { WireClient } from "../../harness/wire.ts";
 import { groupAdminKinds } from "./admins/all.ts";
 
@@ -63,13 +64,12 @@ async function liveGroup(group: string, topic: string): Promise<AsyncDisposable>
 }
 
 for (const kind of groupAdminKinds) {
-  Deno.test({
+  requires(...kind.requirements).test({
     name: `groups: ${kind.name} lists, describes, moves and deletes them`,
     sanitizeOps: false,
     sanitizeResources: false,
     fn: async () => {
       await using client = await kind.start(bootstrapOf(shared.address));
-      if (client === null) return;
       const { list, describe, offsets, setOffset, forgetOffset, deleteGroup } = client.operations;
       using wire = await WireClient.connect(shared.address);
       const topic = freshTopic("groups");

@@ -7,13 +7,15 @@ import type { Member, MemberProgram } from "./members/member.ts";
 import { consumerPrograms, memberPrograms } from "./members/programs.ts";
 import { pause, World } from "./world.ts";
 import { TEST_SEED } from "../../harness/sample.ts";
+import { requires } from "../../harness/requires.ts";
 
 const seed = Number(Deno.env.get("SLUICE_SEED") ?? TEST_SEED);
 
-async function joinAll(world: World, programs: readonly MemberProgram[]): Promise<MemberProgram[]> {
-  const installed: MemberProgram[] = [];
-  for (const program of programs) if (await world.join(program) !== null) installed.push(program);
-  return installed;
+const allClients = [...memberPrograms, ...consumerPrograms].flatMap(({ requirements }) => requirements);
+
+async function joinAll(world: World, programs: readonly MemberProgram[]): Promise<readonly MemberProgram[]> {
+  for (const program of programs) await world.join(program);
+  return programs;
 }
 
 /** Members go and come; the seed decides which, and when. */
@@ -36,72 +38,70 @@ async function finish(world: World): Promise<void> {
   await world.untilAllCommitted();
 }
 
-Deno.test({
+requires(...allClients).test({
   name: `groups: clients of every kind share one group and survive members that die (seed ${seed})`,
   sanitizeOps: false,
   sanitizeResources: false,
   fn: async () => {
     await using world = await World.start({ partitions: 14, assignor: "roundrobin", seed });
-    const installed = await joinAll(world, memberPrograms);
+    const joined = await joinAll(world, memberPrograms);
     await world.untilShared();
-    await disturb(world, installed, 8);
+    await disturb(world, joined, 8);
     await finish(world);
   },
 });
 
 for (const assignor of ["range", "cooperative-sticky"]) {
-  Deno.test({
+  requires(...allClients).test({
     name: `groups: members on ${assignor} go on after the broker was killed (seed ${seed})`,
     sanitizeOps: false,
     sanitizeResources: false,
     fn: async () => {
       await using world = await World.start({ partitions: 8, assignor, seed });
       const programs = memberPrograms.filter(({ assignors }) => assignors.includes(assignor));
-      const installed = await joinAll(world, programs);
+      const joined = await joinAll(world, programs);
       await world.untilShared();
       await world.crashBroker();
-      await disturb(world, installed, 3);
+      await disturb(world, joined, 3);
       await finish(world);
     },
   });
 }
 
-Deno.test({
+requires(...allClients).test({
   name:
     `groups: members of the consumer protocol (KIP-848) survive members that die, and the broker (seed ${seed})`,
   sanitizeOps: false,
   sanitizeResources: false,
   fn: async () => {
     await using world = await World.start({ partitions: 8, assignor: "uniform", seed });
-    const installed = await joinAll(world, [...consumerPrograms, ...consumerPrograms]);
-    if (installed.length === 0) return;
+    const joined = await joinAll(world, [...consumerPrograms, ...consumerPrograms]);
     await world.untilShared();
     await world.crashBroker();
-    await disturb(world, installed, 5);
+    await disturb(world, joined, 5);
     await finish(world);
   },
 });
 
-Deno.test({
+requires(...allClients).test({
   name: `groups: members change to the consumer protocol (KIP-848) one by one, and back (seed ${seed})`,
   sanitizeOps: false,
   sanitizeResources: false,
   fn: async () => {
     await using world = await World.start({ partitions: 8, assignor: "range", seed });
     const classic = memberPrograms.filter(({ assignors }) => assignors.includes("range"));
-    const installed = await joinAll(world, classic);
+    const joined = await joinAll(world, classic);
     await world.untilShared();
     const changed: Member[] = [];
     for (const program of consumerPrograms) {
       const member = await world.join(program, "uniform");
-      if (member === null) continue;
       changed.push(member);
       await world.untilShared();
       await world.leave(world.members[0]!);
       await world.untilShared();
     }
     for (const member of changed) {
-      await world.join(installed[0]!);
+      await world.join(joined[0]!);
       await world.leave(member);
       await world.untilShared();
     }

@@ -76,8 +76,8 @@ export class World implements AsyncDisposable {
     return new World(broker, options);
   }
 
-  /** Starts a member; null when its client is not installed. Groups change their protocol with the assignor "uniform". */
-  async join(program: MemberProgram, assignor = this.#options.assignor): Promise<Member | null> {
+  /** Starts a member. Groups change their protocol with the assignor "uniform". */
+  async join(program: MemberProgram, assignor = this.#options.assignor): Promise<Member> {
     const settings: MemberSettings = {
       bootstrap: bootstrapOf(this.broker.address),
       group: GROUP,
@@ -89,7 +89,6 @@ export class World implements AsyncDisposable {
       commitMs: 200,
     };
     const words = await program.command(settings);
-    if (words === null) return null;
     const member = new Member(settings, words);
     this.members.push(member);
     return member;

@@ -2,7 +2,9 @@
 
 import assert from "node:assert/strict";
 import { exists, root } from "../../../scripts/checks/check.ts";
-import { denoPath, hasProgram } from "../../../scripts/runtimes.ts";
+import { denoPath } from "../../../scripts/runtimes.ts";
+import { debianPackage } from "../../harness/requirements.ts";
+import { requires } from "../../harness/requires.ts";
 import { IS_LONG } from "../../harness/sample.ts";
 import { cloneIn, emptyPlace, run } from "./place.ts";
 
@@ -48,56 +50,58 @@ Deno.test({
   assert.match(Deno.readTextFileSync(`${place.cwd}/package${settings}`), /^log\.dirs=/m);
 });
 
-Deno.test({
-  name:
-    "install: an upgrade of the Debian package leaves disabled what was disabled, and purging leaves records",
-  ignore: !hasProgram("deb-systemd-helper", ["--help"]),
-}, async () => {
-  const place = emptyPlace();
-  const system = `${place.cwd}/system`;
-  const write = (path: string, text: string) => {
-    Deno.mkdirSync(path.slice(0, path.lastIndexOf("/")), { recursive: true });
-    Deno.writeTextFileSync(path, text, { mode: 0o755 });
-  };
-  Deno.mkdirSync(`${system}/run/systemd/system`, { recursive: true });
-  write(
-    `${system}/usr/lib/systemd/system/sluice.service`,
-    Deno.readTextFileSync(`${root}scripts/deploy/sluice.service`),
-  );
-  for (const name of ["adduser", "install", "systemctl", "deb-systemd-invoke"]) {
-    write(`${place.cwd}/programs/${name}`, `#!/bin/sh\necho "$(basename "$0") $*" >>"${place.cwd}/calls"\n`);
-  }
-  const env = {
-    PATH: `${place.cwd}/programs:${Deno.env.get("PATH")}`,
-    DPKG_ROOT: system,
-    DPKG_MAINTSCRIPT_PACKAGE: "sluice",
-  };
-  const script = (name: string, ...args: string[]) =>
-    run(["sh", `${root}scripts/deploy/debian/${name}`, ...args], { ...place, env });
-  const link = `${system}/etc/systemd/system/multi-user.target.wants/sluice.service`;
-  const isEnabled = () => Array.from(Deno.readDirSync(link.slice(0, link.lastIndexOf("/")))).length > 0;
-  const invoked = () => {
-    const calls = Deno.readTextFileSync(`${place.cwd}/calls`).split("\n");
-    return calls.filter((call) => call.startsWith("deb-systemd-invoke")).map((call) => call.split(" ")[1]);
-  };
+requires(debianPackage("init-system-helpers", ["deb-systemd-helper", "--help"])).test(
+  "install: an upgrade of the Debian package leaves disabled what was disabled, and purging leaves records",
+  async () => {
+    const place = emptyPlace();
+    const system = `${place.cwd}/system`;
+    const write = (path: string, text: string) => {
+      Deno.mkdirSync(path.slice(0, path.lastIndexOf("/")), { recursive: true });
+      Deno.writeTextFileSync(path, text, { mode: 0o755 });
+    };
+    Deno.mkdirSync(`${system}/run/systemd/system`, { recursive: true });
+    write(
+      `${system}/usr/lib/systemd/system/sluice.service`,
+      Deno.readTextFileSync(`${root}scripts/deploy/sluice.service`),
+    );
+    for (const name of ["adduser", "install", "systemctl", "deb-systemd-invoke"]) {
+      write(
+        `${place.cwd}/programs/${name}`,
+        `#!/bin/sh\necho "$(basename "$0") $*" >>"${place.cwd}/calls"\n`,
+      );
+    }
+    const env = {
+      PATH: `${place.cwd}/programs:${Deno.env.get("PATH")}`,
+      DPKG_ROOT: system,
+      DPKG_MAINTSCRIPT_PACKAGE: "sluice",
+    };
+    const script = (name: string, ...args: string[]) =>
+      run(["sh", `${root}scripts/deploy/debian/${name}`, ...args], { ...place, env });
+    const link = `${system}/etc/systemd/system/multi-user.target.wants/sluice.service`;
+    const isEnabled = () => Array.from(Deno.readDirSync(link.slice(0, link.lastIndexOf("/")))).length > 0;
+    const invoked = () => {
+      const calls = Deno.readTextFileSync(`${place.cwd}/calls`).split("\n");
+      return calls.filter((call) => call.startsWith("deb-systemd-invoke")).map((call) => call.split(" ")[1]);
+    };
 
-  await script("postinst", "configure", "");
-  assert.equal(isEnabled(), true);
-  await script("prerm", "upgrade", "0.2.0");
-  await script("postinst", "configure", "0.1.0");
-  assert.equal(isEnabled(), true);
-  assert.deepEqual(invoked(), ["start", "restart"]);
+    await script("postinst", "configure", "");
+    assert.equal(isEnabled(), true);
+    await script("prerm", "upgrade", "0.2.0");
+    await script("postinst", "configure", "0.1.0");
+    assert.equal(isEnabled(), true);
+    assert.deepEqual(invoked(), ["start", "restart"]);
 
-  Deno.removeSync(link);
-  await script("postinst", "configure", "0.1.0");
-  assert.equal(isEnabled(), false);
+    Deno.removeSync(link);
+    await script("postinst", "configure", "0.1.0");
+    assert.equal(isEnabled(), false);
 
-  await script("prerm", "remove");
-  assert.equal(invoked().at(-1), "stop");
-  Deno.mkdirSync(`${system}/var/lib/sluice`, { recursive: true });
-  await script("postrm", "purge");
-  assert(Deno.statSync(`${system}/var/lib/sluice`).isDirectory);
-});
+    await script("prerm", "remove");
+    assert.equal(invoked().at(-1), "stop");
+    Deno.mkdirSync(`${system}/var/lib/sluice`, { recursive: true });
+    await script("postrm", "purge");
+    assert(Deno.statSync(`${system}/var/lib/sluice`).isDirectory);
+  },
+);
 
 Deno.test("install: the command of the image leaves its settings to the environment", () => {
   const command = /^CMD (.*)$/m.exec(Deno.readTextFileSync(`${root}scripts/deploy/Dockerfile`))?.[1];

@@ -3,7 +3,6 @@
 import { Admin, type SASLMechanismValue } from "@platformatic/kafka";
 import { Kafka, logLevel } from "kafkajs";
 import { javaProgram } from "../../../scripts/testing/java.ts";
-import { hasProgram } from "../../../scripts/runtimes.ts";
 import { connect } from "../../../src/package/client/client.ts";
 import {
   type Access,
@@ -14,7 +13,10 @@ import {
 } from "../../harness/client_access.ts";
 import { kafkaTools } from "../../harness/kafka_tools.ts";
 import { patientKafkaJs, patientPlatformatic } from "../../harness/patient_clients.ts";
+import { DEBIAN_LIBRDKAFKA, FRANZ_GO, NEWEST_LIBRDKAFKA } from "../../harness/requirements.ts";
+import type { Requirement } from "../../harness/requires.ts";
 import { startJsonLinesClient } from "../clients/json_lines_client.ts";
+import { KAFKA_TOOLS } from "../tools/requirement.ts";
 
 /** What is used, and how. */
 export interface Use extends Access {
@@ -28,11 +30,10 @@ export interface SecureClient extends AsyncDisposable {
   use(use: Use): Promise<unknown>;
 }
 
-/** A library; `start` is null where it is not installed. */
+/** A client library. */
 export interface SecureClientKind {
-  readonly start: (() => Promise<SecureClient | null>) | null;
-  /** Whether it may be missing on CI. */
-  readonly isOptional?: boolean;
+  readonly requirements: readonly Requirement[];
+  start(): Promise<SecureClient>;
 }
 
 async function useKafkaJs(access: Use): Promise<void> {
@@ -103,9 +104,8 @@ function librdkafka(python: string): Promise<SecureClient> {
   }));
 }
 
-async function java(): Promise<SecureClient | null> {
-  const tools = await kafkaTools();
-  if (tools === null) return null;
+async function java(): Promise<SecureClient> {
+  const tools = (await kafkaTools())!;
   const words = await javaProgram(`${here}SecureJava.java`, tools.classPath);
   return await startProcess("java", words, (access) => ({
     topic: access.topic,
@@ -123,17 +123,11 @@ const goClient = Deno.env.get("SLUICE_GO_CLIENT");
 
 /** All libraries that are tried. `.ci/run` installs what is not on npm. */
 export const secureClients: Readonly<Record<string, SecureClientKind>> = {
-  "sluice/client": { start: inProcess(useSluice) },
-  "kafkajs": { start: inProcess(useKafkaJs) },
-  "@platformatic/kafka": { start: inProcess(usePlatformatic) },
-  "Debian's librdkafka": {
-    start: hasProgram(DEBIAN_PYTHON, ["-c", "import confluent_kafka"])
-      ? () => librdkafka(DEBIAN_PYTHON)
-      : null,
-  },
-  "the newest librdkafka": { start: newestPython === undefined ? null : () => librdkafka(newestPython) },
-  "franz-go": {
-    start: goClient === undefined ? null : () => startProcess(goClient, [], (access) => access),
-  },
-  "Kafka's Java client": { start: java, isOptional: true },
+  "sluice/client": { requirements: [], start: inProcess(useSluice) },
+  "kafkajs": { requirements: [], start: inProcess(useKafkaJs) },
+  "@platformatic/kafka": { requirements: [], start: inProcess(usePlatformatic) },
+  "Debian's librdkafka": { requirements: [DEBIAN_LIBRDKAFKA], start: () => librdkafka(DEBIAN_PYTHON) },
+  "the newest librdkafka": { requirements: [NEWEST_LIBRDKAFKA], start: () => librdkafka(newestPython!) },
+  "franz-go": { requirements: [FRANZ_GO], start: () => startProcess(goClient!, [], (access) => access) },
+  "Kafka's Java client": { requirements: [KAFKA_TOOLS], start: java },
 };

@@ -9,6 +9,7 @@ import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";
 import { TestAuthority } from "../../harness/certificates.ts";
 import { startNode, type TestNode } from "../../harness/node.ts";
 import { freshTopic } from "../../harness/requests.ts";
+import { requires } from "../../harness/requires.ts";
 import { secureClients, type Use } from "./clients.ts";
 
 const directory = temporaryDirectory();
@@ -85,16 +86,13 @@ const keptOut: readonly Brought[] = [
   { listener: "LOGIN", authority: ca, mechanism: "OAUTHBEARER", token: tokens.wrong },
 ];
 
-for (const [name, { start, isOptional = false }] of Object.entries(secureClients)) {
-  Deno.test({
+for (const [name, { start, requirements }] of Object.entries(secureClients)) {
+  requires(...requirements).test({
     name: `security: ${name} is let in with certificates, passwords and tokens, and not with wrong ones`,
-    ignore: start === null && !isOptional && Deno.env.get("CI") === undefined,
     sanitizeOps: false,
     sanitizeResources: false,
     fn: async () => {
-      assert.ok(start !== null, `${name} is missing`);
       await using client = await start();
-      if (client === null) return;
       const use = ({ listener, ...brought }: Brought) => {
         const bootstrap = bootstrapOf(node.node.addresses.get(listener)!);
         return client.use({ ...brought, bootstrap, topic: freshTopic() });

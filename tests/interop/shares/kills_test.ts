@@ -13,8 +13,10 @@ import { temporaryDirectory } from "../../harness/broker.ts";
 import { startCluster } from "../../harness/cluster.ts";
 import { eventually, until } from "../../harness/eventually.ts";
 import { clientAt, numbers } from "../../harness/library/target.ts";
+import { GO, NEWEST_LIBRDKAFKA } from "../../harness/requirements.ts";
+import { type Requirement, requires } from "../../harness/requires.ts";
 import { SHARE_CONFIGS } from "../../harness/share_member.ts";
-import { javaClassPath } from "../clients/java.ts";
+import { JAVA_CLIENT, javaClassPath } from "../clients/java.ts";
 
 const here = new URL(".", import.meta.url).pathname;
 const python = Deno.env.get("SLUICE_PYTHON");
@@ -24,6 +26,7 @@ const [GROUP, TOPIC, LETTERS] = ["workers", "jobs", "dlq.jobs"];
 const JOBS_PER_SEND = 300;
 
 interface Library {
+  readonly requirement: Requirement;
   readonly ignore: boolean;
   /** The worker program and its first arguments. */
   command(): Promise<string[]>;
@@ -31,10 +34,12 @@ interface Library {
 
 const libraries: Readonly<Record<string, Library>> = {
   "confluent-kafka": {
-    ignore: python === undefined,
+    requirement: NEWEST_LIBRDKAFKA,
+    ignore: false,
     command: () => Promise.resolve([python!, "-B", `${here}worker.py`]),
   },
   "Kafka's Java client": {
+    requirement: JAVA_CLIENT,
     ignore: !isLongRun,
     async command() {
       const jars = await javaClassPath() ?? assert.fail("missing JDK or Maven");
@@ -43,6 +48,7 @@ const libraries: Readonly<Record<string, Library>> = {
     },
   },
   "franz-go": {
+    requirement: GO,
     ignore: !isLongRun,
     async command() {
       const program = `${temporaryDirectory()}/worker`;
@@ -101,56 +107,60 @@ function startWorker([program, ...args]: readonly string[], onAccepted: (value: 
   };
 }
 
-for (const [name, { ignore, command }] of Object.entries(libraries)) {
-  Deno.test(`workers on ${name} accept every record while nodes are killed`, { ignore }, async () => {
-    const program = await command();
-    await using cluster = await startCluster({
-      configs: { ...SHARE_CONFIGS, "group.share.heartbeat.interval.ms": 200 },
-    });
-    await using kafka = await clientAt({ bootstrap: cluster.bootstrap });
-    const { admin } = kafka;
-    await admin.createTopic({ topic: TOPIC, partitions: 3, replicationFactor: 3 });
-    const configs = { "errors.deadletterqueue.group.enable": "true" };
-    await admin.createTopic({ topic: LETTERS, partitions: 1, replicationFactor: 3, configs });
-    await admin.alterGroupConfigs({
-      group: GROUP,
-      configs: {
-        "share.auto.offset.reset": "earliest",
-        "share.delivery.count.limit": 10,
-        "errors.deadletterqueue.topic.name": LETTERS,
-      },
-    });
-    let sent = 0;
-    const accepted = new Set<string>();
-    const send = () => {
-      const jobs = numbers(JOBS_PER_SEND, sent).map((job) => ({ partition: job % 3, value: `job ${job}` }));
-      sent += jobs.length;
-      return kafka.send(TOPIC, jobs);
-    };
-    const words = [...program, cluster.bootstrap, GROUP, TOPIC];
-    await using one = startWorker(words, (value) => accepted.add(value));
-    await using two = startWorker(words, (value) => accepted.add(value));
+for (const [name, { requirement, ignore, command }] of Object.entries(libraries)) {
+  requires(requirement).test(
+    `workers on ${name} accept every record while nodes are killed`,
+    { ignore },
+    async () => {
+      const program = await command();
+      await using cluster = await startCluster({
+        configs: { ...SHARE_CONFIGS, "group.share.heartbeat.interval.ms": 200 },
+      });
+      await using kafka = await clientAt({ bootstrap: cluster.bootstrap });
+      const { admin } = kafka;
+      await admin.createTopic({ topic: TOPIC, partitions: 3, replicationFactor: 3 });
+      const configs = { "errors.deadletterqueue.group.enable": "true" };
+      await admin.createTopic({ topic: LETTERS, partitions: 1, replicationFactor: 3, configs });
+      await admin.alterGroupConfigs({
+        group: GROUP,
+        configs: {
+          "share.auto.offset.reset": "earliest",
+          "share.delivery.count.limit": 10,
+          "errors.deadletterqueue.topic.name": LETTERS,
+        },
+      });
+      let sent = 0;
+      const accepted = new Set<string>();
+      const send = () => {
+        const jobs = numbers(JOBS_PER_SEND, sent).map((job) => ({ partition: job % 3, value: `job ${job}` }));
+        sent += jobs.length;
+        return kafka.send(TOPIC, jobs);
+      };
+      const words = [...program, cluster.bootstrap, GROUP, TOPIC];
+      await using one = startWorker(words, (value) => accepted.add(value));
+      await using two = startWorker(words, (value) => accepted.add(value));
 
-    async function killEach(): Promise<void> {
-      for (const [role, find] of Object.entries(victims)) {
-        const before = sent;
-        await send();
-        await until(() => accepted.size > before, `the first job before ${role} is killed`);
-        // A new client has no old metadata.
-        const client = cluster.client();
-        const victim = await find(client);
-        await cluster.kill(victim);
-        await send();
-        await until(() => accepted.size === sent, `all jobs while ${role} is down`);
-        await eventually(async () => assert.equal((await admin.describeGroup({ group: GROUP })).lag, 0));
-        await cluster.start(victim);
-        await until(() => isReplicated(client), `node ${victim} to catch up`);
+      async function killEach(): Promise<void> {
+        for (const [role, find] of Object.entries(victims)) {
+          const before = sent;
+          await send();
+          await until(() => accepted.size > before, `the first job before ${role} is killed`);
+          // A new client has no old metadata.
+          const client = cluster.client();
+          const victim = await find(client);
+          await cluster.kill(victim);
+          await send();
+          await until(() => accepted.size === sent, `all jobs while ${role} is down`);
+          await eventually(async () => assert.equal((await admin.describeGroup({ group: GROUP })).lag, 0));
+          await cluster.start(victim);
+          await until(() => isReplicated(client), `node ${victim} to catch up`);
+        }
       }
-    }
 
-    await Promise.race([killEach(), one.failure, two.failure]);
-    assert.deepEqual(accepted, new Set(numbers(sent).map((job) => `job ${job}`)));
-    // A finished record without a dead letter was accepted.
-    assert.equal((await admin.describeTopic({ topic: LETTERS })).partitions[0]!.endOffset, 0);
-  });
+      await Promise.race([killEach(), one.failure, two.failure]);
+      assert.deepEqual(accepted, new Set(numbers(sent).map((job) => `job ${job}`)));
+      // A finished record without a dead letter was accepted.
+      assert.equal((await admin.describeTopic({ topic: LETTERS })).partitions[0]!.endOffset, 0);
+    },
+  );
 }

@@ -3,20 +3,20 @@
 import assert from "node:assert/strict";
 import { bootstrapOf, startBroker } from "../../harness/broker.ts";
 import { eventually } from "../../harness/eventually.ts";
-import { kafkaTools } from "../../harness/kafka_tools.ts";
+import { requires } from "../../harness/requires.ts";
 import { newQueue, send, SHARE_CONFIGS } from "../../harness/share_member.ts";
 import { WireClient } from "../../harness/wire.ts";
 import { startKafkaAdmin } from "../tools/kafka_admin.ts";
+import { KAFKA_TOOLS } from "../tools/requirement.ts";
 
 const configs = { ...SHARE_CONFIGS, "group.share.heartbeat.interval.ms": 200 };
 
-Deno.test({
+requires(KAFKA_TOOLS).test({
   name: "Kafka's console share consumer, its performance test and kafka-share-groups work",
-  ignore: await kafkaTools() === null,
   async fn() {
     await using broker = await startBroker({ configs });
     using client = await WireClient.connect(broker.address);
-    await using kafka = (await startKafkaAdmin(bootstrapOf(broker.address)))!;
+    await using kafka = await startKafkaAdmin(bootstrapOf(broker.address));
     const queue = await newQueue(client);
     const [group, topic] = [["--group", queue.groupId], ["--topic", queue.topic]];
     const consume = async (...words: string[]) =>

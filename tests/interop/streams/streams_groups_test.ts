@@ -16,9 +16,11 @@ import { startCluster } from "../../harness/cluster.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { kafkaTools } from "../../harness/kafka_tools.ts";
 import { WireClient } from "../../harness/wire.ts";
-import { assertCounts, compiled, Instances, Writer } from "./word_count.ts";
+import { assertCounts, compiled, Instances, KAFKA_STREAMS, Writer } from "./word_count.ts";
 import { runCommand } from "../../harness/command.ts";
 import { Scrape } from "../../harness/metrics.ts";
+import { requires } from "../../harness/requires.ts";
+import { KAFKA_TOOLS } from "../tools/requirement.ts";
 
 const GROUP = "word-count";
 const PATIENCE_MS = 180_000;
@@ -62,12 +64,11 @@ async function untilStable(address: Address, members: number) {
 
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
-Deno.test(
+requires(KAFKA_STREAMS, KAFKA_TOOLS).test(
   "streams groups: Kafka Streams counts and reports its metrics, and kafka-streams-groups shows its tasks",
   options,
   async () => {
-    const [classPath, tools] = [await compiled(), await kafkaTools()];
-    if (classPath === null || tools === null) return;
+    const [classPath, tools] = [await compiled(), (await kafkaTools())!];
     await using broker = await startBroker({ configs, http: "127.0.0.1:0" });
     const bootstrap = bootstrapOf(broker.address);
     using cluster = clientOf([broker.address]);
@@ -105,7 +106,7 @@ Deno.test(
   },
 );
 
-Deno.test(
+requires(KAFKA_STREAMS, KAFKA_TOOLS).test(
   "streams groups: three instances count every word once, through kills of one and of the coordinator",
   long,
   async () => {
@@ -116,7 +117,7 @@ Deno.test(
     const replicated = { "default.replication.factor": "3", "min.insync.replicas": "2" };
     await using nodes = await startCluster({ configs: { ...configs, ...session, ...replicated } });
     await createTopics(nodes.client(), topics(3));
-    const instances = new Instances((await compiled())!, nodes.bootstrap, "streams");
+    const instances = new Instances(await compiled(), nodes.bootstrap, "streams");
     const running = () => nodes.node(nodes.runningIds[0]!).address;
     try {
       for (let count = 0; count < 3; count++) instances.start();
@@ -143,7 +144,7 @@ Deno.test(
   },
 );
 
-Deno.test(
+requires(KAFKA_STREAMS, KAFKA_TOOLS).test(
   "streams groups: a running group goes from Kafka's directory to Sluice, and back",
   long,
   async () => {
@@ -152,7 +153,7 @@ Deno.test(
     let kafka = await startRealKafka(tools, { name: "handover", properties });
     const { port, controllerPort, dataDir } = kafka;
     const address = { host: "127.0.0.1", port };
-    const instances = new Instances((await compiled())!, bootstrapOf(address), "streams");
+    const instances = new Instances(await compiled(), bootstrapOf(address), "streams");
     const expected = new Map<string, number>();
     /** Counts some more words. Returns the ids of the members, and their tasks. */
     const count = async () => {

@@ -5,17 +5,17 @@
 
 import { createTopics } from "../../../src/client/admin/topics.ts";
 import { startCluster } from "../../harness/cluster.ts";
-import { assertCounts, compiled, Instances, Writer } from "./word_count.ts";
+import { requires } from "../../harness/requires.ts";
+import { assertCounts, compiled, Instances, KAFKA_STREAMS, Writer } from "./word_count.ts";
 
 const ROUNDS = 2;
 
-Deno.test({
+requires(KAFKA_STREAMS).test({
   name: "streams: exactly_once_v2 counts every word once, whatever is killed",
   sanitizeOps: false,
   sanitizeResources: false,
   async fn() {
     const classPath = await compiled();
-    if (classPath === null) return;
     await using nodes = await startCluster({
       configs: {
         "default.replication.factor": "3",

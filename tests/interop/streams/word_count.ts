@@ -6,6 +6,7 @@ import type { Cluster } from "../../../src/client/cluster.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { until } from "../../harness/eventually.ts";
+import { javaLibraries } from "../../harness/requirements.ts";
 import { runSluice } from "../../harness/sluice_command.ts";
 
 const here = new URL(".", import.meta.url).pathname;
@@ -13,10 +14,13 @@ const WORDS = ["ant", "bee", "cat", "dog", "eel", "fox", "gnu", "hen"];
 /** How long the counts may take to be complete once nothing fails any more. */
 const TIMEOUT_MS = 180_000;
 
-/** The class path and the compiled program; null without a JDK or without Maven's jars. */
-export async function compiled(): Promise<string | null> {
-  const jars = await mavenClassPath(`${here}pom.xml`);
-  return jars === null ? null : await compileJava(`${here}WordCount.java`, jars);
+const jars = await mavenClassPath(`${here}pom.xml`);
+export const KAFKA_STREAMS = javaLibraries("Kafka Streams", jars);
+
+/** Compiles the application, and returns its class path. */
+export function compiled(): Promise<string> {
+  if (jars === null) throw new Error("Maven cannot resolve Kafka Streams");
+  return compileJava(`${here}WordCount.java`, jars);
 }
 
 export class Instances {

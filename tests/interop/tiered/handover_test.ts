@@ -9,6 +9,7 @@ import { runCommand } from "../../harness/command.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";
 import { kafkaTools } from "../../harness/kafka_tools.ts";
 import { createTopic, offsetOf, untilLed } from "../../harness/requests.ts";
+import { requires } from "../../harness/requires.ts";
 import {
   createTiered,
   deleteBelow,
@@ -19,6 +20,7 @@ import {
   TIME_0,
 } from "../../harness/tiered.ts";
 import { WireClient } from "../../harness/wire.ts";
+import { KAFKA_TOOLS } from "../tools/requirement.ts";
 
 const tools = await kafkaTools();
 const place = { topic: "orders" };
@@ -53,10 +55,9 @@ async function startKafka(name: string, folder: string) {
   });
 }
 
-Deno.test({
+requires(KAFKA_TOOLS).test({
   name:
     "handover: Apache Kafka serves what is only in remote storage, of all epochs and without deleted records",
-  ignore: tools === null,
   async fn() {
     const [name, folder] = ["handover", temporaryDirectory()];
     const dataDir = `${tools!.workDir}/${name}`;

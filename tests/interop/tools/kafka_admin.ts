@@ -89,10 +89,10 @@ export interface KafkaAdmin extends AsyncDisposable {
   done(name: ToolName, ...words: string[]): Promise<string>;
 }
 
-/** Starts the JVM; null where there is none, or no Maven that can resolve Kafka's jars. */
-export async function startKafkaAdmin(bootstrap: string): Promise<KafkaAdmin | null> {
+/** Starts the JVM. The test must require `KAFKA_TOOLS`. */
+export async function startKafkaAdmin(bootstrap: string): Promise<KafkaAdmin> {
   const tools = await kafkaTools();
-  if (tools === null) return null;
+  if (tools === null) throw new Error("Maven cannot resolve the Kafka tools");
   const words = await javaProgram(`${here}KafkaTools.java`, tools.classPath, 384);
   const client = await startJsonLinesClient("kafka-tools", "java", [...words, bootstrap]);
   const operations = client.admin as unknown as KafkaAdminOperations & {

@@ -1,8 +1,9 @@
 /** The administrators of all clients. */
 
 import { javaProgram } from "../../../../scripts/testing/java.ts";
-import { hasProgram } from "../../../../scripts/runtimes.ts";
-import { javaClassPath } from "../../clients/java.ts";
+import { pythonModule } from "../../../harness/requirements.ts";
+import type { Requirement } from "../../../harness/requires.ts";
+import { JAVA_CLIENT, javaClassPath } from "../../clients/java.ts";
 import { startJsonLinesClient } from "../../clients/json_lines_client.ts";
 import type { GroupAdminClient, GroupOperations } from "./admin.ts";
 import { kafkaJsAdmin } from "./kafkajs_admin.ts";
@@ -11,10 +12,11 @@ import { platformaticAdmin } from "./platformatic_admin.ts";
 const here = new URL(".", import.meta.url).pathname;
 const PYTHON = "/usr/bin/python3";
 
-/** A way to start one; it gives null when the client is not installed. */
+/** An admin client, and how to start it. */
 export interface GroupAdminKind {
   readonly name: string;
-  start(bootstrap: string): Promise<GroupAdminClient | null>;
+  readonly requirements: readonly Requirement[];
+  start(bootstrap: string): Promise<GroupAdminClient>;
 }
 
 async function program(name: string, words: readonly string[]): Promise<GroupAdminClient> {
@@ -30,23 +32,21 @@ async function program(name: string, words: readonly string[]): Promise<GroupAdm
 function python(name: string, module: string, file: string): GroupAdminKind {
   return {
     name,
-    start: async (bootstrap) =>
-      hasProgram(PYTHON, ["-c", `import ${module}`])
-        ? await program(name, [PYTHON, "-B", here + file, bootstrap])
-        : null,
+    requirements: [pythonModule(module)],
+    start: (bootstrap) => program(name, [PYTHON, "-B", here + file, bootstrap]),
   };
 }
 
 export const groupAdminKinds: readonly GroupAdminKind[] = [
-  { name: "kafkajs", start: kafkaJsAdmin },
-  { name: "@platformatic/kafka", start: platformaticAdmin },
+  { name: "kafkajs", requirements: [], start: kafkaJsAdmin },
+  { name: "@platformatic/kafka", requirements: [], start: platformaticAdmin },
   python("confluent-kafka", "confluent_kafka", "confluent_admin.py"),
   python("kafka-python", "kafka", "kafka_python_admin.py"),
   {
     name: "java",
+    requirements: [JAVA_CLIENT],
     start: async (bootstrap) => {
-      const jars = await javaClassPath();
-      if (jars === null) return null;
+      const jars = (await javaClassPath())!;
       const options = await javaProgram(`${here}JavaGroups.java`, jars, 128);
       return await program("java", ["java", ...options, bootstrap]);
     },

@@ -1,6 +1,7 @@
 /** Members of a group as processes of their own, each on another client, which can be killed with -9. */
 
 import type { MemberLine, MemberSettings } from "./settings.ts";
+import type { Requirement } from "../../../harness/requires.ts";
 
 /** A record that a member has shown. */
 export interface Delivery {
@@ -13,8 +14,9 @@ export interface Delivery {
 export interface MemberProgram {
   readonly name: string;
   readonly assignors: readonly string[];
-  /** The command line; null when the client is not installed. */
-  command(settings: MemberSettings): Promise<readonly string[] | null>;
+  readonly requirements: readonly Requirement[];
+  /** The command line. */
+  command(settings: MemberSettings): Promise<readonly string[]>;
 }
 
 const running = new Set<Deno.ChildProcess>();

@@ -1,8 +1,9 @@
 /** The members: every client that the tests know, and our own command line. */
 
 import { javaProgram } from "../../../../scripts/testing/java.ts";
-import { denoPath, hasProgram } from "../../../../scripts/runtimes.ts";
-import { javaClassPath } from "../../clients/java.ts";
+import { denoPath } from "../../../../scripts/runtimes.ts";
+import { KCAT, NEWEST_LIBRDKAFKA, pythonModule } from "../../../harness/requirements.ts";
+import { JAVA_CLIENT, javaClassPath } from "../../clients/java.ts";
 import type { MemberProgram } from "./member.ts";
 import type { MemberSettings } from "./settings.ts";
 
@@ -13,8 +14,9 @@ const newestPython = Deno.env.get("SLUICE_PYTHON");
 
 const kcat: MemberProgram = {
   name: "kcat",
+  requirements: [KCAT],
   assignors: ["range", "roundrobin", "cooperative-sticky"],
-  command: (settings) => Promise.resolve(hasProgram("kcat", ["-V"]) ? kcatWords(settings) : null),
+  command: (settings) => Promise.resolve(kcatWords(settings)),
 };
 
 function kcatWords(settings: MemberSettings): string[] {
@@ -36,6 +38,7 @@ function kcatWords(settings: MemberSettings): string[] {
 
 const sluice: MemberProgram = {
   name: "sluice",
+  requirements: [],
   assignors: ["range", "roundrobin", "cooperative-sticky"],
   command: (settings) =>
     Promise.resolve([
@@ -53,6 +56,7 @@ function denoProgram(name: string, file: string, assignors: readonly string[]): 
   return {
     name,
     assignors,
+    requirements: [],
     command: (settings) =>
       Promise.resolve([denoPath(), "run", "-A", "--no-check", here + file, JSON.stringify(settings)]),
   };
@@ -66,33 +70,30 @@ function pythonProgram(
   return {
     name,
     assignors,
-    command: (settings) =>
-      Promise.resolve(
-        hasProgram(PYTHON, ["-c", `import ${module}`])
-          ? [PYTHON, "-B", here + file, JSON.stringify(settings)]
-          : null,
-      ),
+    requirements: [pythonModule(module)],
+    command: (settings) => Promise.resolve([PYTHON, "-B", here + file, JSON.stringify(settings)]),
   };
 }
 
 const java: MemberProgram = {
   name: "java",
+  requirements: [JAVA_CLIENT],
   assignors: ["range", "roundrobin", "cooperative-sticky", "uniform"],
   command: async (settings) => {
-    const jars = await javaClassPath();
-    if (jars === null) return null;
+    const jars = (await javaClassPath())!;
     const words = await javaProgram(`${here}JavaMember.java`, jars, 128);
     return ["java", ...words, JSON.stringify(settings)];
   },
 };
 
-/** The newest librdkafka, where it is installed. */
+/** The newest librdkafka. */
 const newestLibrdkafka: MemberProgram = {
   name: "newest confluent-kafka",
+  requirements: [NEWEST_LIBRDKAFKA],
   assignors: ["range", "roundrobin", "cooperative-sticky", "uniform"],
   command: (settings) => {
     const words = ["-B", `${here}confluent_member.py`, JSON.stringify(settings)];
-    return Promise.resolve(newestPython === undefined ? null : [newestPython, ...words]);
+    return Promise.resolve([newestPython!, ...words]);
   },
 };
 
