@@ -4,6 +4,7 @@
  * a cluster connection saved with `sluice context set`.
  */
 
+import { isSecretConfig } from "../../config/client_config.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { AccessFor } from "../../http/remote/logins.ts";
 import type { RemoteCluster } from "../../http/remote/server.ts";
@@ -33,15 +34,24 @@ export async function clustersOf(
   context: CliContext,
   { hasLogin }: { readonly hasLogin: boolean },
 ): Promise<RemoteCluster[]> {
-  const open = (options: DashboardOptions) =>
+  const open = (options: DashboardOptions & RegistryOptions) =>
     hasLogin ? accessForUsers(options, context) : accessOf(options, context);
   const { options, inUse } = await withClientConfig(given, context);
   const isNamed = given.context !== undefined || (inUse === null &&
     Boolean(options.bootstrap ?? options.clientConfig ?? context.process.env("SLUICE_BOOTSTRAP")));
   const names = isNamed ? [] : contextNames(context).sort();
   const first = inUse?.name ?? names[0];
+  const isUnselected = inUse === null && names.length > 1;
+  if (
+    isUnselected && (given.passwordFile !== undefined || given.set.some(([name]) => isSecretConfig(name)))
+  ) {
+    throw new UsageError(
+      "no context is in use, so the credentials on the command line belong to no cluster; set SLUICE_CONTEXT to " +
+        `one of ${names.join(", ")}`,
+    );
+  }
   const access = await open(
-    first === undefined ? options : { ...options, clientConfig: contextFile(first, context) },
+    first === undefined ? options : { ...options, clientConfig: contextFile(first, context), isUnselected },
   );
   if (first === undefined) {
     // Only the bootstrap address is needed here. It is the same for every user, so a dummy user name and password are
@@ -61,15 +71,16 @@ export async function clustersOf(
         cert: undefined,
         registry: undefined,
         set: [],
+        isUnselected: true,
       };
       clusters.push({
         name,
-        access: await open({ ...given, ...own, context: name }),
+        access: await open({ ...given, ...own, context: name, clientConfig: contextFile(name, context) }),
       });
     } catch (error) {
       if (!(error instanceof UsageError || error instanceof CommandError)) throw error;
       const hint = error instanceof MissingPassword
-        ? ` (flags with credentials apply only to "${first}"; save them in this context)`
+        ? ` (flags and SLUICE_PASSWORD apply only to "${first}"; save the password in this context)`
         : "";
       await sayLine(
         context,

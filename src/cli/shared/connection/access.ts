@@ -22,6 +22,8 @@ export interface Access {
   readonly network: Network;
   /** The SASL authentication; null if the security protocol has none. */
   readonly login: ClientLogin | null;
+  /** Whether any server at a broker's address would receive the password or token: with neither TLS nor SCRAM. */
+  readonly exposesSecret?: boolean;
   /** Whether this client presents a TLS certificate to brokers. */
   readonly hasCertificate: boolean;
   /** The value of `bootstrap.servers`; null when it is not set. */
@@ -48,7 +50,8 @@ export async function accessOf(
   if (unused.length > 0) {
     await warn(`sasl.jaas.config: authentication ignores these options: ${unused.join(", ")}`);
   }
-  return { ...await clientNetwork(config, platform), login, bootstrap };
+  const exposesSecret = login !== null && !isEncrypted && !login.mechanism.startsWith("SCRAM-");
+  return { ...await clientNetwork(config, platform), login, bootstrap, exposesSecret };
 }
 
 async function clientConfig(options: AccessOptions, context: CliContext): Promise<ClientConfig> {

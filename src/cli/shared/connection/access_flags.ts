@@ -42,4 +42,9 @@ export const accessFlagsOfTopics = {
 export type AccessOptions = ValuesOf<typeof accessFlags> & {
   /** Returns true for a config that the command handles itself. Such configs are not passed to the client. */
   readonly isOwnConfig?: (name: string) => boolean;
+  /**
+   * True for a context that the command opens although the user has not selected it. SLUICE_PASSWORD and
+   * SLUICE_REGISTRY belong to the selected cluster, so they do not apply.
+   */
+  readonly isUnselected?: boolean;
 };

@@ -26,7 +26,9 @@ export function jaasOfUser(user: string, password?: string): string {
 }
 
 /** Returns the sources from which a user's password may be read. */
-export function placeOfPassword(user: string, { passwordFile }: AccessOptions): PasswordPlace {
+export function placeOfPassword(user: string, options: AccessOptions): PasswordPlace {
+  const { passwordFile, isUnselected, clientConfig } = options;
+  if (isUnselected) return { question: `Password of ${user} for ${clientConfig}: ` };
   const question = `Password of ${user}: `;
   return { file: passwordFile, flag: "--password-file", variable: "SLUICE_PASSWORD", question };
 }

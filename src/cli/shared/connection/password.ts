@@ -9,12 +9,12 @@ import type { InputStream } from "../../../platform/process.ts";
 import { type CliContext, ExitCode, say } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
 
-/** The possible sources of a password. */
+/** The possible sources of a password. Without `flag` and `variable`, only the prompt remains. */
 export interface PasswordPlace {
   /** A file whose first line is the password; "-" means standard input. */
-  readonly file: string | undefined;
-  readonly flag: string;
-  readonly variable: string;
+  readonly file?: string | undefined;
+  readonly flag?: string;
+  readonly variable?: string;
   /** The prompt on the terminal. */
   readonly question: string;
 }
@@ -24,7 +24,7 @@ export class MissingPassword extends UsageError {}
 
 /** Whether a password is given, so that no prompt is needed. */
 export function hasPassword({ file, variable }: PasswordPlace, { process }: CliContext): boolean {
-  return file !== undefined || Boolean(process.env(variable));
+  return file !== undefined || Boolean(variable && process.env(variable));
 }
 
 /**
@@ -35,7 +35,7 @@ export async function readPassword(place: PasswordPlace, context: CliContext): P
   const { process } = context;
   const password = place.file !== undefined
     ? await fromFile(place.file, context)
-    : process.env(place.variable) || await ask(place, context);
+    : (place.variable && process.env(place.variable)) || await ask(place, context);
   if (password === "") throw new UsageError("the password is empty");
   return password;
 }
@@ -95,9 +95,8 @@ export async function readLine(stdin: InputStream): Promise<Uint8Array> {
 async function ask({ question, flag, variable }: PasswordPlace, context: CliContext): Promise<string> {
   const { stdin } = context.process;
   if (!stdin.isTerminal || stdin.setRaw === undefined) {
-    throw new MissingPassword(
-      `missing password, and there is no terminal to ask for it; pass ${flag} FILE or set ${variable}`,
-    );
+    const advice = flag === undefined ? "" : `; pass ${flag} FILE or set ${variable}`;
+    throw new MissingPassword(`missing password, and there is no terminal to ask for it${advice}`);
   }
   await say(context, question);
   stdin.setRaw(true);

@@ -7,12 +7,19 @@ import { describeBrokerConfigs } from "../../../admin/configs/operations.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import { ClientConfig, forRegistry } from "../../../config/client_config.ts";
-import { formatAddress, isLoopback, isWildcard, parseAddress } from "../../../platform/network/address.ts";
+import {
+  formatAddress,
+  isLoopback,
+  isWildcard,
+  parseAddress,
+  parseAddresses,
+} from "../../../platform/network/address.ts";
 import type { Address } from "../../../platform/network/network.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { passwordOf } from "../../../security/sasl/login_choice.ts";
 import { tlsStores } from "../../../security/ssl_configs.ts";
 import { clientSettings } from "../connection/access.ts";
+import type { AccessOptions } from "../connection/access_flags.ts";
 import {
   connectionFlags,
   type ConnectionOptions,
@@ -31,7 +38,7 @@ import { parseUrl } from "../../../admin/schemas/registry_url.ts";
 
 export const registryFlags = { registry: registryFlag, ...connectionFlags };
 
-export interface RegistryOptions extends ConnectionOptions {
+export interface RegistryOptions extends ConnectionOptions, Pick<AccessOptions, "isUnselected"> {
   readonly registry: string | undefined;
   /** Whether the login for the brokers is that of a visitor of the dashboard. */
   readonly isVisitor?: boolean;
@@ -49,7 +56,7 @@ export async function openRegistry(given: RegistryOptions, context: CliContext):
   const credentials = await tlsStores(sslConfigsOf(config, context.platform));
   const access = {
     url: named ?? await registryOfCluster(given, context),
-    ...await loginOf(settings, context),
+    ...await (isOtherRegistry(settings) ? loginOfFlags(settings, context) : loginOf(settings, context)),
     credentials: credentials.trusted === null && credentials.chain === null ? null : credentials,
     timeoutMs: given.timeout,
   };
@@ -66,7 +73,9 @@ async function settingsOf(given: RegistryOptions, context: CliContext) {
   const { options, inUse } = await withClientConfig(given, context);
   const config = new ClientConfig(forRegistry(clientSettings(options, context)));
   const configured = config.get("schema.registry.url")?.[0];
-  let variable = given.registry ? undefined : context.process.env("SLUICE_REGISTRY") || undefined;
+  let variable = given.registry || given.isUnselected
+    ? undefined
+    : context.process.env("SLUICE_REGISTRY") || undefined;
   if (variable !== undefined && inUse !== null && variable !== configured) {
     const name = `the context "${inUse.name}"`;
     // A context given with --context overrides the variable if it has its own registry, or if SLUICE_BOOTSTRAP suggests
@@ -80,8 +89,43 @@ async function settingsOf(given: RegistryOptions, context: CliContext) {
   return {
     config,
     options,
+    /** The context that applies although the command line does not name it; null if there is none. */
+    implied: given.context === undefined ? inUse : null,
     isVisitor: given.isVisitor === true,
     named: url === undefined ? null : parseUrl(url),
+  };
+}
+
+type RegistrySettings = Awaited<ReturnType<typeof settingsOf>>;
+type RegistryLogin = Pick<RegistryAccess, "login" | "loginOnRequest">;
+
+/**
+ * Whether --registry or SLUICE_REGISTRY names a registry that the saved credentials were not given for. A config file
+ * may state its registry. Otherwise the broker password of an implied context is only for the hosts of its brokers.
+ */
+function isOtherRegistry({ config, named, implied }: RegistrySettings): boolean {
+  if (named === null) return false;
+  const { origin, hostname } = new URL(named);
+  const configured = config.get("schema.registry.url");
+  if (configured?.length) return configured.every((url) => new URL(parseUrl(url)).origin !== origin);
+  if (implied === null || basicAuthOf(config) !== null) return false;
+  const bootstrap = (config.get("bootstrap.servers") ?? []).flatMap((text) => parseAddresses(text));
+  const host = hostname.replace(/^\[|\]$/g, "");
+  return [...bootstrap, ...implied.met?.brokers ?? []].every((broker) => broker.host.toLowerCase() !== host);
+}
+
+/** Like {@link loginOf}, but without the credentials in the config file. */
+async function loginOfFlags(settings: RegistrySettings, context: CliContext): Promise<RegistryLogin> {
+  const { options, named } = settings;
+  const config = new ClientConfig(
+    forRegistry(clientSettings({ ...options, clientConfig: undefined }, context)),
+  );
+  const refusal =
+    `${named} requires authentication, but the credentials in ${options.clientConfig} are for ` +
+    "another server; pass --user NAME, or add this URL to schema.registry.url in that file";
+  return {
+    loginOnRequest: () => Promise.reject(new RegistryRefusal(refusal, 40301)),
+    ...await loginOf({ ...settings, config }, context),
   };
 }
 
@@ -92,9 +136,9 @@ async function settingsOf(given: RegistryOptions, context: CliContext) {
  * visitor sees no warning, so their password is then sent only for that realm.
  */
 async function loginOf(
-  { config, options, named, isVisitor }: Awaited<ReturnType<typeof settingsOf>>,
+  { config, options, named, isVisitor }: RegistrySettings,
   context: CliContext,
-): Promise<Pick<RegistryAccess, "login" | "loginOnRequest">> {
+): Promise<RegistryLogin> {
   const own = basicAuthOf(config);
   if (own !== null && (named !== null || !isVisitor)) return { login: own };
   const login = passwordOf(await jaasWithPassword(config, options, context));

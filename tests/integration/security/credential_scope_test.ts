@@ -1,0 +1,105 @@
+/** A password goes only to the cluster or registry that it was given for. */
+
+import assert from "node:assert/strict";
+import { freePort } from "../../../scripts/testing/free_ports.ts";
+import { jaasOfUser } from "../../../src/cli/shared/connection/login.ts";
+import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";
+import { runCommand } from "../../harness/command.ts";
+import { startDashboard } from "../../harness/dashboard_process.ts";
+import { eventually } from "../../harness/eventually.ts";
+import { startNode } from "../../harness/node.ts";
+import { Rest } from "../../harness/rest.ts";
+
+/** Saves contexts whose brokers are down, and returns the environment in which commands find them. */
+function saveContexts(contexts: Readonly<Record<string, string>>) {
+  const XDG_CONFIG_HOME = temporaryDirectory();
+  Deno.mkdirSync(`${XDG_CONFIG_HOME}/sluice`);
+  for (const [name, configs] of Object.entries(contexts)) {
+    const text = `bootstrap.servers=127.0.0.2:${freePort()}\n${configs}\n`;
+    Deno.writeTextFileSync(`${XDG_CONFIG_HOME}/sluice/${name}.properties`, text);
+  }
+  return { XDG_CONFIG_HOME };
+}
+
+/** Starts a registry that requires authentication, and records the credentials that it receives. */
+function startRegistry() {
+  const received: string[] = [];
+  const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, ({ headers }) => {
+    const encoded = headers.get("authorization")?.split(" ")[1];
+    if (encoded === undefined) {
+      return new Response("", { status: 401, headers: { "www-authenticate": 'Basic realm="sluice"' } });
+    }
+    received.push(atob(encoded));
+    return Response.json([]);
+  });
+  return {
+    url: `http://127.0.0.1:${server.addr.port}`,
+    received,
+    [Symbol.asyncDispose]: () => server.shutdown(),
+  };
+}
+
+const asUser = (user: string, password?: string) => `sasl.jaas.config=${jaasOfUser(user, password)}`;
+
+Deno.test("the dashboard applies SLUICE_PASSWORD and SLUICE_REGISTRY only to the context in use", async () => {
+  await using registry = startRegistry();
+  await using dashboard = await startDashboard(["--timeout", "1s"], {
+    ...saveContexts({ prod: asUser("admin"), other: asUser("bob"), saved: asUser("eve", "of-saved") }),
+    SLUICE_CONTEXT: "prod",
+    SLUICE_PASSWORD: "of-prod",
+    SLUICE_REGISTRY: registry.url,
+  });
+  await eventually(() => assert.match(dashboard.said(), /"other" is left out: missing password/));
+  await new Rest(dashboard.url).refused(404, "GET", "/clusters/other/topics");
+  await (await fetch(`${dashboard.url}/clusters/saved/subjects`)).text();
+  assert.deepEqual(registry.received.filter((login) => login !== "admin:of-prod"), []);
+});
+
+Deno.test("the dashboard gives a password to none of several contexts if none is in use", async () => {
+  const env = { ...saveContexts({ a: asUser("ann"), b: asUser("bob") }), SLUICE_PASSWORD: "of-b" };
+  assert.match((await runCommand(["dashboard"], { env })).stderr, /missing password/);
+  const { stderr } = await runCommand(["dashboard", "--password-file", "-"], { env, input: "of-b\n" });
+  assert.match(stderr, /no context is in use.*one of a, b/);
+});
+
+Deno.test("a dashboard with a login page leaves out each context that cannot check passwords", async () => {
+  const env = { ...saveContexts({ prod: "", open: "security.protocol=PLAINTEXT" }), SLUICE_CONTEXT: "prod" };
+  await using dashboard = await startDashboard(["--login"], env);
+  await eventually(() => assert.match(dashboard.said(), /"open" is left out: .*cannot check the passwords/));
+});
+
+Deno.test("the saved credentials of a context do not go to the registry of another cluster", async () => {
+  await using registry = startRegistry();
+  const saved = saveContexts({
+    own: `schema.registry.url=${registry.url}\nbasic.auth.user.info=ann:of-own`,
+    external: "schema.registry.url=http://127.0.0.2:8081\nbasic.auth.user.info=ann:of-external",
+    builtIn: asUser("ann", "of-built-in"),
+  });
+  const list = (SLUICE_CONTEXT: string, ...flags: string[]) =>
+    runCommand(["schema", "list", "--registry", registry.url, ...flags], {
+      env: { ...saved, SLUICE_CONTEXT, SLUICE_PASSWORD: "given" },
+    });
+  for (const name of ["external", "builtIn"]) {
+    assert.match((await list(name)).stderr, /credentials in .* are for another server/);
+  }
+  assert.deepEqual(registry.received, []);
+  await list("own");
+  await list("external", "--user", "bob");
+  assert.deepEqual(new Set(registry.received), new Set(["ann:of-own", "bob:given"]));
+});
+
+Deno.test("a context does not send an unencrypted PLAIN password to a cached broker address", async () => {
+  await using node = await startNode({
+    "listeners": "SASL_PLAINTEXT://127.0.0.1:0",
+    "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256",
+    "cluster.first.users": "ann:secret",
+  });
+  const codes = [];
+  for (const mechanism of ["SCRAM-SHA-256", "PLAIN"]) {
+    const env = saveContexts({ moved: `${asUser("ann", "secret")}\nsasl.mechanism=${mechanism}` });
+    const cached = `${node.node.clusterId} ${bootstrapOf(node.address)}\n`;
+    Deno.writeTextFileSync(`${env.XDG_CONFIG_HOME}/sluice/moved.brokers`, cached);
+    codes.push((await runCommand(["topic", "list", "--context", "moved", "--timeout", "5s"], { env })).code);
+  }
+  assert.deepEqual(codes, [0, 3]);
+});
