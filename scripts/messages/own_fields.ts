@@ -93,6 +93,13 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     ...storedEpoch,
   ],
   "ShareAcknowledgeResponse.responses.partitions": storedEpoch,
+  DefaultPrincipalData: [
+    "/** Sluice extension: the authenticated user who impersonates this one, for the audit log. */",
+    'via: struct("0+", {',
+    '  name: string("0+"),',
+    '  host: string("0+"),',
+    '}, { nullable: "0+", default: null, tag: OWN_TAGS }),',
+  ],
   MetadataRequest: [
     "/** Sluice extension: asks for `clockMs`. */",
     'wantsClock: bool("9+", { tag: OWN_TAGS }),',

@@ -30,6 +30,12 @@ const openConnection = named(
     host: string({ description: "The address of the client." }),
     port: integer(),
     user: nullable(string({ description: "Null until the client has authenticated." })),
+    via: nullable(struct({
+      user: string({
+        description: "The authenticated user who impersonates `user`, such as a node for HTTP.",
+      }),
+      host: string({ description: "The real address of the connection." }),
+    })),
     clientId: nullable(string()),
     software: nullable(
       string({ description: "The name and version of the client's library, if it has sent them." }),
@@ -94,8 +100,10 @@ export const listConnections = operation({
     const totals = clientTotals(listed.map((one) => one.metrics));
     const matching = listed
       .map(({ metrics: _parts, ...one }, index) => ({ ...one, ...metrics && { metrics: totals[index]! } }))
-      .filter(({ user, clientId, host, software }) =>
-        [user, clientId, host, software].some((name) => name?.toLowerCase().includes(text))
+      .filter(({ user, clientId, host, software, via }) =>
+        [user, clientId, host, software, via?.user, via?.host].some((name) =>
+          name?.toLowerCase().includes(text)
+        )
       )
       .sort((a, b) => b.receivedBytes + b.sentBytes - a.receivedBytes - a.sentBytes);
     return {

@@ -24,7 +24,9 @@ async function connectionCount(cluster: Cluster, user: string): Promise<number |
     ),
   );
   if (responses.every((response) => response === null)) return null;
-  return responses.flatMap((response) => response?.connections ?? []).filter((one) => one.user === user)
+  return responses.flatMap((response) => response?.connections ?? []).filter((one) =>
+    one.user === user || one.via?.user === user
+  )
     .length;
 }
 

@@ -4,6 +4,7 @@ import { mapSteps } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { listConnections } from "../../protocol/own/list_connections.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
+import { impersonatorOf } from "../../security/principal.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
@@ -29,14 +30,16 @@ export function listConnectionsHandler(broker: BrokerContext): Handler {
       !onlyThrottled || activity.throttledUntilMs > sinceMs
     );
     const connections = yield* mapSteps(listed, (connection) => {
-      const { listener, remote, activity, lastActiveMs, idle } = connection;
+      const { listener, remote, activity, lastActiveMs, idle, principal } = connection;
+      const via = impersonatorOf(principal);
       const nowMs = clock.monotonicMs();
       return {
         ...activity,
         listener,
-        host: remote.host,
+        host: shortened(remote.host)!,
         port: remote.port,
-        user: connection.isLoggedIn ? shortened(connection.principal.name) : null,
+        user: connection.isLoggedIn ? shortened(principal.name) : null,
+        via: via === undefined ? null : { user: shortened(via.name)!, host: principal.viaHost! },
         clientId: shortened(activity.clientId),
         software: shortened(activity.software),
         openMs: Math.round(nowMs - activity.openedMs),

@@ -1,6 +1,6 @@
 /**
  * Impersonate (1010, a Sluice extension): gives a connection the identity of a user, for authorization, quotas and the
- * audit log. The change is permanent.
+ * audit log. The change is permanent. The authenticated user stays on the connection, as `via`.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -19,7 +19,13 @@ export function impersonateHandler({ access }: BrokerContext): Handler {
       return { errorCode: ErrorCode.INVALID_REQUEST };
     }
     const { isByToken = false } = principal;
-    connection.impersonate({ type: "User", name: user, isByToken, via: principal }, host);
+    connection.impersonate({
+      type: "User",
+      name: user,
+      isByToken,
+      via: principal,
+      viaHost: connection.remote.host,
+    }, host);
     return { errorCode: ErrorCode.NONE };
   }, { isOwn: true });
 }

@@ -68,7 +68,7 @@ async function printConnections(context: CliContext, connections: Connections): 
   await printResult(context, connections, {
     BROKER: (one) => one.broker,
     CLIENT: formatAddress,
-    USER: (one) => one.user ?? "-",
+    USER: ({ user, via }) => via === null ? user ?? "-" : `${user} (via ${via.user} at ${via.host})`,
     "CLIENT ID": (one) => one.clientId ?? "-",
     SOFTWARE: (one) => one.software ?? "-",
     "LAST REQUEST": (one) => one.lastApi ?? "-",

@@ -1,12 +1,13 @@
 /**
  * Watches the metadata, and closes a user's SASL connections when the user's last SCRAM credential is deleted. Kafka
- * leaves them open until their clients authenticate again.
+ * leaves them open until their clients authenticate again. A connection on which one user impersonates another closes
+ * with either of them.
  */
 
 import type { MetadataImage } from "../../metadata/image.ts";
 import { hasScramCredential } from "../../metadata/users.ts";
 import type { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
-import { principalText } from "../../security/principal.ts";
+import { type Principal, principalText } from "../../security/principal.ts";
 import type { Server } from "../../server/server.ts";
 import type { NodeContext } from "../node_context.ts";
 
@@ -33,11 +34,14 @@ export function closeRevokedConnections(
     const owners = new Set(
       image.delegationTokens.changesSince(before.delegationTokens).removed.map(({ owner }) => owner),
     );
+    const isRevoked = (user: Principal) =>
+      deleted.has(user.name) || (user.isByToken === true && owners.has(principalText(user)));
     for (const connection of servers.flatMap((server) => [...server.connections])) {
       const { principal, gate } = connection;
-      const isRevoked = deleted.has(principal.name) ||
-        (principal.isByToken && owners.has(principalText(principal)));
-      if (gate !== null && isRevoked) connection.drain();
+      // The name in a client certificate is not a SCRAM user.
+      const authenticated = gate === null ? [] : [principal.via ?? principal];
+      const impersonated = principal.via === undefined ? [] : [principal];
+      if ([...authenticated, ...impersonated].some(isRevoked)) connection.drain();
     }
   });
 }

@@ -3,7 +3,7 @@
  * ApiVersions advertises this API only to Sluice's own clients.
  */
 
-import { api, array, bool, float64, int16, int32, int64, message, string } from "../schema.ts";
+import { api, array, bool, float64, int16, int32, int64, message, string, struct } from "../schema.ts";
 
 const listConnectionsRequest = message("ListConnectionsRequest", {
   versions: "0",
@@ -47,6 +47,12 @@ const listConnectionsResponse = message("ListConnectionsResponse", {
         /** The time since the push. */
         ageMs: int64("0+", { default: 0, tag: 2 }),
       }, { tag: 1 }),
+      /** The authenticated user who impersonates `user`, and that user's real address. */
+      via: struct("0+", { user: string("0+"), host: string("0+") }, {
+        nullable: "0+",
+        default: null,
+        tag: 2,
+      }),
     }),
   },
 });

@@ -12,7 +12,7 @@ import { initProducerId } from "../../protocol/messages/22_init_producer_id.ts";
 import { writeTxnMarkers } from "../../protocol/messages/27_write_txn_markers.ts";
 import type { Api } from "../../protocol/schema.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { ANONYMOUS, NODE, principalText } from "../../security/principal.ts";
+import { ANONYMOUS, impersonatorOf, NODE, type Principal, principalText } from "../../security/principal.ts";
 import type { ConnectionInfo, Handler, RequestContext } from "../handlers.ts";
 import { isBrokerClientId } from "../limits/admission.ts";
 import type { Access, Asker } from "./access.ts";
@@ -86,6 +86,8 @@ export class AuditLog {
   note(asker: Asker, request: string, names: readonly string[], values: readonly string[] = []): void {
     if (!this.#isAudited(asker)) return;
     const { principal, remote } = asker.connection;
+    const { viaHost, forwardedBy } = principal;
+    const via = impersonatorOf(principal);
     for (let at = 0; at < names.length; at += NAMES_PER_LINE) {
       this.#parts.logger.info("a client changed the cluster", {
         client: principalText(principal),
@@ -93,13 +95,16 @@ export class AuditLog {
         request,
         what: names.slice(at, at + NAMES_PER_LINE).map((name) => name.slice(0, MAX_NAME_LENGTH)).join(", "),
         ...at === 0 && values.length > 0 && { changes: values.join("; ").slice(0, MAX_VALUES_LENGTH) },
-        ...principal.via !== undefined && principal.via !== NODE && { via: principalText(principal.via) },
+        ...via !== undefined && { via: principalText(via), viaHost },
+        ...isAuthenticated(forwardedBy) && { forwardedBy: principalText(forwardedBy) },
       });
     }
   }
 
   #isAudited({ connection: { principal } }: Asker): boolean {
-    return principal !== NODE && (this.#access.isRestricted || principal.name !== ANONYMOUS.name);
+    if (principal === NODE) return false;
+    return this.#access.isRestricted ||
+      [principal, principal.via, principal.forwardedBy].some(isAuthenticated);
   }
 
   /** Whether a request is the regular work of a client or a broker, which looks like that of an administrator. */
@@ -121,6 +126,10 @@ export class AuditLog {
   #onCommit(connection: ConnectionInfo, groupId: string): void {
     if (!isSluiceClient(connection)) this.#committedGroups.set(connection, groupId);
   }
+}
+
+function isAuthenticated(principal: Principal | undefined): principal is Principal {
+  return principal !== undefined && principal !== NODE && principal.name !== ANONYMOUS.name;
 }
 
 function isSluiceClient({ activity }: ConnectionInfo): boolean {

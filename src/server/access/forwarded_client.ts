@@ -11,7 +11,7 @@ import { codecOf } from "../../protocol/codec.ts";
 import type { EnvelopeRequest } from "../../protocol/messages/58_envelope.ts";
 import type { Api } from "../../protocol/schema.ts";
 import { defaultPrincipalData } from "../../protocol/records/principal.ts";
-import type { Principal } from "../../security/principal.ts";
+import { impersonatorOf, type Principal } from "../../security/principal.ts";
 import type { ConnectionInfo } from "../handlers.ts";
 
 /** The version number that precedes a serialized principal. Only one version exists. */
@@ -24,11 +24,13 @@ export function describeClient(
 ): Pick<EnvelopeRequest, "requestPrincipal" | "clientHostAddress"> {
   const writer = new ByteWriter(64);
   writer.writeInt16(PRINCIPAL_VERSION);
-  const { type, name, isByToken = false } = principal;
+  const { type, name, isByToken = false, viaHost = "" } = principal;
+  const via = impersonatorOf(principal);
   codecOf(defaultPrincipalData, PRINCIPAL_VERSION).encode(writer, {
     type,
     name,
     tokenAuthenticated: isByToken,
+    via: via === undefined ? null : { name: via.name, host: viaHost },
   });
   return { requestPrincipal: writer.written, clientHostAddress: parseIp(remote.host) ?? NO_ADDRESS };
 }
@@ -46,7 +48,7 @@ export class ForwardedConnection implements ConnectionInfo {
    */
   constructor(carrier: ConnectionInfo, { requestPrincipal, clientHostAddress }: EnvelopeRequest) {
     this.#carrier = carrier;
-    this.principal = readPrincipal(requestPrincipal);
+    this.principal = { ...readPrincipal(requestPrincipal), forwardedBy: carrier.principal };
     const { length } = clientHostAddress;
     if (length !== 4 && length !== 16) {
       throw new DecodeError(`cannot read envelope: invalid address of ${length} bytes; expected 4 or 16`);
@@ -90,6 +92,7 @@ function readPrincipal(bytes: Uint8Array | null): Principal {
       `cannot read envelope: unsupported principal version ${version}; expected ${PRINCIPAL_VERSION}`,
     );
   }
-  const { type, name, tokenAuthenticated } = codecOf(defaultPrincipalData, version).decode(reader);
-  return { type, name, isByToken: tokenAuthenticated };
+  const { type, name, tokenAuthenticated, via } = codecOf(defaultPrincipalData, version).decode(reader);
+  const impersonator = via && { via: { type: "User", name: via.name }, viaHost: via.host };
+  return { type, name, isByToken: tokenAuthenticated, ...impersonator };
 }

@@ -37,7 +37,11 @@ function ConnectionTable({ connections, total }: Listing) {
           columns={[
             { head: "Client id", cell: ({ clientId }) => clientId ?? UNKNOWN },
             ...connections.some(({ metrics }) => metrics?.length) ? [reports] : [],
-            { head: "User", cell: ({ user }) => user ?? "not authenticated" },
+            {
+              head: "User",
+              cell: ({ user, via }) =>
+                via === null ? user ?? "not authenticated" : `${user} (via ${via.user})`,
+            },
             { head: "Host", cell: ({ host }) => host },
             { head: "Software", cell: ({ software }) => software ?? UNKNOWN },
             { head: "Broker", class: "number", cell: ({ broker }) => broker },
