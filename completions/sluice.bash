@@ -1563,7 +1563,7 @@ __sluice_words() {
         --decode) words="auto offsets transactions metadata share none" ;;
         -o | --output) words="text json" ;;
         *) case $cur in
-          -*) words="--batches --from --decode -o --output -h --help" ;;
+          -*) words="--batches --show-secrets --from --decode -o --output -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;

@@ -1387,6 +1387,7 @@ complete -c sluice -n '__sluice_in certificate' -l days -x -d 'How long the cert
 complete -c sluice -n '__sluice_in certificate' -s h -l help -d 'Show help for the command'
 complete -c sluice -n '__sluice_in certificate' -f
 complete -c sluice -n '__sluice_in log dump' -l batches -d 'Print only the batch headers'
+complete -c sluice -n '__sluice_in log dump' -l show-secrets -d 'Print the passwords'
 complete -c sluice -n '__sluice_in log dump' -l from -x -d 'Skip the records before this offset'
 complete -c sluice -n '__sluice_in log dump' -l decode -x -a 'auto offsets transactions metadata share none' -d 'Decode the records as those of __consumer_offsets'
 complete -c sluice -n '__sluice_in log dump' -s o -l output -x -a 'text json' -d 'The output format'

@@ -82,6 +82,11 @@ function describe(name: string, definition: Definition | undefined, value: strin
   };
 }
 
+/** Whether the value of a broker config must be hidden. An unknown config could contain anything. */
+export function isSensitiveBrokerConfig(name: string): boolean {
+  return (definitionIn(brokerTable, baseName(name))?.type ?? "password") === "password";
+}
+
 /** The description of a config, followed by notes if it differs from Kafka or has no effect in Sluice. */
 function documentationOf(definition: Definition): string {
   const differs = definition.differs === undefined ? "" : ` ${definition.differs}`;
@@ -100,7 +105,7 @@ function brokerSynonyms(config: BrokerConfig, name: string): ConfigSynonym[] {
   const known = Object.hasOwn(brokerTable, base) ? base as BrokerConfigName : undefined;
   const names: string[] = name === base ? [] : [name];
   names.push(...(known === undefined ? [base] : synonymsOf(known)));
-  const isHidden = known === undefined || brokerTable[known].type === "password";
+  const isHidden = isSensitiveBrokerConfig(name);
   const found: ConfigSynonym[] = [];
   const add = (source: ConfigSource, valueOf: (synonym: string) => string | null | undefined) => {
     for (const synonym of names) {

@@ -3,8 +3,7 @@
  * Sluice's own APIs. Requests of other APIs are not audited.
  */
 
-import { baseName } from "../../config/listeners/listener_prefix.ts";
-import { brokerTable, definitionIn } from "../../config/table.ts";
+import { isSensitiveBrokerConfig } from "../../config/changes/describe.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { aclText } from "../../security/acl/acl.ts";
 import { REST_TRANSACTION_PREFIX } from "../../security/acl/rights.ts";
@@ -145,7 +144,7 @@ export function changedValues(apiKey: number, ...[request, response, before]: Pa
     return configs.map(({ name, value, configOperation = 0 }: Any) => {
       // An unknown config of a broker may be a password.
       const isSecret = resourceTypes[resourceType] === "broker" &&
-        (definitionIn(brokerTable, baseName(name))?.type ?? "password") === "password";
+        isSensitiveBrokerConfig(name);
       if (isSecret) return `${name}: secret`;
       return `${name}: ${old?.get(name) ?? "default"} -> ${CONFIG_OPERATIONS[configOperation]}${value ?? ""}`;
     });

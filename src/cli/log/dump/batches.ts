@@ -12,11 +12,13 @@ import type { Decoded } from "../decode/coordinator_record.ts";
 import type { Decoder } from "../decode/decoder.ts";
 import type { TextOutput } from "../text_output.ts";
 import type { DumpPrinter, Extent } from "./printer.ts";
+import { withoutSecrets } from "./secrets.ts";
 
 export interface BatchDumpOptions {
   readonly decoder: Decoder | null;
   /** Whether to print only the batch headers, without the records. */
   readonly batchesOnly: boolean;
+  readonly showSecrets: boolean;
   /** The first offset to dump. */
   readonly from: number;
   /** Called for each problem. All output that precedes the problem is printed before the call. */
@@ -55,7 +57,7 @@ async function dumpBatch(
   reader: SegmentReader,
   output: TextOutput,
   printer: DumpPrinter,
-  { batchesOnly, decoder, from }: BatchDumpOptions,
+  { batchesOnly, decoder, from, showSecrets }: BatchDumpOptions,
 ): Promise<string | null> {
   const { batch, position, isWhole } = reader;
   output.add(printer.batch(batch, position, isWhole ? extentOf(batch) : batch));
@@ -63,8 +65,9 @@ async function dumpBatch(
   if (!isWhole) return `a batch of ${batch.sizeBytes} bytes is too large to show its records`;
   const decode = batch.isControl ? decodeControl : decoder;
   try {
-    for (const record of recordsOf(batch)) {
-      if (record.offset < from) continue;
+    for (const stored of recordsOf(batch)) {
+      if (stored.offset < from) continue;
+      const record = showSecrets ? stored : withoutSecrets(stored);
       output.add(printer.record(record, decode === null ? null : meaningOf(record, decode)));
       if (output.isFull) await output.flush();
     }

@@ -20,6 +20,10 @@ const flags = {
     message`Expected at least one file, such as DIR/orders-0/00000000000000000000.log.`,
   ),
   batches: toggle("--batches", message`Print only the batch headers, not the records.`),
+  showSecrets: toggle(
+    "--show-secrets",
+    message`Print the passwords, secret configs and password hashes in the metadata log, instead of [hidden].`,
+  ),
   from: withDefault(
     option("--from", integer({ metavar: "OFFSET", min: 0 }), {
       description: message`Skip the records before this offset.`,

@@ -73,7 +73,7 @@ class Dump {
   }
 
   async #batches(file: KnownFile): Promise<void> {
-    const { batches: batchesOnly, from, decode } = this.#options;
+    const { batches: batchesOnly, from, decode, showSecrets } = this.#options;
     const opened = this.#context.platform.disk.open(file.path, { readOnly: true });
     try {
       this.#output.add(this.#printer.file(file, opened.size));
@@ -81,6 +81,7 @@ class Dump {
         decoder: await decoderFor(decode, decodedAs(file)),
         batchesOnly,
         from,
+        showSecrets,
         onProblem: (position, what) => this.#reportProblem(file, what, position),
       });
     } finally {

@@ -6,8 +6,7 @@
  * - SCRAM credentials (salted hashes) are kept, so that clients can log in to a rebuilt cluster.
  */
 
-import { baseName } from "../../../config/listeners/listener_prefix.ts";
-import { brokerTable, definitionIn } from "../../../config/table.ts";
+import { isSensitiveBrokerConfig } from "../../../config/changes/describe.ts";
 import { ConfigResourceType, type MetadataImage } from "../../../metadata/image.ts";
 import { snapshotRecords } from "../../../metadata/replay/image_snapshot.ts";
 import type { MetadataRecordDraft } from "../../../metadata/record_codec.ts";
@@ -23,8 +22,7 @@ export function* publicRecords(image: MetadataImage): Generator<MetadataRecordDr
 function isSecret({ type, data }: MetadataRecordDraft): boolean {
   if (type === "DelegationTokenRecord") return true;
   if (type !== "ConfigRecord" || data.resourceType !== ConfigResourceType.BROKER) return false;
-  const definition = definitionIn(brokerTable, baseName(data.name));
-  return definition === undefined || definition.type === "password";
+  return isSensitiveBrokerConfig(data.name);
 }
 
 /**

@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import { batch } from "../../../harness/batches.ts";
 import { runCommand } from "../../../harness/command.ts";
 import { oldRecordsOf } from "../../records/old_records.ts";
+import { MetadataVersion } from "../../../../src/metadata/features.ts";
+import { mirrorRecord } from "../../../../src/metadata/mirrors.ts";
+import { encodeMetadataRecord, type MetadataRecordDraft } from "../../../../src/metadata/record_codec.ts";
 
 const golden = new URL("../../../golden/kafka_data_dir", import.meta.url).pathname;
 
@@ -226,5 +229,38 @@ Deno.test("dump: messages of earlier formats and all digits of a timestamp are s
         assert.ok(lines[index]!.includes(`"offset":${offset},"timestamp":${shown},`), lines[index]);
       }
     }
+  });
+});
+
+Deno.test("dump: no output format reveals a secret of the metadata log without --show-secrets", async () => {
+  const config = (name: string, value: string): MetadataRecordDraft => ({
+    type: "ConfigRecord",
+    data: { resourceType: 4, resourceName: "1", name, value },
+  });
+  const credential = (key: Uint8Array): MetadataRecordDraft => ({
+    type: "UserScramCredentialRecord",
+    data: { name: "ann", mechanism: 1, salt: key, storedKey: key, serverKey: key, iterations: 4096 },
+  });
+  await inDirectory(async (directory) => {
+    const path = `${directory}/00000000000000000000.log`;
+    /** Returns the lines of the records in a dump of metadata that contains `secret`. */
+    const dumpWith = async (secret: string, flags: readonly string[]) => {
+      const records = [
+        config("log.retention.ms", "12345"),
+        config("listener.name.out.ssl.key.password", secret),
+        config("custom.plugin.token", secret),
+        mirrorRecord("client", "standby", { "sasl.jaas.config": secret }),
+        credential(new TextEncoder().encode(secret)),
+      ].map((record) => ({ ...at, value: encodeMetadataRecord(record, MetadataVersion.V4_3_IV0) }));
+      Deno.writeFileSync(path, batch(records));
+      const { stdout } = await runCommand(["log", "dump", path, ...flags]);
+      return stdout.trimEnd().split("\n").slice(-records.length).join("\n");
+    };
+    const decoded = ["--decode", "metadata"];
+    for (const flags of [[], ["-o", "json"], decoded, [...decoded, "-o", "json"]]) {
+      assert.equal(await dumpWith("first", flags), await dumpWith("another", flags));
+    }
+    assert.match(await dumpWith("first", decoded), /12345.*standby.*\[hidden\]/s);
+    assert.match(await dumpWith("first", [...decoded, "--show-secrets"]), /standby.*first/);
   });
 });
