@@ -2,12 +2,13 @@
  * `deno task ok [CHECK...]`: runs all static checks and tests, or only the checks whose names start with a given word.
  * - `--changed` runs only the tests that the files changed since the last push may break.
  * - `--no-tests` runs only the static checks.
+ * - `--suite=basic` runs what needs only Node.js and five minutes (`deno task verify`), and `--suite=extended` the rest.
  * - `--job=2/3` runs the second of three parts of the tests. The static checks belong to the first part.
  */
 
 import { buildPackage } from "./build/package.ts";
 import { bannedApiCheck } from "./checks/banned_apis.ts";
-import { type Check, type Outcome, root, runProgram } from "./checks/check.ts";
+import { type Check, type Outcome, runProgram } from "./checks/check.ts";
 import { configUseCheck } from "./checks/config_use.ts";
 import { exportCheck } from "./checks/exports.ts";
 import { floatingPromiseCheck } from "./checks/floating_promises.ts";
@@ -19,8 +20,10 @@ import { terminologyCheck } from "./checks/terminology.ts";
 import { typeCheck } from "./checks/types.ts";
 import { changedTests } from "./testing/changed_tests.ts";
 import { NO_TESTS, summaryLine, type TestCounts } from "./testing/deno_test_process.ts";
+import { printFindings } from "./testing/findings.ts";
 import { allTests, compileForTests, runTestFiles, sumOf } from "./testing/run_tests.ts";
 import { type Job, parseJob } from "./testing/shards.ts";
+import { parseSuites, type Suite, suiteOf } from "./testing/suites.ts";
 
 /** A check by a script of its own. */
 function scriptCheck(name: string, hint: string, [script, ...args]: readonly [string, ...string[]]): Check {
@@ -50,15 +53,18 @@ const ownChecks: readonly Check[] = [
   terminologyCheck,
 ];
 
+/** The only check of the extended suite: it needs Kafka's message definitions, which Maven downloads. */
+const messageCheck = scriptCheck("messages", "Run `deno run -A scripts/generate/messages.ts`.", [
+  "scripts/generate/messages.ts",
+  "--check",
+]);
+
 /** Checks that are programs. */
 const programChecks: readonly Check[] = [
   formatCheck(),
   lintCheck(),
   typeCheck,
-  scriptCheck("messages", "Run `deno run -A scripts/generate/messages.ts`.", [
-    "scripts/generate/messages.ts",
-    "--check",
-  ]),
+  messageCheck,
   scriptCheck("crc32c", "Run `deno run -A scripts/generate/crc32c.ts`.", [
     "scripts/generate/crc32c.ts",
     "--check",
@@ -74,27 +80,39 @@ const programChecks: readonly Check[] = [
   ]),
 ];
 
-/** Prepares the tests that the command line asks for, and returns the function that runs them. */
-async function testsFor(names: readonly string[], job: Job): Promise<() => Promise<TestCounts>> {
-  if (names.length > 0 || Deno.args.includes("--no-tests")) return () => Promise.resolve(NO_TESTS);
-  if (Deno.args.includes("--changed")) return async () => await runTestFiles(await changedTests());
-  const binary = await compileForTests();
-  const timesFile = `${root}dist/shard_times.json`;
-  return async () =>
-    binary === null ? { ...NO_TESTS, failed: 1 } : await runTestFiles(allTests(), { binary, job, timesFile });
+async function runTests(suites: readonly Suite[], job: Job): Promise<TestCounts> {
+  const isChosen = (path: string) => suites.includes(suiteOf(path));
+  if (Deno.args.includes("--changed")) return await runTestFiles((await changedTests()).filter(isChosen));
+  return await runTestFiles(allTests().filter(isChosen), {
+    job,
+    savesTimes: true,
+    // The tests that need no executable run while it is built.
+    ...suites.includes("extended") && { binary: compileForTests() },
+  });
+}
+
+function optionValue(name: string): string | undefined {
+  return Deno.args.find((arg) => arg.startsWith(name))?.slice(`${name}=`.length);
 }
 
 if (import.meta.main) {
   const names = Deno.args.filter((arg) => !arg.startsWith("-"));
-  const job = parseJob(Deno.args.find((arg) => arg.startsWith("--job"))?.slice("--job=".length) ?? "1/1");
-  const isChosen = ({ name }: Check) =>
-    names.length === 0 ? job.number === 1 : names.some((prefix) => name.startsWith(prefix));
+  const job = parseJob(optionValue("--job") ?? "1/1");
+  const suites = parseSuites(optionValue("--suite"));
+  const isChosen = (check: Check) =>
+    suites.includes(check === messageCheck ? "extended" : "basic") &&
+    (names.length === 0 ? job.number === 1 : names.some((prefix) => check.name.startsWith(prefix)));
+  const hasTests = names.length === 0 && !Deno.args.includes("--no-tests");
   // The type checks read the declarations.
   await buildPackage();
-  // The executable is built beside the checks, which leave a CPU idle at their end.
-  const prepared = testsFor(names, job);
-  const checks = await runChecks(programChecks.filter(isChosen), ownChecks.filter(isChosen));
-  const counts = sumOf([checks, await (await prepared)()]);
+  // The tests start beside the checks, which alone would leave a CPU idle.
+  const counts = sumOf(
+    await Promise.all([
+      hasTests ? runTests(suites, job) : NO_TESTS,
+      runChecks(programChecks.filter(isChosen), ownChecks.filter(isChosen)),
+    ]),
+  );
+  printFindings();
   console.log(summaryLine(counts));
   Deno.exit(counts.failed > 0 ? 1 : 0);
 }

@@ -11,6 +11,7 @@ import { formatCheck, lintCheck } from "./checks/style.ts";
 import { typeCheck } from "./checks/types.ts";
 import { changedFiles, nearestUnitTests, readSources } from "./testing/changed_tests.ts";
 import { summaryLine, type TestCounts } from "./testing/deno_test_process.ts";
+import { printFindings } from "./testing/findings.ts";
 import { runTestFiles, sumOf } from "./testing/run_tests.ts";
 
 async function runUnitTests(changed: readonly string[]): Promise<TestCounts> {
@@ -25,5 +26,6 @@ console.log(`${changed.length} files differ from ${commit}`);
 if (!Object.values(DECLARATIONS).every(exists)) await buildPackage();
 const styleChecks = changed.length === 0 ? [] : [formatCheck(changed), lintCheck(changed)];
 const counts = sumOf(await Promise.all([runChecks([typeCheck], styleChecks), runUnitTests(changed)]));
+printFindings();
 console.log(summaryLine(counts));
 Deno.exit(counts.failed > 0 ? 1 : 0);

@@ -5,6 +5,7 @@ import { relative, resolve } from "node:path";
 import { buildPackage } from "./build/package.ts";
 import { root } from "./checks/check.ts";
 import { runDenoTest, summaryLine } from "./testing/deno_test_process.ts";
+import { printFindings } from "./testing/findings.ts";
 import { allTests, runTestFiles } from "./testing/run_tests.ts";
 
 /** Returns the test files below a directory, or the file that `path` names. */
@@ -31,6 +32,7 @@ if (import.meta.main) {
   // Files that are named one by one run one after the other, because the chaos tests need the whole machine.
   const areFiles = paths.length > 0 && paths.every((path) => path.endsWith(".ts"));
   const counts = areFiles ? await runDenoTest([...args, ...files]) : await runTestFiles(files, { args });
+  printFindings();
   console.log(summaryLine(counts));
   Deno.exit(counts.failed > 0 ? 1 : 0);
 }

@@ -1,5 +1,6 @@
 /** Runs checks and prints one line for each, with details only where something is wrong. */
 
+import { noteFailure, noteMissing } from "../testing/findings.ts";
 import type { Check, Outcome } from "./check.ts";
 
 const indented = (text: string) => text.split("\n").map((line) => `    ${line}`).join("\n");
@@ -13,8 +14,8 @@ async function find(check: Check): Promise<Finding> {
   return { ...outcome, seconds: (performance.now() - start) / 1000 };
 }
 
-/** Prints how a check went; whether it passed. */
-function report(check: Check, { problems, skipped, seconds }: Finding): boolean {
+/** Prints how a check went, and returns the count to which it belongs. */
+function report(check: Check, { problems, skipped, seconds }: Finding): "passed" | "failed" | "skipped" {
   // On CI, everything that a check needs must be there.
   const isPassed = problems.length === 0 && (skipped === undefined || !Deno.env.get("CI"));
   const verdict = skipped === undefined
@@ -26,7 +27,10 @@ function report(check: Check, { problems, skipped, seconds }: Finding): boolean 
   }
   if (problems.length > 50) console.log(`    and ${problems.length - 50} more`);
   if (problems.length > 0) console.log(`    ${check.hint}`);
-  return isPassed;
+  if (skipped !== undefined) noteMissing(skipped);
+  if (isPassed) return skipped === undefined ? "passed" : "skipped";
+  noteFailure(`check ${check.name}: FAILED`);
+  return "failed";
 }
 
 /** Runs the lists concurrently, and the checks of each list one after the other. Returns their counts. */
@@ -35,7 +39,7 @@ export async function runChecks(
 ): Promise<{ passed: number; failed: number; skipped: number }> {
   const counts = { passed: 0, failed: 0, skipped: 0 };
   await Promise.all(lists.map(async (checks) => {
-    for (const check of checks) counts[report(check, await find(check)) ? "passed" : "failed"]++;
+    for (const check of checks) counts[report(check, await find(check))]++;
   }));
   return counts;
 }

@@ -1,6 +1,6 @@
 /** Writes what `sluice completions SHELL` prints into completions/. `--check` only says what is stale. */
 
-import { exists, root } from "../checks/check.ts";
+import { root } from "../checks/check.ts";
 import { writeOrCheck } from "./generated_files.ts";
 
 const paths: Readonly<Record<string, string>> = {
@@ -21,11 +21,7 @@ async function printedFor(shell: string): Promise<string> {
 }
 
 if (import.meta.main) {
-  if (exists("main.ts")) {
-    const files = new Map<string, string>();
-    for (const [shell, path] of Object.entries(paths)) files.set(path, await printedFor(shell));
-    writeOrCheck(files);
-  } else {
-    console.log("skipped: main.ts is absent");
-  }
+  const files = new Map<string, string>();
+  for (const [shell, path] of Object.entries(paths)) files.set(path, await printedFor(shell));
+  writeOrCheck(files);
 }

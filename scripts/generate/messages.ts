@@ -8,6 +8,8 @@
 
 import { dirname, relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { javaLibraries } from "../../tests/harness/requirements.ts";
+import { missingNote } from "../../tests/harness/requires.ts";
 import { exists, root } from "../checks/check.ts";
 import { formatted, writeOrCheck } from "./generated_files.ts";
 import { type KafkaMessage, readDefinitions, unpackedDefinitions } from "../messages/definitions.ts";
@@ -147,7 +149,7 @@ if (import.meta.main) {
   const { values } = parseArgs({ options: { from: { type: "string" }, check: { type: "boolean" } } });
   const from = values.from ?? (exists(BESIDE) ? BESIDE : await unpackedDefinitions());
   if (from === null) {
-    console.log(`messages: skipped, Kafka's definitions need Maven or the folder ${BESIDE}`);
+    console.log(`skipped: ${missingNote([javaLibraries("Kafka's message definitions", null)])}`);
   } else {
     writeOrCheck(await formatted(generate(readDefinitions(resolve(root, from)))));
   }

@@ -3,6 +3,7 @@
 import { constants, setPriority } from "node:os";
 import { IS_LONG } from "../../tests/harness/sample.ts";
 import { root } from "../checks/check.ts";
+import { noteFailure, noteMissing } from "./findings.ts";
 
 /** How many tests passed, failed and were skipped. */
 export interface TestCounts {
@@ -29,31 +30,24 @@ export function summaryLine({ passed, failed, skipped }: TestCounts): string {
   return `${passed} passed, ${failed} failed` + (skipped > 0 ? `, ${skipped} skipped` : "");
 }
 
-/** The output of a process. It is buffered until all processes that started earlier have exited. */
-interface Output {
-  readonly chunks: Uint8Array[];
-  isOver: boolean;
-}
-
-/** The runs that are not printed to their end, in the order in which they began. */
-const runs: Output[] = [];
-
-/** The errors of the runs that failed. They are repeated at the end, which is all that some CI systems show. */
-export const failures: string[] = [];
 const FAILURE_CHARACTERS = 2_500;
 
-/** Prints what several runs say at the same time as if one had come after the other. */
-function print(): void {
-  for (let run = runs[0]; run !== undefined; run = runs[0]) {
-    for (const chunk of run.chunks.splice(0)) {
-      for (let at = 0; at < chunk.length;) at += Deno.stdout.writeSync(chunk.subarray(at));
-    }
-    if (!run.isOver) return;
-    runs.shift();
-  }
+function print(chunk: Uint8Array): void {
+  for (let at = 0; at < chunk.length;) at += Deno.stdout.writeSync(chunk.subarray(at));
+}
+
+/** Returns the part of a failed run's output that says where and why it failed. */
+function failureIn(output: string): string {
+  const errors = output.lastIndexOf(" ERRORS ");
+  const details = output.slice(errors < 0 ? -FAILURE_CHARACTERS : errors).slice(0, FAILURE_CHARACTERS);
+  return [...new Set(output.match(/^failed in \S+$/gm)), details].join("\n");
 }
 
 export interface RunOptions {
+  /** The name of a shard. Its output is printed when it ends, so that it does not mix with that of other shards. */
+  readonly name?: string;
+  /** The file to which tests/harness/together.ts writes the duration of each test file. */
+  readonly timesFile?: string;
   readonly hasLowPriority?: boolean;
   /** The executable that is tested instead of the sources. */
   readonly binary?: string;
@@ -85,6 +79,7 @@ export async function runDenoTest(args: readonly string[], options: RunOptions =
       XDG_STATE_HOME,
       ...(IS_LONG ? {} : LATE_OPTIMISER),
       ...(options.binary === undefined ? {} : { SLUICE_BINARY: options.binary }),
+      ...(options.timesFile === undefined ? {} : { TEST_TIMES_FILE: options.timesFile }),
     },
     stdout: "piped",
     stderr: "inherit",
@@ -93,28 +88,26 @@ export async function runDenoTest(args: readonly string[], options: RunOptions =
   Deno.addSignalListener("SIGTERM", stop);
   if (options.hasLowPriority === true) setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL);
   const decoder = new TextDecoder();
-  const output: Output = { chunks: [], isOver: false };
-  runs.push(output);
-  // The last part of the text has the summary.
-  let tail = "";
+  let output = "";
   let isStopped = false;
   for await (const chunk of child.stdout) {
-    output.chunks.push(chunk);
-    print();
-    tail = (tail + decoder.decode(chunk, { stream: true })).slice(-65536);
-    if (IS_LONG || isStopped || !tail.includes(HANGING)) continue;
+    if (options.name === undefined) print(chunk);
+    output += decoder.decode(chunk, { stream: true });
+    if (IS_LONG || isStopped || !output.includes(HANGING, output.length - chunk.length - HANGING.length)) {
+      continue;
+    }
     isStopped = true;
     stop();
   }
-  output.isOver = true;
-  print();
   const { success } = await child.status;
   Deno.removeSignalListener("SIGTERM", stop);
   Deno.removeSync(XDG_STATE_HOME, { recursive: true });
-  const counts = parseSummary(tail) ?? NO_TESTS;
-  if (!success) {
-    const errors = tail.lastIndexOf(" ERRORS ");
-    failures.push(tail.slice(errors < 0 ? -FAILURE_CHARACTERS : errors).slice(0, FAILURE_CHARACTERS));
+  const counts = parseSummary(output) ?? NO_TESTS;
+  noteMissing(output);
+  if (options.name !== undefined) {
+    const heading = `shard ${options.name}: ${success ? "ok" : "FAILED"}`;
+    print(new TextEncoder().encode(`${heading}\n${output}\n`));
+    if (!success) noteFailure(`${heading}\n${failureIn(output)}`);
   }
   // A file that cannot be loaded fails the run without failing a test.
   return success || counts.failed > 0 ? counts : { ...counts, failed: 1 };

@@ -1,11 +1,13 @@
 /** Runs test files in shards, with as many processes as keep the CPUs busy. */
 
-import { cpus } from "node:os";
+import { cpus, totalmem } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { root, runProgram, sourcePaths } from "../checks/check.ts";
-import { failures, NO_TESTS, runDenoTest, type RunOptions, type TestCounts } from "./deno_test_process.ts";
-import recordedTimes from "./shard_times.json" with { type: "json" };
+import { NO_TESTS, runDenoTest, type TestCounts } from "./deno_test_process.ts";
+import { noteFailure } from "./findings.ts";
 import { argumentsOf, type Job, longestFirst, type Shard, shardsOf, shardsOfJob } from "./shards.ts";
+import { suiteOf } from "./suites.ts";
+import { expectedSeconds, saveTimes, SOURCES_SUFFIX, type TestTimes } from "./test_times.ts";
 
 /** These files run a second time with nodes started from the sources, because the executable has another runtime. */
 const OF_SOURCES = [
@@ -30,6 +32,7 @@ export async function compileForTests(): Promise<string | null> {
   ]);
   if (success) return `${root}dist/sluice`;
   console.error(output);
+  noteFailure(`cannot build the executable:\n${output}`);
   return null;
 }
 
@@ -42,14 +45,27 @@ export function sumOf(all: readonly TestCounts[]): TestCounts {
   }), NO_TESTS);
 }
 
+interface PlannedShard extends Shard {
+  /** Resolves with the executable to test, or with null if its build failed. */
+  readonly binary?: Promise<string | null>;
+  /** Follows the paths of its files in the recorded times. */
+  readonly suffix?: string;
+}
+
 interface ShardResult {
-  readonly name: string;
-  readonly seconds: number;
-  readonly cpuSeconds: number;
+  readonly times: TestTimes;
   readonly counts: TestCounts;
 }
 
-/** Four shards always run. Two more start when the CPUs were idle for this share of a sample. */
+/** A group of workers keeps two cores busy, and may need this much memory. */
+const GROUP_BYTES = 6 * 1024 ** 3;
+
+/** Returns how many groups of workers a machine can run. */
+export function workerGroupsFor(cores: number, memoryBytes: number): number {
+  return Math.max(1, Math.floor(Math.min(cores / 2, memoryBytes / GROUP_BYTES)));
+}
+
+/** A group always runs four shards. Two more start when the CPUs were idle for this share of a sample. */
 const ENOUGH_IDLE = 0.25;
 const IDLE_SAMPLE_MS = 2_000;
 
@@ -76,26 +92,42 @@ async function untilInstalled(): Promise<void> {
   await file.lock(false);
 }
 
+async function runShard(shard: PlannedShard, args: readonly string[]): Promise<ShardResult> {
+  const { files, suffix = "" } = shard;
+  const binary = await shard.binary;
+  if (binary === null) return { times: {}, counts: { ...NO_TESTS, failed: files.length } };
+  const timesFile = Deno.makeTempFileSync({ prefix: "sluice-test-times-" });
+  const startMs = performance.now();
+  const counts = await runDenoTest([...args, ...argumentsOf(shard)], {
+    name: shard.name + suffix,
+    timesFile,
+    // Some unit tests have real timeouts, which they would miss at a low priority.
+    hasLowPriority: shard.isCpuBound && !shard.name.startsWith("tests/unit/") &&
+      files.some((file) => suiteOf(file) === "extended"),
+    ...binary !== undefined && { binary },
+  });
+  // The file stays empty if the process crashes.
+  const measured: TestTimes = files.length === 1
+    ? { [files[0]!]: (performance.now() - startMs) / 1000 }
+    : JSON.parse(Deno.readTextFileSync(timesFile) || "{}");
+  Deno.removeSync(timesFile);
+  const times = Object.fromEntries(
+    Object.entries(measured).map(([path, seconds]) => [path + suffix, seconds]),
+  );
+  return { times, counts };
+}
+
 /** Runs shards in their order. CPU-bound shards need no installed clients, so they start at once. */
-async function runShards(
-  shards: readonly (Shard & RunOptions)[],
-  args: readonly string[],
-): Promise<ShardResult[]> {
+async function runShards(shards: readonly PlannedShard[], args: readonly string[]): Promise<ShardResult[]> {
   const cpuBound = shards.filter(({ isCpuBound }) => isCpuBound);
   const waiting = shards.filter(({ isCpuBound }) => !isCpuBound);
   const installed = untilInstalled();
   const results: ShardResult[] = [];
-  let spent = childrenSeconds();
-  const run = async (shard: Shard & RunOptions) => {
+  const run = async (shard: PlannedShard) => {
     if (!shard.isCpuBound) await installed;
-    const startMs = performance.now();
-    const counts = await runDenoTest([...args, ...argumentsOf(shard)], shard);
-    // The CPU time of a child is added when it exits.
-    const cpuSeconds = childrenSeconds() - spent;
-    spent += cpuSeconds;
-    results.push({ name: shard.name, seconds: (performance.now() - startMs) / 1000, cpuSeconds, counts });
+    results.push(await runShard(shard, args));
   };
-  const work = async (preferred: Shard[], others: Shard[]) => {
+  const work = async (preferred: PlannedShard[], others: PlannedShard[]) => {
     const next = () => preferred.shift() ?? others.shift();
     for (let shard = next(); shard !== undefined; shard = next()) await run(shard);
   };
@@ -108,33 +140,26 @@ async function runShards(
   };
   const stop = () => void (cpuBound.length = waiting.length = 0);
   Deno.addSignalListener("SIGTERM", stop);
-  await Promise.all([
+  const startGroup = () => [
     work(cpuBound, waiting),
     work(waiting, cpuBound),
     work(waiting, cpuBound),
     work(waiting, cpuBound),
     workWhenIdle(),
     workWhenIdle(),
-  ]);
+  ];
+  const groups = workerGroupsFor(navigator.hardwareConcurrency, totalmem());
+  await Promise.all(Array.from({ length: groups }, startGroup).flat());
   Deno.removeSignalListener("SIGTERM", stop);
   return results;
 }
 
-/** Prints the most expensive shards and those that failed. */
-function report(results: readonly ShardResult[]): void {
-  const total = results.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
-  const costs = results.toSorted((a, b) => b.cpuSeconds - a.cpuSeconds).slice(0, 10)
-    .map(({ name, cpuSeconds }) => `${name} ${Math.round(cpuSeconds)} s`);
-  if (total > 0) console.log(`CPU time: ${Math.round(total)} s, most for ${costs.join(", ")}`);
-  const failed = results.filter(({ counts }) => counts.failed > 0).map(({ name }) => name);
-  if (failed.length > 0) console.log(`${failures.join("\n")}\nfailed: ${failed.join(", ")}`);
-}
-
-function writeTimes(path: string, results: readonly ShardResult[]): void {
-  const lines = results.map(({ name, seconds, cpuSeconds }) =>
-    `  "${name}": { "seconds": ${Math.round(seconds)}, "cpuSeconds": ${Math.round(cpuSeconds)} }`
-  );
-  Deno.writeTextFileSync(path, `{\n${lines.toSorted().join(",\n")}\n}\n`);
+function reportTimes(times: TestTimes): void {
+  const slowest = Object.entries(times).toSorted(([, one], [, other]) => other - one).slice(0, 10)
+    .map(([path, seconds]) => `${path} ${Math.round(seconds)} s`);
+  if (slowest.length > 0) console.log(["Slowest files:", ...slowest].join("\n  "));
+  const cpuSeconds = childrenSeconds();
+  if (cpuSeconds > 0) console.log(`CPU time of all child processes: ${Math.round(cpuSeconds)} s`);
 }
 
 interface TestOptions {
@@ -144,31 +169,31 @@ interface TestOptions {
    * The executable that tests use when they start a node or a command as a process. Tests that call `runCommand` or
    * `startNode` run the sources inside Deno either way.
    */
-  readonly binary?: string;
+  readonly binary?: Promise<string | null>;
   /** Runs only this job's part of the shards. */
   readonly job?: Job;
-  /** The file that receives the duration of each shard, in the format of shard_times.json. */
-  readonly timesFile?: string;
+  /** Whether the duration of each file is saved in dist/test_times.json. */
+  readonly savesTimes?: boolean;
 }
 
-/** Runs test files, several shards at once, and prints their output as if they had run one after the other. */
+/** Runs test files, several shards at once, and prints the output of each shard when it ends. */
 export async function runTestFiles(
   paths: readonly string[],
-  { args = [], binary, job = { number: 1, count: 1 }, timesFile }: TestOptions = {},
+  { args = [], binary, job = { number: 1, count: 1 }, savesTimes = false }: TestOptions = {},
 ): Promise<TestCounts> {
-  const shards: (Shard & RunOptions)[] = shardsOf(paths).map((shard) => ({
+  const shards: PlannedShard[] = shardsOf(paths).map((shard) => ({
     ...shard,
-    // Some unit tests have real timeouts, which they would miss at a low priority.
-    hasLowPriority: shard.isCpuBound && !shard.name.startsWith("tests/unit/"),
     ...binary !== undefined && !shard.isCpuBound && { binary },
   }));
   if (binary !== undefined) {
-    const repeated = shardsOf(OF_SOURCES.filter((path) => paths.includes(path)));
-    shards.push(...repeated.map((shard) => ({ ...shard, name: `${shard.name} (sources)` })));
+    const files = OF_SOURCES.filter((path) => paths.includes(path));
+    const repeated = shardsOf(files, (path) => expectedSeconds(path + SOURCES_SUFFIX));
+    shards.push(...repeated.map((shard) => ({ ...shard, suffix: SOURCES_SUFFIX })));
   }
-  const results = await runShards(shardsOfJob(longestFirst(shards, recordedTimes), job), args);
-  report(results);
-  if (timesFile !== undefined) writeTimes(timesFile, results);
+  const results = await runShards(shardsOfJob(longestFirst(shards), job), args);
+  const times = Object.fromEntries(results.flatMap(({ times }) => Object.entries(times)));
+  reportTimes(times);
+  if (savesTimes) saveTimes(times);
   return sumOf(results.map(({ counts }) => counts));
 }
 

@@ -1,6 +1,7 @@
 /** Divides the test files into shards. The files of a shard share one process, which loads the sources once. */
 
 import { dirname } from "node:path";
+import { expectedSeconds } from "./test_times.ts";
 
 /** Test files that run in one process. */
 export interface Shard {
@@ -8,10 +9,9 @@ export interface Shard {
   readonly files: readonly string[];
   /** False if the tests mostly wait for other processes and for timers. Only such tests use installed clients. */
   readonly isCpuBound: boolean;
+  /** The expected duration. */
+  readonly seconds: number;
 }
-
-/** The recorded duration of each shard, by name. */
-export type ShardTimes = Readonly<Record<string, { readonly seconds: number; readonly cpuSeconds: number }>>;
 
 const CPU_BOUND = /^tests\/(fuzz|golden|scenarios|transcripts|unit\/\w+)\//;
 
@@ -42,22 +42,28 @@ function maxFilesOf(group: string): number {
   return /^tests\/(integration|interop)\b/.test(group) ? 7 : Infinity;
 }
 
-/** Returns the shards of some test files. */
-export function shardsOf(paths: readonly string[]): Shard[] {
+/** Returns the shards of some test files. The parts of a directory get about the same duration. */
+export function shardsOf(paths: readonly string[], secondsOf = expectedSeconds): Shard[] {
   return [...Map.groupBy(paths, groupOf)].flatMap(([group, files]) => {
     const count = Math.max(1, Math.ceil(files.length / maxFilesOf(group)));
-    return Array.from({ length: count }, (_, part) => ({
-      name: count === 1 ? group : `${group} (part ${part + 1})`,
-      files: files.filter((_, index) => index % count === part),
+    const parts = Array.from({ length: count }, () => ({ files: [] as string[], seconds: 0 }));
+    for (const file of files.toSorted((one, other) => secondsOf(other) - secondsOf(one))) {
+      const shortest = parts.reduce((best, part) => part.seconds < best.seconds ? part : best);
+      shortest.files.push(file);
+      shortest.seconds += secondsOf(file);
+    }
+    return parts.filter((part) => part.files.length > 0).map((part, index) => ({
+      name: count === 1 ? group : `${group} (part ${index + 1})`,
+      files: part.files.toSorted(),
       isCpuBound: isCpuBound(files[0]!),
+      seconds: part.seconds,
     }));
   });
 }
 
-/** Sorts shards by their recorded duration. A shard without a record may be long, so it comes first. */
-export function longestFirst<S extends Shard>(shards: readonly S[], times: ShardTimes): S[] {
-  const secondsOf = ({ name }: Shard) => times[name]?.seconds ?? Number.MAX_SAFE_INTEGER;
-  return shards.toSorted((one, other) => secondsOf(other) - secondsOf(one));
+/** Sorts shards by their expected duration, so that a run ends with short ones. */
+export function longestFirst<S extends Shard>(shards: readonly S[]): S[] {
+  return shards.toSorted((one, other) => other.seconds - one.seconds);
 }
 
 /** One of several CI jobs that divide the shards among them. `number` starts at 1. */

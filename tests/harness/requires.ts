@@ -42,7 +42,7 @@ export function missingIn(output: string): string[] {
 }
 
 /** Whether missing requirements are a failure rather than a reason to skip. */
-export function isFailure(missing: readonly Requirement[]): boolean {
+function isFailure(missing: readonly Requirement[]): boolean {
   return Boolean(Deno.env.get("CI")) && missing.some(({ isPrivilege }) => isPrivilege !== true);
 }
 

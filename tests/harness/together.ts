@@ -4,6 +4,8 @@
  *
  * Deno would apply the hooks of a file to all tests of the module. Here `beforeAll` runs before the file's first test,
  * and `afterAll` before the next file with hooks begins.
+ *
+ * If `TEST_TIMES_FILE` names a file, the seconds that each test file took are written there as JSON.
  */
 
 import { pathToFileURL } from "node:url";
@@ -33,29 +35,48 @@ function enter(hooks: Hooks): Promise<void> {
   return current.ready;
 }
 
-/** Returns an argument of `Deno.test` whose test, if it has one, runs between the hooks. */
-function between(hooks: Hooks, argument: unknown): unknown {
-  if (typeof argument === "function") return (t: unknown) => enter(hooks).then(() => argument(t));
-  const hasTest = typeof argument === "object" && argument !== null && "fn" in argument;
-  return hasTest ? { ...argument, fn: between(hooks, argument.fn) } : argument;
+const seconds: Record<string, number> = {};
+
+/** Runs a test of a file between the file's hooks, and adds its duration to that of the file. */
+async function runTest(path: string, hooks: Hooks, body: () => unknown): Promise<void> {
+  const startMs = performance.now();
+  try {
+    if (hooks.beforeAll.length + hooks.afterAll.length > 0) await enter(hooks);
+    await body();
+  } catch (error) {
+    // Deno reports this module as the location of every test.
+    console.log(`failed in ${path}`);
+    throw error;
+  } finally {
+    seconds[path]! += (performance.now() - startMs) / 1000;
+  }
 }
 
+/** Returns an argument of `Deno.test` whose test, if it has one, runs through {@link runTest}. */
+function wrapped(path: string, hooks: Hooks, argument: unknown): unknown {
+  if (typeof argument === "function") return (t: unknown) => runTest(path, hooks, () => argument(t));
+  const hasTest = typeof argument === "object" && argument !== null && "fn" in argument;
+  return hasTest ? { ...argument, fn: wrapped(path, hooks, argument.fn) } : argument;
+}
+
+const timesFile = Deno.env.get("TEST_TIMES_FILE");
+// A test may start this module too.
+Deno.env.delete("TEST_TIMES_FILE");
+if (timesFile !== undefined) test.afterAll(() => Deno.writeTextFileSync(timesFile, JSON.stringify(seconds)));
 test.afterAll(leave);
 for (const path of Deno.args) {
+  seconds[path] = 0;
   const hooks: Hooks = { beforeAll: [], afterAll: [] };
-  // Deno reports the place of the caller, so only files with hooks get this.
   const scoped = new Proxy(test, {
-    apply: (test, _, args) => Reflect.apply(test, Deno, args.map((one) => between(hooks, one))),
+    apply: (test, _, args) => Reflect.apply(test, Deno, args.map((one) => wrapped(path, hooks, one))),
   });
-  const collect = (list: Hook[]) => (hook: Hook) => {
-    list.push(hook);
-    Object.assign(Deno, { test: scoped });
-  };
+  const collect = (list: Hook[]) => (hook: Hook) => void list.push(hook);
   const refuse = () => {
     throw new Error(`${path} shares its process with other files, so it cannot have a hook for each test`);
   };
   Object.assign(test, { beforeAll: collect(hooks.beforeAll), afterAll: collect(hooks.afterAll) });
   Object.assign(test, { beforeEach: refuse, afterEach: refuse });
+  Object.assign(Deno, { test: scoped });
   await import(pathToFileURL(path).href);
   Object.assign(Deno, { test });
 }

@@ -42,7 +42,7 @@ const STORED =
 
 const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   README: {
-    skip: [[/^npm install/, "install/git_test.ts runs it"], [/task ok/, "it runs this test"], [
+    skip: [[/^npm install/, "install/git_test.ts runs it"], [/task verify/, ".ci/run runs it"], [
       /task start/,
       "it is `sluice broker` from the sources",
     ]],

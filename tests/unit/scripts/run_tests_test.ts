@@ -8,7 +8,8 @@ import {
   shardsOfJob,
 } from "../../../scripts/testing/shards.ts";
 import { parseSummary, summaryLine } from "../../../scripts/testing/deno_test_process.ts";
-import { allTests } from "../../../scripts/testing/run_tests.ts";
+import { allTests, workerGroupsFor } from "../../../scripts/testing/run_tests.ts";
+import { parseSuites, suiteOf } from "../../../scripts/testing/suites.ts";
 
 Deno.test("the counts are those of the reporter's last line", () => {
   const output = [
@@ -41,10 +42,29 @@ Deno.test("the files of a directory share a shard", () => {
   ]);
 });
 
-Deno.test("new shards start first, and then the longest", () => {
-  const shards = shardsOf(["short", "long", "new"].map((name) => `${name}/a_test.ts`));
-  const times = { short: { seconds: 1, cpuSeconds: 1 }, long: { seconds: 9, cpuSeconds: 0 } };
-  assert.deepEqual(longestFirst(shards, times).map(({ name }) => name), ["new", "long", "short"]);
+Deno.test("a slow file gets a shard of its own, which starts first", () => {
+  const files = [..."abcdefgh"].map((name) => `tests/interop/${name}_test.ts`);
+  const shards = shardsOf(["other/a_test.ts", ...files], (path) => path === files[3] ? 100 : 2);
+  const sizes = longestFirst(shards).map(({ files, seconds }) => [files.length, seconds]);
+  assert.deepEqual(sizes, [[1, 100], [7, 14], [1, 2]]);
+});
+
+Deno.test("the number of workers grows with the cores, as far as the memory allows", () => {
+  const GIB = 1024 ** 3;
+  assert.deepEqual([1, 2, 4, 16].map((cores) => workerGroupsFor(cores, 64 * GIB)), [1, 1, 2, 8]);
+  assert.deepEqual([2, 16].map((memory) => workerGroupsFor(16, memory * GIB)), [1, 2]);
+});
+
+Deno.test("the basic suite excludes tests that need other programs or may be skipped", () => {
+  for (const name of ["golden/wire", "interop/smoke", "scenarios/first_seeds", "unit/cli/help"]) {
+    assert.equal(suiteOf(`tests/${name}_test.ts`), "basic", name);
+  }
+  for (
+    const name of ["interop/admin", "unit/platform/adapters/sync_together", "unit/platform/adapters/unpaced"]
+  ) {
+    assert.equal(suiteOf(`tests/${name}_test.ts`), "extended", name);
+  }
+  assert.throws(() => parseSuites("all"), /invalid suite "all"/);
 });
 
 Deno.test("three jobs together run each test file once", () => {
@@ -69,5 +89,6 @@ Deno.test("files that share a process keep their hooks to themselves, and a fail
   const { output } = await runProgram(Deno.execPath(), args);
   Deno.removeSync(folder, { recursive: true });
   assert.equal(output.match(/(?<=^> ).*/gm)?.join(), "start a,one of a,stop a,start b,one of b,stop b");
+  assert.deepEqual(output.match(/(?<=^failed in ).*/gm), files);
   assert.deepEqual(parseSummary(output), { passed: 2, failed: 2, skipped: 0 });
 });
