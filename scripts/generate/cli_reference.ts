@@ -10,7 +10,7 @@ const HEAD = `<!-- deno-fmt-ignore-file -->
 
 # CLI reference
 
-This page lists every command with its options and examples. \`sluice COMMAND --help\` prints the same information for
+This reference lists every command with its options and examples. \`sluice COMMAND --help\` prints the same information for
 one command. If you know kcat, rpk or Kafka's scripts, start with [the equivalent commands](other-tools.md).`;
 
 /** Formats as code the words that Markdown would interpret as emphasis, HTML or links. */

@@ -10,10 +10,12 @@ import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import process from "node:process";
+import { catalog } from "../../src/cli/catalog.ts";
 import { manualPages, manualSections } from "../../src/manual/pages.ts";
 import { buildPackage } from "../build/package.ts";
 import { root } from "../checks/check.ts";
 import { repositoryUrl } from "../repository.ts";
+import { splitCliReference } from "./cli_pages.ts";
 
 const WORK = join(root, "dist/site-sources");
 const PAGES = join(WORK, "pages");
@@ -66,6 +68,11 @@ const FRONT_PAGE = {
     },
   ],
 };
+
+const cli = splitCliReference(
+  pageOf("cli"),
+  (command) => catalog.commands.find(({ name }) => name === command)!.brief,
+);
 
 function run(program: string, ...args: string[]): void {
   execFileSync(program, args, { cwd: WORK, stdio: "inherit" });
@@ -173,6 +180,10 @@ function siteConfig() {
     items: pages.map(({ name }) => ({
       text: /^# (.*)/m.exec(pageOf(name))![1]!,
       link: `/${name}`,
+      ...name === "cli" && {
+        collapsed: true,
+        items: cli.pages.map(({ name, title }) => ({ text: title, link: `/${name}` })),
+      },
     })),
   }));
   const nav = sidebar.map(({ text, items }) => ({
@@ -214,8 +225,10 @@ for (const [target, source] of Object.entries(SUPPORT_FILES)) {
 }
 writePage("index", frontPage(), { ...FRONT_PAGE, search: false });
 for (const { name } of manualPages) {
-  writePage(name, withDiagrams(withSourceLinks(pageOf(name), "src/manual")), { pageClass: `page-${name}` });
+  const page = name === "cli" ? cli.overview : pageOf(name);
+  writePage(name, withDiagrams(withSourceLinks(page, "src/manual")), { pageClass: `page-${name}` });
 }
+for (const { name, text } of cli.pages) writePage(name, text);
 for (const [name, declarations] of Object.entries(LIBRARIES)) {
   writeReference(name, declarations);
 }

@@ -41,7 +41,8 @@ function tokenize(text: string, field?: string): string[] {
  */
 function boostDocument(id: string): number {
   const [page, anchor] = id.replace(/^.*\//, "").replace(".html", "").split("#");
-  const isReference = /^(cli|configs|metrics|admin-methods|sluice-client|sluice-stream)$/.test(page!);
+  const isReference = /^(cli(-.+)?|configs|extensions|metrics|admin-methods|sluice-client|sluice-stream)$/
+    .test(page!);
   return isReference && !anchor?.startsWith(page!) ? 0.15 : 1;
 }
 

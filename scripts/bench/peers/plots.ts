@@ -87,10 +87,28 @@ const SHORT: Partial<Record<FigureName, string>> = {
   consumeCpuPerGB: "consume",
 };
 
+/** The labels of the headline workloads, for readers of the site who do not know their names. */
+const LABELS: Readonly<Record<string, string>> = {
+  "1k": "1 KB records",
+  "100-partitions": "100 partitions",
+  "flush": "fsync on every write",
+  "raw-16k": "prebuilt 16 KiB batches",
+  "latency-10k": "10,000 records/s",
+  "50-producers": "50 producers",
+  "tls": "TLS",
+  "three-brokers-many": "3 replicas, librdkafka, pipelined",
+  "three-brokers-few": "3 replicas, librdkafka, idempotent",
+  "three-brokers": "3 replicas, Java client",
+  "three-brokers-200": "3 replicas, 200 partitions",
+  "three-brokers-latency": "3 replicas, 2,000 records/s",
+  "three-brokers-groups": "3 replicas, 10 consumer groups",
+};
+
 function barsOf(workload: WorkloadResult, figures: readonly FigureName[]): RatioBar[] {
+  const label = LABELS[workload.name] ?? workload.name;
   return rowsOf(workload).filter(({ figure, ratio }) => figures.includes(figure) && ratio.median > 0)
     .map(({ figure, ratio: { median } }) => ({
-      label: SHORT[figure] === undefined ? workload.name : `${workload.name}, ${SHORT[figure]}`,
+      label: SHORT[figure] === undefined ? label : `${label}: ${SHORT[figure]}`,
       ratio: median,
       isAhead: figureKinds[figure].better === "more" ? median >= 1 : median <= 1,
     }));

@@ -9,9 +9,9 @@ export interface RatioBar {
   readonly isAhead: boolean;
 }
 
-const WIDTH = 860;
+const WIDTH = 920;
 const ROW = 18;
-const LEFT = 230;
+const LEFT = 290;
 const RIGHT = 60;
 const TOP = 46;
 const AHEAD = "#0b7285";
