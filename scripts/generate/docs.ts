@@ -9,6 +9,7 @@ import { metricAreas } from "../../src/node/http/metric_areas.ts";
 import { adminReference } from "./admin_reference.ts";
 import { cliReference } from "./cli_reference.ts";
 import { installationPage } from "./download_commands.ts";
+import { extensionsReference } from "./extensions_reference.ts";
 import { writeOrCheck } from "./generated_files.ts";
 import { withRecoveryTables } from "./recovery_tables.ts";
 import { monitoringFiles } from "../monitoring/files.ts";
@@ -22,6 +23,7 @@ if (import.meta.main) {
       ["src/manual/configs.md", configReference()],
       ["src/manual/metrics.md", metricsReference(metricAreas)],
       ...monitoringFiles(),
+      ...await extensionsReference(),
       ...await withRecoveryTables(),
     ]),
   );

@@ -250,6 +250,11 @@ const reference: readonly ManualPage[] = [
     brief: "Every metric, with Kafka's name for it",
     load: () => import("./metrics.md", { with: { type: "text" } }),
   },
+  {
+    name: "extensions",
+    brief: "Sluice's additions to Kafka's protocol and files",
+    load: () => import("./extensions.md", { with: { type: "text" } }),
+  },
 ];
 
 /** The parts of the manual, in the order of reading. */

@@ -51,16 +51,21 @@ export const describeLogDirsResponse = message("DescribeLogDirsResponse", {
           partitionSize: int64("0+"),
           offsetLag: int64("0+"),
           isFutureKey: bool("0+"),
+          /** The number of segments, if the request sets `storage`. */
           segmentCount: int32("2+", { tag: OWN_TAGS, default: -1 }),
+          /** The replica's log start offset, if the request sets `storage`. */
           logStartOffset: int64("2+", { tag: OWN_TAGS + 1, default: -1 }),
+          /** The replica's log end offset, if the request sets `storage`. */
           logEndOffset: int64("2+", { tag: OWN_TAGS + 2, default: -1 }),
-          /** The sizes of the compacted and the not yet compacted part of the log; -1 without compaction. */
+          /** The size of the compacted part of the log; -1 without compaction. */
           cleanBytes: int64("2+", { tag: OWN_TAGS + 3, default: -1 }),
+          /** The size of the part of the log that is not compacted yet; -1 without compaction. */
           dirtyBytes: int64("2+", { tag: OWN_TAGS + 4, default: -1 }),
           /** The recent traffic in both directions. */
           bytesPerSecond: int64("2+", { tag: OWN_TAGS + 5, default: -1 }),
-          /** The bytes in remote storage, and the bytes not yet copied there; -1 without remote storage. */
+          /** The bytes in remote storage; -1 without remote storage. */
           remoteSize: int64("2+", { tag: OWN_TAGS + 6, default: -1 }),
+          /** The bytes not yet copied to remote storage; -1 without remote storage. */
           remoteCopyLag: int64("2+", { tag: OWN_TAGS + 7, default: -1 }),
           /** Why remote storage fails; empty when it does not. */
           remoteFailure: string("2+", { default: "", tag: OWN_TAGS + 8 }),
