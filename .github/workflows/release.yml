@@ -86,21 +86,26 @@ jobs:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
 
-  # Publishes the tested tarballs, if the secret NPM_TOKEN is set. They are prebuilt, so installing them builds nothing.
+  # Publishes the tested tarballs, if the variable PUBLISH_TO_NPM is true. They are prebuilt, so installing them builds
+  # nothing. npm authenticates with the job's OIDC token (trusted publishing); CONTRIBUTING.md describes the setup.
   npm:
     needs: publish
+    if: vars.PUBLISH_TO_NPM == 'true'
     runs-on: ubuntu-latest
-    env:
-      NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
+    permissions:
+      id-token: write
     steps:
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+          check-latest: true
+      # Trusted publishing needs npm 11.5.1 or later.
+      - run: npm install --global npm@12.0.2
       - uses: actions/download-artifact@v4
         with:
           name: release
           path: dist/release
-      - if: env.NODE_AUTH_TOKEN != ''
-        run: |
-          registry=$(npm config get registry)
-          npm config set "${registry#*:}:_authToken" "$NODE_AUTH_TOKEN"
+      - run: |
           for name in sluice sluice-client; do
             npm publish "./dist/release/$name-${GITHUB_REF_NAME#v}.tgz"
           done

@@ -42,6 +42,8 @@ export async function packClient(destination: string): Promise<string> {
       license,
       type,
       engines,
+      // Trusted publishing compares this field with the repository of the workflow.
+      ..."repository" in npm && { repository: npm.repository },
       main: entry.default,
       types: entry.types,
       // With the second name, a program imports `sluice/client` if the tarball is installed as `sluice`.

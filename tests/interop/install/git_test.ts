@@ -1,6 +1,7 @@
 /** What people install from a git URL runs by itself, when the checkout that it came from is gone. */
 
 import assert from "node:assert/strict";
+import { root } from "../../../scripts/checks/check.ts";
 import { bunPath } from "../../../scripts/runtimes.ts";
 import { tryFeatures } from "../../../scripts/trial/main.ts";
 import { IS_LONG, sized } from "../../harness/sample.ts";
@@ -9,18 +10,25 @@ import { cloneIn, emptyPlace, run } from "./place.ts";
 /** In the gate, tarball_test.ts tries all features of the package. These need more of a checkout than its modules. */
 const only = sized({ gate: /dashboard|stream program/, long: /./ });
 
-Deno.test("install: npm builds a git URL, and needs the checkout no more", async () => {
-  const place = emptyPlace();
-  const clone = await cloneIn(place);
-  const commit = await run(["git", "rev-parse", "--short=8", "HEAD"], { ...place, cwd: clone });
-  await run(["npm", "install", "--global", `git+file://${clone}`], place);
-  await Deno.remove(clone, { recursive: true });
-  assert.match(
-    await run(["sluice", "--version", "--verbose"], place),
-    new RegExp(`^build: .*-${commit}`, "m"),
-  );
-  await tryFeatures([`${place.cwd}/npm/bin/sluice`], { only });
-});
+const [README_COMMAND] = /^npm install .*git\+file.*/m.exec(Deno.readTextFileSync(`${root}README.md`))!;
+
+for (const version of ["10.9.11", "12.0.2"]) {
+  Deno.test(`install: npm ${version} builds the README's git URL, and no longer needs the clone`, async () => {
+    const place = emptyPlace();
+    const clone = await cloneIn(place);
+    const commit = await run(["git", "rev-parse", "--short=8", "HEAD"], { ...place, cwd: clone });
+    // The global directory is the first on the PATH. --force allows an older Node.js than this npm asks for.
+    await run(["npm", "install", "--global", "--force", `npm@${version}`], place);
+    assert.equal(await run(["sh", "-c", "npm --version"], place), `${version}\n`);
+    await run(["sh", "-c", README_COMMAND], { ...place, cwd: clone });
+    await Deno.remove(clone, { recursive: true });
+    assert.match(
+      await run(["sluice", "--version", "--verbose"], place),
+      new RegExp(`^build: .*-${commit}`, "m"),
+    );
+    await tryFeatures([`${place.cwd}/npm/bin/sluice`], { only });
+  });
+}
 
 Deno.test("install: Bun runs the sources of a git URL, and needs neither the checkout nor Node", async () => {
   const place = emptyPlace();
@@ -47,7 +55,10 @@ Deno.test("install: Bun runs the sources of a git URL, and needs neither the che
 Deno.test("install: npx runs a git URL without installing it", { ignore: !IS_LONG }, async () => {
   const place = emptyPlace();
   const clone = await cloneIn(place);
-  assert.match(await run(["npx", "-y", `git+file://${clone}`, "--version"], place), /^sluice \d/);
+  assert.match(
+    await run(["npx", "-y", "--allow-git=all", `git+file://${clone}`, "--version"], place),
+    /^sluice \d/,
+  );
 });
 
 for (
