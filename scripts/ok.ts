@@ -7,16 +7,10 @@
  */
 
 import { buildPackage } from "./build/package.ts";
-import { bannedApiCheck } from "./checks/banned_apis.ts";
 import { type Check, type Outcome, runProgram } from "./checks/check.ts";
-import { configUseCheck } from "./checks/config_use.ts";
-import { exportCheck } from "./checks/exports.ts";
-import { floatingPromiseCheck } from "./checks/floating_promises.ts";
-import { layerCheck } from "./checks/layers.ts";
-import { oldestRuntimeCheck } from "./checks/oldest_runtime.ts";
 import { runChecks } from "./checks/run_checks.ts";
+import { sourceChecks } from "./checks/source_checks.ts";
 import { formatCheck, lintCheck } from "./checks/style.ts";
-import { terminologyCheck } from "./checks/terminology.ts";
 import { typeCheck } from "./checks/types.ts";
 import { changedTests } from "./testing/changed_tests.ts";
 import { NO_TESTS, summaryLine, type TestCounts } from "./testing/deno_test_process.ts";
@@ -41,17 +35,6 @@ function scriptCheck(name: string, hint: string, [script, ...args]: readonly [st
     },
   };
 }
-
-/** Checks that read the sources here, all from the same syntax trees. */
-const ownChecks: readonly Check[] = [
-  layerCheck,
-  exportCheck,
-  bannedApiCheck,
-  configUseCheck,
-  floatingPromiseCheck,
-  oldestRuntimeCheck,
-  terminologyCheck,
-];
 
 /** The only check of the extended suite: it needs Kafka's message definitions, which Maven downloads. */
 const messageCheck = scriptCheck("messages", "Run `deno run -A scripts/generate/messages.ts`.", [
@@ -109,7 +92,7 @@ if (import.meta.main) {
   const counts = sumOf(
     await Promise.all([
       hasTests ? runTests(suites, job) : NO_TESTS,
-      runChecks(programChecks.filter(isChosen), ownChecks.filter(isChosen)),
+      runChecks(programChecks.filter(isChosen), sourceChecks.filter(isChosen)),
     ]),
   );
   printFindings();
