@@ -3,7 +3,7 @@
  * on a worker thread. On the main thread they would keep other checks and tests from starting.
  */
 
-import { once } from "node:events";
+import { on, once } from "node:events";
 import { parentPort, Worker } from "node:worker_threads";
 import { bannedApiCheck } from "./banned_apis.ts";
 import type { Check, Outcome } from "./check.ts";
@@ -39,4 +39,6 @@ export const sourceChecks: readonly Check[] = CHECKS.map((check, index) => ({
   run: () => runOnWorker(index),
 }));
 
-parentPort?.on("message", async (index: number) => parentPort!.postMessage(await CHECKS[index]!.run()));
+if (parentPort !== null) {
+  for await (const [index] of on(parentPort, "message")) parentPort.postMessage(await CHECKS[index]!.run());
+}
