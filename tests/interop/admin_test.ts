@@ -157,7 +157,7 @@ for (const kind of clientKinds) {
         if (cluster.clusterId !== null) assert.match(cluster.clusterId, /^[\w-]{22}$/);
       });
       await t.step("topics and partitions", () => topics(admin, wire));
-      await t.step("configs", () => configs(admin, wire));
+      if (admin.topicConfigs !== undefined) await t.step("configs", () => configs(admin, wire));
       await t.step("offsets and records", () => offsets(admin, wire));
       if (admin.producerIds !== undefined) await t.step("producers", () => producers(client, wire));
     },
