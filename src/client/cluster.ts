@@ -40,7 +40,7 @@ export interface MetBrokers {
 }
 
 /** The services and timeouts of a client. */
-export interface ClusterOptions extends Pick<ClientConnectionOptions, "verify"> {
+export interface ClusterOptions extends Pick<ClientConnectionOptions, "verify" | "fallbackVersions"> {
   readonly network: Network;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -110,6 +110,8 @@ const MAX_IDLE_MS = 300_000;
 const LOOKUPS: ReadonlySet<Api> = new Set<Api>([metadata, findCoordinator, apiVersions, initProducerId]);
 /** How long a lookup waits for one broker before it also asks the next, in milliseconds. A fetch may be ahead of it. */
 const LOOKUP_PATIENCE_MS = 1_000;
+/** Older versions of ApiVersions do not name the client software, so a Sluice broker would not offer its own APIs. */
+const FALLBACK_VERSIONS = [3];
 
 export class Cluster {
   readonly options: ClusterOptions;
@@ -134,8 +136,9 @@ export class Cluster {
 
   constructor(options: ClusterOptions) {
     this.options = options;
+    const { fallbackVersions = FALLBACK_VERSIONS } = options;
     const watch = new BrokerWatch({
-      connections: new Connections({ ...options, onLost: () => {} }),
+      connections: new Connections({ ...options, fallbackVersions, onLost: () => {} }),
       addresses: () => this.#candidates(),
       onMetadata: (response) => {
         const isOwn = this.clusterId === null || response.clusterId === this.clusterId;
@@ -143,7 +146,7 @@ export class Cluster {
         return isOwn;
       },
     });
-    this.connectionOptions = { ...options, watch };
+    this.connectionOptions = { ...options, fallbackVersions, watch };
     this.#connections = new Connections(this.connectionOptions);
     this.#topics = new RecentMap(MAX_IDLE_MS, () => options.clock.monotonicMs());
   }

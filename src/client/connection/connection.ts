@@ -50,6 +50,11 @@ export interface ClientConnectionOptions {
    * - false: the connection is closed, and all its requests fail.
    */
   readonly timesOutAlone?: boolean;
+  /**
+   * The versions of ApiVersions to try, in descending order, if the server resets the connection instead of responding.
+   * Azure Event Hubs does that for versions that it does not know.
+   */
+  readonly fallbackVersions?: readonly number[];
   /** The SASL login; null or omitted if the broker requires none. */
   readonly login?: ClientLogin | null;
   /** The user as whom brokers must treat this connection, instead of the node that opens it. */
@@ -164,7 +169,15 @@ export class ClientConnection {
    * SASL mechanism is rejected, it may connect again with another one. Rejects with `NetworkError` when the address
    * does not respond.
    */
-  static async open(address: Address, options: ClientConnectionOptions): Promise<ClientConnection> {
+  static open(address: Address, options: ClientConnectionOptions): Promise<ClientConnection> {
+    return ClientConnection.#open(address, options, apiVersions.request.versions.max);
+  }
+
+  static async #open(
+    address: Address,
+    options: ClientConnectionOptions,
+    version: number,
+  ): Promise<ClientConnection> {
     // Applies the connect timeout to the first response, too. The operating system accepts connections even for a
     // frozen process, so only a response proves that the peer is running.
     const timeoutMs = Math.min(options.connectTimeoutMs ?? Infinity, options.requestTimeoutMs);
@@ -176,16 +189,20 @@ export class ClientConnection {
     const connection = new ClientConnection(stream, address, options);
     void connection.#readAll();
     try {
-      await connection.#negotiate(timeoutMs);
+      await connection.#negotiate(version, timeoutMs);
       // Connections within the process need no login.
       if (options.login && address.host !== MEMORY_HOST) await connection.#logIn(options.login, timeoutMs);
       if (options.impersonation) await connection.#impersonate(options.impersonation, timeoutMs);
       if (options.verify) await options.verify(connection);
     } catch (error) {
       connection.close();
+      const isReset = error instanceof NetworkError && error.code === "reset" &&
+        connection.#versions.size === 0;
+      const older = options.fallbackVersions?.find((one) => one < version);
+      if (isReset && older !== undefined) return await ClientConnection.#open(address, options, older);
       const { login } = options;
       if (login && await trySwitchMechanism(login, error, address)) {
-        return await ClientConnection.open(address, options);
+        return await ClientConnection.#open(address, options, version);
       }
       throw error;
     }
@@ -306,13 +323,13 @@ export class ClientConnection {
     this.send(apiVersions, request, { timeoutMs: PROBE_TIMEOUT_MS }).catch((error) => this.close(error));
   }
 
-  async #negotiate(timeoutMs: number): Promise<void> {
+  async #negotiate(version: number, timeoutMs: number): Promise<void> {
     const request = {
       clientSoftwareName: "sluice",
       clientSoftwareVersion: this.#options.softwareVersion,
       acceptsReason: true,
     };
-    let response = await this.#send(apiVersions, apiVersions.request.versions.max, request, { timeoutMs });
+    let response = await this.#send(apiVersions, version, request, { timeoutMs });
     if (response.errorCode === ErrorCode.UNSUPPORTED_VERSION) {
       const theirs = response.apiKeys.find((one) => one.apiKey === apiVersions.key);
       response = await this.#send(apiVersions, theirs?.maxVersion ?? 0, request, { timeoutMs });
@@ -324,7 +341,8 @@ export class ClientConnection {
       );
     }
     for (const one of response.apiKeys) {
-      this.#versions.set(one.apiKey, { min: one.minVersion, max: one.maxVersion });
+      const max = one.apiKey === apiVersions.key ? Math.min(one.maxVersion, version) : one.maxVersion;
+      this.#versions.set(one.apiKey, { min: one.minVersion, max });
     }
   }
 
