@@ -1,15 +1,21 @@
 /** Reads once from a partition, for callers that need no consumer. */
 
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
+import { Retries } from "../../platform/time/retries.ts";
 import { fetch } from "../../protocol/messages/01_fetch.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";
-import { mustSucceed } from "../errors.ts";
+import { BrokerError, mustSucceed } from "../errors.ts";
+import { keyOf } from "../group/topic_partitions.ts";
 import { askLeaders, type LeaderResponse, type TopicPartition } from "../leaders.ts";
 import type { Isolation } from "../offsets.ts";
-import { type FetchPlace, fetchRequestOf, responseFor } from "./fetch_request.ts";
-import { FetchedRecords } from "./fetched.ts";
+import { type FetchPlace, fetchRequestOf } from "./fetch_request.ts";
+import { outcomeFor, recordsIn } from "./fetch_response.ts";
+import type { FetchedRecords } from "./fetched.ts";
 import { defaultFetcherOptions } from "./options.ts";
+
+const DEFAULT_EMPTY_RETRY_MS = 2_000;
+const MAX_THROTTLED_ATTEMPTS = 20;
 
 export interface FetchOnceOptions {
   readonly offset: number;
@@ -20,19 +26,23 @@ export interface FetchOnceOptions {
   readonly isolation: Isolation;
   /** With `read_committed`, whether the records of aborted transactions are visited too. */
   readonly keepsAborted?: boolean;
+  /** How long an empty response before the end of the log is retried, in milliseconds. Default: 2 seconds. */
+  readonly emptyRetryMs?: number;
 }
 
 /**
  * Fetches records starting at an offset, as many as fit into one response. Throws `BrokerError` with
  * OFFSET_OUT_OF_RANGE for an invalid offset, and `DecodeError` for a corrupt batch. Also throws the errors of
  * `askLeaders`.
+ *
+ * Throttled and empty responses are retried. If they stay empty, the result has `isWithheld` set.
  */
 export async function fetchOnce(
   cluster: Cluster,
   { topic, partition }: TopicPartition,
   options: FetchOnceOptions,
 ): Promise<FetchedRecords> {
-  const [fetched] = await askLeaders<TopicPartition, FetchedRecords>(cluster, [{ topic, partition }], {
+  const [fetched] = await askLeaders<TopicPartition, FetchedRecords | null>(cluster, [{ topic, partition }], {
     action: "fetch the records",
     ask: async (brokerId) => {
       const { topicId = ZERO_UUID, partitions = [] } = cluster.known(topic) ?? {};
@@ -51,8 +61,37 @@ async function askLeader(
   brokerId: number,
   place: FetchPlace,
   options: FetchOnceOptions,
-): Promise<LeaderResponse<FetchedRecords> | undefined> {
-  const { maxBytes, maxWaitMs = 0, isolation, keepsAborted = false } = options;
+): Promise<LeaderResponse<FetchedRecords | null>> {
+  const retries = new Retries(cluster.options, { timeoutMs: options.emptyRetryMs ?? DEFAULT_EMPTY_RETRY_MS });
+  let { maxWaitMs = 0 } = options;
+  let throttledAttempts = 0;
+  while (throttledAttempts < MAX_THROTTLED_ATTEMPTS) {
+    const response = await sendFetch(cluster, brokerId, place, { ...options, maxWaitMs });
+    mustSucceed("cannot fetch", response);
+    const outcome = outcomeFor(place, response);
+    if (outcome.kind === "error") return { errorCode: outcome.errorCode, result: null };
+    const result = outcome.kind === "data" ? recordsIn(place, outcome.data, options) : null;
+    if (result?.isWithheld === false) return { errorCode: ErrorCode.NONE, result };
+    if (response.throttleTimeMs > 0) {
+      throttledAttempts++;
+      await cluster.options.timers.sleep(response.throttleTimeMs);
+    } else if (!await retries.next()) return { errorCode: ErrorCode.NONE, result };
+    // A read from tiered storage needs time.
+    maxWaitMs = Math.max(maxWaitMs, defaultFetcherOptions.maxWaitMs);
+  }
+  throw new BrokerError(
+    `cannot fetch ${keyOf(place)}`,
+    ErrorCode.THROTTLING_QUOTA_EXCEEDED,
+    `the broker has throttled ${MAX_THROTTLED_ATTEMPTS} attempts`,
+  );
+}
+
+function sendFetch(
+  cluster: Cluster,
+  brokerId: number,
+  place: FetchPlace,
+  { maxBytes, maxWaitMs = 0, isolation }: FetchOnceOptions,
+) {
   const { request, maxVersion } = fetchRequestOf([place], {
     ...defaultFetcherOptions,
     isolation,
@@ -60,20 +99,8 @@ async function askLeader(
     maxBytes,
     partitionMaxBytes: maxBytes,
   });
-  const response = await cluster.send(brokerId, fetch, request, {
+  return cluster.send(brokerId, fetch, request, {
     version: maxVersion,
     timeoutMs: maxWaitMs + cluster.options.requestTimeoutMs,
   });
-  mustSucceed("cannot fetch", response);
-  const data = responseFor(place, response);
-  if (data === undefined) return undefined;
-  const result = new FetchedRecords(place, {
-    records: data.errorCode === ErrorCode.NONE ? data.records ?? new Uint8Array(0) : new Uint8Array(0),
-    fromOffset: place.offset,
-    highWatermark: data.highWatermark,
-    ...isolation === "read_committed" && { endOffset: data.lastStableOffset },
-    keepsAborted,
-    abortedTransactions: isolation === "read_committed" ? data.abortedTransactions ?? [] : null,
-  });
-  return { errorCode: data.errorCode, result };
 }

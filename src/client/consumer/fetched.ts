@@ -42,6 +42,8 @@ export interface FetchedOptions {
   readonly abortedTransactions: readonly AbortedTransaction[] | null;
   /** Whether the records of `abortedTransactions` are visited too; see {@link FetchedRecords.isAborted}. */
   readonly keepsAborted?: boolean;
+  /** Whether the valid batches before a corrupt one are returned. The next fetch then begins with it, and fails. */
+  readonly endsAtCorruption?: boolean;
 }
 
 /** The batches of one response. Its list of aborted transactions says nothing about the batches of another. */
@@ -74,7 +76,7 @@ export class FetchedRecords implements TopicPartition {
     this.endOffset = options.endOffset ?? options.highWatermark;
     this.#keepsAborted = options.keepsAborted ?? false;
     this.#sizeBytes = options.records.length;
-    this.#batches = wholeBatches(this, options.records);
+    this.#batches = wholeBatches(this, options);
     this.#sections = [{ batches: this.#batches.slice(), aborted: options.abortedTransactions }];
     this.nextOffset = Math.max(this.fromOffset, this.#batches.at(-1)?.nextOffset ?? 0);
   }
@@ -104,6 +106,11 @@ export class FetchedRecords implements TopicPartition {
 
   get isEmpty(): boolean {
     return this.#batches.length === 0;
+  }
+
+  /** Whether the broker has sent nothing although its log continues, as during a slow read from tiered storage. */
+  get isWithheld(): boolean {
+    return this.isEmpty && this.fromOffset < this.endOffset;
   }
 
   /** Whether the fetched offsets have no gaps, and none of the records is transactional. */
@@ -248,17 +255,22 @@ export class FetchedCursor {
 }
 
 /** Splits bytes into batches and validates each. An incomplete last batch is omitted. */
-function wholeBatches({ topic, partition }: TopicPartition, bytes: Uint8Array): BatchView[] {
+function wholeBatches(
+  { topic, partition }: TopicPartition,
+  { records: bytes, fromOffset, endsAtCorruption }: FetchedOptions,
+): BatchView[] {
   const batches: BatchView[] = [];
+  const mayEndEarly = () => endsAtCorruption === true && (batches.at(-1)?.nextOffset ?? 0) > fromOffset;
   const cursor = new BatchCursor(bytes);
   while (cursor.next()) {
     const fault = verifyBatch(bytes, cursor.at, { end: cursor.nextAt });
     if (fault !== null) {
+      if (mayEndEarly()) return batches;
       throw new DecodeError(`cannot read ${topic}-${partition} at offset ${cursor.baseOffset}: ${fault}`);
     }
     batches.push(new BatchView(bytes, cursor.at));
   }
-  if (cursor.fault !== null && cursor.fault !== "truncated") {
+  if (cursor.fault !== null && cursor.fault !== "truncated" && !mayEndEarly()) {
     throw new DecodeError(`cannot read ${topic}-${partition}: ${cursor.fault}`);
   }
   return batches;

@@ -19,7 +19,8 @@ import { keyOf } from "../group/topic_partitions.ts";
 import type { TopicPartition } from "../leaders.ts";
 import { SILENT_MS, warnOfThrottle } from "../warnings.ts";
 import { FetchBuffer } from "./fetch_buffer.ts";
-import { fetchRequestOf, type PartitionResponse, responseFor } from "./fetch_request.ts";
+import { fetchRequestOf, type PartitionResponse } from "./fetch_request.ts";
+import { outcomeFor, recordsIn } from "./fetch_response.ts";
 import { FetchedRecords } from "./fetched.ts";
 import { defaultFetcherOptions, type FetcherOptions } from "./options.ts";
 import { askPosition, type Position } from "./positions.ts";
@@ -32,6 +33,8 @@ import { Reading, UNKNOWN_OFFSET } from "./reading.ts";
  */
 const STARVED_MS = 1_000;
 const STARVED_BYTES = 32_768;
+/** Each attempt to read a corrupt batch transfers a whole response, so attempts are rare. */
+const CORRUPT_BACKOFF_MS = 5_000;
 
 export class Fetcher {
   readonly #cluster: Cluster;
@@ -332,12 +335,11 @@ export class Fetcher {
       const isAsAsked = reading.offset === offsets[index] && reading.wanted === null &&
         reading.leaderId === brokerId;
       if (!isAsAsked || !this.#isCurrent(reading) || !this.#isWanted(reading)) return;
-      const result = responseFor(reading, response);
-      const errorCode = response.errorCode || result?.errorCode;
-      if (errorCode === ErrorCode.NONE) this.#onPartitionData(reading, result!);
-      else if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.#onOutOfRange(reading);
-      // A throttled response has no partitions.
-      else if (errorCode !== undefined || throttleTimeMs <= 0) this.#onRefusal(reading, errorCode);
+      const outcome = outcomeFor(reading, response);
+      if (outcome.kind === "postponed") return;
+      if (outcome.kind === "data") this.#onPartitionData(reading, outcome.data);
+      else if (outcome.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.#onOutOfRange(reading);
+      else this.#onRefusal(reading, outcome.errorCode);
     });
   }
 
@@ -349,17 +351,8 @@ export class Fetcher {
     if (endOffset >= 0 && endOffset < reading.offset) this.#continueAt(reading, endOffset);
     reading.lastFetchedEpoch = epoch;
     if (response.records === null || response.records.length === 0) return;
-    const isCommitted = this.#options.isolation === "read_committed";
-    const records = new FetchedRecords(reading, {
-      records: response.records,
-      fromOffset: reading.offset,
-      highWatermark: response.highWatermark,
-      endOffset: isCommitted ? response.lastStableOffset : response.highWatermark,
-      abortedTransactions: isCommitted ? response.abortedTransactions ?? [] : null,
-    });
-    if (records.isEmpty) {
-      throw new DecodeError(`cannot read ${keyOf(reading)}: the response has no complete batch`);
-    }
+    const records = this.#validRecords(reading, response);
+    if (records === null) return;
     reading.offset = records.nextOffset;
     reading.fetchedEpoch = records.leaderEpoch;
     // Moves this partition to the end of the fetch order, so that other partitions do not starve. When a response is
@@ -368,6 +361,21 @@ export class Fetcher {
     this.#readings.set(keyOf(reading), reading);
     this.#buffer.add(reading, records);
     this.#notifyCaller();
+  }
+
+  /** Returns null if the first batch is corrupt, and `onCorrupt` has been called. */
+  #validRecords(reading: Reading, response: PartitionResponse): FetchedRecords | null {
+    const { isolation, onCorrupt } = this.#options;
+    try {
+      const records = recordsIn(reading, response, { isolation, endsAtCorruption: onCorrupt !== undefined });
+      if (!records.isEmpty) return records;
+      throw new DecodeError(`cannot read ${keyOf(reading)}: the response has no complete batch`);
+    } catch (error) {
+      if (onCorrupt === undefined || !(error instanceof DecodeError)) throw error;
+      reading.retries.notBeforeMs = this.#nowMs() + CORRUPT_BACKOFF_MS;
+      onCorrupt(reading, reading.offset, error);
+      return null;
+    }
   }
 
   #onOutOfRange(reading: Reading): void {

@@ -30,6 +30,11 @@ export interface FetcherOptions {
    * was created again. The call comes after all earlier records have been returned.
    */
   readonly onReset?: (place: TopicPartition, from: number, to: number) => void;
+  /**
+   * Called when the batch at `offset` is corrupt. That partition is retried, and the others continue. Without this
+   * callback, a corrupt batch ends all reading with an error.
+   */
+  readonly onCorrupt?: (place: TopicPartition, offset: number, error: Error) => void;
   /** Called when the position at which a partition was added has been turned into an offset. */
   readonly onLocated?: (place: TopicPartition, offset: number) => void;
   /** Called when a leader has responded, or records are taken. */
