@@ -12,7 +12,7 @@ import type { Change } from "../change.ts";
 import { OperationError } from "../errors.ts";
 import { type Plan, planOf, type Step, step } from "../plan.ts";
 import { resolveSubject } from "./aliases.ts";
-import { type ExportedSchema, versionsOf } from "./export.ts";
+import type { ExportedSchema } from "./export.ts";
 import {
   codeOf,
   incompatibilitiesOf,
@@ -26,6 +26,7 @@ import {
   unlessMissing,
   versionsPath,
 } from "./registry_api.ts";
+import { versionsOf } from "./versions.ts";
 
 /** The name of the whole registry in a plan, as in a cluster file. */
 export const WHOLE_REGISTRY = "*";

@@ -4,25 +4,26 @@
  */
 
 import { contextOf, contextPrefix, DEFAULT_CONTEXT } from "../../registry/subjects.ts";
-import { omittedOwners, omittedSettings } from "./omissions.ts";
+import { encryptedSubjects, KEYS_NOT_COPIED, omittedOwners, omittedSettings } from "./omissions.ts";
 import {
   levelOf,
   type RegistryApi,
   type SchemaEntry,
-  schemasOf,
+  type SchemaVersion,
   settingOwnersOf,
   settingPath,
   unlessMissing,
 } from "./registry_api.ts";
+import { readSubjects, type SubjectConfig, type SubjectContent } from "./registry_reader.ts";
+import { compareVersions } from "./versions.ts";
 
 /**
  * One line of a schema export. Each line repeats the settings of its subject and registry context, so that any subset
  * of the lines can be imported. The fields below are optional because earlier Sluice releases did not export them.
  */
-export interface ExportedSchema extends SchemaEntry {
-  readonly deleted?: boolean | undefined;
+export interface ExportedSchema extends SchemaVersion {
   /** The subject's own config, as `GET /config/{subject}` returns it. */
-  readonly config?: Config | undefined;
+  readonly config?: SubjectConfig | undefined;
   /** The default compatibility level of this schema's registry context. It applies to subjects that set no level. */
   readonly defaultLevel?: string | undefined;
   /**
@@ -32,21 +33,23 @@ export interface ExportedSchema extends SchemaEntry {
   readonly maxId?: number | undefined;
 }
 
-interface Config {
-  readonly compatibilityLevel?: string;
-  readonly alias?: string;
-}
-
 /** Returns the versions of the subjects that start with `prefix`, sorted by id. */
 export async function exportSchemas(registry: RegistryApi, prefix: string): Promise<ExportedSchema[]> {
-  const versions = await versionsOf(registry, prefix);
+  return await exportOf(registry, await readSubjects(registry, prefix));
+}
+
+/** Turns subjects that were read from `registry` into the lines of an export. */
+export async function exportOf(
+  registry: RegistryApi,
+  subjects: ReadonlyMap<string, SubjectContent>,
+): Promise<ExportedSchema[]> {
+  const versions = [...subjects.values()].flatMap((one) => one.versions).sort(compareVersions);
   const exported: ExportedSchema[] = [];
   for (const [context, inContext] of Map.groupBy(versions, ({ subject }) => contextOf(subject))) {
     const defaultLevel = await levelOf(registry, context === DEFAULT_CONTEXT ? null : contextPrefix(context));
     const maxId = await maxIdOf(registry, inContext[0]!);
-    for (const [subject, ofSubject] of Map.groupBy(inContext, ({ subject }) => subject)) {
-      const config = await unlessMissing<Config>(registry.ask("GET", settingPath("config", subject || null)));
-      for (const one of ofSubject) exported.push({ ...one, config, defaultLevel, maxId });
+    for (const one of inContext) {
+      exported.push({ ...one, config: subjects.get(one.subject)!.config, defaultLevel, maxId });
     }
   }
   return exported.sort((a, b) => a.id - b.id);
@@ -63,21 +66,10 @@ export async function omissionsOf(
   const contexts = new Set(exported.map(({ subject }) => contextPrefix(contextOf(subject)) || null));
   const notes = omittedOwners(owners && { ...owners, modes: owners.modes.filter(isWanted) });
   for (const name of owners?.configs.filter((one) => isWanted(one) && !subjects.has(one)) ?? []) {
-    const config = await unlessMissing<Config>(registry.ask("GET", settingPath("config", name)));
+    const config = await unlessMissing<SubjectConfig>(registry.ask("GET", settingPath("config", name)));
     notes.push(...omittedSettings(name, config, contexts.has(name) ? ["compatibilityLevel"] : []));
   }
-  return notes;
-}
-
-/**
- * Lists schema versions, including soft-deleted versions. Registries do not mark a version as deleted, so this function
- * compares the lists with and without deleted versions.
- */
-export async function versionsOf(registry: RegistryApi, prefix: string): Promise<ExportedSchema[]> {
-  const nameOf = ({ subject, version }: SchemaEntry) => `${version} ${subject}`;
-  const all = await schemasOf(registry, prefix, { newestOnly: false, withDeleted: true });
-  const live = new Set((await schemasOf(registry, prefix, { newestOnly: false })).map(nameOf));
-  return all.map((one) => ({ ...one, deleted: live.has(nameOf(one)) ? undefined : true }));
+  return [...notes, ...encryptedSubjects(exported).map((name) => `subject "${name}": ${KEYS_NOT_COPIED}`)];
 }
 
 /**

@@ -13,6 +13,10 @@ import type { RegistryApi } from "./registry_api.ts";
 const RESPONSE_TIMEOUT_MS = 30_000;
 /** The maximum response size. One response may contain all schemas of a registry. */
 const MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
+const TOO_MANY_REQUESTS = 429;
+const MAX_RATE_LIMITED_ATTEMPTS = 8;
+const FIRST_BACKOFF_MS = 250;
+const MAX_BACKOFF_MS = 60_000;
 const JSON_TYPE = "application/vnd.schemaregistry.v1+json";
 
 /** Creates the errors that the client throws. */
@@ -59,7 +63,7 @@ export class HttpRegistry implements RegistryApi {
       headers.set("authorization", `Basic ${toBase64(encodeUtf8(`${login.user}:${login.password}`))}`);
     }
     const content = body === undefined ? {} : { body: printExact(body) };
-    const { status, text, challenge } = await this.#send(
+    const { status, text, challenge } = await this.#sendWithRetries(
       url + path,
       { method, headers, ...content },
       credentials,
@@ -79,6 +83,16 @@ export class HttpRegistry implements RegistryApi {
     );
   }
 
+  /** Repeats a request that a rate limit has rejected, and so has had no effect. */
+  async #sendWithRetries(url: string, init: RequestInit, credentials: HttpCredentials | null) {
+    for (let attempt = 1;; attempt++) {
+      const response = await this.#send(url, init, credentials);
+      if (response.status !== TOO_MANY_REQUESTS || attempt === MAX_RATE_LIMITED_ATTEMPTS) return response;
+      const backoffMs = Math.max(response.retryAfterMs, FIRST_BACKOFF_MS * 2 ** (attempt - 1));
+      await this.#platform.timers.sleep(Math.min(backoffMs, MAX_BACKOFF_MS));
+    }
+  }
+
   async #send(url: string, init: RequestInit, credentials: HttpCredentials | null) {
     const { http, timers } = this.#platform;
     if (http === undefined) throw this.#errors.unusable("HTTP is not supported on this platform");
@@ -91,6 +105,7 @@ export class HttpRegistry implements RegistryApi {
       const body = await bodyOf(response, MAX_RESPONSE_BYTES);
       return {
         status: response.status,
+        retryAfterMs: 1_000 * Number(response.headers.get("retry-after")) || 0,
         challenge: response.headers.get("www-authenticate") ?? "",
         text: new TextDecoder().decode(body),
       };
@@ -106,7 +121,7 @@ export class HttpRegistry implements RegistryApi {
 }
 
 /** Parses JSON. Returns undefined for invalid JSON. */
-function jsonOf(text: string): unknown {
+export function jsonOf(text: string): unknown {
   try {
     return parseExact(text);
   } catch {

@@ -11,11 +11,11 @@ import {
   codeOf,
   modeOf,
   type RegistryApi,
-  schemasOf,
   settingOwnersOf,
   settingPath,
   subjectPath,
 } from "./registry_api.ts";
+import { schemasOf } from "./versions.ts";
 
 /** The registry's error codes which mean that a subject has no config of its own. */
 const NO_CONFIG: readonly unknown[] = [40401, 40408];

@@ -18,9 +18,11 @@ import { OperationError } from "../errors.ts";
 import { type Plan, type Step, step } from "../plan.ts";
 import { resolveSubject } from "./aliases.ts";
 import { modeStep, notEmpty, setLevel, setMode, shownSubject, WHOLE_REGISTRY } from "./change.ts";
-import { type ExportedSchema, maxIdOf, versionsOf } from "./export.ts";
+import { matchStored } from "./equivalence.ts";
+import { type ExportedSchema, maxIdOf } from "./export.ts";
 import {
   codeOf,
+  idKey,
   levelOf,
   modeOf,
   mustBeValid,
@@ -29,6 +31,7 @@ import {
   unlessMissing,
   versionsPath,
 } from "./registry_api.ts";
+import { versionsOf } from "./versions.ts";
 
 /**
  * The name of a temporary subject. The import registers a dummy schema under this subject to mark a schema id as used.
@@ -42,9 +45,10 @@ const PLACEHOLDER = "sluice-import-placeholder";
  */
 export async function planImport(
   registry: RegistryApi,
-  entries: readonly ExportedSchema[],
+  given: readonly ExportedSchema[],
 ): Promise<Plan<string | null>> {
   const existing = await versionsOf(registry, "");
+  const { entries } = await matchStored(registry, { entries: given, stored: existing });
   const before = Map.groupBy(existing, ({ subject }) => subject);
   const bySubject = Map.groupBy(entries, ({ subject }) => subject);
   const resumed = new Set(
@@ -144,15 +148,18 @@ function versionSteps(
   entries: readonly ExportedSchema[],
   existing: readonly ExportedSchema[],
 ): Step[] {
-  const owners = new Map(existing.map((one) => [idOf(one), one]));
+  const owners = new Map(existing.map((one) => [idKey(one), one]));
   const earlier = new Map<string, ExportedSchema>();
   const stored = new Set(existing.flatMap((one) => one.deleted ? [] : `${one.version} ${one.subject}`));
   const contentOf = ({ schema, references = [] }: ExportedSchema) =>
     JSON.stringify([schema, references.map(({ subject, version }) => [subject, version])]);
   return entries.map((entry) => {
     const { subject, version, id } = entry;
-    const [owner = entry, replaced = entry] = [owners.get(idOf(entry)), earlier.get(`${version} ${subject}`)];
-    owners.set(idOf(entry), owner);
+    const [owner = entry, replaced = entry] = [
+      owners.get(idKey(entry)),
+      earlier.get(`${version} ${subject}`),
+    ];
+    owners.set(idKey(entry), owner);
     earlier.set(`${version} ${subject}`, entry);
     const areReferencesRegistered = (entry.references ?? []).every((to) =>
       stored.has(`${to.version} ${subjectSeenFrom(contextOf(subject), to.subject)}`)
@@ -294,9 +301,6 @@ function optionalStep(change: Change, failure: string, run: () => Promise<unknow
   };
   return { ...step(change, () => run().catch(refused)), isIndependent: true };
 }
-
-/** Each context has its own ids. */
-const idOf = ({ subject, id }: ExportedSchema) => `${id} ${contextOf(subject)}`;
 
 function identityOf({ subject, version, id, schema }: ExportedSchema): string {
   return JSON.stringify([subject, version, id, schema]);

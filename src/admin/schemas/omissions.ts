@@ -1,7 +1,8 @@
 /** The notes about the settings of a registry that an export lacks. */
 
+import { isFields } from "../../core/text/exact_json.ts";
 import { subjectBehind } from "../../registry/subjects.ts";
-import type { SettingOwners } from "./registry_api.ts";
+import type { SchemaEntry, SettingOwners } from "./registry_api.ts";
 
 const ownerText = (subject: string | null) => subject === null ? "the registry" : `"${subject}"`;
 
@@ -26,4 +27,16 @@ export function omittedOwners(owners: SettingOwners | null): string[] {
     ];
   }
   return owners.modes.map((subject) => `the mode of ${ownerText(subject)} is not exported`);
+}
+
+export const KEYS_NOT_COPIED =
+  "it has an encryption rule, but the keys are not copied, so consumers still need the source's key registry";
+
+/** The subjects with a rule that encrypts fields or whole payloads. */
+export function encryptedSubjects(entries: readonly SchemaEntry[]): string[] {
+  const isEncryption = (rule: unknown) => isFields(rule) && String(rule["type"]).startsWith("ENCRYPT");
+  const encrypted = entries.filter(({ ruleSet }) =>
+    isFields(ruleSet) && Object.values(ruleSet).flat().some(isEncryption)
+  );
+  return [...new Set(encrypted.map(({ subject }) => subject))];
 }

@@ -2,7 +2,7 @@
 
 import { isFields } from "../../core/text/exact_json.ts";
 import { urlPath } from "../../core/text/url_path.ts";
-import { subjectSegment } from "../../registry/subjects.ts";
+import { contextOf, subjectSegment } from "../../registry/subjects.ts";
 
 /** A schema registry over HTTP: Sluice's, or any other with Confluent's routes. */
 export interface RegistryApi {
@@ -19,7 +19,21 @@ export interface SchemaEntry {
   readonly schemaType?: string;
   readonly schema: string;
   readonly references?: readonly { readonly subject: string; readonly version: number }[];
+  readonly metadata?: unknown;
+  readonly ruleSet?: unknown;
 }
+
+export interface SchemaVersion extends SchemaEntry {
+  /** Whether the version is soft-deleted. */
+  readonly deleted?: boolean | undefined;
+}
+
+/** Identifies a version within a registry. */
+export const versionKey = ({ subject, version }: Pick<SchemaEntry, "subject" | "version">): string =>
+  `${version} ${subject}`;
+
+/** Identifies a schema within a registry. Each context has its own ids. */
+export const idKey = ({ subject, id }: SchemaEntry): string => `${id} ${contextOf(subject)}`;
 
 export const subjectPath = (subject: string): string => urlPath("subjects", subjectSegment(subject));
 export const versionsPath = (subject: string): string => `${subjectPath(subject)}/versions`;
@@ -65,21 +79,6 @@ export interface SettingOwners {
 export async function settingOwnersOf(registry: RegistryApi): Promise<SettingOwners | null> {
   const found = await seen<SettingOwners>(registry.ask("GET", "/v1/metadata/settings"));
   return found !== UNKNOWN && Array.isArray(found?.configs) && Array.isArray(found.modes) ? found : null;
-}
-
-/** Fetches the schemas of the subjects that start with `prefix`, sorted by subject and version. */
-export async function schemasOf(
-  registry: RegistryApi,
-  prefix: string,
-  { newestOnly, withDeleted }: { readonly newestOnly: boolean; readonly withDeleted?: boolean },
-): Promise<SchemaEntry[]> {
-  // Always sends a prefix. Without it, a registry would return only the schemas of the default context.
-  const query = new URLSearchParams({ subjectPrefix: prefix || ":*:", latestOnly: String(newestOnly) });
-  if (withDeleted) query.set("deleted", "true");
-  const found = await registry.ask("GET", `/schemas?${query}`) as SchemaEntry[];
-  return found.sort((a, b) =>
-    a.subject === b.subject ? a.version - b.version : a.subject < b.subject ? -1 : 1
-  );
 }
 
 /** Returns the effective compatibility level of a subject or context, or the global level for null. */

@@ -1,6 +1,6 @@
 /** `sluice schema list`. */
 
-import { schemasOf } from "../../admin/schemas/registry_api.ts";
+import { schemasOf } from "../../admin/schemas/versions.ts";
 import { defineCommand } from "../command.ts";
 import { argument, message, optional, string, toggle } from "../shared/values/options.ts";
 import { outputFlags, printResult } from "../shared/terminal/output.ts";

@@ -2,6 +2,7 @@
 
 import { type ExportedSchema, exportSchemas, omissionsOf } from "../../admin/schemas/export.ts";
 import { planImport } from "../../admin/schemas/import.ts";
+import { withoutNulls } from "../../admin/schemas/listings.ts";
 import { isFields, printExact } from "../../core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
 import { print, sayLine, sayOnTerminal, warn } from "../context.ts";
@@ -61,7 +62,8 @@ export const importCommand = defineCommand({
   },
 });
 
-function parseEntry(fields: Readonly<Record<string, unknown>>): ExportedSchema | null {
+function parseEntry(line: Readonly<Record<string, unknown>>): ExportedSchema | null {
+  const fields = withoutNulls(line);
   const { subject, version, id, schema, deleted = false, config = {}, maxId = 0, defaultLevel = "" } = fields;
   const references = fields["references"] ?? [];
   const isWhole = Array.isArray(references) && references.every(isFields) && isFields(config) &&
