@@ -6,10 +6,13 @@
  * such configs, clients can neither read nor change them, and backups leave them out.
  */
 
+import { matchesWildcard } from "../core/text/wildcards.ts";
 import { brokerConfigs, ConfigResourceType, type MetadataImage } from "./image.ts";
 import type { MetadataRecordDraft } from "./record_codec.ts";
 
 const RESOURCE = -2;
+/** The topics that Kafka Streams purges after reading them. Foreign-key joins use the subscription topics. */
+const REPARTITION_TOPIC = /-(repartition|subscription-(registration|response)(-\d+)?-topic)$/i;
 
 export interface MirrorImage {
   /** A mirror is "promoted" from the moment at which the promotion of all its topics begins. */
@@ -24,6 +27,8 @@ export interface MirrorImage {
   readonly fromMs: number;
   /** The limit for all brokers together; 0 for none. */
   readonly bytesPerSecond: number;
+  /** Patterns of further topics that follow the source's start offset; see {@link followsTrims}. */
+  readonly followTrims?: readonly string[];
 }
 
 export interface MirroredTopicImage {
@@ -45,6 +50,8 @@ export interface MirroredPartitionImage {
   readonly stopReason?: string;
   /** The offset ranges that the source deleted before they were copied, oldest first. */
   readonly missed?: readonly Range[];
+  /** After a forced promotion: the offset from which the source's records may be missing. */
+  readonly failoverOffset?: number;
 }
 
 /** The numbers from `from` up to, but without, `to`. */
@@ -146,4 +153,25 @@ export function topicsOfMirror(image: MetadataImage, mirror: string): Map<string
   return new Map(
     [...mirrorsOf(image).topic].filter(([name]) => mirroredTopic(image, name)?.mirror === mirror),
   );
+}
+
+/** Whether a mirror deletes the records of a topic that its source has deleted. */
+export function followsTrims({ followTrims = [] }: MirrorImage, topic: string): boolean {
+  return REPARTITION_TOPIC.test(topic) || followTrims.some((pattern) => matchesWildcard(pattern, topic));
+}
+
+/** The client id with which a broker writes a mirror's committed offsets and trims to its own cluster. */
+export function mirrorClientId(nodeId: number): string {
+  return `broker-${nodeId}-mirror`;
+}
+
+/**
+ * Whether a request comes from a mirror that no longer owns the topic. The receiver must refuse it, because a sender
+ * that is cut off from the controller does not learn of the promotion.
+ */
+export function isStaleMirrorWrite(
+  image: MetadataImage,
+  { clientId, topic }: { readonly clientId: string | null; readonly topic: string },
+): boolean {
+  return /^broker-\d+-mirror$/.test(clientId ?? "") && mirroredTopic(image, topic)?.state !== "mirroring";
 }

@@ -3,6 +3,7 @@
  */
 
 import type { Uuid } from "../../core/ids.ts";
+import { isStaleMirrorWrite } from "../../metadata/mirrors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { OffsetCommitResponse } from "../../protocol/messages/08_offset_commit.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
@@ -49,6 +50,10 @@ export function splitTopics<Topic extends RequestedTopic>(
       continue;
     }
     const named = { ...topic, name: image.name, topicId: image.id };
+    if (isStaleMirrorWrite(broker.metadata.image, { clientId: context.clientId, topic: name })) {
+      refused.push(refuseTopic(named, ErrorCode.POLICY_VIOLATION));
+      continue;
+    }
     const exists = (index: number) => index >= 0 && index < image.partitions.length;
     const missing = topic.partitions.filter((one) => !exists(one.partitionIndex));
     if (missing.length > 0) {

@@ -4,6 +4,7 @@
  */
 
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
+import { isStaleMirrorWrite } from "../../metadata/mirrors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { alterShareGroupOffsets } from "../../protocol/messages/91_alter_share_group_offsets.ts";
 import { GroupRight } from "../../security/acl/rights.ts";
@@ -22,6 +23,9 @@ export function alterShareGroupOffsetsHandler(broker: BrokerContext): Handler {
       const topicId = "id" in topic ? topic.id : ZERO_UUID;
       const errorOf = (partition: number, startOffset: number) => {
         if (!("id" in topic)) return topic;
+        if (isStaleMirrorWrite(broker.metadata.image, { clientId: context.clientId, topic: topicName })) {
+          return failure(ErrorCode.POLICY_VIOLATION, "the topic is no longer mirrored");
+        }
         if (topic.partitions[partition] === undefined) return UNKNOWN_PARTITION;
         return startOffset < -1
           ? failure(ErrorCode.INVALID_REQUEST, `invalid start offset ${startOffset}`)
