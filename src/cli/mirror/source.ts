@@ -96,7 +96,41 @@ function givenSettings(options: SourceOptions, context: CliContext): Map<string,
   }, context);
   if (source !== undefined && !isContext) settings.set("bootstrap.servers", source);
   if (sourceRegistry !== undefined) settings.set("schema.registry.url", sourceRegistry);
+  if (isContext) mustKeepSavedAddresses(settings, options, context);
   return settings;
+}
+
+/** The credentials of a saved context go only to the addresses that were saved with them. */
+function mustKeepSavedAddresses(
+  settings: ReadonlyMap<string, string>,
+  { source, sourceSet }: SourceOptions,
+  context: CliContext,
+): void {
+  const saved = clientSettings({
+    clientConfig: contextFile(source!, context),
+    set: [],
+    ca: undefined,
+    cert: undefined,
+    user: undefined,
+    passwordFile: undefined,
+  }, context);
+  const isReplaced = (name: string) =>
+    saved.has(name) && saved.get(name)!.replace(/\/+$/, "") !== settings.get(name)!.replace(/\/+$/, "");
+  if (isReplaced("bootstrap.servers")) {
+    throw new UsageError(
+      `cannot use context "${source}" with other bootstrap.servers; pass --source HOST:PORT and its credentials`,
+    );
+  }
+  const usesSavedLogin = [...saved].some(([name, value]) =>
+    (name.endsWith("basic.auth.user.info") || value.toUpperCase() === "SASL_INHERIT") &&
+    !sourceSet.some(([given]) => given === name)
+  );
+  if (isReplaced("schema.registry.url") && usesSavedLogin) {
+    throw new UsageError(
+      `the registry credentials of context "${source}" belong to ${saved.get("schema.registry.url")}; ` +
+        `pass those for ${settings.get("schema.registry.url")} with --source-config`,
+    );
+  }
 }
 
 /** Reads the key store and the trust store, in any format, and returns the configs that hold them as PEM text. */
