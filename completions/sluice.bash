@@ -644,6 +644,7 @@ __sluice_words() {
         --source-registry) : ;;
         --topics) : ;;
         --groups) : ;;
+        --follow-trims) : ;;
         --rate) : ;;
         --from) : ;;
         --context) names=$(__sluice_names context) ;;
@@ -657,7 +658,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--source --source-config --source-set --source-user --source-password-file --source-ca --source-cert --source-registry --topics --groups --rate --dry-run --from --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--source --source-config --source-set --source-user --source-password-file --source-ca --source-cert --source-registry --topics --groups --follow-trims --rate --dry-run --from --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -707,6 +708,7 @@ __sluice_words() {
         --source-registry) : ;;
         --topics) : ;;
         --groups) : ;;
+        --follow-trims) : ;;
         --rate) : ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
@@ -719,7 +721,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--source --source-config --source-set --source-user --source-password-file --source-ca --source-cert --source-registry --topics --groups --rate --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--source --source-config --source-set --source-user --source-password-file --source-ca --source-cert --source-registry --topics --groups --follow-trims --rate --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -789,7 +791,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="-y --yes --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;

@@ -617,6 +617,7 @@ complete -c sluice -n '__sluice_in mirror create' -l source-cert -r -F -d 'Use t
 complete -c sluice -n '__sluice_in mirror create' -l source-registry -x -d 'Also copy the schemas of this registry'
 complete -c sluice -n '__sluice_in mirror create' -l topics -x -d 'The topics to mirror'
 complete -c sluice -n '__sluice_in mirror create' -l groups -x -d 'The groups whose committed offsets are copied'
+complete -c sluice -n '__sluice_in mirror create' -l follow-trims -x -d 'In these topics'
 complete -c sluice -n '__sluice_in mirror create' -l rate -x -d 'Bytes per second that all brokers together may copy'
 complete -c sluice -n '__sluice_in mirror create' -l dry-run -d 'Only show what would change'
 complete -c sluice -n '__sluice_in mirror create' -l from -x -d 'Skip older records'
@@ -669,6 +670,7 @@ complete -c sluice -n '__sluice_in mirror alter' -l source-cert -r -F -d 'Use th
 complete -c sluice -n '__sluice_in mirror alter' -l source-registry -x -d 'Also copy the schemas of this registry'
 complete -c sluice -n '__sluice_in mirror alter' -l topics -x -d 'The topics to mirror'
 complete -c sluice -n '__sluice_in mirror alter' -l groups -x -d 'The groups whose committed offsets are copied'
+complete -c sluice -n '__sluice_in mirror alter' -l follow-trims -x -d 'In these topics'
 complete -c sluice -n '__sluice_in mirror alter' -l rate -x -d 'Bytes per second that all brokers together may copy'
 complete -c sluice -n '__sluice_in mirror alter' -l dry-run -d 'Only show what would change'
 complete -c sluice -n '__sluice_in mirror alter' -l context -x -a '(__sluice_names context)' -d 'Use a saved context for this command'
@@ -730,6 +732,7 @@ complete -c sluice -n '__sluice_in mirror promote' -s o -l output -x -a 'table j
 complete -c sluice -n '__sluice_in mirror promote' -l heads -d 'Print table headers in a pipe'
 complete -c sluice -n '__sluice_in mirror promote' -s h -l help -d 'Show help for the command'
 complete -c sluice -n '__sluice_in mirror promote' -f
+complete -c sluice -n '__sluice_in mirror delete' -s y -l yes -d 'Delete without asking'
 complete -c sluice -n '__sluice_in mirror delete' -l dry-run -d 'Only show what would change'
 complete -c sluice -n '__sluice_in mirror delete' -l context -x -a '(__sluice_names context)' -d 'Use a saved context for this command'
 complete -c sluice -n '__sluice_in mirror delete' -s b -l bootstrap -x -d 'Bootstrap brokers'

@@ -52,7 +52,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "admin",
     "manual",
   ],
-  mirror: [...foundation, ...storage, "platform/adapters", "client/msk", "broker", "admin"],
+  mirror: [...foundation, ...storage, "platform/adapters", "client/msk", "broker", "admin", "registry"],
   data_dir: [...foundation, ...storage, "raft", "quorum", "broker"],
   "tier/cluster": [
     ...foundation,

@@ -19,6 +19,7 @@ import type {
 import type { ControllerChannel } from "./controller_link/controller_channel.ts";
 import type { DiskGuard } from "./disks/disk_guard.ts";
 import type { MetadataCache } from "./metadata/metadata_cache.ts";
+import type { SubjectTopics } from "./mirror_visibility.ts";
 import type { Partition } from "./replica/partition.ts";
 import type { ReplicaManager } from "./replica/replica_manager.ts";
 
@@ -49,6 +50,11 @@ export interface SourceProbe {
   readonly sourceClusterId: string;
   readonly topics: readonly string[];
   readonly notices: readonly MirrorNotice[];
+  readonly subjects: SubjectTopics;
+}
+
+export interface DescribedMirror extends MirrorDescription {
+  readonly subjects: SubjectTopics;
 }
 
 export interface Mirroring {
@@ -56,7 +62,7 @@ export interface Mirroring {
   onChange(): void;
   /** Connects to the source in a request, and finds the topics to mirror. Throws if that fails. */
   probe(request: AlterMirrorRequest): Promise<SourceProbe>;
-  describe(request: DescribeMirrorsRequest): Promise<MirrorDescription[]>;
+  describe(request: DescribeMirrorsRequest): Promise<DescribedMirror[]>;
   fetchSource(request: FetchMirrorSourceRequest): Promise<FetchMirrorSourceResponse>;
   samples(): MirrorSample[];
   stop(): void;

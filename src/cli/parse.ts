@@ -35,13 +35,14 @@ export function parseOptions(command: Command, words: readonly string[]): unknow
 /** The placeholders of values that may be any text. */
 const FREE_TEXT: ReadonlySet<string> = new Set(["TEXT", "TEMPLATE"]);
 
-/** An empty value means a client without an id, no file of client configs, or no groups to mirror. */
+/** An empty value means a client without an id, no file of client configs, or no patterns for a mirror. */
 const MAY_BE_EMPTY: ReadonlySet<string> = new Set([
   "--client-id",
   "-c",
   "--config",
   "--command-config",
   "--groups",
+  "--follow-trims",
 ]);
 
 /**

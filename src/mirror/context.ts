@@ -25,7 +25,7 @@ export interface MirrorNode {
 }
 
 /** Each purpose has its own connections, because a slow response delays all later ones on its connection. */
-type Purpose = "records" | "progress" | "metadata" | "verification";
+type Purpose = "records" | "progress" | "probes" | "metadata" | "verification";
 
 export class MirrorContext {
   readonly broker: MirrorBroker;

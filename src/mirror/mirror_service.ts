@@ -3,7 +3,14 @@
  * service starts and stops mirrors as the metadata changes, and serves the broker's mirror APIs and metrics.
  */
 
-import type { MirrorBroker, Mirroring, MirrorSample, SourceProbe } from "../broker/mirror_host.ts";
+import type { RegistryApi } from "../admin/schemas/registry_api.ts";
+import type {
+  DescribedMirror,
+  MirrorBroker,
+  Mirroring,
+  MirrorSample,
+  SourceProbe,
+} from "../broker/mirror_host.ts";
 import { mirroredTopic, mirrorsOf } from "../metadata/mirrors.ts";
 import { Alarm } from "../platform/time/alarm.ts";
 import { within } from "../platform/time/within.ts";
@@ -13,9 +20,10 @@ import type {
   DescribeMirrorsRequest,
   FetchMirrorSourceRequest,
   FetchMirrorSourceResponse,
-  MirrorDescription,
 } from "../protocol/own/mirrors.ts";
+import { SCHEMAS_TOPIC } from "../registry/topic.ts";
 import { MirrorContext, type MirrorNode } from "./context.ts";
+import { probeSchemas } from "./metadata/schema_probe.ts";
 import { findTopics } from "./metadata/source_topics.ts";
 import { RunningMirror } from "./running_mirror.ts";
 import { openSource, openSourceRegistry } from "./source_client.ts";
@@ -42,7 +50,9 @@ export class MirrorService implements Mirroring {
   }
 
   /** Tests a source and its schema registry before the settings are stored, and lists the topics to be mirrored. */
-  async probe({ name, source: address, clientConfigs, topics }: AlterMirrorRequest): Promise<SourceProbe> {
+  async probe(
+    { name, action, source: address, clientConfigs, topics }: AlterMirrorRequest,
+  ): Promise<SourceProbe> {
     const broker = this.#broker;
     const settings = {
       name,
@@ -55,11 +65,14 @@ export class MirrorService implements Mirroring {
       const metadata = await source.refresh(null);
       const names = metadata.topics.flatMap((topic) => topic.name ?? []);
       const { topics, notices } = await findTopics(source, settings, { names, broker });
-      await (await openSourceRegistry(settings, broker))?.ask("GET", "/subjects");
+      const registry = await openSourceRegistry(settings, broker, { isClosed: () => source.isClosed });
+      await registry?.ask("GET", "/subjects");
+      const schemas = registry !== null && action === "create" ? await this.#probeSchemas(registry) : null;
       return {
         sourceClusterId: metadata.clusterId ?? "",
         topics: topics.map((topic) => topic.name),
-        notices,
+        notices: [...notices, ...schemas?.notices ?? []],
+        subjects: schemas?.subjects ?? new Map(),
       };
     };
     const result = await within(broker.platform.timers, PROBE_TIMEOUT_MS, probe()).finally(() =>
@@ -69,7 +82,13 @@ export class MirrorService implements Mirroring {
     return result;
   }
 
-  describe(request: DescribeMirrorsRequest): Promise<MirrorDescription[]> {
+  async #probeSchemas(source: RegistryApi) {
+    const { metadata, platform: { timers } } = this.#broker;
+    const local = metadata.image.topics.byName.has(SCHEMAS_TOPIC) ? await this.#node.openRegistry() : null;
+    return await probeSchemas(source, { local, timers });
+  }
+
+  describe(request: DescribeMirrorsRequest): Promise<DescribedMirror[]> {
     this.#update();
     const wanted = [...this.#mirrors].filter(([name]) => request.name === null || name === request.name);
     return Promise.all(wanted.map(([, mirror]) => mirror.describe(request)));

@@ -3,24 +3,24 @@
  * of the partitions that it leads. One broker, the coordinator, also copies topics, committed offsets and schemas.
  */
 
-import type { MirrorSample } from "../broker/mirror_host.ts";
+import type { DescribedMirror, MirrorSample } from "../broker/mirror_host.ts";
 import { fetchOnce } from "../client/consumer/fetch_once.ts";
 import { startingPoints } from "../client/consumer/positions.ts";
 import { BrokerError } from "../client/errors.ts";
 import { concatenate } from "../core/bytes/bytes.ts";
 import { sum } from "../core/collections/lists.ts";
 import { messageOf } from "../core/errors.ts";
-import { mirroredTopic, topicsOfMirror } from "../metadata/mirrors.ts";
+import { mirroredPartition, mirroredTopic, topicsOfMirror } from "../metadata/mirrors.ts";
 import { within } from "../platform/time/within.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import type {
   DescribeMirrorsRequest,
   FetchMirrorSourceRequest,
   FetchMirrorSourceResponse,
-  MirrorDescription,
+  SyncPurpose,
 } from "../protocol/own/mirrors.ts";
 import { isRecreated, type MirrorContext, type MirrorNode } from "./context.ts";
-import { MirrorCoordinator } from "./metadata/coordinator.ts";
+import { MirrorCoordinator, NO_REPORT } from "./metadata/coordinator.ts";
 import { LedPartitions } from "./records/led_partitions.ts";
 
 const VERIFICATION_FETCH_BYTES = 2 * 1024 * 1024;
@@ -51,14 +51,18 @@ export class RunningMirror {
 
   /**
    * Reports settings and progress. With a positive `sourceTimeoutMs`, first reads the source's end offsets. With
-   * `synchronize`, the coordinator first copies all metadata. Partitions that are being promoted also advance.
+   * `synchronize`, the coordinator first copies all metadata.
    */
-  async describe({ sourceTimeoutMs, synchronize }: DescribeMirrorsRequest): Promise<MirrorDescription> {
+  async describe(
+    { sourceTimeoutMs, synchronize, purpose }: DescribeMirrorsRequest,
+  ): Promise<DescribedMirror> {
     const inTime = <T>(task: Promise<T>) =>
       within(this.context.broker.platform.timers, sourceTimeoutMs, task);
-    const [isCurrent, notices] = await Promise.all([
+    const [isCurrent, report] = await Promise.all([
       sourceTimeoutMs > 0 ? inTime(this.#partitions.checkSource().then(() => true)) : false,
-      synchronize && this.#coordinator !== null ? inTime(this.#coordinator.synchronize()) : null,
+      synchronize && this.#coordinator !== null
+        ? inTime(this.#coordinator.synchronize(purpose as SyncPurpose))
+        : null,
     ]);
     const { image, settings } = this.context;
     const partitions = this.#partitions.describe({ isCurrent: isCurrent === true });
@@ -73,11 +77,18 @@ export class RunningMirror {
       groupPatterns: [...settings.groups],
       fromMs: settings.fromMs,
       bytesPerSecond: settings.bytesPerSecond,
-      isSynchronized: notices !== null,
-      notices: notices ?? this.#coordinator?.notices ?? [],
-      topics: [...topicsOfMirror(image, settings.name)].map(([name, { state }]) => (
-        { name, state, partitionCount: image.topics.byName.get(name)!.partitions.length }
-      )),
+      followTrims: [...settings.followTrims ?? []],
+      isSynchronized: report !== null,
+      ...report ?? this.#coordinator?.report ?? NO_REPORT,
+      ...this.#partitions.progress.estimate,
+      topics: [...topicsOfMirror(image, settings.name)].map(([name, { state, topicId }]) => {
+        const indexes = [...image.topics.byName.get(name)!.partitions.keys()];
+        const failoverOffsets = indexes.flatMap((partition) => {
+          const offset = mirroredPartition(image, topicId, partition).failoverOffset;
+          return offset === undefined ? [] : { partition, offset };
+        });
+        return { name, state, partitionCount: indexes.length, failoverOffsets };
+      }),
       partitions: isCurrent !== null ? partitions : partitions.map((one) => ({
         ...one,
         sourceEndOffset: -1,
@@ -104,6 +115,7 @@ export class RunningMirror {
       const records = await fetchOnce(source, place, {
         offset,
         maxBytes: VERIFICATION_FETCH_BYTES,
+        emptyRetryMs: source.options.requestTimeoutMs,
         isolation,
       });
       const batches = concatenate(records.batches.map(({ view }) => view));

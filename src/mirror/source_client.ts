@@ -62,6 +62,8 @@ export async function openSource(
     softwareVersion: VERSION,
     requestTimeoutMs: REQUEST_TIMEOUT_MS,
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
+    // A mirror needs none of Sluice's own APIs at the source, so any version will do.
+    fallbackVersions: [3, 0],
   });
 }
 
@@ -85,10 +87,11 @@ async function loginOf(config: ClientConfig, host: Host): Promise<ClientLogin | 
   return login;
 }
 
-/** Creates a client for the source's schema registry; null if the mirror names none. */
+/** Creates a client for the source's schema registry; null if the mirror names none. `isClosed` ends a long read. */
 export async function openSourceRegistry(
   { clientConfigs }: SourceSettings,
   host: Host,
+  { isClosed }: { isClosed(): boolean },
 ): Promise<RegistryApi | null> {
   const config = new ClientConfig(forRegistry(new Map(Object.entries(clientConfigs))));
   const url = config.get("schema.registry.url")?.[0];
@@ -100,12 +103,16 @@ export async function openSourceRegistry(
     login: inherits ? passwordOf(jaasOf(config)) : basicAuthOf(config),
     credentials: stores.trusted === null && stores.chain === null ? null : stores,
   };
-  return new HttpRegistry(access, host.platform, {
+  const registry = new HttpRegistry(access, host.platform, {
     refused: (message, code) => Object.assign(new Error(`${access.url}: ${message}`), { code }),
     unusable: (message) => new Error(message),
     unreachable: (message) => new Error(message),
     loginAdvice: "set the client config basic.auth.user.info",
   });
+  return {
+    ask: (...request) =>
+      isClosed() ? Promise.reject(new Error("the client was closed")) : registry.ask(...request),
+  };
 }
 
 function mustAllow({ config }: Host, source: "files" | "commands" | "aws", action: string): void {

@@ -4,32 +4,50 @@
  */
 
 import { storeOf } from "../admin/cluster_file/schema_store.ts";
-import type { Planner, PlanOptions } from "../admin/cluster_file/section.ts";
+import type { Planner, PlanOptions, PostponedMirror } from "../admin/cluster_file/section.ts";
+import type { Cluster } from "../client/cluster.ts";
 import { BrokerError, isRetriable } from "../client/errors.ts";
+import { EVERY_MINUTE } from "../client/warnings.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { messageOf } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
+import { WarningLimiter } from "../core/warning_limiter.ts";
 import { Retries } from "../platform/time/retries.ts";
+import { within } from "../platform/time/within.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { INVALID_SCHEMA, RegistryError } from "../registry/errors.ts";
 import type { Node } from "./node.ts";
-import { carryOut, mustBeDone } from "../admin/plan.ts";
+import { carryOut, mustBeDone, type Step } from "../admin/plan.ts";
 
 export { type FileAccess, readClusterFile } from "../admin/cluster_file/cluster_file.ts";
 
 /** How long temporary errors are retried, for example while the brokers that the file needs are still joining. */
 const RETRY_TIMEOUT_MS = 60_000;
+const MIRROR_RETRY_MS = 5_000;
+
+interface Applying {
+  readonly cluster: Cluster;
+  readonly logger: Logger;
+}
 
 /**
  * Makes the changes that are needed for the cluster to match the cluster file, and logs them. It uses the node's own
  * permissions, and never deletes anything.
+ *
+ * A standby must start without its source. With `stopped`, such a mirror is therefore retried in the background until
+ * that promise resolves.
  */
 export async function applyAtStart(
   plan: Planner,
   node: Node,
-  { config, logger }: { readonly config: BrokerConfig; readonly logger: Logger },
+  { config, logger, stopped }: {
+    readonly config: BrokerConfig;
+    readonly logger: Logger;
+    readonly stopped?: Promise<unknown>;
+  },
 ): Promise<void> {
   const cluster = node.openClient("sluice-apply");
+  const postponed: PostponedMirror[] = [];
   const options: PlanOptions = {
     cluster,
     prune: false,
@@ -39,33 +57,66 @@ export async function applyAtStart(
     schemas: async () => storeOf(await node.openRegistry()),
     hasPassword: (user, password, mechanism) => node.hasPassword(user, password, mechanism),
     note: (text) => logger.warn(text),
+    ...stopped && { postpone: (mirror: PostponedMirror) => void postponed.push(mirror) },
   };
   const retries = new Retries(cluster.options, { timeoutMs: RETRY_TIMEOUT_MS, backoffMs: 500 });
   try {
     while (true) {
       try {
-        const results = await carryOut(cluster, { steps: await plan(options) });
-        for (const { change: { action, kind, name, details, warning }, outcome } of results) {
-          if (outcome !== "done") continue;
-          logger.info("applied a change from the cluster file", {
-            action,
-            kind,
-            name,
-            details: details.join(", "),
-          });
-          if (warning !== undefined) {
-            logger.warn("a change from the cluster file has a risk", { kind, name, warning });
-          }
-        }
-        mustBeDone(results);
-        return;
+        postponed.length = 0;
+        await applySteps(await plan(options), { cluster, logger });
+        break;
       } catch (error) {
         if (!mayBeTemporary(error, config) || !await retries.next()) throw error;
         logger.info("failed to apply the cluster file; retrying", { reason: messageOf(error) });
       }
     }
-  } finally {
+  } catch (error) {
     cluster.close();
+    throw error;
+  }
+  void Promise.all(postponed.map((mirror) => retryMirror(mirror, { cluster, logger }, stopped!))).then(() =>
+    cluster.close()
+  );
+}
+
+async function applySteps(steps: readonly Step[], { cluster, logger }: Applying): Promise<void> {
+  const results = await carryOut(cluster, { steps });
+  for (const { change: { action, kind, name, details, warning }, outcome } of results) {
+    if (outcome !== "done") continue;
+    logger.info("applied a change from the cluster file", {
+      action,
+      kind,
+      name,
+      details: details.join(", "),
+    });
+    if (warning !== undefined) {
+      logger.warn("a change from the cluster file has a risk", { kind, name, warning });
+    }
+  }
+  mustBeDone(results);
+}
+
+async function retryMirror(
+  { mirror, error, plan }: PostponedMirror,
+  applying: Applying,
+  stopped: Promise<unknown>,
+): Promise<void> {
+  const { cluster, logger } = applying;
+  const { clock, timers } = cluster.options;
+  const warnings = new WarningLimiter({ clock, logger }, EVERY_MINUTE);
+  void stopped.then(() => cluster.close());
+  for (let failure: unknown = error; !cluster.isClosed;) {
+    warnings.warn(
+      "cannot set up a mirror; retrying. After a failover, remove it from --mirror or the cluster file",
+      { mirror, reason: messageOf(failure) },
+    );
+    await within(timers, MIRROR_RETRY_MS, stopped);
+    try {
+      return await applySteps(await plan(), applying);
+    } catch (error) {
+      failure = error;
+    }
   }
 }
 

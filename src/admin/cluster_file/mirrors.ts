@@ -3,8 +3,10 @@
  * mirrors that the file omits are deleted, which makes their topics writable. An export leaves out promoted mirrors.
  */
 
+import { BrokerError } from "../../client/errors.ts";
 import { parseRate } from "../../config/units.ts";
 import { isSameList } from "../../core/collections/lists.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { MirrorDescription } from "../../protocol/own/mirrors.ts";
 import { alterMirror, createMirror, topicPattern } from "../mirrors/change.ts";
 import { deleteMirror } from "../mirrors/promote.ts";
@@ -15,8 +17,8 @@ import { overwritesSecret, Secret, type Sources } from "./secrets.ts";
 import { isPruned, type PlanOptions, type Section, tellBeyond } from "./section.ts";
 
 function readMirror(name: string, field: Field, sources: Sources) {
-  const { source, clientConfigs, topics, groups, from, rate } = field
-    .fields(["source", "clientConfigs", "topics", "groups", "from", "rate"]);
+  const { source, clientConfigs, topics, groups, followTrims, from, rate } = field
+    .fields(["source", "clientConfigs", "topics", "groups", "followTrims", "from", "rate"]);
   const rateText = rate?.text();
   return {
     field,
@@ -27,6 +29,7 @@ function readMirror(name: string, field: Field, sources: Sources) {
     ),
     topics: topics?.oneOrMore().map((one) => one.read(topicPattern)),
     groups: groups?.list().map((one) => one.text()),
+    followTrims: followTrims?.list().map((one) => one.read(topicPattern)),
     from: from?.read(createMirror.input.from),
     rate: rate?.parsed(() => rateText === "0" ? 0 : parseRate(rateText!)),
   };
@@ -34,7 +37,7 @@ function readMirror(name: string, field: Field, sources: Sources) {
 
 /** Omitted `clientConfigs` are removed, and other omitted settings are kept. `from` applies only to a new mirror. */
 async function planMirror(
-  { field, mirror, source, secrets, topics, groups, from, rate }: ReturnType<typeof readMirror>,
+  { field, mirror, source, secrets, topics, groups, followTrims, from, rate }: ReturnType<typeof readMirror>,
   now: MirrorDescription | undefined,
   options: PlanOptions,
 ): Promise<readonly Step[]> {
@@ -45,7 +48,15 @@ async function planMirror(
     clientConfigs: Object.fromEntries([...secrets].map(([name, secret]) => [name, secret.need()])),
   });
   if (now === undefined) {
-    return (await createMirror.plan(cluster, { mirror, ...connection(), topics, groups, from, rate })).steps;
+    return (await createMirror.plan(cluster, {
+      mirror,
+      ...connection(),
+      topics,
+      groups,
+      followTrims,
+      from,
+      rate,
+    })).steps;
   }
   const reconnects = source !== now.source ||
     !isSameList([...secrets.keys()].sort(), now.clientConfigs.toSorted()) ||
@@ -54,12 +65,35 @@ async function planMirror(
     ...reconnects && connection(),
     ...topics !== undefined && !isSameList(topics, now.topicPatterns) && { topics },
     ...groups !== undefined && !isSameList(groups, now.groupPatterns) && { groups },
+    ...followTrims !== undefined && !isSameList(followTrims, now.followTrims) && { followTrims },
     ...rate !== undefined && rate !== now.bytesPerSecond && { rate },
   };
   if (Object.keys(changes).length === 0) return [];
   const { steps } = await alterMirror.plan(cluster, { mirror, ...changes });
   await mustBeAccepted(cluster, steps);
   return steps;
+}
+
+/** Passes the mirror to `options.postpone` if the brokers cannot use its source. */
+async function planOrPostpone(
+  wanted: ReturnType<typeof readMirror>,
+  existing: readonly MirrorDescription[],
+  options: PlanOptions,
+): Promise<readonly Step[]> {
+  const plan = (mirrors: readonly MirrorDescription[]) =>
+    planMirror(wanted, mirrors.find(({ name }) => name === wanted.mirror), options);
+  try {
+    return await plan(existing);
+  } catch (error) {
+    const isUnusable = error instanceof BrokerError && error.code === ErrorCode.INVALID_CONFIG;
+    if (!isUnusable || options.postpone === undefined) throw error;
+    options.postpone({
+      mirror: wanted.mirror,
+      error,
+      plan: async () => await plan((await queryMirrors(options.cluster)).mirrors),
+    });
+    return [];
+  }
 }
 
 export const mirrorsSection: Section = {
@@ -69,8 +103,7 @@ export const mirrorsSection: Section = {
       const { mirrors } = await section.requested(queryMirrors(options.cluster));
       const steps: Step[] = [];
       for (const one of wanted) {
-        const now = mirrors.find(({ name }) => name === one.mirror);
-        steps.push(...await one.field.requested(planMirror(one, now, options)));
+        steps.push(...await one.field.requested(planOrPostpone(one, mirrors, options)));
       }
       const others = mirrors.map(({ name }) => name).filter((name) =>
         !wanted.some(({ mirror }) => mirror === name)
@@ -95,6 +128,7 @@ export const mirrorsSection: Section = {
           },
         topics: mirror.topicPatterns,
         groups: mirror.groupPatterns,
+        ...mirror.followTrims.length > 0 && { followTrims: mirror.followTrims },
         ...mirror.fromMs >= 0 && { from: new Date(mirror.fromMs).toISOString() },
         ...mirror.bytesPerSecond > 0 && { rate: mirror.bytesPerSecond },
       }]),

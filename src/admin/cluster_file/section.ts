@@ -28,6 +28,13 @@ export interface Extra {
   readonly isRevoked?: boolean;
 }
 
+/** A mirror whose source cannot be used now. */
+export interface PostponedMirror {
+  readonly mirror: string;
+  readonly error: Error;
+  plan(): Promise<readonly Step[]>;
+}
+
 export interface PlanOptions extends Target {
   /** Whether to delete resources that exist in the cluster but are missing from their section of the file. */
   readonly prune: boolean;
@@ -41,6 +48,8 @@ export interface PlanOptions extends Target {
   readonly defaults?: readonly ConfigChange[];
   /** Called without `prune`, for each item that exists in the cluster but not in the file. */
   beyond?(extra: Extra): void;
+  /** Takes a mirror whose source cannot be used, which would otherwise fail the whole plan. */
+  postpone?(mirror: PostponedMirror): void;
   /** Checks whether `password` is the current password of an existing user. Returns null if that cannot be checked. */
   hasPassword(user: string, password: string, mechanism: string): Promise<boolean | null>;
 }

@@ -12,6 +12,7 @@ import { topicTable } from "../../config/table.ts";
 import { programOf, programsAmong } from "../../core/topic_names.ts";
 import { PROGRAM_LOGS_TOPIC } from "../../protocol/records/stream_programs.ts";
 import { topicName } from "../fields.ts";
+import { mirroredTopics } from "../mirrors/topics.ts";
 import { createTopic, growStep, planCreation } from "../topics/change.ts";
 import { exportedConfigs, ownConfigs, planConfigs, WantedConfigs } from "./configs.ts";
 import type { Field } from "./field.ts";
@@ -21,7 +22,6 @@ import { mustBeAccepted, type Step } from "../plan.ts";
 import { planDeletion } from "../topics/delete.ts";
 import { holdsOwnState } from "../topics/own_state.ts";
 import { usesOf } from "../topics/readers.ts";
-import { unpromotedTopics } from "../mirrors/requests.ts";
 
 type WantedTopic = ReturnType<typeof readTopic>;
 
@@ -123,12 +123,19 @@ export const topicsSection: Section = {
         }
         return await wanted.field.requested(planChange(wanted, now, options));
       });
-      const mirrored = await unpromotedTopics(cluster);
+      const mirrored = await mirroredTopics(cluster, [...existing.keys()]);
       const unnamed = usersTopics([...existing.values()]).map(({ name }) => name)
-        .filter((name) => !entries.has(name) && !isReserved(name) && !mirrored.has(name));
+        .filter((name) => !entries.has(name) && !isReserved(name) && !mirrored?.has(name));
       tellBeyond(options, "topic", unnamed);
       const others = unnamed.filter((name) => isPruned(options, name));
       if (others.length === 0) return steps.flat();
+      if (mirrored === null) {
+        throw section.impossible(
+          `cannot prune topic "${
+            others[0]
+          }", because it may belong to a mirror; with brokers of an earlier release, checking that needs DESCRIBE on the cluster`,
+        );
+      }
       const uses = await usesOf(cluster);
       const deletions = await forEach(
         others,
@@ -139,9 +146,10 @@ export const topicsSection: Section = {
   },
   async export(target, variables) {
     const { cluster } = target;
+    const existing = usersTopics(await listTopics(cluster));
     // A mirror creates its own topics, and would skip those that a file has created.
-    const mirrored = await unpromotedTopics(cluster);
-    const all = usersTopics(await listTopics(cluster)).filter(({ name }) => !mirrored.has(name));
+    const mirrored = await mirroredTopics(cluster, existing.map(({ name }) => name));
+    const all = existing.filter(({ name }) => !mirrored?.get(name)?.isReadOnly);
     const topics = all.filter(({ name }) => !isReserved(name));
     for (const { name } of all.filter(({ name }) => isReserved(name))) {
       target.note(`topic "${name}" is not exported, because its name begins with "__"`);

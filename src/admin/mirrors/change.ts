@@ -56,6 +56,11 @@ const settings = {
     description: "The groups whose offsets are copied; `*` matches any text. Default: all.",
     maxItems: MAX_PATTERNS,
   })),
+  followTrims: optional(list(topicPattern, {
+    description:
+      "The topics in which records are deleted once the source has deleted them. Repartition topics always are.",
+    maxItems: MAX_PATTERNS,
+  })),
   rate: optional(
     integer({ description: "Bytes per second for all brokers together; 0 for no limit.", minimum: 0 }),
   ),
@@ -64,22 +69,24 @@ const settings = {
 type Settings = ShapeOf<typeof settings> & { readonly source?: string | undefined };
 
 /** In the request, null and -1 stand for a setting that was not given. */
-function requestOf({ source, clientConfigs = {}, topics, groups, rate }: Settings) {
+function requestOf({ source, clientConfigs = {}, topics, groups, followTrims, rate }: Settings) {
   return {
     source: source ?? null,
     clientConfigs: Object.entries(clientConfigs).map(([name, value]) => ({ name, value })),
     topics: topics ?? null,
     groups: groups ?? null,
+    followTrims: followTrims ?? null,
     bytesPerSecond: rate ?? -1,
   };
 }
 
-function detailsOf({ source, clientConfigs = {}, topics, groups, rate }: Settings): string[] {
+function detailsOf({ source, clientConfigs = {}, topics, groups, followTrims, rate }: Settings): string[] {
   const texts = {
     "source": source,
     "client configs": Object.keys(clientConfigs).join(" ") || undefined,
     "topics": topics?.join(" "),
     "groups": groups && (groups.join(" ") || "none"),
+    "follows trims": followTrims && (followTrims.join(" ") || "none"),
     "rate": rate === undefined ? undefined : rate === 0 ? "unlimited" : `${humanBytes(rate)}/s`,
   };
   return Object.entries(texts).flatMap(([name, text]) => text === undefined ? [] : `${name}: ${text}`);
@@ -160,7 +167,10 @@ export const alterMirror = changeOperation({
   async plan(cluster, { mirror: name, ...input }) {
     const details = detailsOf(input);
     if (details.length === 0) {
-      throw new OperationError("invalid", "expected a source, topics, groups or a rate");
+      throw new OperationError(
+        "invalid",
+        "expected a source, topics, groups, topics that follow trims, or a rate",
+      );
     }
     if (input.clientConfigs !== undefined && input.source === undefined) {
       throw new OperationError("invalid", "client configs can be changed only together with the source");

@@ -54,7 +54,12 @@ class LogCursor {
     while (this.#unread.length === 0 && this.#nextOffset < this.#log.endOffset) {
       const { batches, nextOffset } = yield* waitFor(this.#log.read(this.#nextOffset));
       this.#unread = batches.toReversed();
-      this.#nextOffset = nextOffset > this.#nextOffset ? nextOffset : Infinity;
+      if (nextOffset <= this.#nextOffset) {
+        throw new Error(
+          `no records are returned from offset ${this.#nextOffset} on, although the log ends at ${this.#log.endOffset}`,
+        );
+      }
+      this.#nextOffset = nextOffset;
     }
     this.batch = this.#unread.pop();
     this.record = null;

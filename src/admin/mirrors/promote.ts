@@ -11,19 +11,29 @@ import { topicNames, warnings, warningsOf } from "../fields.ts";
 import { changeOperation } from "../operation.ts";
 import { step } from "../plan.ts";
 import { boolean, integer, list, optional, string, struct, withDefault } from "../schema.ts";
-import { FORCED_SOURCE_TIMEOUT_MS, lossesOf, mustBePromotable, Promotion } from "./promotion.ts";
-import { checkPermission, chosenTopics, mirrorName, queryMirror, sendChange } from "./requests.ts";
+import { compared } from "./completeness.ts";
+import { FAILOVER_WARNINGS, lossesOf, mustBePromotable, Promotion } from "./promotion.ts";
+import {
+  checkPermission,
+  chosenTopics,
+  mirrorName,
+  noticeText,
+  queryMirror,
+  sendChange,
+} from "./requests.ts";
+import { STATUS_QUERY } from "./status.ts";
 
 const MAX_NAMED = 10;
 const MAX_WAIT_MS = 86_400_000;
 
 const output = struct({
   topics: list(string(), { description: "The topics that became writable." }),
+  compared,
   warnings,
 });
 
 function outputOf(promotion: Promotion) {
-  return { topics: promotion.promoted, ...warningsOf(promotion.warnings) };
+  return { topics: promotion.promoted, compared: promotion.compared, ...warningsOf(promotion.warnings) };
 }
 
 function writableText({ topics }: MirrorDescription): string {
@@ -71,11 +81,17 @@ export const promoteMirror = changeOperation({
     chosenTopics(await queryMirror(cluster, name), topics);
     await checkPermission(cluster, name);
     const promotion = new Promotion(cluster, name, { ...options, topics: topics ?? null });
-    const mirror = await promotion.query({ sourceTimeoutMs: options.force ? FORCED_SOURCE_TIMEOUT_MS : 0 });
+    const mirror = await promotion.query(STATUS_QUERY);
     if (!options.force) mustBePromotable(mirror);
-    const losses = options.force ? lossesOf(mirror) : [];
+    const losses = options.force
+      ? [
+        ...lossesOf(mirror),
+        ...mirror.notices.filter(({ blocksPromotion }) => blocksPromotion).map(noticeText),
+      ]
+      : [];
     const change: Change = { action: "change", kind: "mirror", name, details: [writableText(mirror)] };
-    const risk = losses.length > 0 && { risk: "data", warning: firstOf(losses, MAX_NAMED) } as const;
+    const risk = losses.length > 0 &&
+      { risk: "data", warning: [firstOf(losses, MAX_NAMED), ...FAILOVER_WARNINGS].join("; ") } as const;
     return {
       // The offsets in the warning keep changing while the source is written to.
       steps: [{
@@ -103,7 +119,10 @@ export const deleteMirror = changeOperation({
     const mirror = await promotion.query();
     await checkPermission(cluster, name);
     const warning = mirror.topics.length > 0 &&
-      { warning: "its topics keep their records, but cannot continue from the source later" };
+      {
+        warning:
+          "this is a forced promotion: its topics keep their records, but never get those that are not copied yet",
+      };
     const change: Change = {
       action: "delete",
       kind: "mirror",

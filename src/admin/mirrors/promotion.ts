@@ -13,15 +13,28 @@ import { Retries } from "../../platform/time/retries.ts";
 import type { MirrorDescription, PartitionProgress } from "../../protocol/own/mirrors.ts";
 import { offsetsText } from "../change.ts";
 import { OperationError } from "../errors.ts";
+import {
+  type Compared,
+  comparedOf,
+  gapsOf,
+  missedTexts,
+  partitionReasons,
+  partOf,
+  startOffsetTexts,
+} from "./completeness.ts";
 import { noticeText, queryMirror, sendChange } from "./requests.ts";
-import { missedTexts, partitionReasons } from "./status.ts";
 
 const POLL_MS = 200;
 /** How long one query waits for the source. A forced promotion expects no response. */
 const SOURCE_TIMEOUT_MS = 30_000;
-export const FORCED_SOURCE_TIMEOUT_MS = 3_000;
+const FORCED_SOURCE_TIMEOUT_MS = 3_000;
 const SEAL_TIMEOUT_MS = 60_000;
 const MAX_NAMED = 5;
+
+export const FAILOVER_WARNINGS = [
+  "exactly-once applications may duplicate results, because their offsets are copied later than their output",
+  "records that were never copied exist only at the source, so save them before you delete its topics for a failback",
+];
 
 export interface PromotionOptions {
   /** Null for the whole mirror, including topics that appear during the wait. */
@@ -36,6 +49,7 @@ export class Promotion {
   onWaiting: (reasons: readonly string[]) => Promise<void> | void = () => {};
   /** The topics that this run has promoted. */
   promoted: readonly string[] = [];
+  compared: Compared = { topics: null, groups: null, schemas: null };
   readonly warnings: string[] = [];
   readonly #cluster: Cluster;
   readonly #name: string;
@@ -49,15 +63,8 @@ export class Promotion {
 
   /** Describes the part of the mirror that is to be promoted. */
   async query(query: Parameters<typeof queryMirror>[2] = {}): Promise<MirrorDescription> {
-    const mirror = await queryMirror(this.#cluster, this.#name, query);
-    const isChosen = (topic: string | null) =>
-      topic === null || (this.#options.topics?.includes(topic) ?? true);
-    return {
-      ...mirror,
-      topics: mirror.topics.filter(({ name, state }) => state !== "promoted" && isChosen(name)),
-      partitions: mirror.partitions.filter(({ topic }) => isChosen(topic)),
-      notices: mirror.notices.filter(({ topic }) => isChosen(topic)),
-    };
+    const mirror = partOf(await queryMirror(this.#cluster, this.#name, query), this.#options.topics);
+    return { ...mirror, topics: mirror.topics.filter(({ state }) => state !== "promoted") };
   }
 
   /** With `force`, replaces step 1 with one short attempt to synchronize. Possible losses go into `warnings`. */
@@ -68,12 +75,24 @@ export class Promotion {
       ? await this.query({ sourceTimeoutMs: FORCED_SOURCE_TIMEOUT_MS, synchronize: true })
       : await this.#untilQuiet();
     const topics = before.topics.map((topic) => topic.name);
-    await sendChange(this.#cluster, { name, action: "seal", topics, isFinal: chosen === null });
+    const failoverOffsets = before.partitions.filter(({ topic, endOffset }) =>
+      force && endOffset >= 0 && topics.includes(topic)
+    ).map(({ topic, partition, endOffset: offset }) => ({ topic, partition, offset }));
+    await sendChange(this.#cluster, {
+      name,
+      action: "seal",
+      topics,
+      isFinal: chosen === null,
+      failoverOffsets,
+    });
+    this.compared = comparedOf(before);
     const sealed = force ? before : await this.query({ sourceTimeoutMs: FORCED_SOURCE_TIMEOUT_MS });
     this.warnings.push(
       ...lossesOf(before, sealed),
       ...missedTexts(before.partitions),
       ...before.notices.map(noticeText),
+      ...startOffsetTexts(before),
+      ...force && topics.length > 0 ? FAILOVER_WARNINGS : [],
     );
     if (!before.isSynchronized && before.topics.some(({ state }) => state === "mirroring")) {
       this.warnings.push(
@@ -96,14 +115,20 @@ export class Promotion {
     while (true) {
       // Offsets are copied only up to the local end, so they are final only if that was reached before this query.
       const mirror = await this.query({
-        sourceTimeoutMs: SOURCE_TIMEOUT_MS,
+        sourceTimeoutMs: Math.max(SOURCE_TIMEOUT_MS, Math.ceil(deadlineMs - clock.monotonicMs())),
         synchronize: quietEnds !== null,
       });
       const isSealed = mirror.topics.every(({ state }) => state === "promoting");
       if (isSealed && (this.#options.topics !== null || mirror.state === "promoted")) return mirror;
       mustBePromotable(mirror);
-      const reasons = obstaclesOf(mirror, quietEnds);
-      if (reasons.length === 0 && quietEnds !== null) return mirror;
+      const reasons: string[] = quietEnds === null
+        ? obstaclesOf(mirror, null)
+        : [...new Set([...obstaclesOf(mirror, quietEnds), ...gapsOf(mirror)])];
+      if (reasons.length === 0 && quietEnds !== null) {
+        // The comparison may have taken long, so the end offsets are read once more.
+        reasons.push(...obstaclesOf(await this.query({ sourceTimeoutMs: SOURCE_TIMEOUT_MS }), quietEnds));
+        if (reasons.length === 0) return mirror;
+      }
       quietEnds = reasons.length > 0
         ? null
         : new Map(mirror.partitions.map((one) => [keyOf(one), one.endOffset]));
@@ -146,11 +171,14 @@ export function mustBePromotable(mirror: MirrorDescription): void {
     ({ state, problem }) => state === "stopped" ? problem : null,
   );
   if (mirror.state === "paused") reasons.push("the mirror is paused");
+  if (mirror.isSynchronized) {
+    reasons.push(...mirror.notices.filter(({ isSkipped }) => isSkipped).map(noticeText));
+  }
   if (reasons.length > 0) throw notPromoted(mirror, reasons);
 }
 
 function obstaclesOf(mirror: MirrorDescription, quietEnds: ReadonlyMap<string, number> | null): string[] {
-  const reasons = partitionReasons(mirror.partitions, (partition) => {
+  return partitionReasons(mirror.partitions, (partition) => {
     if (partition.state === "promoting" || partition.state === "sealed") return null;
     if (partition.problem !== null) return partition.problem;
     if (quietEnds !== null && quietEnds.get(keyOf(partition)) !== partition.sourceEndOffset) {
@@ -159,9 +187,6 @@ function obstaclesOf(mirror: MirrorDescription, quietEnds: ReadonlyMap<string, n
     if (!partition.isCaughtUp) return "the source has records that are not copied yet";
     return partition.openTransactions > 0 ? "a transaction is open at the source" : null;
   });
-  if (quietEnds === null) return reasons;
-  if (!mirror.isSynchronized) return [...reasons, "the committed offsets were not copied in time"];
-  return [...reasons, ...mirror.notices.filter(({ blocksPromotion }) => blocksPromotion).map(noticeText)];
 }
 
 /** Says which records a promotion leaves behind. `later` may have newer end offsets of the source. */

@@ -2,10 +2,9 @@
 
 import { callController } from "../../client/admin/call.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { BrokerError, isConnectionError, mustSucceed, NotServedError } from "../../client/errors.ts";
+import { isConnectionError, mustSucceed, NotServedError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
-import { compareTexts } from "../../core/collections/lists.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { compareTexts, sum } from "../../core/collections/lists.ts";
 import {
   alterMirror,
   describeMirrors,
@@ -78,12 +77,21 @@ export async function queryMirrors(cluster: Cluster, query: Query = {}) {
 function merged(views: readonly MirrorDescription[]): MirrorDescription {
   const newest = views.at(-1)!;
   const reported = new Map(views.flatMap(({ partitions }) => partitions).map((one) => [keyOf(one), one]));
+  const leaders = views.filter(({ partitions }) => partitions.length > 0);
+  const rates = leaders.map(({ copyRate }) => copyRate);
+  const times = leaders.map(({ remainingMs }) => remainingMs);
   const topics = newest.topics.toSorted((a, b) => compareTexts(a.name, b.name));
   return {
     ...newest,
     topics,
     isSynchronized: views.some(({ isSynchronized }) => isSynchronized),
     notices: views.flatMap(({ notices }) => notices),
+    comparedTopics: Math.max(...views.map((one) => one.comparedTopics)),
+    comparedGroups: Math.max(...views.map((one) => one.comparedGroups)),
+    comparedSchemas: Math.max(...views.map((one) => one.comparedSchemas)),
+    startOffsets: views.flatMap(({ startOffsets }) => startOffsets),
+    copyRate: rates.includes(-1) ? -1 : sum(rates),
+    remainingMs: times.includes(-1) ? -1 : Math.max(0, ...times),
     partitions: topics.flatMap(({ name: topic, state, partitionCount }) =>
       Array.from({ length: partitionCount }, (_, partition) => ({ topic, partition }))
         .flatMap((place) => reported.get(keyOf(place)) ?? (state === "promoted" ? [] : unreported(place)))
@@ -103,6 +111,7 @@ function unreported(place: Pick<PartitionProgress, "topic" | "partition">): Part
     openTransactions: 0,
     problem: "no local leader has responded",
     missed: [],
+    firstOffset: 0,
   };
 }
 
@@ -126,20 +135,10 @@ export function chosenTopics({ name, topics }: MirrorDescription, given: readonl
   return topics.filter((topic) => given.length === 0 || given.includes(topic.name));
 }
 
-/** The topics that mirrors manage; none for a user who may not describe mirrors. */
-export async function unpromotedTopics(cluster: Cluster): Promise<ReadonlySet<string>> {
-  try {
-    const { mirrors } = await queryMirrors(cluster);
-    return new Set(mirrors.flatMap(({ partitions }) => partitions.map(({ topic }) => topic)));
-  } catch (error) {
-    if (error instanceof BrokerError && error.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) {
-      return new Set();
-    }
-    throw error;
+export function noticeText({ kind, name, topic, reason, blocksPromotion }: MirrorNotice): string {
+  if (name === "") {
+    return `${blocksPromotion ? "cannot copy " : ""}${kind === "schemas" ? kind : `${kind}s`}: ${reason}`;
   }
-}
-
-export function noticeText({ kind, name, topic, reason }: MirrorNotice): string {
-  if (name === "") return `cannot copy ${kind === "schemas" ? kind : `${kind}s`}: ${reason}`;
+  if (kind === "schemas") return `subject "${name}": ${reason}`;
   return `${kind} "${name}"${kind === "group" && topic !== null ? ` on topic "${topic}"` : ""}: ${reason}`;
 }

@@ -1,17 +1,23 @@
 /** The operations that show the state and the lag of mirrors. */
 
-import { keyOf } from "../../client/group/topic_partitions.ts";
 import { sum } from "../../core/collections/lists.ts";
-import { firstOf } from "../../core/text/amounts.ts";
-import type { MirrorDescription, PartitionProgress } from "../../protocol/own/mirrors.ts";
+import { isFailure, type MirrorDescription, type PartitionProgress } from "../../protocol/own/mirrors.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { offsetsText } from "../change.ts";
 import { partitionIndex } from "../fields.ts";
 import { operation } from "../operation.ts";
-import { type Infer, integer, list, named, nullable, string, struct } from "../schema.ts";
+import { boolean, type Infer, integer, list, named, nullable, string, struct } from "../schema.ts";
+import {
+  compared,
+  comparedOf,
+  gapsOf,
+  missedTexts,
+  nullIfNegative,
+  partitionReasons,
+} from "./completeness.ts";
+import { progressOf } from "./progress.ts";
 import { mirrorName, noticeText, queryMirror, queryMirrors } from "./requests.ts";
 
-const QUERY = { sourceTimeoutMs: 3_000 };
+export const STATUS_QUERY = { sourceTimeoutMs: 3_000, synchronize: true, purpose: "status" };
 
 const NEVER_MIRRORED = [
   "users and passwords",
@@ -36,14 +42,32 @@ const mirrorStatus = named(
     registry: nullable(string()),
     topicPatterns: list(string()),
     groupPatterns: list(string()),
+    followTrims: list(string(), {
+      description: "Patterns of further topics that follow the source's start offset.",
+    }),
     rate: nullable(integer({ description: "The limit in bytes per second." })),
     ...lagFields,
+    progress: struct({
+      percent: nullable(integer({ description: "The share of the source's offsets that is copied." })),
+      bytesPerSecond: nullable(integer({ description: "The recent rate; null without lag." })),
+      remainingMs: nullable(integer({ description: "The estimated time until there is no lag." })),
+    }),
+    isComplete: boolean({
+      description: "Whether a comparison has just found no lag, and nothing missing or unknown.",
+    }),
+    compared,
     topics: list(struct({
       name: string(),
       state: string({
         description: "`mirroring`, `stalled`, `stopped`, `paused`, `promoting` or `promoted`.",
       }),
       partitionCount: integer(),
+      onlyInMirror: nullable(
+        integer({ description: "Old offsets that the source has deleted and the mirror still has." }),
+      ),
+      failoverOffsets: list(struct({ partition: partitionIndex, offset: integer() }), {
+        description: "After a forced promotion: the offsets from which records of the source may be missing.",
+      }),
       ...lagFields,
       partitions: list(
         struct({
@@ -68,8 +92,6 @@ const mirrorStatus = named(
 
 export type MirrorStatus = Infer<typeof mirrorStatus>;
 
-const nullIfNegative = (value: number) => value < 0 ? null : value;
-
 function lagOf(partitions: readonly PartitionProgress[]) {
   const lags = partitions.map(({ lag }) => lag);
   const times = partitions.map(({ lagMs }) => lagMs);
@@ -77,22 +99,6 @@ function lagOf(partitions: readonly PartitionProgress[]) {
     lag: lags.includes(-1) ? null : sum(lags),
     lagMs: times.includes(-1) ? null : times.reduce((most, ms) => Math.max(most, ms), 0),
   };
-}
-
-/** Returns one line for each distinct reason, with the partitions that have it. */
-export function partitionReasons(
-  partitions: readonly PartitionProgress[],
-  reasonOf: (partition: PartitionProgress) => string | null,
-): string[] {
-  return [...Map.groupBy(partitions, reasonOf)]
-    .flatMap(([reason, same]) => reason === null ? [] : `${firstOf(same.map(keyOf), 3)}: ${reason}`);
-}
-
-export function missedTexts(partitions: readonly PartitionProgress[]): string[] {
-  return partitionReasons(partitions, ({ missed }) => {
-    const ranges = missed.map(({ from, to }) => offsetsText(from, to)).join(" and ");
-    return ranges === "" ? null : `missed ${ranges}, which the source deleted before they were copied`;
-  });
 }
 
 function topicState(
@@ -109,14 +115,13 @@ function topicState(
 function mirrorState({ state, topics, partitions, notices }: MirrorDescription): string {
   if (topics.some((topic) => topic.state === "promoting")) return "promoting";
   const isStalled = partitions.some(({ problem }) => problem !== null) ||
-    notices.some(({ kind, topic, blocksPromotion }) =>
-      blocksPromotion && (kind !== "group" || topic === null)
-    );
+    notices.some(isFailure);
   return state === "running" && isStalled ? "stalled" : state;
 }
 
 export function statusOf(mirror: MirrorDescription): MirrorStatus {
   const { name, source, registry, topicPatterns, groupPatterns } = mirror;
+  const starts = Map.groupBy(mirror.startOffsets, ({ topic }) => topic);
   const byTopic = Map.groupBy(mirror.partitions, ({ topic }) => topic);
   return {
     name,
@@ -125,13 +130,21 @@ export function statusOf(mirror: MirrorDescription): MirrorStatus {
     registry,
     topicPatterns,
     groupPatterns,
+    followTrims: mirror.followTrims,
     rate: mirror.bytesPerSecond || null,
     ...lagOf(mirror.partitions),
+    progress: progressOf(mirror),
+    isComplete: mirror.isSynchronized && gapsOf(mirror).length === 0 &&
+      mirror.partitions.every(({ isCaughtUp }) => isCaughtUp),
+    compared: comparedOf(mirror),
     topics: mirror.topics.map((topic) => {
       const partitions = byTopic.get(topic.name) ?? [];
       return {
         ...topic,
         state: topicState(topic.state, mirror, partitions),
+        onlyInMirror: topic.state !== "mirroring" || mirror.comparedGroups < 0
+          ? null
+          : sum((starts.get(topic.name) ?? []).map(({ local, source }) => Math.max(0, source - local))),
         ...lagOf(partitions),
         partitions: partitions.map((one) => ({
           partition: one.partition,
@@ -161,7 +174,7 @@ export const listMirrors = operation({
   waitsFor: "controller",
   input: {},
   output: struct({ mirrors: list(mirrorStatus) }),
-  run: async (cluster) => ({ mirrors: (await queryMirrors(cluster, QUERY)).mirrors.map(statusOf) }),
+  run: async (cluster) => ({ mirrors: (await queryMirrors(cluster, STATUS_QUERY)).mirrors.map(statusOf) }),
 });
 
 export const describeMirror = operation({
@@ -173,5 +186,5 @@ export const describeMirror = operation({
   waitsFor: "controller",
   input: { mirror: mirrorName },
   output: mirrorStatus,
-  run: async (cluster, { mirror }) => statusOf(await queryMirror(cluster, mirror, QUERY)),
+  run: async (cluster, { mirror }) => statusOf(await queryMirror(cluster, mirror, STATUS_QUERY)),
 });

@@ -7,23 +7,26 @@ import { FetchedRecords } from "../../client/consumer/fetched.ts";
 import { startingPoints } from "../../client/consumer/positions.ts";
 import { BrokerError, mustSucceed } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
-import type { TopicPartition } from "../../client/leaders.ts";
+import { askLeaders, type TopicPartition } from "../../client/leaders.ts";
 import { messageOf } from "../../core/errors.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { fetchMirrorSource, type PartitionProgress } from "../../protocol/own/mirrors.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
+import { offsetsText } from "../change.ts";
 import { place, topicNames, warnings, warningsOf } from "../fields.ts";
 import { operation } from "../operation.ts";
 import { boolean, type Infer, integer, list, nullable, oneOf, optional, string, struct } from "../schema.ts";
 import { type ComparedLog, compareLogs } from "./comparison.ts";
-import { checkPermission, chosenTopics, mirrorName, noticeText, queryMirror } from "./requests.ts";
-import { missedTexts } from "./status.ts";
+import { compared, comparedOf, gapsOf, partOf, remarksOf, startOffsetTexts } from "./completeness.ts";
+import { checkPermission, chosenTopics, mirrorName, queryMirror } from "./requests.ts";
 
 const isolation = "read_committed";
 const FETCH_BYTES = 2 * 1024 * 1024;
 /** Retention may delete the oldest records while they are compared. */
 const ATTEMPTS = 3;
+/** A broker may have to wait for the rate limits of the source and its registry. */
+const SOURCE_TIMEOUT_MS = 600_000;
 
 const verifiedPartition = struct({
   ...place,
@@ -37,9 +40,17 @@ const verifiedPartition = struct({
 
 async function sourceLog(cluster: Cluster, partition: TopicPartition): Promise<ComparedLog> {
   const fetch = async (offset: number) => {
-    const response = await cluster.sendToAny(fetchMirrorSource, { ...partition, offset });
-    mustSucceed("cannot read the source", response);
-    return response;
+    const [response] = await askLeaders(cluster, [partition], {
+      action: "read the source",
+      async ask(brokerId) {
+        const result = await cluster.send(brokerId, fetchMirrorSource, { ...partition, offset }, {
+          timeoutMs: SOURCE_TIMEOUT_MS,
+        });
+        mustSucceed("cannot read the source", result);
+        return [{ errorCode: ErrorCode.NONE, result }];
+      },
+    });
+    return response!;
   };
   const { startOffset, nextOffset: endOffset } = await fetch(-1);
   const read = async (fromOffset: number) => {
@@ -54,7 +65,13 @@ async function localLog(cluster: Cluster, partition: TopicPartition): Promise<Co
   const [range] = await startingPoints(cluster, [partition], { at: "start" }, isolation);
   return {
     ...range!,
-    read: (offset) => fetchOnce(cluster, partition, { offset, maxBytes: FETCH_BYTES, isolation }),
+    read: (offset) =>
+      fetchOnce(cluster, partition, {
+        offset,
+        maxBytes: FETCH_BYTES,
+        isolation,
+        emptyRetryMs: cluster.options.requestTimeoutMs,
+      }),
   };
 }
 
@@ -70,7 +87,7 @@ async function verifyPartition(
     { ...partition, result, records: 0, lag: null, reason }
   );
   if (progress?.state === "stopped") return failure("different", progress.problem);
-  if (progress?.sourceEndOffset === -1 && progress.problem !== null) {
+  if (progress !== undefined && progress.problem !== null) {
     return failure("unknown", progress.problem);
   }
   if (policy === undefined) {
@@ -84,8 +101,14 @@ async function verifyPartition(
         source: await sourceLog(cluster, partition),
       };
       const steps = compareLogs(logs, { isCompacted: policy.includes("compact"), work });
-      const { records, difference: reason } = await runSteps(steps, work);
+      const { records, difference } = await runSteps(steps, work);
       const lag = Math.max(0, logs.source.endOffset - logs.mirror.endOffset);
+      // A promoted partition reports no progress, and its lag is never copied.
+      const isLeftBehind = progress === undefined && lag > 0;
+      const reason = difference ??
+        (isLeftBehind
+          ? `only the source has ${offsetsText(logs.mirror.endOffset, logs.source.endOffset)}`
+          : null);
       return { ...partition, result: reason === null ? "equal" : "different", records, lag, reason };
     } catch (error) {
       const isDeleted = error instanceof BrokerError && error.code === ErrorCode.OFFSET_OUT_OF_RANGE;
@@ -98,21 +121,33 @@ export const verifyMirror = operation({
   name: "verifyMirror",
   route: "GET /mirrors/{mirror}/verify",
   tag: "Mirrors",
-  summary: "Compares the offsets and checksums of a mirror with its source",
+  summary: "Compares the topics, records, groups and schemas of a mirror with its source",
   description:
     "It reads all committed records on both sides, which needs READ and DESCRIBE_CONFIGS on the topics.",
   needs: [ClusterRight.ALTER],
   waitsFor: "controller",
   input: { mirror: mirrorName, topics: optional(topicNames) },
   output: struct({
-    isEqual: boolean({ description: "Whether every partition was compared, and none differs." }),
+    isEqual: boolean({
+      description: "Whether every partition was compared, none differs, and nothing is missing.",
+    }),
+    compared,
+    missing: list(string(), {
+      description: "The topics, groups and schemas that are missing, or could not be compared.",
+    }),
     partitions: list(verifiedPartition),
     warnings,
   }),
   async run(cluster, { mirror: name, topics: given }) {
-    const mirror = await queryMirror(cluster, name, { sourceTimeoutMs: 10_000 });
+    await queryMirror(cluster, name);
     await checkPermission(cluster, name);
+    const query = { sourceTimeoutMs: SOURCE_TIMEOUT_MS, synchronize: true, purpose: "verify" };
+    const synchronized = partOf(await queryMirror(cluster, name, query), given?.length ? given : null);
+    // The synchronization may have created topics, whose leaders have not reported them yet.
+    const mirror = await queryMirror(cluster, name, { sourceTimeoutMs: 10_000 });
     const topics = chosenTopics(mirror, given);
+    // Each partition gets its own result below.
+    const missing = gapsOf({ ...synchronized, partitions: [] });
     const policies = await topicConfigValues(cluster, topics.map((topic) => topic.name), "cleanup.policy");
     const progress = new Map(mirror.partitions.map((one) => [keyOf(one), one]));
     const partitions = [];
@@ -124,12 +159,14 @@ export const verifyMirror = operation({
       }
     }
     return {
-      isEqual: partitions.every(({ result }) => result === "equal"),
+      isEqual: missing.length === 0 && partitions.every(({ result }) => result === "equal"),
+      compared: comparedOf(synchronized),
+      missing,
       partitions,
       ...warningsOf([
         topics.length === 0 ? "the mirror has no topics" : undefined,
-        ...missedTexts(mirror.partitions),
-        ...mirror.notices.map(noticeText),
+        ...remarksOf(synchronized),
+        ...startOffsetTexts(synchronized),
       ]),
     };
   },

@@ -11,6 +11,7 @@ import { askLeaders, partitionFinder } from "../../client/leaders.ts";
 import { describeProducers } from "../../protocol/messages/61_describe_producers.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
 import { configEntry, partitionIndex, topicName, warnings, warningsOf } from "../fields.ts";
+import { mirroredTopics } from "../mirrors/topics.ts";
 import { operation } from "../operation.ts";
 import {
   boolean,
@@ -107,6 +108,11 @@ export const describeTopic = operation({
     isInternal: boolean(),
     partitions: list(partitionState),
     configs: list(configEntry),
+    mirror: optional(
+      string({
+        description: "The mirror that keeps the topic read-only.",
+      }),
+    ),
     partitioner: nullable(oneOf([...PARTITIONER_NAMES, "other"], {
       description:
         "The config `key.partitioner`, or else the partitioner of the newest keys. Null with one partition, without keys, or without READ.",
@@ -115,12 +121,22 @@ export const describeTopic = operation({
   async run(cluster, { topic }) {
     const { name, topicId, isInternal, partitions } = await freshTopic(cluster, topic);
     const hasPlacement = !isInternal && partitions.length > 1;
-    const [states, configs, partitioner] = await Promise.all([
+    const [states, configs, partitioner, mirrored] = await Promise.all([
       partitionStates(cluster, name, partitions),
       describeConfigs(cluster, { type: ResourceType.TOPIC, name }),
       hasPlacement ? keyPlacementOf(cluster, name) : null,
+      mirroredTopics(cluster, [name]),
     ]);
-    return { name, topicId, isInternal, partitions: states, configs, partitioner };
+    const owner = mirrored?.get(name);
+    return {
+      name,
+      topicId,
+      isInternal,
+      partitions: states,
+      configs,
+      partitioner,
+      ...owner?.isReadOnly && { mirror: owner.mirror },
+    };
   },
 });
 

@@ -11,6 +11,7 @@ import { refusalOf } from "../../protocol/refusals.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
+import { visibilityFor } from "../mirror_visibility.ts";
 import { askController } from "./forwarded.ts";
 
 export function alterMirrorHandler(broker: BrokerContext): Handler {
@@ -27,6 +28,7 @@ export function alterMirrorHandler(broker: BrokerContext): Handler {
     const sourceClusterId = probe?.sourceClusterId ?? null;
     const response = await askController(broker, alterMirror, { ...request, sourceClusterId }, context);
     await broker.metadata.whenCaughtUp();
-    return { ...response, topics: probe?.topics ?? [], notices: probe?.notices ?? [] };
+    const notices = probe === null ? [] : visibilityFor(broker, context, probe).notices(probe.notices);
+    return { ...response, topics: probe?.topics ?? [], notices };
   }, { isOwn: true, needs: broker.access.onCluster(ClusterRight.ALTER) });
 }

@@ -1,34 +1,43 @@
 /**
  * DescribeMirrors (1013, a Sluice extension): the state of the mirrors, which copy topics from other clusters. The
- * response names only the topics and groups that the user may describe.
+ * response names only the topics, groups and subjects that the user may describe.
  */
 
+import { mirroredTopic } from "../../metadata/mirrors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import { describeMirrors, type MirrorNotice } from "../../protocol/own/mirrors.ts";
-import { ClusterRight, GroupRight, TopicRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
+import { describeMirrors } from "../../protocol/own/mirrors.ts";
+import { refusalOf } from "../../protocol/refusals.ts";
+import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
+import { HIDDEN, visibilityFor } from "../mirror_visibility.ts";
 
 export function describeMirrorsHandler(broker: BrokerContext): Handler {
   const { access, mirrors, metadata } = broker;
   return handler(describeMirrors, async (request, context) => {
+    const topics = request.ownersOf?.filter((topic) => access.has(context, TopicRight.DESCRIBE, topic)) ?? [];
+    if (topics.length > 0) {
+      return { errorCode: ErrorCode.NONE, mirrors: [], owners: ownersOf(broker, topics, context) };
+    }
+    const refusal = access.onCluster(ClusterRight.DESCRIBE)(context);
+    if (refusal !== null) return refusalOf(describeMirrors, request, refusal);
     const described = mirrors.hasMirrors ? await (await mirrors.load()).describe(request) : [];
-    const isVisible = (topic: string | null) =>
-      topic === null || access.has(context, TopicRight.DESCRIBE, topic);
-    // The notice about a hidden group stays, because a promotion must wait for that group too.
-    const withoutHiddenGroup = (notice: MirrorNotice) =>
-      notice.kind !== "group" || notice.name === "" || access.has(context, GroupRight.DESCRIBE, notice.name)
-        ? notice
-        : { ...notice, name: "(hidden)", reason: "its offsets may differ from the source's" };
     return {
       errorCode: ErrorCode.NONE,
       metadataOffset: metadata.image.offset,
-      mirrors: described.map((mirror) => ({
-        ...mirror,
-        topics: mirror.topics.filter(({ name }) => isVisible(name)),
-        partitions: mirror.partitions.filter(({ topic }) => isVisible(topic)),
-        notices: mirror.notices.filter(({ topic }) => isVisible(topic)).map(withoutHiddenGroup),
-      })),
+      mirrors: described.map(({ subjects, ...mirror }) =>
+        visibilityFor(broker, context, { subjects }).description(mirror)
+      ),
     };
-  }, { isOwn: true, needs: access.onCluster(ClusterRight.DESCRIBE) });
+  }, { isOwn: true });
+}
+
+/** A user who may describe a topic learns that it is mirrored, but not necessarily the name of its mirror. */
+function ownersOf({ access, metadata }: BrokerContext, topics: readonly string[], context: RequestContext) {
+  const seesMirrors = access.has(context, ClusterRight.DESCRIBE);
+  return [...new Set(topics)].flatMap((topic) => {
+    const entry = mirroredTopic(metadata.image, topic);
+    if (entry === null) return [];
+    return { topic, mirror: seesMirrors ? entry.mirror : HIDDEN, state: entry.state };
+  });
 }

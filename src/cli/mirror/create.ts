@@ -32,17 +32,24 @@ const settingFlags = {
       description: message`The groups whose committed offsets are copied, or "" for none. Default: all.`,
     }),
   ),
+  followTrims: multiple(
+    option("--follow-trims", valueOf("PATTERN,...", (text) => text === "" ? [] : parseTopicPatterns(text)), {
+      description:
+        message`In these topics, delete the records that the source has deleted, or "" for none. Repartition topics always follow.`,
+    }),
+  ),
   rate: optional(option("--rate", valueOf("RATE", (text) => text === "0" ? 0 : parseRate(text)), {
     description: message`Bytes per second that all brokers together may copy, such as 50MiB; 0 for no limit.`,
   })),
   dryRun: dryRunFlag,
 };
 
-function settingsOf({ name, topics, groups, rate }: ValuesOf<typeof settingFlags>) {
+function settingsOf({ name, topics, groups, followTrims, rate }: ValuesOf<typeof settingFlags>) {
   return {
     mirror: name,
     topics: topics.length === 0 ? undefined : topics.flat(),
     groups: groups.length === 0 ? undefined : groups.flat().filter((pattern) => pattern !== ""),
+    followTrims: followTrims.length === 0 ? undefined : followTrims.flat(),
     rate,
   };
 }

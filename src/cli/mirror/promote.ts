@@ -1,11 +1,13 @@
 /** `sluice mirror promote` and `sluice mirror delete`. */
 
 import type { Change } from "../../admin/change.ts";
+import { comparedText } from "../../admin/mirrors/completeness.ts";
 import { deleteMirror, promoteMirror } from "../../admin/mirrors/promote.ts";
 import type { OutputOf } from "../../admin/operation.ts";
 import { defineCommand } from "../command.ts";
+import { yesFlag } from "../confirm.ts";
 import { type CliContext, sayLine, sayOnTerminal, warn } from "../context.ts";
-import { confirmedPlan, dryRunFlag, runChange, runPlan, sayWarnings } from "../shared/change.ts";
+import { confirmedPlan, dryRunFlag, runPlan, sayWarnings } from "../shared/change.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { printJson } from "../shared/terminal/output.ts";
 import { anyTopicNames } from "../shared/topic_names.ts";
@@ -23,7 +25,16 @@ async function showPromoted(
 ): Promise<void> {
   if (context.isJson) await printJson(context, output);
   await warn(context, output.warnings?.filter((text) => !announced.includes(text)));
+  if (!context.isJson && output.compared.topics !== null) {
+    await sayLine(context, comparedText(output.compared));
+  }
   await sayOnTerminal(context, ...output.topics.map((topic) => `Topic ${topic} is now writable.`));
+}
+
+async function showChange(changes: readonly Change[], context: CliContext): Promise<void> {
+  const { name, details } = changes[0]!;
+  await sayLine(context, `mirror ${name}: ${details.join(", ")}`);
+  await sayWarnings(changes, context);
 }
 
 export const promoteCommand = defineCommand({
@@ -42,7 +53,7 @@ export const promoteCommand = defineCommand({
   },
   sharedOptions: resultFlags,
   description:
-    message`Stops mirroring the given topics, or all, and makes them writable. Stop the source's producers and consumers first. The command waits until all records and committed offsets are copied. It can be interrupted and repeated, but not undone.`,
+    message`Stops mirroring the given topics, or all, and makes them writable. Stop the source's producers and consumers first. The command waits until all records, committed offsets and schemas are copied, and refuses if anything is missing. It can be interrupted and repeated, but not undone.`,
   examples: [
     ["sluice mirror promote production", "Finish a migration"],
     ["sluice mirror promote production orders --yes", "One topic, without asking"],
@@ -53,8 +64,7 @@ export const promoteCommand = defineCommand({
     const input = { mirror, topics: topics.length === 0 ? undefined : topics, force, quietMs, waitMs };
     const ask = async (changes: readonly Change[]) => {
       if (yes || dryRun) return null;
-      await sayLine(context, `mirror ${mirror}: ${changes[0]!.details.join(", ")}`);
-      await sayWarnings(changes, context);
+      await showChange(changes, context);
       return `promote mirror "${mirror}"`;
     };
     return withCluster(options, context, async (cluster) => {
@@ -77,16 +87,30 @@ export const promoteCommand = defineCommand({
 });
 
 export const deleteCommand = defineCommand({
-  options: { name, dryRun: dryRunFlag },
+  options: { name, yes: yesFlag, dryRun: dryRunFlag },
   sharedOptions: resultFlags,
   description:
-    message`Deletes a mirror and its credentials. Its topics keep their records. Topics that are still read-only become writable at once, as after a forced promotion.`,
+    message`Deletes a mirror and its credentials. Its topics keep their records. Topics that are still read-only become writable at once, as after a forced promotion; on a terminal, the command asks first.`,
   examples: [["sluice mirror delete production", "After a migration"]],
-  run: (options, context) =>
-    runChange(deleteMirror, { mirror: options.name }, {
-      options,
-      context,
-      show: (output) => showPromoted(output, context),
-      said: ({ name }) => `Deleted mirror ${name}.`,
-    }),
+  run(options, context) {
+    const { name: mirror, yes, dryRun } = options;
+    const ask = async (changes: readonly Change[]) => {
+      // Scripts have never needed --yes here. Only the deletion of a mirror with read-only topics has a warning.
+      if (yes || dryRun || !context.process.stdin.isTerminal || changes[0]!.warning === undefined) {
+        return null;
+      }
+      await showChange(changes, context);
+      return `delete mirror "${mirror}" and force its promotion`;
+    };
+    return withCluster(options, context, async (cluster) => {
+      const plan = await confirmedPlan(() => deleteMirror.plan(cluster, { mirror }), ask, context);
+      return await runPlan(plan, {
+        cluster,
+        context,
+        dryRun,
+        show: (output) => showPromoted(output, context),
+        said: ({ name }) => `Deleted mirror ${name}.`,
+      });
+    });
+  },
 });

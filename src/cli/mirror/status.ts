@@ -1,8 +1,11 @@
 /** `sluice mirror status` and `sluice mirror verify`. */
 
+import { comparedText } from "../../admin/mirrors/completeness.ts";
+import { progressText } from "../../admin/mirrors/progress.ts";
 import { describeMirror, listMirrors, type MirrorStatus } from "../../admin/mirrors/status.ts";
 import { verifyMirror } from "../../admin/mirrors/verify.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
+import { counted, firstOf } from "../../core/text/amounts.ts";
 import { defineCommand } from "../command.ts";
 import { complain, sayLine, sayOnTerminal, warn } from "../context.ts";
 import { readCluster, resultFlags } from "../shared/connection/connect.ts";
@@ -10,6 +13,7 @@ import { printJson, printResult } from "../shared/terminal/output.ts";
 import { anyTopicNames } from "../shared/topic_names.ts";
 import { argument, message, optional, string } from "../shared/values/options.ts";
 
+const MAX_NAMED = 10;
 const mirrorArgument = argument(string({ metavar: "MIRROR" }));
 
 /** One row for each topic, or one for a mirror without topics. */
@@ -18,11 +22,30 @@ function rowsOf(mirror: MirrorStatus) {
   return topics.map((topic) => ({ mirror, topic }));
 }
 
+function notesOf({ state, progress, compared, topics, notMirrored }: MirrorStatus): string[] {
+  const notes: string[] = [];
+  if (state === "running" || state === "stalled") {
+    notes.push(`${progressText(progress)}; ${comparedText(compared)}`);
+  }
+  if (state === "promoting") notes.push('repeat "sluice mirror promote" if it was interrupted');
+  const longer = topics.flatMap(({ name, onlyInMirror }) =>
+    onlyInMirror ? `${counted(onlyInMirror, "offset")} of ${name}` : []
+  );
+  if (longer.length > 0) notes.push(`only the mirror still has ${firstOf(longer, MAX_NAMED)}`);
+  for (const { name: topic, failoverOffsets } of topics.filter((one) => one.failoverOffsets.length > 0)) {
+    const offsets = failoverOffsets.map(({ partition, offset }) =>
+      `${keyOf({ topic, partition })} at offset ${offset}`
+    );
+    notes.push(`failover of ${firstOf(offsets, MAX_NAMED)}; any later records are only at the source`);
+  }
+  return [...notes, `not mirrored: ${notMirrored.join(", ")}`];
+}
+
 export const statusCommand = defineCommand({
   options: { name: optional(mirrorArgument) },
   sharedOptions: resultFlags,
   description:
-    message`Shows the state of each mirrored topic, its lag in records and in seconds, and what is not mirrored. The JSON output also has each partition.`,
+    message`Shows the state of each mirrored topic, its lag in records and in seconds, the progress, and what is not mirrored. The JSON output also has each partition.`,
   examples: [["sluice mirror status", "All mirrors"], [
     "sluice mirror status production -o json",
     "With partitions",
@@ -42,12 +65,9 @@ export const statusCommand = defineCommand({
       "LAG": ({ topic }) => topic.lag ?? "-",
       "SECONDS BEHIND": ({ topic: { lagMs } }) => lagMs === null ? "-" : Math.round(lagMs / 1000),
     });
-    for (const { name, state, problems, notMirrored } of mirrors) {
-      await warn(context, problems.map((problem) => `${name}: ${problem}`));
-      if (state === "promoting") {
-        await sayLine(context, `${name}: repeat "sluice mirror promote" if it was interrupted`);
-      }
-      await sayLine(context, `${name}: not mirrored: ${notMirrored.join(", ")}`);
+    for (const mirror of mirrors) {
+      await warn(context, mirror.problems.map((problem) => `${mirror.name}: ${problem}`));
+      for (const note of notesOf(mirror)) await sayLine(context, `${mirror.name}: ${note}`);
     }
   },
 });
@@ -56,14 +76,17 @@ export const verifyCommand = defineCommand({
   options: { name: mirrorArgument, topics: anyTopicNames },
   sharedOptions: resultFlags,
   description:
-    message`Reads the committed records of a mirror and of its source, and compares their offsets and checksums. Exits with 1 if a partition differs or cannot be compared. Lag is not a difference.`,
+    message`Reads the committed records of a mirror and of its source, and compares their offsets and checksums. Also compares topics, committed offsets and schemas. Exits with 1 if anything differs, is missing or cannot be compared. Lag is not a difference.`,
   examples: [["sluice mirror verify production", "All topics"], [
     "sluice mirror verify production orders",
     "One topic",
   ]],
   async run(options, context) {
     const input = { mirror: options.name, topics: options.topics };
-    const { partitions, warnings } = await readCluster(verifyMirror, input, { options, context });
+    const { partitions, compared, missing, warnings } = await readCluster(verifyMirror, input, {
+      options,
+      context,
+    });
     await printResult(context, partitions, {
       TOPIC: (one) => one.topic,
       PARTITION: (one) => one.partition,
@@ -72,7 +95,8 @@ export const verifyCommand = defineCommand({
       LAG: (one) => one.lag ?? "-",
     });
     await warn(context, warnings);
+    if (compared.topics !== null) await sayLine(context, comparedText(compared));
     const failed = partitions.filter(({ result }) => result !== "equal");
-    return await complain(context, ...failed.map((one) => `${keyOf(one)}: ${one.reason}`));
+    return await complain(context, ...missing, ...failed.map((one) => `${keyOf(one)}: ${one.reason}`));
   },
 });

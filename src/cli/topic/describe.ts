@@ -5,7 +5,7 @@ import type { OutputOf } from "../../admin/operation.ts";
 import { describeTopic } from "../../admin/topics/describe.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { type ConnectionOptions, resultFlags, withCluster } from "../shared/connection/connect.ts";
-import { type CliContext, print, warn } from "../context.ts";
+import { type CliContext, print, sayLine, warn } from "../context.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { printJson, printTable, sizeCell, tableOf } from "../shared/terminal/output.ts";
 import { chosenPartitions, matchingTopics } from "../shared/values/partitions.ts";
@@ -125,6 +125,9 @@ async function printTopic(
     "NOT COPIED YET": isTiered && ((one) => sizeCell(one.remote?.copyLagBytes, context)),
   });
   await printTable(context, table);
+  if (topic.mirror !== undefined) {
+    await sayLine(context, `topic ${topic.name} is read-only until mirror "${topic.mirror}" is promoted`);
+  }
   if (isTerminal && partitioner !== null) {
     await print(context, `\nKeys are partitioned by ${KEY_PLACEMENTS[partitioner]}.\n`);
   }

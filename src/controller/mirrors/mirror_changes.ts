@@ -7,13 +7,15 @@
  */
 
 import { fitsString, MAX_STRING_BYTES } from "../../core/bytes/bytes.ts";
-import { firstOf } from "../../core/text/amounts.ts";
+import { counted } from "../../core/text/amounts.ts";
 import { isValidTopicName } from "../../core/topic_names.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import {
+  mirroredPartition,
   type MirrorImage,
   mirrorRecord,
   mirrorsOf,
+  partitionKey,
   PRODUCER_IDS,
   topicsOfMirror,
 } from "../../metadata/mirrors.ts";
@@ -83,6 +85,7 @@ function settingsRecords(before: MirrorImage, request: AlterMirrorRequest): Deci
     source: source ?? before.source,
     topics: request.topics ?? before.topics,
     groups: request.groups ?? before.groups,
+    ...request.followTrims !== null && { followTrims: request.followTrims },
     bytesPerSecond: request.bytesPerSecond < 0 ? before.bytesPerSecond : request.bytesPerSecond,
   };
   const client = Object.fromEntries(request.clientConfigs.map(({ name, value }) => [name, value]));
@@ -123,6 +126,20 @@ function advancePromotion(image: MetadataImage, mirror: MirrorImage, request: Al
     const state = action === "seal" ? "promoting" : "promoted";
     if (entry.state !== "promoted") records.push(mirrorRecord("topic", topic, { ...entry, state }));
   }
+  for (const { topic, partition, offset: failoverOffset } of request.failoverOffsets) {
+    const entry = topics.get(topic);
+    if (!listed.has(topic) || image.topics.byName.get(topic)!.partitions[partition] === undefined) {
+      return invalid(
+        `invalid failover offset for ${topic}-${partition}; expected a partition of a listed topic`,
+      );
+    }
+    // The offsets of a repeated promotion would include the markers that the first one has appended.
+    if (entry?.state !== "mirroring") continue;
+    const before = mirroredPartition(image, entry.topicId, partition);
+    records.push(
+      mirrorRecord("partition", partitionKey(entry.topicId, partition), { ...before, failoverOffset }),
+    );
+  }
   if (!isFinal) return records;
   if ([...topics].some(([topic, { state }]) => state === "mirroring" && !listed.has(topic))) {
     return invalid("the mirror has a topic that is new, or that this user is not authorized to describe");
@@ -133,7 +150,7 @@ function advancePromotion(image: MetadataImage, mirror: MirrorImage, request: Al
 function remove(image: MetadataImage, name: string): Decision {
   const readOnly = [...topicsOfMirror(image, name)].filter(([, { state }]) => state !== "promoted");
   if (readOnly.length > 0) {
-    return invalid(`these topics are not promoted: ${firstOf(readOnly.map(([topic]) => topic), 5)}`);
+    return invalid(`the mirror still has ${counted(readOnly.length, "read-only topic")}`);
   }
   const topics = [...mirrorsOf(image).topic].filter(([, { mirror }]) => mirror === name);
   return [

@@ -6,21 +6,38 @@
  * A task reports problems as notices. Some block the promotion, which ends mirroring and makes the topics writable.
  */
 
+import type { DescribedMirror } from "../../broker/mirror_host.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { messageOf } from "../../core/errors.ts";
 import { NODE_GRACE_MS, WarningLimiter } from "../../core/warning_limiter.ts";
 import { SharedRuns } from "../../core/work/shared_runs.ts";
+import { mirrorClientId } from "../../metadata/mirrors.ts";
 import type { Timer } from "../../platform/platform.ts";
-import type { MirrorNotice } from "../../protocol/own/mirrors.ts";
+import { isFailure, type SyncPurpose, withCause } from "../../protocol/own/mirrors.ts";
 import type { MirrorContext, MirrorNode } from "../context.ts";
 import { repeat } from "../repeat.ts";
+import { noticeOf, type SyncResult } from "./notices.ts";
 import { OffsetSync } from "./offset_sync.ts";
 import { SchemaSync } from "./schema_sync.ts";
 import { syncTopics } from "./topic_sync.ts";
 
 const KINDS = ["topic", "group", "schemas"] as const;
 type Kind = typeof KINDS[number];
-type Task = (options: { readonly isFinal: boolean }) => Promise<MirrorNotice[]>;
+type Task = () => Promise<SyncResult>;
+
+type CoordinatorReport = Pick<
+  DescribedMirror,
+  "notices" | "comparedTopics" | "comparedGroups" | "comparedSchemas" | "startOffsets" | "subjects"
+>;
+
+/** The report of a broker that is not the coordinator. */
+export const NO_REPORT: CoordinatorReport = {
+  notices: [],
+  comparedTopics: -1,
+  comparedGroups: -1,
+  comparedSchemas: -1,
+  startOffsets: [],
+  subjects: new Map(),
+};
 
 export class MirrorCoordinator {
   readonly #mirror: MirrorContext;
@@ -28,43 +45,66 @@ export class MirrorCoordinator {
   readonly #warnings: WarningLimiter;
   readonly #runs: Readonly<Record<Kind, SharedRuns>>;
   readonly #timers: readonly Timer[];
-  readonly #notices = new Map<Kind, readonly MirrorNotice[]>();
+  readonly #offsets: OffsetSync;
+  readonly #schemas: SchemaSync;
+  readonly #results = new Map<Kind, SyncResult>();
   /** The tasks whose last periodic run has failed, wholly or for some topics or groups. */
   readonly #failing = new Set<Kind>();
   #waitingPromotions = 0;
+  /** Whether the next run must read all schemas again. */
+  #needsAllSchemas = false;
 
   constructor(mirror: MirrorContext, node: MirrorNode) {
     const { nodeId, config, platform: { clock, timers } } = mirror.broker;
     this.#mirror = mirror;
-    this.#local = node.openClient(`broker-${nodeId}-mirror`);
+    this.#local = node.openClient(mirrorClientId(nodeId));
     this.#warnings = new WarningLimiter({ clock, logger: mirror.logger }, { afterMs: NODE_GRACE_MS });
-    const offsets = new OffsetSync(mirror, this.#local);
-    const schemas = new SchemaSync(mirror, node);
+    this.#offsets = new OffsetSync(mirror, this.#local);
+    this.#schemas = new SchemaSync(mirror, node);
     const runsOf = (kind: Kind, task: Task) => new SharedRuns(() => this.#run(kind, task));
     this.#runs = {
       topic: runsOf("topic", () => syncTopics(mirror)),
-      group: runsOf("group", (options) => offsets.run(options)),
-      schemas: runsOf("schemas", (options) => schemas.run(options)),
+      group: runsOf("group", () => this.#offsets.run({ isFinal: this.#waitingPromotions > 0 })),
+      schemas: runsOf("schemas", () => {
+        const isFull = this.#needsAllSchemas;
+        this.#needsAllSchemas = false;
+        return this.#schemas.run({ isFull });
+      }),
     };
     const intervalMs = config.get("mirror.sync.interval.ms");
     this.#timers = KINDS.map((kind) => repeat(timers, intervalMs, () => this.#runs[kind].run()));
   }
 
-  get notices(): MirrorNotice[] {
-    return KINDS.flatMap((kind) => this.#notices.get(kind) ?? []);
+  /** The result of each task's last run. */
+  get report(): CoordinatorReport {
+    const compared = (kind: Kind) => this.#results.get(kind)?.compared ?? -1;
+    return {
+      notices: KINDS.flatMap((kind) => this.#results.get(kind)?.notices ?? []),
+      comparedTopics: compared("topic"),
+      comparedGroups: compared("group"),
+      comparedSchemas: compared("schemas"),
+      startOffsets: [...this.#offsets.starts.differences],
+      subjects: this.#schemas.subjects,
+    };
   }
 
   get failedTasks(): number {
     return this.#failing.size;
   }
 
-  /** Runs all tasks now, with the additional checks for a promotion. Resolves with their notices. */
-  async synchronize(): Promise<MirrorNotice[]> {
-    this.#waitingPromotions++;
-    await this.#runs.topic.run();
-    await Promise.all([this.#runs.group.run(), this.#runs.schemas.run()]);
-    this.#waitingPromotions--;
-    return this.notices;
+  /** Runs all tasks now. Resolves with null if the mirror has stopped meanwhile, which ends the tasks early. */
+  async synchronize(purpose: SyncPurpose): Promise<CoordinatorReport | null> {
+    const copyOffsets = async () => {
+      await this.#runs.topic.run();
+      await this.#runs.group.run();
+    };
+    if (purpose !== "status") this.#needsAllSchemas = true;
+    if (purpose === "promote") this.#waitingPromotions++;
+    await Promise.all([copyOffsets(), this.#runs.schemas.run()]);
+    // Reading all schemas may take long, and the source may have got topics and commits meanwhile.
+    if (purpose === "promote" && this.#schemas.subjects.size > 0) await copyOffsets();
+    if (purpose === "promote") this.#waitingPromotions--;
+    return this.#mirror.isRunning ? this.report : null;
   }
 
   close(): void {
@@ -74,14 +114,13 @@ export class MirrorCoordinator {
 
   async #run(kind: Kind, task: Task): Promise<void> {
     const isFinal = this.#waitingPromotions > 0;
-    const notices = await task({ isFinal })
-      .catch((error) => [{ kind, name: "", topic: null, reason: messageOf(error), blocksPromotion: true }]);
-    this.#notices.set(kind, notices);
+    const result = await task().catch((error) => {
+      const reason = withCause("the comparison with the source has failed", error);
+      return { notices: [noticeOf("pending", { kind, name: "", topic: null, reason })], compared: -1 };
+    });
+    this.#results.set(kind, result);
     if (isFinal || !this.#mirror.isRunning) return;
-    // A group that is already consuming in this cluster is no failure.
-    const failure = notices.find(({ blocksPromotion, topic }) =>
-      blocksPromotion && (kind !== "group" || topic === null)
-    );
+    const failure = result.notices.find(isFailure);
     if (failure === undefined) {
       this.#failing.delete(kind);
       return this.#warnings.clear({ key: kind });

@@ -13,20 +13,30 @@ import { DEAD, GroupAdmin, type GroupListing, listGroups } from "../../client/gr
 import { type CommittedOffset, fetchOffsets } from "../../client/group/group_offsets.ts";
 import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
+import type { TopicPartition } from "../../client/leaders.ts";
 import { EARLIEST, LATEST, reachableOffsets } from "../../client/offsets.ts";
-import { messageOf } from "../../core/errors.ts";
 import { matchesWildcard } from "../../core/text/wildcards.ts";
+import { OFFSETS_TOPIC } from "../../core/topic_names.ts";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import { mirroredPartition, type Range } from "../../metadata/mirrors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import type { MirrorNotice } from "../../protocol/own/mirrors.ts";
+import { isFailure, type MirrorNotice, withCause } from "../../protocol/own/mirrors.ts";
 import { isRecreated, type MirrorContext } from "../context.ts";
 import { lazily } from "../../core/work/lazily.ts";
+import { noticeOf, type Severity, type SyncResult } from "./notices.ts";
+import { StartOffsetSync } from "./start_offsets.ts";
 
 const GROUPS_AT_ONCE = 16;
 const HAS_MEMBERS: readonly number[] = [ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.NON_EMPTY_GROUP];
 /** A user who may describe the cluster sees all groups in the list, also those whose offsets it may not read. */
 const GROUP_NOT_AUTHORIZED: number = ErrorCode.GROUP_AUTHORIZATION_FAILED;
+
+const NOT_AUTHORIZED =
+  "the mirror's user may not read its offsets at the source; grant DESCRIBE on it, or leave it out of the mirror's groups";
+const ACTIVE_MEMBERS =
+  "it has members at the source that have not committed all records; stop them. A stopped " +
+  "Kafka Streams application or static member stays in its group until its session expires, after 45 seconds by " +
+  "default, so raise --wait or remove the member";
 
 /** One pass over all groups. */
 interface Pass {
@@ -35,51 +45,83 @@ interface Pass {
   readonly ranges: ReadonlyMap<string, Range | null>;
   /** Whether a promotion waits for this pass. */
   readonly isFinal: boolean;
-  notify(notice: Omit<MirrorNotice, "kind">): void;
+  /** The lowest local offset of the copied groups in each partition. */
+  readonly lowestCommits: Map<string, number>;
+  notify(severity: Severity, notice: Pick<MirrorNotice, "name" | "topic" | "reason">): void;
 }
 
 export class OffsetSync {
+  /** Runs after each pass, because a trim depends on the copied offsets. */
+  readonly starts: StartOffsetSync;
   readonly #mirror: MirrorContext;
   readonly #local: Cluster;
 
   constructor(mirror: MirrorContext, local: Cluster) {
     this.#mirror = mirror;
     this.#local = local;
+    this.starts = new StartOffsetSync(mirror, local);
   }
 
-  async run({ isFinal }: { readonly isFinal: boolean }): Promise<MirrorNotice[]> {
-    const patterns = this.#mirror.settings.groups;
+  async run({ isFinal }: { readonly isFinal: boolean }): Promise<SyncResult> {
     const topics = [...this.#mirror.mirroringTopics().keys()];
-    if (topics.length === 0 || patterns.length === 0) return [];
+    if (topics.length === 0) return { notices: [], compared: 0 };
     const { source } = await this.#mirror.refreshedSource("metadata", topics);
-    const groups = (await listGroups(source))
-      .filter(({ groupId }) => patterns.some((pattern) => matchesWildcard(pattern, groupId)));
     const notices = new Map<string, MirrorNotice>();
-    const notify: Pass["notify"] = (notice) =>
-      notices.set(JSON.stringify(notice), { kind: "group", ...notice });
-    const pass = { source, ranges: await this.#localRanges(source), isFinal, notify };
+    const notify: Pass["notify"] = (severity, notice) =>
+      notices.set(JSON.stringify(notice), noticeOf(severity, { kind: "group", ...notice }));
+    const groups = await this.#matchingGroups({ source, notify });
+    const places = this.#copiedPartitions(source);
+    const pass: Pass = {
+      source,
+      ranges: await this.#localRanges(places),
+      isFinal,
+      lowestCommits: new Map(),
+      notify,
+    };
     const runs = new LimitedRuns(GROUPS_AT_ONCE);
-    await Promise.all(groups.map((group) =>
-      runs.run(() => this.#copyGroup(group, pass)).catch((error) => {
-        const blocksPromotion = !(error instanceof BrokerError && error.code === GROUP_NOT_AUTHORIZED);
-        notify({ name: group.groupId, topic: null, reason: messageOf(error), blocksPromotion });
-      })
-    ));
-    return [...notices.values()];
+    const haveOffsets = await Promise.all(
+      groups.map((group) =>
+        runs.run(() => this.#copyGroup(group, pass)).catch((error) => {
+          const isDenied = error instanceof BrokerError && error.code === GROUP_NOT_AUTHORIZED;
+          const reason = isDenied ? NOT_AUTHORIZED : withCause("its offsets are not copied", error);
+          notify(isDenied ? "skipped" : "pending", { name: group.groupId, topic: null, reason });
+          return false;
+        })
+      ),
+    );
+    const lowestCommits = [...notices.values()].some(isFailure) ? null : pass.lowestCommits;
+    return {
+      notices: [...notices.values(), ...await this.starts.run({ ...pass, places, lowestCommits })],
+      compared: haveOffsets.filter(Boolean).length,
+    };
+  }
+
+  async #matchingGroups({ source, notify }: Pick<Pass, "source" | "notify">): Promise<GroupListing[]> {
+    const patterns = this.#mirror.settings.groups;
+    if (patterns.length === 0) return [];
+    if (source.known(OFFSETS_TOPIC)?.partitions.some(({ leaderId }) => leaderId < 0)) {
+      const reason = "a group coordinator of the source is offline, so its groups are not listed";
+      notify("pending", { name: "", topic: null, reason });
+    }
+    return (await listGroups(source))
+      .filter(({ groupId }) => patterns.some((pattern) => matchesWildcard(pattern, groupId)));
   }
 
   /** Omits recreated topics and stopped partitions, whose offsets mean other records at the source. */
-  async #localRanges(source: Cluster): Promise<Pass["ranges"]> {
+  #copiedPartitions(source: Cluster): TopicPartition[] {
     const { image } = this.#mirror;
     const topics = this.#mirror.mirroringTopics();
-    const places = [...topics].flatMap(([topic, entry]) => {
+    return [...topics].flatMap(([topic, entry]) => {
       const sourceId = source.known(topic)?.topicId;
       if (sourceId === undefined || isRecreated(entry, sourceId)) return [];
       return [...image.topics.byName.get(topic)!.partitions.keys()]
         .filter((partition) => mirroredPartition(image, entry.topicId, partition).stopReason === undefined)
         .map((partition) => ({ topic, partition }));
     });
-    await this.#local.refresh([...topics.keys()]);
+  }
+
+  async #localRanges(places: readonly TopicPartition[]): Promise<Pass["ranges"]> {
+    await this.#local.refresh([...new Set(places.map(({ topic }) => topic))]);
     const starts = await reachableOffsets(this.#local, places, EARLIEST);
     const ends = await reachableOffsets(this.#local, places, LATEST);
     return new Map(
@@ -91,11 +133,19 @@ export class OffsetSync {
     );
   }
 
-  async #copyGroup(group: GroupListing, pass: Pass): Promise<void> {
-    const { groupId: name, protocolType } = group;
+  /** Returns whether the group has offsets in mirrored topics. */
+  async #copyGroup(group: GroupListing, pass: Pass): Promise<boolean> {
     const offsets = await sourceOffsets(group, pass);
     if (pass.isFinal) await reportActiveMembers(group, offsets, pass);
-    if (offsets.length === 0) return;
+    if (offsets.length > 0) await this.#commit(group, offsets, pass);
+    return offsets.length > 0;
+  }
+
+  async #commit(
+    { groupId: name, protocolType }: GroupListing,
+    offsets: readonly CommittedOffset[],
+    pass: Pass,
+  ): Promise<void> {
     const admin = new GroupAdmin(this.#local, name);
     const local = new Map((await committedOrNone(admin, protocolType)).map((one) => [keyOf(one), one]));
     // Commits alone give a consumer group no protocol type; its first member does.
@@ -107,29 +157,36 @@ export class OffsetSync {
       const key = keyOf({ topic, partition });
       const range = pass.ranges.get(key);
       if (!range) {
-        pass.notify({ name, topic, reason: "a local partition has no leader", blocksPromotion: true });
+        pass.notify("pending", { name, topic, reason: "a local partition has no leader" });
         continue;
       }
       const offset = localOffset(committed, range);
       if (pass.isFinal && lag !== undefined && offset + lag < range.to) {
         const reason = "it has finished records beyond its start offset, which are delivered again";
-        pass.notify({ name, topic, reason, blocksPromotion: false });
+        pass.notify("note", { name, topic, reason });
       }
       const current = local.get(key);
+      // The commit below may be refused, so a higher offset counts only in the next pass.
+      const lowest = Math.min(offset, Number(current?.offset ?? range.from));
+      pass.lowestCommits.set(key, Math.min(lowest, pass.lowestCommits.get(key) ?? Infinity));
       if (current?.offset === offset && current.metadata === metadata) continue;
       if (current !== undefined && current.offset > offset && await hasHadMembers()) {
         const reason = "its offsets in this cluster are ahead of the source's, and are kept";
-        pass.notify({ name, topic, reason, blocksPromotion: false });
+        pass.notify("note", { name, topic, reason });
       } else if (mirroring.has(topic)) commits.push({ topic, partition, offset, metadata });
     }
     if (commits.length === 0 || !this.#mirror.isRunning) return;
     const results = await admin.commit(commits, protocolType);
     if (results.some(({ errorCode }) => HAS_MEMBERS.includes(errorCode))) {
       const reason = "its offsets are not copied, because it has members in this cluster";
-      for (const { topic } of commits) pass.notify({ name, topic, reason, blocksPromotion: true });
+      for (const { topic } of commits) pass.notify("pending", { name, topic, reason });
       return;
     }
-    for (const result of results) mustSucceed("cannot commit its offsets in this cluster", result);
+    for (const result of results) {
+      // The promotion of this topic has begun meanwhile.
+      if (result.errorCode === ErrorCode.POLICY_VIOLATION) continue;
+      mustSucceed("cannot commit its offsets in this cluster", result);
+    }
   }
 }
 
@@ -179,7 +236,6 @@ async function reportActiveMembers(
   for (const place of assigned.length > 0 || members.length === 0 ? assigned : offsets) {
     const range = ranges.get(keyOf(place));
     if (!range || (committed.get(keyOf(place)) ?? range.from) >= range.to) continue;
-    const reason = "it has members at the source that have not committed all records; stop them";
-    notify({ name, topic: place.topic, reason, blocksPromotion: true });
+    notify("pending", { name, topic: place.topic, reason: ACTIVE_MEMBERS });
   }
 }

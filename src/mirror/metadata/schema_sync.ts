@@ -1,42 +1,161 @@
 /**
- * Copies the schemas of the source's registry with their ids, as `sluice schema export` and `import` do.
- *
- * The mirror's coordinator calls `run` periodically, and with `isFinal` before a promotion (the cutover to this
- * cluster). Failures are thrown, so the returned list of notices is always empty.
+ * Copies the schemas of the source's registry with their ids, as `sluice schema export` and `import` do, and reports
+ * each subject that this cluster does not have completely.
  */
 
-import { carryOut, mustBeDone } from "../../admin/plan.ts";
-import { exportSchemas, versionsOf } from "../../admin/schemas/export.ts";
+import { carryOut } from "../../admin/plan.ts";
+import { matchStored } from "../../admin/schemas/equivalence.ts";
+import { type ExportedSchema, exportOf } from "../../admin/schemas/export.ts";
 import { planImport } from "../../admin/schemas/import.ts";
-import type { MirrorNotice } from "../../protocol/own/mirrors.ts";
+import {
+  idKey,
+  type RegistryApi,
+  type SchemaVersion,
+  seen,
+  versionKey,
+} from "../../admin/schemas/registry_api.ts";
+import { RegistryReader } from "../../admin/schemas/registry_reader.ts";
+import { versionsOf } from "../../admin/schemas/versions.ts";
+import { printExact } from "../../core/text/exact_json.ts";
+import { type MirrorNotice, withCause } from "../../protocol/own/mirrors.ts";
+import { contextOf, DEFAULT_CONTEXT, topicOf } from "../../registry/subjects.ts";
 import type { MirrorContext, MirrorNode } from "../context.ts";
 import { openSourceRegistry } from "../source_client.ts";
+import { subjectNotice, type SyncResult } from "./notices.ts";
+import { encryptionNotices } from "./schema_probe.ts";
+
+/** Bounds the load on a registry without new ids. A rate limit there is shared with the source's own clients. */
+const REREADS_PER_PASS = 20;
 
 export class SchemaSync {
+  /** The subjects of both sides, each with its topic. */
+  readonly subjects = new Map<string, string>();
   readonly #mirror: MirrorContext;
   readonly #node: MirrorNode;
-  /** Identifies the versions of the last complete import. */
+  #reader: RegistryReader | null = null;
+  /** Identifies the versions and configs of the last complete import. */
   #imported = "";
+  /** The last id that was searched for. It may belong to a subject that the mirror's user cannot see. */
+  #searchedId = 0;
 
   constructor(mirror: MirrorContext, node: MirrorNode) {
     this.#mirror = mirror;
     this.#node = node;
   }
 
-  async run({ isFinal }: { readonly isFinal: boolean }): Promise<MirrorNotice[]> {
-    const source = await openSourceRegistry(this.#mirror.settings, this.#mirror.broker);
-    if (source === null) return [];
-    const versions = JSON.stringify(
-      (await versionsOf(source, "")).map((
-        { subject, version, id, deleted },
-      ) => [subject, version, id, deleted]),
+  /** With `isFull`, reads both registries completely instead of relying on earlier passes. */
+  async run({ isFull }: { readonly isFull: boolean }): Promise<SyncResult> {
+    const { settings, broker } = this.#mirror;
+    const source = await openSourceRegistry(settings, broker, { isClosed: () => !this.#mirror.isRunning });
+    if (source === null) return { notices: [], compared: 0 };
+    if (isFull) {
+      this.#reader = null;
+      this.#imported = "";
+    }
+    const reader = await this.#read(source).finally(() => this.#remember(this.#reader?.listed ?? []));
+    const versions = versionsIn(reader);
+    const notices = [...reader.failures].map(([name, error]) =>
+      subjectNotice("pending", { name, reason: withCause("cannot read it at the source", error) })
     );
-    // An export needs one request for each subject, so configs are read only with new versions and for a promotion.
-    if (versions === this.#imported && !isFinal) return [];
-    const plan = await planImport(await this.#node.openRegistry(), await exportSchemas(source, ""));
-    if (!this.#mirror.isRunning) return [];
-    mustBeDone(await carryOut(null, plan));
-    this.#imported = versions;
-    return [];
+    const fingerprint = fingerprintOf(reader);
+    if (fingerprint !== this.#imported) {
+      const problems = await this.#import(await exportOf(source, reader.subjects));
+      this.#imported = problems.length === 0 ? fingerprint : "";
+      notices.push(...problems);
+    }
+    return {
+      notices: [...notices, ...encryptionNotices(versions)],
+      compared: new Set(versions.map(idKey)).size,
+    };
   }
+
+  /** Registries assign ids in ascending order, so one request usually shows whether any subject has a new schema. */
+  async #read(source: RegistryApi): Promise<RegistryReader> {
+    const reader = this.#reader ??= new RegistryReader(source, "");
+    await reader.read({ rereads: REREADS_PER_PASS });
+    const nextId = highestIdIn(reader) + 1;
+    if (nextId === this.#searchedId) return reader;
+    if (typeof await seen(source.ask("GET", `/schemas/ids/${nextId}`)) !== "object") return reader;
+    this.#searchedId = nextId;
+    await reader.read({ rereads: Infinity });
+    if (highestIdIn(reader) >= nextId) return reader;
+    // After a permanent deletion, a known version number may have a new schema.
+    this.#reader = new RegistryReader(source, "");
+    await this.#reader.read();
+    return this.#reader;
+  }
+
+  /** Imports what this cluster lacks, and returns notices about what it still lacks afterwards. */
+  async #import(exported: readonly ExportedSchema[]): Promise<MirrorNotice[]> {
+    const local = await this.#node.openRegistry();
+    const stored = await versionsOf(local, "");
+    this.#remember(
+      [...stored, ...exported.flatMap(({ references = [] }) => references)].map(({ subject }) => subject),
+    );
+    const { entries, collisions } = await matchStored(local, { entries: exported, stored });
+    const reasons = new Map(
+      collisions.map((
+        { subject, id },
+      ) => [subject, `its id ${id} belongs to another schema in this cluster`]),
+    );
+    const wanted = entries.filter(({ subject }) => !reasons.has(subject));
+    const plan = await planImport(local, [...onlyStored(stored, wanted), ...wanted]);
+    // The controller refuses this update after a promotion, of which this broker may not know yet.
+    if (plan.steps.length > 0) await this.#mirror.update({});
+    // A schema that this registry refuses must not hold up the others.
+    const steps = plan.steps.map((one) =>
+      one.changes[0]?.action === "create" ? { ...one, isIndependent: true } : one
+    );
+    for (const { change, error } of await carryOut(null, { steps })) {
+      const name = this.subjects.has(change.name) ? change.name : "";
+      if (error !== null && !reasons.has(name)) reasons.set(name, withCause("the import has failed", error));
+    }
+    for (const { subject, version, id } of missingFrom(await versionsOf(local, ""), wanted)) {
+      if (!reasons.has(subject)) {
+        reasons.set(subject, `version ${version} with the id ${id} is missing in this cluster`);
+      }
+    }
+    return [...reasons].map(([name, reason]) => subjectNotice("pending", { name, reason }));
+  }
+
+  #remember(subjects: Iterable<string>): void {
+    for (const subject of subjects) this.subjects.set(subject, topicOf(subject));
+  }
+}
+
+function versionsIn({ subjects }: RegistryReader): SchemaVersion[] {
+  return [...subjects.values()].flatMap(({ versions }) => versions);
+}
+
+function highestIdIn(reader: RegistryReader): number {
+  return versionsIn(reader).filter(({ subject }) => contextOf(subject) === DEFAULT_CONTEXT).reduce(
+    (highest, { id }) => Math.max(highest, id),
+    0,
+  );
+}
+
+function fingerprintOf({ subjects }: RegistryReader): string {
+  const lines = [...subjects].map(([subject, { config = null, versions }]) =>
+    printExact([subject, config, versions.map(({ version, id, deleted = false }) => [version, id, deleted])])
+  );
+  return JSON.stringify(lines.sort());
+}
+
+/**
+ * The versions of mirrored subjects that the source has deleted permanently. They stay, because records may still use
+ * them, and an import accepts only a subject whose versions are all in its input.
+ */
+function onlyStored(stored: readonly SchemaVersion[], wanted: readonly SchemaVersion[]): SchemaVersion[] {
+  const subjects = new Set(wanted.map(({ subject }) => subject));
+  const keys = new Set(wanted.map(versionKey));
+  return stored.filter((one) => !one.deleted && subjects.has(one.subject) && !keys.has(versionKey(one)));
+}
+
+/** A registry drops a soft-deleted version when its schema is registered again, so only the id of such a version counts. */
+function missingFrom(stored: readonly SchemaVersion[], wanted: readonly SchemaVersion[]): SchemaVersion[] {
+  const ids = new Set(stored.map(idKey));
+  const idsByVersion = new Map(stored.map((one) => [versionKey(one), one.id]));
+  return wanted.filter((one) =>
+    one.deleted ? !ids.has(idKey(one)) : idsByVersion.get(versionKey(one)) !== one.id
+  );
 }

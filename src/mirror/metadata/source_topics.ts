@@ -11,8 +11,9 @@ import { ConfigResourceType } from "../../metadata/image.ts";
 import { mirroredTopic, mirrorsOf } from "../../metadata/mirrors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { describeConfigs } from "../../protocol/messages/32_describe_configs.ts";
-import type { MirrorNotice } from "../../protocol/own/mirrors.ts";
+import { type MirrorNotice, withCause } from "../../protocol/own/mirrors.ts";
 import { isRecreated } from "../context.ts";
+import { topicNotice } from "./notices.ts";
 
 /** These configs depend on the brokers and disks of a cluster, so each side sets its own. */
 const LOCAL_CONFIG =
@@ -35,13 +36,15 @@ const INHERITED_CONFIGS: ReadonlySet<string> = new Set([
 ]);
 
 const TOPICS_PER_REQUEST = 100;
+/** Replaces Redpanda's `delete.retention.ms=-1`, which means forever. The largest value would overflow timestamps. */
+const THOUSAND_YEARS_MS = String(1_000 * 365 * 86_400_000);
+
+const NAME_TAKEN =
+  "not mirrored, because this cluster already has a topic with that name; leave it out of the " +
+  "mirror's topics, or delete the local topic, which destroys any records that only this cluster has";
 
 export interface SourceTopic extends TopicMetadata {
   readonly configs: Readonly<Record<string, string>>;
-}
-
-export function topicNotice(name: string, reason: string, { blocksPromotion = false } = {}): MirrorNotice {
-  return { kind: "topic", name, topic: name, reason, blocksPromotion };
 }
 
 /** As in a shell, a leading wildcard does not match hidden names, which here begin with an underscore. */
@@ -61,22 +64,27 @@ export async function findTopics(
   { names, broker }: { readonly names: readonly string[]; readonly broker: MirrorBroker },
 ): Promise<{ readonly topics: SourceTopic[]; readonly notices: MirrorNotice[] }> {
   const { image } = broker.metadata;
-  const notices: MirrorNotice[] = [];
+  const notices = await unlistedTopics(
+    source,
+    patterns.filter((one) => !one.includes("*") && !names.includes(one) && !mirrorsOf(image).topic.has(one)),
+  );
   const wanted: TopicMetadata[] = [];
-  for (const topic of names.toSorted().flatMap((name) => source.known(name) ?? [])) {
-    const { name } = topic;
+  for (const name of names.toSorted()) {
     const recorded = mirrorsOf(image).topic.get(name);
     if (recorded?.mirror === mirror && recorded.state !== "mirroring") continue;
     const entry = mirroredTopic(image, name);
-    if (entry?.mirror === mirror) {
-      if (!isRecreated(entry, topic.topicId)) wanted.push(topic);
-    } else if (!isSelected(name, patterns)) continue;
-    else if (topic.isInternal || holdsOwnState(name)) {
-      notices.push(topicNotice(name, "not mirrored, because it is internal"));
-    } else if (image.topics.byName.has(name)) {
+    if (entry?.mirror !== mirror && !isSelected(name, patterns)) continue;
+    const topic = source.known(name);
+    if (topic === undefined) {
       notices.push(
-        topicNotice(name, "not mirrored, because this cluster already has a topic with that name"),
+        topicNotice("pending", { name, reason: "the source returns an error instead of its partitions" }),
       );
+    } else if (entry?.mirror === mirror) {
+      if (!isRecreated(entry, topic.topicId)) wanted.push(topic);
+    } else if (topic.isInternal || holdsOwnState(name)) {
+      notices.push(topicNotice("note", { name, reason: "not mirrored, because it is internal" }));
+    } else if (image.topics.byName.has(name)) {
+      notices.push(topicNotice("skipped", { name, reason: NAME_TAKEN }));
     } else wanted.push(topic);
   }
   const topics: SourceTopic[] = [];
@@ -84,6 +92,25 @@ export async function findTopics(
     topics.push(...await withConfigs(source, wanted.slice(at, at + TOPICS_PER_REQUEST), { broker, notices }));
   }
   return { topics, notices };
+}
+
+/** Finds out why the source does not list topics that the user has named. Its list omits unauthorized topics. */
+async function unlistedTopics(source: Cluster, names: readonly string[]): Promise<MirrorNotice[]> {
+  if (names.length === 0) return [];
+  const { topics } = await source.refresh(names);
+  return names.map((name) => {
+    switch (topics.find((topic) => topic.name === name)?.errorCode) {
+      case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
+        return topicNotice("note", { name, reason: "the source has no such topic" });
+      case ErrorCode.TOPIC_AUTHORIZATION_FAILED:
+        return topicNotice("skipped", {
+          name,
+          reason: "not mirrored, because the mirror's user may not describe it at the source",
+        });
+      default:
+        return topicNotice("pending", { name, reason: "the source does not list it yet" });
+    }
+  });
 }
 
 /** Omits a topic whose configs cannot be read, because the local default retention could delete its records. */
@@ -102,18 +129,24 @@ async function withConfigs(
     if (result?.errorCode !== ErrorCode.NONE) {
       const action = "cannot read its configs at the source, which needs the permission DESCRIBE_CONFIGS";
       const { message } = new BrokerError(action, result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
-      notices.push(topicNotice(topic.name, message, { blocksPromotion: true }));
+      notices.push(topicNotice("pending", { name: topic.name, reason: message }));
       return [];
     }
     const configs: Record<string, string> = {};
-    for (const { name, value, configSource } of result.configs) {
+    for (const { name, value: given, configSource } of result.configs) {
+      const value = name === "delete.retention.ms" && given === "-1" ? THOUSAND_YEARS_MS : given;
       const differs = INHERITED_CONFIGS.has(name) && value !== defaults.get(name);
       if (value === null || LOCAL_CONFIG.test(name) || !(configSource === ConfigSource.topic || differs)) {
         continue;
       }
       const problem = validateTopicSettings(new Map([[name, value]]));
       if (problem === null) configs[name] = value;
-      else notices.push(topicNotice(topic.name, `the config ${name} is not copied: ${problem}`));
+      else {notices.push(
+          topicNotice("note", {
+            name: topic.name,
+            reason: withCause(`the config ${name} is not copied`, problem),
+          }),
+        );}
     }
     return { ...topic, configs };
   });

@@ -7,19 +7,19 @@ import type { Cluster } from "../../client/cluster.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { EARLIEST, LATEST, reachableOffsets } from "../../client/offsets.ts";
 import { mirroredTopic } from "../../metadata/mirrors.ts";
-import type { MirrorNotice } from "../../protocol/own/mirrors.ts";
+import { withCause } from "../../protocol/own/mirrors.ts";
 import type { MirrorContext } from "../context.ts";
-import { findTopics, type SourceTopic, topicNotice } from "./source_topics.ts";
+import { type SyncResult, topicNotice } from "./notices.ts";
+import { findTopics, type SourceTopic } from "./source_topics.ts";
 
 const TOPICS_PER_UPDATE = 50;
 
-export async function syncTopics(mirror: MirrorContext): Promise<MirrorNotice[]> {
+export async function syncTopics(mirror: MirrorContext): Promise<SyncResult> {
   const { source, metadata } = await mirror.refreshedSource("metadata", null);
   const names = metadata.topics.flatMap(({ name }) => name ?? []);
   const { topics, notices } = await findTopics(source, mirror.settings, { names, broker: mirror.broker });
   const changed = topics.filter((topic) => isChanged(topic, mirror));
-  const onFailure = (name: string, reason: string) =>
-    notices.push(topicNotice(name, reason, { blocksPromotion: true }));
+  const onFailure = (name: string, reason: string) => notices.push(topicNotice("pending", { name, reason }));
   for (let at = 0; at < changed.length; at += TOPICS_PER_UPDATE) {
     const some = changed.slice(at, at + TOPICS_PER_UPDATE);
     const starts = await startOffsetsOf(source, some, mirror.settings.fromMs);
@@ -32,9 +32,12 @@ export async function syncTopics(mirror: MirrorContext): Promise<MirrorNotice[]>
     const unknown = updates.filter(({ startOffsets }) => startOffsets.includes(-1));
     const ready = updates.filter((update) => !unknown.includes(update));
     for (const { name } of unknown) onFailure(name, "a partition has no reachable leader at the source");
-    for (const { name, reason } of await mirror.update({ topics: ready })) onFailure(name, reason);
+    for (const { name, reason } of await mirror.update({ topics: ready })) {
+      onFailure(name, withCause("this cluster refuses to create or change it", reason));
+    }
   }
-  return notices;
+  const matching = [...topics, ...notices.filter(({ blocksPromotion }) => blocksPromotion)];
+  return { notices, compared: new Set(matching.map(({ name }) => name)).size };
 }
 
 function isChanged({ name, partitions, configs }: SourceTopic, { image }: MirrorContext): boolean {

@@ -1,5 +1,6 @@
 /**
- * Tracks the partitions of one mirror that this broker leads: starts them, and checks their source regularly.
+ * Tracks the partitions of one mirror that this broker leads: starts them, checks their source regularly, and seals
+ * them for a promotion.
  *
  * A mirror copies topics from another cluster, the source. `RecordCopier` fetches the records. The checks here read the
  * source's end offsets for the lag, stop the partitions of recreated topics, and warn about stalled partitions.
@@ -9,30 +10,36 @@ import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { LATEST, reachableOffsets } from "../../client/offsets.ts";
-import { messageOf } from "../../core/errors.ts";
 import { NODE_GRACE_MS, WarningLimiter } from "../../core/warning_limiter.ts";
 import { SharedRuns } from "../../core/work/shared_runs.ts";
 import { topicsOfMirror } from "../../metadata/mirrors.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { Alarm } from "../../platform/time/alarm.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import type { PartitionProgress } from "../../protocol/own/mirrors.ts";
+import { type PartitionProgress, withCause } from "../../protocol/own/mirrors.ts";
 import { isRecreated, type MirrorContext } from "../context.ts";
 import { repeat } from "../repeat.ts";
 import { MirroredPartition } from "./mirrored_partition.ts";
+import { ProgressMeter } from "./progress_meter.ts";
 import { RecordCopier } from "./record_copier.ts";
 
 const CHECK_INTERVAL_MS = 5_000;
 const PROBES_PER_CHECK = 10;
+const SEAL_RETRY_MS = 200;
 
 export class LedPartitions {
   copiedBytes = 0;
+  readonly progress: ProgressMeter;
   readonly #mirror: MirrorContext;
   readonly #copier: RecordCopier;
   readonly #warnings: WarningLimiter;
   readonly #starts = new SharedRuns(() => this.#startIdle());
-  readonly #checks = new SharedRuns(() => this.#readSourceEnds());
+  readonly #checks = new SharedRuns(async () => {
+    await this.#readSourceEnds();
+    this.progress.record(this.describe(), this.copiedBytes);
+  });
   readonly #startAlarm: Alarm;
+  readonly #sealAlarm: Alarm;
   readonly #checkTimer: Timer;
   #partitions = new Map<string, MirroredPartition>();
   /** This broker's fraction of the mirror's partitions, and so of its rate limit. */
@@ -48,6 +55,8 @@ export class LedPartitions {
       onCopied: (bytes) => this.copiedBytes += bytes,
     });
     this.#startAlarm = new Alarm(platform, () => void this.#starts.run());
+    this.#sealAlarm = new Alarm(platform, () => this.#seal());
+    this.progress = new ProgressMeter(platform.clock, logger);
     this.#checkTimer = repeat(platform.timers, CHECK_INTERVAL_MS, () => this.#monitor());
   }
 
@@ -74,6 +83,7 @@ export class LedPartitions {
     this.#partitions = led;
     this.#share = Math.max(1, led.size) / Math.max(1, total);
     if ([...led.values()].some((one) => one.isMirroring && one.phase === "idle")) this.#startAfter(0);
+    if ([...led.values()].some(({ state }) => state === "promoting")) this.#sealAlarm.set(0);
   }
 
   /** Resolves when each partition has a current end offset of the source, or a reason why not. */
@@ -88,9 +98,18 @@ export class LedPartitions {
 
   close(): void {
     this.#startAlarm.cancel();
+    this.#sealAlarm.cancel();
     this.#checkTimer.cancel();
     this.#copier.close();
     this.#partitions.clear();
+  }
+
+  #seal(): void {
+    const promoting = [...this.#partitions.values()].filter(({ state }) => state === "promoting");
+    for (const partition of promoting) partition.seal();
+    if (promoting.length > 0) {
+      this.#sealAlarm.set(this.#mirror.broker.platform.clock.monotonicMs() + SEAL_RETRY_MS);
+    }
   }
 
   #startAfter(delayMs: number): void {
@@ -117,7 +136,7 @@ export class LedPartitions {
       );
     } catch (error) {
       for (const partition of partitions) {
-        partition.sourceProblem = `cannot reach the source: ${messageOf(error)}`;
+        partition.sourceProblem = withCause("cannot reach the source", error);
       }
       return [];
     }
@@ -152,7 +171,7 @@ export class LedPartitions {
       const ends = await reachableOffsets(await this.#mirror.source("progress"), partitions, LATEST);
       for (const [index, partition] of partitions.entries()) {
         const end = ends.get(keyOf(partition));
-        if (end === undefined) {
+        if (end === undefined || end < 0) {
           partition.sourceProblem = "the partition has no reachable leader at the source";
         } else if (end < endsBefore[index]! && partition.isMirroring) {
           partition.sourceProblem = `the source ends at offset ${end}, before the mirror's end`;
@@ -162,7 +181,9 @@ export class LedPartitions {
         }
       }
     } catch (error) {
-      for (const partition of partitions) partition.sourceProblem = messageOf(error);
+      for (const partition of partitions) {
+        partition.sourceProblem = withCause("cannot read its end offset at the source", error);
+      }
     }
   }
 
@@ -170,7 +191,11 @@ export class LedPartitions {
     if (!this.#mirror.isRunning) return;
     await this.checkSource();
     await this.#probeStalled();
-    const stalled = this.describe().filter(({ state, problem }) => state === "mirroring" && problem !== null);
+    const described = this.describe();
+    this.progress.log(described, {
+      hasCaughtUp: [...this.#partitions.values()].every((one) => one.hasCaughtUp),
+    });
+    const stalled = described.filter(({ state, problem }) => state === "mirroring" && problem !== null);
     if (stalled.length === 0) return this.#warnings.clear();
     const fields = { partitions: stalled.length, first: keyOf(stalled[0]!), reason: stalled[0]!.problem! };
     this.#warnings.warn("a mirror cannot copy some partitions; retrying", fields);
@@ -181,7 +206,7 @@ export class LedPartitions {
     const waiting = [...this.#partitions.values()].filter((partition) => partition.hasWaited());
     for (const partition of waiting.sort((a, b) => a.probedMs - b.probedMs).slice(0, PROBES_PER_CHECK)) {
       partition.probedMs = this.#mirror.broker.platform.clock.monotonicMs();
-      await this.#copier.probe(partition, await this.#mirror.source("progress"));
+      await this.#copier.probe(partition, await this.#mirror.source("probes"));
     }
   }
 }

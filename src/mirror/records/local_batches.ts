@@ -2,7 +2,7 @@
  * Builds the only batches that a mirror writes itself: transaction markers, and empty batches for missing offsets.
  *
  * A mirror copies another cluster's batches with their offsets and producer ids. It needs these batches when the source
- * has deleted or compacted records, and when a topic is promoted to accept local producers.
+ * has deleted records, and when a topic is promoted to accept local producers.
  */
 
 import { concatenate } from "../../core/bytes/bytes.ts";

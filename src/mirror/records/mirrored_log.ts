@@ -6,8 +6,9 @@
  */
 
 import type { Partition } from "../../broker/replica/partition.ts";
+import { isUncleanMark } from "../../broker/replica/unclean_election.ts";
 import { runSteps } from "../../core/work/runner.ts";
-import { mirroredPartition, mirrorsOf, PRODUCER_IDS } from "../../metadata/mirrors.ts";
+import { followsTrims, mirroredPartition, mirrorsOf, PRODUCER_IDS } from "../../metadata/mirrors.ts";
 import { within } from "../../platform/time/within.ts";
 import { BatchView } from "../../records/batch.ts";
 import type { MirrorContext } from "../context.ts";
@@ -47,6 +48,11 @@ export class MirroredLog {
     return mirroredPartition(this.#mirror.image, this.replica.topicId, this.replica.index);
   }
 
+  /** If so, offsets that the source has deleted are not missed, because the mirror would delete them too. */
+  get followsTrims(): boolean {
+    return followsTrims(this.#mirror.settings, this.replica.topic);
+  }
+
   get endOffset(): number {
     return this.replica.log.logEndOffset;
   }
@@ -59,9 +65,11 @@ export class MirroredLog {
     this.position = -1;
     await this.#moveToStart();
     await this.#untilReplicated();
-    const last = this.#uncompared = await this.#readLastBatch();
+    const last = await this.#readLastBatch();
     if (last !== null) this.lastTimestampMs = Number(last.maxTimestamp);
-    this.position = last?.baseOffset ?? this.endOffset;
+    // An empty batch has nothing to compare, and the source may have no batch at its offsets.
+    this.#uncompared = last?.recordsCount === 0 && !isUncleanMark(last) ? null : last;
+    this.position = this.#uncompared?.baseOffset ?? this.endOffset;
   }
 
   async #moveToStart(): Promise<void> {
@@ -89,7 +97,13 @@ export class MirroredLog {
     const work = { loop: platform, what: "mirror" };
     if (this.#uncompared !== null) {
       const offset = await runSteps(firstDifference(this.#uncompared, batches, work), work);
-      if (offset !== null) throw new DivergenceError(`the source has a different record at offset ${offset}`);
+      if (offset !== null) {
+        throw new DivergenceError(
+          isUncleanMark(this.#uncompared)
+            ? `an unclean election in this cluster has used offset ${offset}, which belongs to a record of the source`
+            : `the source has a different record at offset ${offset}`,
+        );
+      }
     }
     if (this.#unreplicatedBytes >= MAX_UNREPLICATED_BYTES) await this.#untilReplicated();
     const delayMs = this.replica.producerDelayMs;
@@ -104,13 +118,6 @@ export class MirroredLog {
     this.lastTimestampMs = Number(batches.at(-1)!.maxTimestamp);
     this.#moveTo(batches.at(-1)!.nextOffset);
     return bytes;
-  }
-
-  /** Continues at `to`, because compaction has left no record before it at the source. */
-  skipCompacted(to: number): void {
-    this.#mustBeContinuous();
-    if (to > this.endOffset) this.#append(gapBatch({ from: this.endOffset, to }, this.#nowMs), "mirroring");
-    this.#moveTo(to);
   }
 
   /**
@@ -128,10 +135,12 @@ export class MirroredLog {
       );
     }
     const from = producers.firstUndecided?.currentTxnFirstOffset ?? this.endOffset;
-    await this.#report({ missedFrom: from, missedTo: to });
+    if (!this.followsTrims) await this.#report({ missedFrom: from, missedTo: to });
     this.#mustBeContinuous();
     this.#appendMarkers(aborts, "mirroring");
-    this.skipCompacted(to);
+    if (to > this.endOffset) this.#append(gapBatch({ from: this.endOffset, to }, this.#nowMs), "mirroring");
+    this.#moveTo(to);
+    if (this.followsTrims) return;
     const fields = { partition: this.replica.log.name, firstOffset: from, lastOffset: to - 1 };
     this.#mirror.logger.warn("the source of a mirror deleted records before they were copied", fields);
   }
@@ -143,17 +152,24 @@ export class MirroredLog {
     this.#mirror.logger.warn("a mirrored partition has stopped, and keeps its records", fields);
   }
 
-  /**
-   * Prepares the log for local producers: aborts open transactions and resets producer state. Call it until it returns
-   * true, which means that the log is flushed and on all in-sync replicas.
-   */
-  seal(): boolean {
+  /** Prepares the log for local producers: aborts open transactions and resets producer state. It can be repeated. */
+  seal(): void {
     const { log } = this.replica;
-    const reserved = mirrorsOf(this.#mirror.image).reserved.get(PRODUCER_IDS);
     this.#appendMarkers(abortsOf(log.producers.entries()), "promoting");
-    this.#appendMarkers(resetsOf(log.producers.entries(), reserved), "promoting");
+    this.#appendMarkers(this.#pendingResets(), "promoting");
     if (log.flushedOffset < log.logEndOffset) void log.flush();
-    return this.replica.isLeader && Math.min(log.highWatermark, log.flushedOffset) >= log.logEndOffset;
+  }
+
+  /** Whether {@link seal} has nothing left to append, and the log is flushed and on all in-sync replicas. */
+  get isSealed(): boolean {
+    const { log, isLeader } = this.replica;
+    return isLeader && Math.min(log.highWatermark, log.flushedOffset) >= log.logEndOffset &&
+      abortsOf(log.producers.entries()).length === 0 && this.#pendingResets().length === 0;
+  }
+
+  #pendingResets(): Abort[] {
+    const reserved = mirrorsOf(this.#mirror.image).reserved.get(PRODUCER_IDS);
+    return resetsOf(this.replica.log.producers.entries(), reserved);
   }
 
   get #nowMs(): number {

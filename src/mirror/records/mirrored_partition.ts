@@ -1,13 +1,7 @@
-/**
- * The progress of one partition that this broker leads and copies from another cluster, the source.
- *
- * `describe` also advances a promotion (the cutover to local producers): it seals the log, which appends abort markers
- * for the source's producers and flushes them.
- */
+/** The progress of one partition that this broker leads and copies from another cluster, the source. */
 
 import type { Partition } from "../../broker/replica/partition.ts";
-import { messageOf } from "../../core/errors.ts";
-import type { PartitionProgress } from "../../protocol/own/mirrors.ts";
+import { type PartitionProgress, withCause } from "../../protocol/own/mirrors.ts";
 import type { MirrorContext } from "../context.ts";
 import { MirroredLog } from "./mirrored_log.ts";
 
@@ -21,6 +15,8 @@ export class MirroredPartition {
   comparedEpoch = -1;
   /** Why the last attempt to copy has failed. */
   copyProblem: string | null = null;
+  /** Why the source does not deliver the batch at an offset. It applies while that offset is the next one to copy. */
+  blockage: { readonly offset: number; readonly reason: string } | null = null;
   /** Why the last check of the source has failed. */
   sourceProblem: string | null = null;
   /** The position at the last check if the source had more records then; otherwise -1. */
@@ -46,6 +42,7 @@ export class MirroredPartition {
     this.#sourceEndOffset = offset;
     if (this.log.position < offset) return;
     this.#caughtUpMs = nowMs;
+    if (this.blockage !== null && this.blockage.offset < offset) this.blockage = null;
     if (this.phase === "fetching") this.copyProblem = null;
   }
 
@@ -59,24 +56,32 @@ export class MirroredPartition {
     return isBehind && position === before;
   }
 
-  /** Advances the promotion of a promoting partition, and returns whether it is sealed. */
-  #seal(): boolean {
+  /** Whether this leader has had all records of the source at some time. */
+  get hasCaughtUp(): boolean {
+    return this.#caughtUpMs >= 0;
+  }
+
+  get state(): "mirroring" | "stopped" | "promoting" | "sealed" {
+    if (this.log.replica.settings.mirror?.state !== "promoting") {
+      return this.isMirroring ? "mirroring" : "stopped";
+    }
+    return this.log.isSealed ? "sealed" : "promoting";
+  }
+
+  /** Advances the promotion of a promoting partition. */
+  seal(): void {
     try {
       this.copyProblem = null;
-      return this.log.seal();
+      this.log.seal();
     } catch (error) {
-      this.copyProblem = messageOf(error);
-      return false;
+      this.copyProblem = withCause("cannot prepare it for producers", error);
     }
   }
 
-  /**
-   * Reports the progress, with -1 for unknown values, and seals a promoting partition. `isCurrent` says whether the
-   * source has just been checked.
-   */
+  /** Reports the progress, with -1 for unknown values. `isCurrent` says whether the source has just been checked. */
   describe({ nowMs, isCurrent }: { readonly nowMs: number; readonly isCurrent: boolean }): PartitionProgress {
-    const { replica, position, lastTimestampMs, entry: { startOffset, stopReason, missed = [] } } = this.log;
-    const state = this.#advanceState();
+    const { replica, position, lastTimestampMs, entry: { startOffset, missed = [] } } = this.log;
+    const { state } = this;
     const endOffset = Math.max(replica.highWatermark, startOffset);
     const sourceEndOffset = this.sourceProblem === null ? this.#sourceEndOffset : -1;
     const lag = sourceEndOffset < 0 ? -1 : Math.max(0, sourceEndOffset - endOffset);
@@ -92,17 +97,16 @@ export class MirroredPartition {
       lagMs: lag === 0 ? 0 : copiedUntilMs < 0 ? -1 : Math.max(0, Math.round(nowMs - copiedUntilMs)),
       isCaughtUp: isCurrent && this.phase === "fetching" && ends.every((end) => end === sourceEndOffset),
       openTransactions: replica.log.producers.ongoingTxns,
-      problem: state === "stopped"
-        ? stopReason!
-        : (this.isMirroring ? this.sourceProblem : null) ?? this.copyProblem,
-      missed: [...missed],
+      problem: this.#problemIn(state),
+      missed: this.log.followsTrims ? [] : [...missed],
+      firstOffset: startOffset,
     };
   }
 
-  #advanceState(): string {
-    if (this.log.replica.settings.mirror?.state !== "promoting") {
-      return this.isMirroring ? "mirroring" : "stopped";
-    }
-    return this.#seal() ? "sealed" : "promoting";
+  #problemIn(state: MirroredPartition["state"]): string | null {
+    if (state === "stopped") return this.log.entry.stopReason ?? null;
+    if (state !== "mirroring") return state === "sealed" ? null : this.copyProblem;
+    const blockage = this.blockage?.offset === this.log.position ? this.blockage.reason : null;
+    return this.sourceProblem ?? blockage ?? this.copyProblem;
   }
 }

@@ -14,8 +14,8 @@ import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { findOffsets, LATEST } from "../../client/offsets.ts";
 import { InvariantError } from "../../core/assert.ts";
-import { messageOf } from "../../core/errors.ts";
 import { ByteQuota } from "../../core/work/byte_quota.ts";
+import { withCause } from "../../protocol/own/mirrors.ts";
 import { isRecreated, type MirrorContext } from "../context.ts";
 import { DivergenceError } from "./mirrored_log.ts";
 import type { MirroredPartition } from "./mirrored_partition.ts";
@@ -23,6 +23,7 @@ import type { MirroredPartition } from "./mirrored_partition.ts";
 /** Small enough for the append of one response not to delay the broker's clients. */
 const MAX_RESPONSE_BYTES = 4 * 1024 * 1024;
 const RETRY_MS = 1_000;
+const COPY_FAILED = "cannot copy its records";
 
 export interface CopierEvents {
   /** This broker's part of the mirror's rate limit, in bytes per second. */
@@ -70,9 +71,8 @@ export class RecordCopier {
   }
 
   /**
-   * Finds out why a partition gets no records, because the fetcher retries errors silently. Older Kafka versions may
-   * also compact away the last batches of a log, and then respond with nothing. The partition then skips to the
-   * source's high watermark.
+   * Finds out why a partition gets no records, because the fetcher retries errors silently. An empty response
+   * proves nothing, so only a later batch or a higher start offset at the source lets a partition skip offsets.
    */
   async probe(partition: MirroredPartition, source: Cluster): Promise<void> {
     if (this.#quota.isExceeded) return;
@@ -81,15 +81,21 @@ export class RecordCopier {
       const records = await fetchOnce(source, partition, {
         offset,
         maxBytes: 1,
+        maxWaitMs: defaultFetcherOptions.maxWaitMs,
+        emptyRetryMs: 0,
         isolation: "read_uncommitted",
       });
       this.#quota.record(records.sizeBytes);
       if (partition.phase !== "fetching" || log.position !== offset) return;
-      if (records.isEmpty && records.highWatermark > offset && log.replica.log.config.cleanupCompact) {
-        log.skipCompacted(records.highWatermark);
-      }
+      if (!records.isWithheld) return;
+      const advice = log.replica.log.config.cleanupCompact
+        ? "; if compaction has removed them all, write one record to this partition at the source"
+        : "";
+      const reason =
+        `the source returns no records from offset ${offset} on, although it ends at ${records.highWatermark}${advice}`;
+      partition.blockage = { offset, reason };
     } catch (error) {
-      if (log.position === offset) partition.copyProblem = messageOf(error);
+      if (log.position === offset) partition.copyProblem = withCause(COPY_FAILED, error);
     }
   }
 
@@ -118,6 +124,11 @@ export class RecordCopier {
       maxBufferedBytes: 2 * maxBytes,
       outageTimeoutMs: Infinity,
       mayVanish: () => true,
+      onCorrupt: (place, offset, error) => {
+        const partition = this.#fetching.get(keyOf(place));
+        const reason = withCause(`the source returns a corrupt batch at offset ${offset}`, error);
+        if (partition !== undefined) partition.blockage = { offset, reason };
+      },
       onReset: (place, from, to) => this.#onReset(place, { from, to }, source),
     });
     void this.#copyFrom(fetcher, source);
@@ -135,7 +146,7 @@ export class RecordCopier {
       }
     } catch (error) {
       if (error instanceof InvariantError) throw error;
-      for (const partition of this.#fetching.values()) partition.copyProblem = messageOf(error);
+      for (const partition of this.#fetching.values()) partition.copyProblem = withCause(COPY_FAILED, error);
       this.close();
       this.#events.onIdle(RETRY_MS);
     }
@@ -206,7 +217,7 @@ export class RecordCopier {
       );
     } catch (error) {
       if (error instanceof InvariantError) throw error;
-      partition.copyProblem = messageOf(error);
+      partition.copyProblem = withCause(COPY_FAILED, error);
     }
     if (partition.phase !== "busy") return;
     partition.phase = "idle";

@@ -6,6 +6,7 @@
  * copies new topics, committed offsets and schemas.
  */
 
+import { messageOf } from "../../core/errors.ts";
 import {
   api,
   array,
@@ -36,10 +37,19 @@ const notices = array("0+", {
   name: string("0+"),
   /** The topic that the notice concerns, if it is only one. */
   topic: optionalText,
+  /** See {@link withCause}. */
   reason: string("0+"),
   /** Whether a promotion must wait until the notice is gone. */
   blocksPromotion: bool("0+"),
+  /** Whether the mirror has left the item out, and works otherwise. Waiting does not remove such a notice. */
+  isSkipped: bool("0+", { default: false, tag: 0 }),
 });
+
+/**
+ * Each purpose includes the work of those before it. "status" is the periodic comparison, "verify" also reads the known
+ * schemas again, and "promote" also checks that the source's consumers have stopped.
+ */
+export type SyncPurpose = "status" | "verify" | "promote";
 
 export type MirrorAction = "create" | "alter" | "pause" | "resume" | "seal" | "promote" | "delete";
 
@@ -69,6 +79,12 @@ export const alterMirror = api(
       bytesPerSecond: int64("0+", { default: -1 }),
       /** For "seal": whether the mirror stops adding topics. `topics` must then list all its unpromoted topics. */
       isFinal: bool("0+", { default: false }),
+      /** Patterns of the topics that follow the source's start offset. */
+      followTrims: arrayOf(string, "0+", { nullable: "0+", default: null, tag: 0 }),
+      /** For the "seal" of a forced promotion: the offsets from which the source's records may be missing. */
+      failoverOffsets: array("0+", { topic: string("0+"), partition: int32("0+"), offset: int64("0+") }, {
+        tag: 1,
+      }),
     },
   }),
   message("AlterMirrorResponse", {
@@ -126,6 +142,10 @@ export const describeMirrors = api(
       sourceTimeoutMs: int32("0+", { default: 0 }),
       /** Whether the coordinator also copies topics, committed offsets and schemas within that time. */
       synchronize: bool("0+", { default: false }),
+      /** For `synchronize`: a {@link SyncPurpose}. */
+      purpose: string("0+", { default: "promote", tag: 0 }),
+      /** Requests only the `owners` of these topics, which needs DESCRIBE on them instead of on the cluster. */
+      ownersOf: arrayOf(string, "0+", { nullable: "0+", default: null, tag: 1 }),
     },
   }),
   message("DescribeMirrorsResponse", {
@@ -147,7 +167,13 @@ export const describeMirrors = api(
         /** Whether this broker is the coordinator, and has finished the requested synchronization. */
         isSynchronized: bool("0+"),
         notices,
-        topics: array("0+", { name: string("0+"), state: string("0+"), partitionCount: int32("0+") }),
+        topics: array("0+", {
+          name: string("0+"),
+          state: string("0+"),
+          partitionCount: int32("0+"),
+          /** After a forced promotion: the offsets from which the source's records may be missing. */
+          failoverOffsets: array("0+", { partition: int32("0+"), offset: int64("0+") }, { tag: 0 }),
+        }),
         partitions: array("0+", {
           topic: string("0+"),
           partition: int32("0+"),
@@ -164,8 +190,31 @@ export const describeMirrors = api(
           openTransactions: int32("0+"),
           problem: optionalText,
           missed: array("0+", { from: int64("0+"), to: int64("0+") }),
+          /** The offset at which the mirror has begun to copy. */
+          firstOffset: int64("0+", { default: 0, tag: 0 }),
         }),
+        /** Patterns of the topics that follow the source's start offset. */
+        followTrims: arrayOf(string, "0+", { tag: 0 }),
+        /** How many topics the coordinator has last compared; -1 if unknown, as in the next four fields. */
+        comparedTopics: int32("0+", { default: -1, tag: 1 }),
+        /** The compared groups that have offsets in mirrored topics. */
+        comparedGroups: int32("0+", { default: -1, tag: 2 }),
+        /** The compared schema ids. */
+        comparedSchemas: int32("0+", { default: -1, tag: 3 }),
+        /** The bytes per second that this broker has recently copied. */
+        copyRate: int64("0+", { default: -1, tag: 4 }),
+        /** The estimated time until the partitions of this broker have no lag. */
+        remainingMs: int64("0+", { default: -1, tag: 5 }),
+        /** From the coordinator: the partitions whose log start offsets differ between the two clusters. */
+        startOffsets: array("0+", {
+          topic: string("0+"),
+          partition: int32("0+"),
+          local: int64("0+"),
+          source: int64("0+"),
+        }, { tag: 6 }),
       }),
+      /** For `ownersOf`: the topics that belong to a mirror. */
+      owners: array("0+", { topic: string("0+"), mirror: string("0+"), state: string("0+") }, { tag: 0 }),
     },
   }),
 );
@@ -203,3 +252,18 @@ export type FetchMirrorSourceResponse = Encodable<typeof fetchMirrorSource.respo
 export type MirrorDescription = Decoded<typeof describeMirrors.response>["mirrors"][number];
 export type MirrorNotice = MirrorDescription["notices"][number];
 export type PartitionProgress = MirrorDescription["partitions"][number];
+
+/** Whether a notice means that copying fails. A skipped item does not, nor does a group that consumes in this cluster. */
+export function isFailure({ kind, topic, blocksPromotion, isSkipped }: MirrorNotice): boolean {
+  return blocksPromotion && !isSkipped && (kind !== "group" || topic === null);
+}
+
+export const CAUSE_SEPARATOR = ": ";
+
+/**
+ * Builds the text of a problem or notice. `summary` must name no resource and no detail of the source. The cause may
+ * name anything, so brokers remove it for users who may not see it.
+ */
+export function withCause(summary: string, cause: unknown): string {
+  return summary + CAUSE_SEPARATOR + messageOf(cause);
+}

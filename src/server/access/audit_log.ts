@@ -8,6 +8,7 @@
 import type { Logger } from "../../core/logger.ts";
 import { outcomeOf } from "../../core/work/steps.ts";
 import { offsetCommit } from "../../protocol/messages/08_offset_commit.ts";
+import { deleteRecords } from "../../protocol/messages/21_delete_records.ts";
 import { initProducerId } from "../../protocol/messages/22_init_producer_id.ts";
 import { writeTxnMarkers } from "../../protocol/messages/27_write_txn_markers.ts";
 import type { Api } from "../../protocol/schema.ts";
@@ -24,8 +25,13 @@ const NAMES_PER_LINE = 100;
 const MAX_NAME_LENGTH = 600;
 const MAX_VALUES_LENGTH = 8_000;
 
-/** Brokers send these requests to end transactions, and to copy the offsets of mirrored groups. */
-const BROKER_APIS: ReadonlySet<Api> = new Set<Api>([writeTxnMarkers, offsetCommit, alterShareGroupOffsets]);
+/** Brokers send these requests to end transactions, and to copy the offsets and trims of mirrors. */
+const BROKER_APIS: ReadonlySet<Api> = new Set<Api>([
+  writeTxnMarkers,
+  offsetCommit,
+  alterShareGroupOffsets,
+  deleteRecords,
+]);
 
 interface AuditParts {
   readonly logger: Logger;

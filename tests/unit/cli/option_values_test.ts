@@ -48,7 +48,10 @@ Deno.test("no option takes a missing value, and no bad value becomes an argument
           refuses(name, changes ? "--dry-run" : name);
           refuses(name, "--");
         }
-        if (changes && !["--client-id", "--config", "--command-config", "--groups"].includes(name)) {
+        if (
+          changes &&
+          !["--client-id", "--config", "--command-config", "--groups", "--follow-trims"].includes(name)
+        ) {
           refuses(name, "");
           refuses(`${name}=`);
         }

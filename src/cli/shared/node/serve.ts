@@ -60,7 +60,7 @@ async function serve(config: BrokerConfig, run: Run, context: CliContext): Promi
   const apply = async () => {
     if (run.clusterFile === undefined) return;
     const { applyAtStart } = await import("../../../node/apply_file.ts");
-    await applyAtStart(run.clusterFile, node, { config, logger });
+    await applyAtStart(run.clusterFile, node, { config, logger, stopped: run.stopped });
   };
   // A broker that runs alone applies the cluster file now. A broker with a parent process waits for the parent's
   // request, which comes when all brokers are serving. This spreads the file's topics over all brokers.

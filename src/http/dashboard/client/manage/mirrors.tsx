@@ -13,10 +13,11 @@ const REFRESH_MS = 5_000;
 
 const lagText = (lag: number | null) => lag === null ? UNKNOWN : count(lag);
 
-function Mirror({ name, source, state, lag, topics, problems }: MirrorStatus) {
+function Mirror({ name, source, state, lag, progress, topics, problems }: MirrorStatus) {
+  const remaining = progress.remainingMs ? `, about ${duration(progress.remainingMs)} remaining` : "";
   return (
     <>
-      <Panel title={name} aside={`${state}, from ${source}, lag ${lagText(lag)}`} flush>
+      <Panel title={name} aside={`${state}, from ${source}, lag ${lagText(lag)}${remaining}`} flush>
         {topics.length === 0 ? <Empty title="No mirrored topics" /> : (
           <ColumnTable
             label={`Topics of ${name}`}

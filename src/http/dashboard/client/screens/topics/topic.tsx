@@ -58,11 +58,11 @@ function Partitions({ topic }: { topic: TopicView }) {
   );
 }
 
-/** Shows a topic's health, retention and partitioner. A user who may not describe its configs sees only the health. */
+/** Shows a topic's health, retention, partitioner and mirror. A user who may not describe its configs sees only the health. */
 function TopicFacts({ topic, after }: { topic: TopicView; after: number }) {
   const retention = useRetentions(topic.name).get(topic.name);
   const { response } = useResponse<OutputOf<typeof describeTopic>>(
-    retention && topic.partitions.length > 1 ? path("topics", topic.name) : null,
+    retention ? path("topics", topic.name) : null,
     { after },
   );
   const placement = response?.partitioner && KEY_PLACEMENTS[response.partitioner];
@@ -71,6 +71,12 @@ function TopicFacts({ topic, after }: { topic: TopicView; after: number }) {
       <TopicHealth topic={topic} />
       {retention && ` Retention: ${retentionText(retention)} · Cleanup: ${retention.cleanupPolicy}`}
       {placement && <span title={placement}>{` · Keys: ${placement.split(/, like|:/)[0]}`}</span>}
+      {response?.mirror && (
+        <>
+          {" · "}
+          <a href={hrefOf(["mirrors"])}>Read-only, mirrored by {response.mirror}</a>
+        </>
+      )}
     </>
   );
 }

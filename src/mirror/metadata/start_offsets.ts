@@ -1,0 +1,118 @@
+/**
+ * Compares the log start offsets of a mirror with those of its source. It trims the topics that follow the source's
+ * start offset, and reports records that were deleted only here.
+ */
+
+import { trimPartitions } from "../../client/admin/topics.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import type { TopicPartition } from "../../client/leaders.ts";
+import { EARLIEST, findOffsets, reachableOffsets } from "../../client/offsets.ts";
+import { describeTopic } from "../../config/changes/describe.ts";
+import { topicConfigs } from "../../metadata/image.ts";
+import { followsTrims, mirroredPartition, mirroredTopic, type Range } from "../../metadata/mirrors.ts";
+import { type MirrorDescription, type MirrorNotice, withCause } from "../../protocol/own/mirrors.ts";
+import { isRecreated, type MirrorContext } from "../context.ts";
+import { topicNotice } from "./notices.ts";
+
+type Difference = MirrorDescription["startOffsets"][number];
+
+interface StartOffsetPass {
+  readonly source: Cluster;
+  readonly places: readonly TopicPartition[];
+  /** The local start and end offset of each of `places`; null if its leader did not respond. */
+  readonly ranges: ReadonlyMap<string, Range | null>;
+  /** The lowest local offset of the copied groups in each partition; null if the offsets of a group are unknown. */
+  readonly lowestCommits: ReadonlyMap<string, number> | null;
+}
+
+export class StartOffsetSync {
+  /** The result of the last pass. */
+  differences: readonly Difference[] = [];
+  readonly #mirror: MirrorContext;
+  readonly #local: Cluster;
+
+  constructor(mirror: MirrorContext, local: Cluster) {
+    this.#mirror = mirror;
+    this.#local = local;
+  }
+
+  async run(pass: StartOffsetPass): Promise<MirrorNotice[]> {
+    const differences = await this.#compare(pass);
+    const notices: MirrorNotice[] = [];
+    for (const [name, ofTopic] of Map.groupBy(differences, ({ topic }) => topic)) {
+      try {
+        if (followsTrims(this.#mirror.settings, name)) await this.#trim(name, ofTopic, pass);
+        if (!await this.#lacksRetainedRecords(name, ofTopic, pass)) continue;
+        const reason =
+          "records that the source still has were deleted here before their retention time; delete the local topic to copy it again";
+        notices.push(topicNotice("skipped", { name, reason }));
+      } catch (error) {
+        notices.push(
+          topicNotice("pending", { name, reason: withCause("cannot synchronize its start offsets", error) }),
+        );
+      }
+    }
+    this.differences = differences;
+    return notices;
+  }
+
+  /** Offsets before the mirror's first one, and those that it has not reached yet, are no difference. */
+  async #compare({ source, places, ranges }: StartOffsetPass): Promise<Difference[]> {
+    const starts = await reachableOffsets(source, places, EARLIEST);
+    // ListOffsets identifies topics by name, so the offsets could be those of a recreated topic or another cluster.
+    await this.#mirror.refreshedSource("metadata", [...new Set(places.map(({ topic }) => topic))]);
+    const { image } = this.#mirror;
+    return places.flatMap((place) => {
+      const range = ranges.get(keyOf(place));
+      const start = starts.get(keyOf(place));
+      const entry = mirroredTopic(image, place.topic);
+      const sourceId = source.known(place.topic)?.topicId;
+      if (!range || start === undefined || entry?.state !== "mirroring") return [];
+      if (sourceId === undefined || isRecreated(entry, sourceId)) return [];
+      const { startOffset } = mirroredPartition(image, entry.topicId, place.partition);
+      const offset = Math.min(Math.max(start, startOffset), range.to);
+      return offset === range.from ? [] : { ...place, local: range.from, source: offset };
+    });
+  }
+
+  /** Keeps the records that a copied group would still read after a failover. */
+  async #trim(
+    topic: string,
+    differences: readonly Difference[],
+    { lowestCommits }: StartOffsetPass,
+  ): Promise<void> {
+    if (lowestCommits === null || !this.#retentionOf(topic).deletes) return;
+    const trims = differences
+      .map((one) => ({ ...one, offset: Math.min(one.source, lowestCommits.get(keyOf(one)) ?? Infinity) }))
+      .filter(({ offset, local }) => offset > local);
+    await trimPartitions(this.#local, trims);
+  }
+
+  /** Each cluster applies retention and compaction on its own schedule, so records that they explain are not missing. */
+  async #lacksRetainedRecords(
+    topic: string,
+    differences: readonly Difference[],
+    pass: StartOffsetPass,
+  ): Promise<boolean> {
+    const shorter = differences.filter(({ local, source }) => local > source);
+    if (shorter.length === 0) return false;
+    const { compacts, ms, bytes } = this.#retentionOf(topic);
+    if (compacts || bytes >= 0) return false;
+    if (ms < 0) return true;
+    const timestamp = Math.max(0, Math.ceil(this.#mirror.broker.platform.clock.wallMs() - ms));
+    const retained = await findOffsets(pass.source, shorter, { timestamp });
+    return retained.some((offset, index) => offset >= 0 && offset < shorter[index]!.local);
+  }
+
+  #retentionOf(topic: string) {
+    const configs = describeTopic(this.#mirror.broker.config, topicConfigs(this.#mirror.image, topic));
+    const valueOf = (wanted: string) => configs.find(({ name }) => name === wanted)!.value!;
+    return {
+      deletes: valueOf("cleanup.policy").includes("delete"),
+      compacts: valueOf("cleanup.policy").includes("compact"),
+      ms: Number(valueOf("retention.ms")),
+      bytes: Number(valueOf("retention.bytes")),
+    };
+  }
+}
