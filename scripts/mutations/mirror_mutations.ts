@@ -24,13 +24,13 @@ const bugs: readonly Mutation[] = [
   {
     name: "a mirror does not report deleted offsets",
     in: "MirroredLog.skipDeleted",
-    find: "await this.#report({ missedFrom: from, missedTo: to });",
+    find: "if (!this.followsTrims) await this.#report({ missedFrom: from, missedTo: to });",
     replace: "",
   },
   {
     name: "a promotion keeps the state of the source's producers",
-    in: "MirroredLog.seal",
-    find: "resetsOf(log.producers.entries(), reserved)",
+    in: "MirroredLog.#pendingResets",
+    find: "resetsOf(this.replica.log.producers.entries(), reserved)",
     replace: "[]",
   },
   {
@@ -38,6 +38,18 @@ const bugs: readonly Mutation[] = [
     in: "Promotion.run",
     find: "await this.#untilQuiet()",
     replace: "await this.query()",
+  },
+  {
+    name: "a mirror skips to the high watermark after an empty fetch",
+    in: "RecordCopier.probe",
+    find: "partition.blockage = { offset, reason };",
+    replace: "await log.skipDeleted(records.highWatermark);",
+  },
+  {
+    name: "a broker accepts a mirror's offsets after the promotion",
+    in: "isStaleMirrorWrite",
+    find: '?.state !== "mirroring"',
+    replace: " === null",
   },
 ];
 

@@ -17,26 +17,9 @@ import {
   type Side,
   TRANSACTIONS,
 } from "../simulator/mirror/mirror_lab.ts";
+import { mirrorTest, untilProblem } from "../harness/mirror_scenario.ts";
 
 const ORDERS = { topic: "orders", partition: 0 };
-
-/** Runs a test with a topic "orders" whose two records are mirrored. */
-function mirrorTest(name: string, act: (lab: MirrorLab) => Promise<void>, options = {}): void {
-  Deno.test(`mirror: ${name}`, () => {
-    const lab = new MirrorLab(realHost, options);
-    return lab.run(async () => {
-      await lab.source.createTopic("orders");
-      await lab.source.produce("orders", ["a", "b"]);
-      await lab.createMirror({ topics: ["ord*"] });
-      await lab.untilValues("orders", ["0:a", "1:b"]);
-      await act(lab);
-    });
-  });
-}
-
-function untilProblem(lab: MirrorLab, pattern: RegExp): Promise<void> {
-  return lab.eventually(async () => assert.match((await lab.status()).problems.join("\n"), pattern));
-}
 
 async function openTransaction(
   lab: MirrorLab,
@@ -175,7 +158,8 @@ mirrorTest("offsets follow a reset at the source, unless the group has had local
   await untilCommitted(0);
   await lab.target.commit("billing", "orders", 1);
   await untilCommitted(0);
-  await lab.target.joinAndLeave("billing");
+  const leave = await lab.target.join("billing");
+  await leave();
   await lab.target.commit("billing", "orders", 1);
   await lab.restart(lab.target.cluster.nodes[0]!, "process");
   await untilProblem(lab, /"billing" on topic "orders": its offsets in this cluster are ahead/);
@@ -190,11 +174,11 @@ mirrorTest("a promotion waits for producers and open transactions, and takes no 
   const transaction = await openTransaction(lab, lab.source, "d");
   await assert.rejects(promote(), /a transaction is open/);
   await transaction.commit();
-  assert.deepEqual(await promote(), { topics: ["orders"] });
+  assert.deepEqual(await promote(), { topics: ["orders"], compared: { topics: 1, groups: 0, schemas: 0 } });
   await lab.source.produce("orders", ["too late"]);
   await lab.target.produce("orders", ["e"]);
   await lab.untilValues("orders", ["0:a", "1:b", "2:c", "3:d", "5:e"]);
-  assert.deepEqual(await promote(), { topics: [] });
+  assert.deepEqual(await promote(), { topics: [], compared: { topics: null, groups: null, schemas: null } });
 });
 
 mirrorTest("a forced promotion aborts open transactions, and says what may be missing", async (lab) => {
@@ -207,8 +191,11 @@ mirrorTest("a forced promotion aborts open transactions, and says what may be mi
   assert.equal((await lab.status()).state, "stalled");
   const { warnings } = await promoteMirror.run(lab.target.client, { mirror, force: true });
   assert.match(warnings!.join("\n"), /from offset 3 on may be missing[^]*open transactions are aborted/);
+  assert.match(warnings!.join("\n"), /exactly-once applications may duplicate[^]*failback/);
   await lab.target.produce("orders", ["c"]);
   await lab.untilValues("orders", ["0:a", "1:b", "4:c"]);
+  await lab.restart(lab.target.cluster.nodes[0]!, "process");
+  assert.deepEqual((await lab.status()).topics[0]!.failoverOffsets, [{ partition: 0, offset: 3 }]);
 });
 
 mirrorTest("a promoted topic is not mirrored again, while the others continue", async (lab) => {
@@ -250,6 +237,13 @@ Deno.test("mirror: it starts at a time, and keeps to its rate", () => {
     const records = await lab.target.read(ORDERS);
     assert.equal(records[0]!.offset, 1);
     assert(records.length >= 40 && records.length <= 60, `${records.length} records of 1,000 bytes in 10 s`);
-    assert.equal((await lab.status()).state, "running");
+    const { state, progress } = await lab.status();
+    assert.equal(state, "running");
+    const isNear = (value: number | null, expected: number) => Math.abs(value! / expected - 1) < 0.35;
+    assert(
+      isNear(progress.percent, 50) && isNear(progress.bytesPerSecond, 5_000) &&
+        isNear(progress.remainingMs, 10_000),
+      JSON.stringify(progress),
+    );
   });
 });

@@ -41,6 +41,8 @@ export class SimNode {
   /** How it last ended; null once it is known to be in sync again. */
   unclean: Death | null = null;
   starts = 0;
+  /** The class that runs the mirrors of the next process. */
+  mirrorService = MirrorService;
   /** Whether it stays in the cluster, is leaving it, or has left: then it is not restarted. */
   membership: "stays" | "leaving" | "left" = "stays";
   readonly #world: World;
@@ -116,7 +118,7 @@ export class SimNode {
       logger,
       hostName: this.machine.host,
       ...this.#storage(life),
-      mirrorService: MirrorService,
+      mirrorService: this.mirrorService,
       onFailure: (error) => this.#onFailure(error, life),
       onParts: (parts) => this.#onParts(parts, life),
     }).then(

@@ -20,12 +20,13 @@ import { BrokerConfig } from "../../../src/config/broker_config.ts";
 import { encodeUtf8, textOf } from "../../../src/core/bytes/utf8.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
 import { formatAddress } from "../../../src/platform/network/address.ts";
-import { type ClusterPlan, clusterSettings } from "../cluster/cluster_plan.ts";
+import { type ClusterPlan, clusterSettings, type NodePlan } from "../cluster/cluster_plan.ts";
 import { SimCluster } from "../cluster/sim_cluster.ts";
 import { SimNode } from "../cluster/sim_node.ts";
 import type { Host } from "../scheduler.ts";
 import { Transcript } from "../transcript.ts";
 import { World } from "../world.ts";
+import { SourceFaults } from "./source_faults.ts";
 
 export const MIRROR = "production";
 export const TRANSACTIONS = { transactionalId: "shop", timeoutMs: 60_000 };
@@ -48,12 +49,14 @@ export class Side {
   readonly cluster: SimCluster;
   readonly client: Cluster;
 
-  constructor(world: World, subnet: string, size: number) {
-    const roles = ["broker", "controller"] as const;
+  /** With `hasOwnController`, the nodes are only brokers, and one further node is the controller. */
+  constructor(world: World, subnet: string, { size = 1, hasOwnController = false }) {
+    const rolesAt = (at: number): NodePlan["roles"] =>
+      hasOwnController ? [at < size ? "broker" : "controller"] : ["broker", "controller"];
     const plan: ClusterPlan = {
       nodes: Array.from(
-        { length: size },
-        (_, at) => ({ id: at + 1, host: `${subnet}.${at + 1}`, roles, joinsLate: false }),
+        { length: size + Number(hasOwnController) },
+        (_, at) => ({ id: at + 1, host: `${subnet}.${at + 1}`, roles: rolesAt(at), joinsLate: false }),
       ),
       quorum: size === 1 ? "alone" : "named",
       flushes: false,
@@ -149,8 +152,8 @@ export class Side {
     assert.equal(result!.errorCode, 0);
   }
 
-  /** Gives a group a member, which leaves at once. */
-  async joinAndLeave(groupId: string): Promise<void> {
+  /** Gives a group a member that sends no heartbeats. Resolves with a function that makes it leave. */
+  async join(groupId: string): Promise<() => Promise<unknown>> {
     const coordinator = new CoordinatorClient(this.client, groupId, { shared: true });
     const protocols = [{ name: "range", metadata: new Uint8Array(10) }];
     const request = {
@@ -164,7 +167,7 @@ export class Side {
     // From version 4 on, a new member must send a second request.
     const { memberId, errorCode } = await coordinator.ask(joinGroup, request, { version: 3 });
     assert.equal(errorCode, 0);
-    await coordinator.ask(leaveGroup, { groupId, members: [{ memberId }] });
+    return () => coordinator.ask(leaveGroup, { groupId, members: [{ memberId }] });
   }
 
   async committed(group: string): Promise<number[]> {
@@ -177,13 +180,15 @@ export class MirrorLab {
   readonly source: Side;
   readonly target: Side;
   readonly warnings: string[] = [];
+  readonly sourceFaults = new SourceFaults();
 
-  constructor(host: Host, { seed = 1, sourceNodes = 1, targetNodes = 1 } = {}) {
+  constructor(host: Host, { seed = 1, sourceNodes = 1, targetNodes = 1, hasOwnController = false } = {}) {
     this.world = new World(host, seed, new Transcript());
     this.world.onWarning = (text) => this.warnings.push(text);
     host.onUncaught((error) => this.world.onUncaught(error, "a promise"));
-    this.source = new Side(this.world, "10.0.0", sourceNodes);
-    this.target = new Side(this.world, "10.0.2", targetNodes);
+    this.source = new Side(this.world, "10.0.0", { size: sourceNodes });
+    this.target = new Side(this.world, "10.0.2", { size: targetNodes, hasOwnController });
+    for (const node of this.target.cluster.nodes) node.mirrorService = this.sourceFaults.mirrorService;
   }
 
   /** Starts both clusters, and runs `act` under virtual time. */
@@ -237,6 +242,19 @@ export class MirrorLab {
     await this.sleep(downMs);
     node.start();
     await this.eventually(() => assert.equal(node.state, "up"));
+  }
+
+  /** Cuts the target's first broker, which copies the offsets, off from a dedicated controller, and from nothing else. */
+  async isolateCoordinator(): Promise<void> {
+    const { nodes } = this.target.cluster;
+    const [broker, controller] = [nodes[0]!.machine.host, nodes.at(-1)!.machine.host];
+    this.world.fabric.link(broker, controller).cut = true;
+    this.world.fabric.link(controller, broker).cut = true;
+    await this.eventually(async () => {
+      this.target.client.askAnother();
+      await this.target.client.refresh(null);
+      assert(!this.target.client.brokers.has(nodes[0]!.plan.id), "the broker is fenced");
+    });
   }
 
   /** Cuts or restores all links between the two clusters. */

@@ -1,6 +1,7 @@
 /**
  * One seeded migration: transactions, compaction and trims at the source, faults in both clusters, and a kill at one step
- * of the promotion. Whatever a consumer of the target sees must be a prefix of the source.
+ * of the promotion. Whatever a consumer of the target sees must be a prefix of the source, and a promotion without
+ * `force` must leave nothing behind. The source also throttles, returns empty fetches and corrupts batches.
  */
 
 import assert from "node:assert/strict";
@@ -30,10 +31,12 @@ const KILL_POINTS = ["before seal", "after seal", "before promote", "after promo
 /** Resolves with the violation that the seed shows, or null. */
 export async function runMirrorSeed(host: Host, seed: number): Promise<string | null> {
   const prng = new Prng(seed);
+  const hasOwnController = seed % 3 === 0;
   const lab = new MirrorLab(host, {
     seed,
     sourceNodes: prng.pick([1, 3]),
-    targetNodes: prng.pick([1, 3, 3]),
+    targetNodes: hasOwnController ? 3 : prng.pick([1, 3]),
+    hasOwnController,
   });
   const migration = new Migration(lab, prng);
   return await lab.run(() => migration.run(KILL_POINTS[seed % KILL_POINTS.length]!)).then(
@@ -74,11 +77,13 @@ class Migration {
     if (this.#prng.chance(0.5)) await storeRecords(local, "local", [recordOf("early")]);
     const writers = [this.#produce(), this.#transact(), this.#trim()];
     await lab.sleep(this.#prng.below(6_000));
+    this.#disturbFetches();
     await lab.createMirror();
     const reader = this.#repeat(1_000, () => this.#look(this.#prng.pick(PARTITIONS)));
     for (let count = 0; count < FAULTS; count++) await this.#fault();
     this.#isWriting = false;
     await Promise.all([...writers, reader]);
+    lab.sourceFaults.isCorrupt = () => false;
     const missed = await lab.eventually(async () => {
       const { lag, topics, problems } = await lab.status();
       assert(lag === 0 && topics.length === 3, `the mirror has not caught up: ${problems.join("; ")}`);
@@ -86,14 +91,56 @@ class Migration {
     });
     const { partitions } = await verifyMirror.run(target.client, { mirror: MIRROR });
     assert.deepEqual(partitions.filter(({ result }) => result !== "equal"), []);
+    await this.#refusedPromotion();
+    if (this.#hasOwnController) await lab.isolateCoordinator();
     // The promotion begins while the last record and the last commit are still missing.
     lab.setCut(true);
     const [last] = await source.produce("plain", ["last"]);
     await source.commit("billing", "plain", last! + 1);
+    await source.createTopic("late");
+    await source.produce("late", ["only"]);
+    await source.commit("latecomer", "late", 1);
     await Promise.all([this.#promote(killPoint), lab.sleep(3_000).then(() => lab.setCut(false))]);
     assert.deepEqual(await target.committed("billing"), [last! + 1], "the group continues where it stopped");
+    assert.deepEqual(await target.values("late"), ["0:only"], "a topic of the last moment is copied");
+    assert.deepEqual(await target.committed("latecomer"), [1], "a group of the last moment is copied");
     await this.#checkRecords(missed);
     await this.#checkWrites(local);
+    await target.commit("billing", "plain", last! + 2);
+    await lab.sleep(this.#hasOwnController ? 40_000 : 3_000);
+    assert.deepEqual(
+      await target.committed("billing"),
+      [last! + 2],
+      "no broker rewinds a group after the promotion",
+    );
+  }
+
+  get #hasOwnController(): boolean {
+    return this.#lab.target.cluster.nodes.some(({ plan }) => !plan.roles.includes("broker"));
+  }
+
+  #disturbFetches(): void {
+    const { sourceFaults } = this.#lab;
+    sourceFaults.onFetch = () =>
+      this.#prng.chance(0.2) ? this.#prng.pick(["throttle", "empty"] as const) : null;
+    sourceFaults.isCorrupt = () => this.#prng.chance(0.01);
+  }
+
+  /** Keeps one record from the mirror for long. The promotion must refuse, and the record must arrive afterwards. */
+  async #refusedPromotion(): Promise<void> {
+    const { source, target, sourceFaults } = this.#lab;
+    const { onFetch, isCorrupt } = sourceFaults;
+    const fault = this.#prng.pick(["throttle", "empty", "corrupt"] as const);
+    if (fault === "corrupt") sourceFaults.isCorrupt = () => true;
+    else sourceFaults.onFetch = () => fault;
+    await source.produce("compacted", ["withheld"]);
+    await this.#lab.sleep(16_000);
+    await assert.rejects(
+      promoteMirror.run(target.client, { mirror: MIRROR, waitMs: 1_000 }),
+      /compacted-0/,
+      `a promotion despite the fault "${fault}"`,
+    );
+    Object.assign(sourceFaults, { onFetch, isCorrupt });
   }
 
   /** Repeats an action until the writes end. Faults may make it fail. */
@@ -184,7 +231,12 @@ class Migration {
     };
     await assert.rejects(promoteMirror.run(killed, { mirror: MIRROR }), /killed/);
     await Promise.all([
-      lab.restart(this.#prng.pick(cluster.nodes), "process", this.#prng.below(4_000)),
+      // An isolated broker could not start again, and the other two are needed for min.insync.replicas.
+      lab.restart(
+        this.#hasOwnController ? cluster.nodes.at(-1)! : this.#prng.pick(cluster.nodes),
+        "process",
+        this.#prng.below(4_000),
+      ),
       lab.eventually(() => promoteMirror.run(client, { mirror: MIRROR })),
     ]);
     assert.equal((await lab.status()).state, "promoted");

@@ -1,0 +1,189 @@
+/** A mirror passes `verify` and `promote` only if nothing is missing, and a fault of the source affects only its part. */
+
+import assert from "node:assert/strict";
+import { alterMirror, pauseMirror, resumeMirror } from "../../src/admin/mirrors/change.ts";
+import { promoteMirror } from "../../src/admin/mirrors/promote.ts";
+import { verifyMirror } from "../../src/admin/mirrors/verify.ts";
+import { topicConfigValue } from "../../src/client/admin/configs.ts";
+import { deleteTopics, trimPartitions } from "../../src/client/admin/topics.ts";
+import { Cluster } from "../../src/client/cluster.ts";
+import { GroupAdmin } from "../../src/client/group/group_admin.ts";
+import { uncleanMark } from "../../src/broker/replica/unclean_election.ts";
+import { mirrorClientId } from "../../src/metadata/mirrors.ts";
+import { ErrorCode } from "../../src/protocol/error_codes.ts";
+import { MIRROR as mirror, type MirrorLab, type Side } from "../simulator/mirror/mirror_lab.ts";
+import { mirrorTest, untilProblem } from "../harness/mirror_scenario.ts";
+
+const verify = ({ target }: MirrorLab) => verifyMirror.run(target.client, { mirror });
+const promote = ({ target }: MirrorLab, options = {}) =>
+  promoteMirror.run(target.client, { mirror, waitMs: 1_000, ...options });
+const trim = ({ client }: Side, topic: string, offset: number) =>
+  trimPartitions(client, [{ topic, partition: 0, offset }]);
+
+/** Asserts that `status`, `verify` and `promote` all report a gap. */
+async function assertIncomplete(lab: MirrorLab, reason: RegExp): Promise<void> {
+  const { isComplete, problems } = await lab.status();
+  assert.match(problems.join(), reason);
+  const verified = await verify(lab);
+  assert.match([...verified.missing, ...verified.partitions.map((one) => one.reason)].join(), reason);
+  assert.deepEqual([isComplete, verified.isEqual], [false, false]);
+  await assert.rejects(promote(lab), reason);
+}
+
+async function whilePaused({ target }: MirrorLab, act: () => unknown): Promise<void> {
+  await pauseMirror.run(target.client, { mirror });
+  await act();
+  await resumeMirror.run(target.client, { mirror });
+}
+
+mirrorTest("a skipped topic is missing until the local topic is deleted", async (lab) => {
+  await lab.target.createTopic("orders-eu");
+  await lab.source.createTopic("orders-eu");
+  await lab.source.produce("orders-eu", ["x"]);
+  await assertIncomplete(lab, /"orders-eu": not mirrored, because this cluster already has/);
+  await promote(lab, { topics: ["orders"] });
+  await deleteTopics(lab.target.client, ["orders-eu"]);
+  await promote(lab, { waitMs: 30_000 });
+  assert.deepEqual(await lab.target.values("orders-eu"), ["0:x"]);
+});
+
+mirrorTest(
+  "verify reads the source afresh and counts what it compares, but fails while paused",
+  async (lab) => {
+    assert.deepEqual((await verify(lab)).compared, { topics: 1, groups: 0, schemas: 0 });
+    assert.equal((await lab.status()).isComplete, true);
+    await lab.source.commit("billing", "orders", 1);
+    await lab.source.createTopic("orders-eu");
+    const { compared, isEqual } = await verify(lab);
+    assert.deepEqual([compared, isEqual], [{ topics: 2, groups: 1, schemas: 0 }, true]);
+    await whilePaused(
+      lab,
+      async () => assert.match((await verify(lab)).missing.join(), /while the mirror is paused/),
+    );
+  },
+);
+
+mirrorTest("records that were trimmed only in the mirror are missing", async (lab) => {
+  await trim(lab.target, "orders", 1);
+  await assertIncomplete(lab, /records that the source still has were deleted here/);
+});
+
+mirrorTest("verify fails if the source has got records after the promotion", async (lab) => {
+  await promote(lab);
+  assert.equal((await verify(lab)).isEqual, true);
+  await lab.source.produce("orders", ["too late"]);
+  assert.equal((await verify(lab)).partitions[0]!.reason, "only the source has offset 2");
+});
+
+mirrorTest("empty fetches stall a compacted partition, which loses no record", async (lab) => {
+  lab.sourceFaults.onFetch = () => "empty";
+  await lab.source.createTopic("orders-table", 1, { "cleanup.policy": "compact" });
+  await lab.source.produce("orders-table", ["x"]);
+  await lab.sleep(60_000);
+  await assertIncomplete(lab, /the source returns no records from offset 0 on/);
+  assert.deepEqual((await verify(lab)).partitions.map(({ result }) => result), ["unknown", "unknown"]);
+  lab.sourceFaults.onFetch = () => null;
+  await lab.untilValues("orders-table", ["0:x"]);
+  await promote(lab);
+});
+
+for (const fault of ["throttle", "empty"] as const) {
+  mirrorTest(`verify repeats a fetch after the fault "${fault}"`, async (lab) => {
+    const { hits } = lab.sourceFaults;
+    lab.sourceFaults.onFetch = () => hits[fault] < 3 ? fault : null;
+    const { isEqual, partitions } = await verify(lab);
+    assert.deepEqual([isEqual, partitions[0]!.records, hits[fault]], [true, 2, 3]);
+  });
+}
+
+mirrorTest("a corrupt batch stalls only its partition, after the batches before it", async (lab) => {
+  lab.sourceFaults.isCorrupt = (batch) => new TextDecoder().decode(batch).includes("poisoned");
+  await whilePaused(lab, async () => {
+    await lab.source.createTopic("orders-bad");
+    for (const value of ["good", "poisoned", "later"]) await lab.source.produce("orders-bad", [value]);
+  });
+  await untilProblem(lab, /orders-bad-0: the source returns a corrupt batch at offset 1/);
+  await lab.source.produce("orders", ["c"]);
+  await assertIncomplete(lab, /corrupt batch/);
+  assert.deepEqual((await lab.status()).topics.map(({ state }) => state), ["mirroring", "stalled"]);
+  assert.deepEqual(await lab.target.values("orders-bad"), ["0:good"]);
+  await promote(lab, { topics: ["orders"] });
+  lab.sourceFaults.isCorrupt = () => false;
+  await lab.untilValues("orders-bad", ["0:good", "1:poisoned", "2:later"]);
+});
+
+for (const version of [3, 2]) {
+  mirrorTest(`it connects to a source that resets ApiVersions above version ${version}`, async (lab) => {
+    await whilePaused(lab, () => lab.sourceFaults.maxApiVersions = version);
+    await lab.source.produce("orders", ["c"]);
+    await lab.untilValues("orders", ["0:a", "1:b", "2:c"]);
+    assert(lab.sourceFaults.hits.reset > 0);
+  });
+}
+
+mirrorTest("delete.retention.ms=-1 at the source keeps tombstones", async (lab) => {
+  lab.sourceFaults.configs = { "delete.retention.ms": "-1" };
+  assert.deepEqual((await lab.status()).problems, []);
+  assert.equal(await topicConfigValue(lab.target.client, "orders", "delete.retention.ms"), "31536000000000");
+});
+
+mirrorTest("a local unclean election is not blamed on the source", async (lab) => {
+  await whilePaused(lab, async () => {
+    const replica = lab.target.cluster.nodes[0]!.partitions.find(({ topic }) => topic === "orders")!;
+    replica.appendMirrored(uncleanMark({ baseOffset: 2, partitionLeaderEpoch: 0, timestamp: 1 }));
+    await lab.source.produce("orders", ["c"]);
+  });
+  await untilProblem(lab, /an unclean election in this cluster has used offset 2/);
+});
+
+mirrorTest("brokers refuse a mirror's commits and trims after the promotion", async (lab) => {
+  await promote(lab);
+  const stale = new Cluster({ ...lab.target.client.options, clientId: mirrorClientId(7) });
+  const offsets = [{ topic: "orders", partition: 0, offset: 1 }];
+  for (const type of ["consumer", "share"]) {
+    const [result] = await new GroupAdmin(stale, type).commit(offsets, type);
+    assert.equal(result!.errorCode, ErrorCode.POLICY_VIOLATION, type);
+  }
+  await assert.rejects(trimPartitions(stale, offsets), { code: ErrorCode.TOPIC_AUTHORIZATION_FAILED });
+});
+
+mirrorTest(
+  "a promotion explains a stopped member, and succeeds once its session has expired",
+  async (lab) => {
+    await lab.source.commit("app", "orders", 1);
+    await lab.source.join("app");
+    assert.equal((await verify(lab)).isEqual, true);
+    await assert.rejects(promote(lab), /stays in its group until its session expires/);
+    await promote(lab, { waitMs: 60_000 });
+  },
+);
+
+mirrorTest(
+  "a repartition topic follows the source's trims up to the copied offsets, and misses nothing",
+  async (lab) => {
+    const topic = "orders-app-repartition";
+    await lab.source.createTopic(topic, 1, { "retention.ms": "-1" });
+    await lab.source.produce(topic, ["a", "b", "c"]);
+    await lab.source.commit("app", topic, 1);
+    await lab.untilValues(topic, ["0:a", "1:b", "2:c"]);
+    await trim(lab.source, topic, 3);
+    await lab.sleep(10_000);
+    assert.deepEqual(await lab.target.values(topic), ["1:b", "2:c"]);
+    await whilePaused(lab, async () => {
+      await lab.source.produce(topic, ["d", "e"]);
+      await lab.source.commit("app", topic, 4);
+      await trim(lab.source, topic, 4);
+    });
+    await lab.untilValues(topic, ["4:e"]);
+    assert.deepEqual((await lab.status()).problems, []);
+  },
+);
+
+mirrorTest("another topic keeps and reports trimmed records, unless it is set to follow", async (lab) => {
+  await trim(lab.source, "orders", 1);
+  await lab.sleep(10_000);
+  assert.equal((await lab.status()).topics[0]!.onlyInMirror, 1);
+  assert.deepEqual((await verify(lab)).warnings, ["only the mirror still has offset 0 of orders-0"]);
+  await alterMirror.run(lab.target.client, { mirror, followTrims: ["ord*"] });
+  await lab.untilValues("orders", ["1:b"]);
+});
