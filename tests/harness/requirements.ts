@@ -53,5 +53,6 @@ export const REGISTRY_CLIENTS = installedAt(
   "a directory of schema registry clients",
 );
 export const FRANZ_GO = installedAt("SLUICE_GO_CLIENT", "the franz-go test client");
+export const KFAKE = installedAt("SLUICE_KFAKE", "the kfake broker of franz-go");
 export const S3_SERVER = installedAt("SLUICE_S3_SERVER", "versitygw");
 export const SEAWEEDFS = installedAt("SLUICE_SEAWEEDFS", "SeaweedFS");

@@ -1,33 +1,13 @@
 /** The mirror commands between two real nodes: credentials, schemas, previews, the cluster file and metrics. */
 
 import assert from "node:assert/strict";
-import { bootstrapOf } from "../../harness/broker.ts";
+import { bootstrapOf, startBroker } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";
+import { commandsFor, CONFIGS, PASSWORD } from "../../harness/mirror_commands.ts";
 import { startNode, type TestNode } from "../../harness/node.ts";
 import { Rest } from "../../harness/rest.ts";
 import { runSluice } from "../../harness/sluice_command.ts";
-
-const PASSWORD = "source-password";
-const CONFIGS = {
-  "http.listen": "127.0.0.1:0",
-  "offsets.topic.num.partitions": 1,
-  "mirror.sync.interval.ms": 200,
-};
-
-function commandsFor({ address }: TestNode) {
-  const run = (line: string, input = "") =>
-    runCommand(line.split(" "), {
-      input,
-      env: { SLUICE_BOOTSTRAP: bootstrapOf(address), SLUICE_SOURCE_PASSWORD: PASSWORD },
-    });
-  const done = async (line: string, input = "") => {
-    const { code, stdout, stderr } = await run(line, input);
-    assert.equal(code, 0, `${line}: ${stderr}`);
-    return stdout;
-  };
-  return { run, done };
-}
 
 Deno.test("a mirror copies records, offsets and schemas over SASL, and never shows its password", async () => {
   await using source = await startNode({
@@ -115,6 +95,13 @@ Deno.test("a cluster file creates and changes a mirror, and leaves its topics to
   assert.match(exported, /rate: 2097152/);
   assert.doesNotMatch(exported, /orders/);
   assert.equal(await done("apply -", exported), "");
+  assert.match(
+    (await commandsFor(target).run("topic describe orders")).stderr,
+    /read-only until mirror "copy"/,
+  );
+  await done("mirror promote copy --yes --quiet-period 0");
+  assert.equal(await done("apply - --prune --yes", file("2MiB")), "");
+  assert.equal(JSON.parse(await done("topic describe orders -o json"))[0].mirror, undefined);
 });
 
 Deno.test("a mirror cannot use the broker's files, commands or AWS credentials, or copy its own cluster", async () => {
@@ -178,4 +165,28 @@ Deno.test("the metrics of a mirror show missed records, lag and an unreachable s
     await untilPositive("lag_records", "lag_seconds");
   }
   await untilPositive("stalled_partitions", "failed_tasks");
+});
+
+Deno.test("on a terminal, deleting a mirror with read-only topics needs a confirmation", async () => {
+  await using source = await startNode(CONFIGS);
+  await using target = await startNode(CONFIGS);
+  const { done } = commandsFor(target);
+  await commandsFor(source).done("produce orders", "a\n");
+  await done(`mirror create m --source ${bootstrapOf(source.address)}`);
+  await becomes(() => done("consume orders --from start --exit"), "a\n");
+  const answer = (input: string) =>
+    runCommand(["mirror", "delete", "m", "-b", bootstrapOf(target.address)], { isTerminal: true, input });
+  assert.match((await answer("n\n")).stderr, /forced promotion[^]*not confirmed/);
+  assert.match((await answer("y\n")).stderr, /Deleted mirror m/);
+});
+
+Deno.test("a broker with --mirror starts without its source, and creates the mirror when the source returns", async () => {
+  await using source = await startBroker();
+  await commandsFor(source).done("produce orders", "a\n");
+  await source.stop();
+  await using target = await startBroker({ args: ["--mirror", bootstrapOf(source.address)] });
+  await eventually(() => assert.match(target.stderr, /cannot set up a mirror; retrying/));
+  await source.start();
+  await eventually(() => assert.match(target.stderr, /a mirror has caught up.*100% copied/), 120_000);
+  assert.equal(await commandsFor(target).done("consume orders --from start --exit"), "a\n");
 });

@@ -1,0 +1,119 @@
+/** Mirrors and exports of other vendors' schema registries. */
+
+import assert from "node:assert/strict";
+import { bootstrapOf } from "../../harness/broker.ts";
+import { runCommand } from "../../harness/command.ts";
+import { eventually } from "../../harness/eventually.ts";
+import { commandsFor, CONFIGS } from "../../harness/mirror_commands.ts";
+import { startNode } from "../../harness/node.ts";
+import { QUIRKS, RegistryMock } from "../../harness/registry_mock.ts";
+import { Rest } from "../../harness/rest.ts";
+
+/** The keys are sorted, as Karapace stores them, and the type has a long form that Sluice shortens. */
+function versionOf(subject: string, version: number, id: number) {
+  const schema = JSON.stringify({
+    fields: [{ name: `f${id}`, type: { type: "string" } }],
+    name: "shop.Order",
+    type: "record",
+  });
+  return { subject, version, id, schema };
+}
+
+const VERSIONS = [
+  { ...versionOf("a-value", 1, 1), deleted: true },
+  versionOf("a-value", 2, 2),
+  versionOf("a-value", 3, 3),
+  { ...versionOf("b-value", 1, 4), deleted: true },
+  {
+    subject: "c-value",
+    version: 1,
+    id: 5,
+    schemaType: "PROTOBUF",
+    schema: 'syntax="proto3";message M{string a=1;}',
+  },
+];
+
+async function startClusters(registry: RegistryMock) {
+  const source = await startNode(CONFIGS);
+  const target = await startNode(CONFIGS);
+  const rest = new Rest(target.node.httpAddress!);
+  return {
+    ...commandsFor(target),
+    rest,
+    create: `mirror create m --source ${bootstrapOf(source.address)} --source-registry ${registry.url}`,
+    untilId: (id: number) => eventually(() => rest.done("GET", `/schemas/ids/${id}`), 120_000),
+    async [Symbol.asyncDispose]() {
+      await target[Symbol.asyncDispose]();
+      await source[Symbol.asyncDispose]();
+    },
+  };
+}
+
+for (const quirk of QUIRKS) {
+  Deno.test(`an export has all versions of a registry with the quirk "${quirk}"`, async () => {
+    await using registry = new RegistryMock(quirk);
+    registry.versions = VERSIONS;
+    const { stdout, stderr } = await runCommand(["schema", "export", "--registry", registry.url]);
+    assert.deepEqual(
+      stdout.split("\n").filter(Boolean).map((line) => JSON.parse(line)),
+      VERSIONS.map((one) => ({ ...one, defaultLevel: "NONE" })),
+      stderr,
+    );
+  });
+}
+
+Deno.test("a mirror follows a registry with all quirks and other spellings, and fetches only new versions", async () => {
+  await using registry = new RegistryMock(...QUIRKS);
+  registry.versions = [...VERSIONS];
+  await using clusters = await startClusters(registry);
+  await clusters.done(clusters.create);
+  await clusters.untilId(5);
+  const before = registry.requests.length;
+  // The source deletes one version permanently, and gets another.
+  registry.versions = [...VERSIONS.filter(({ id }) => id !== 2), versionOf("a-value", 4, 6)];
+  await clusters.untilId(6);
+  const fetched = registry.requests.slice(before).map(({ path }) => path).filter((path) =>
+    /versions\/\d/.test(path)
+  );
+  assert.deepEqual([...new Set(fetched)], ["/subjects/a-value/versions/4"]);
+  registry.versions.push(versionOf("d-value", 1, 70));
+  const promoted = JSON.parse(
+    await clusters.done("mirror promote m --yes --quiet-period 0 --wait 2m -o json"),
+  );
+  assert.equal(promoted.compared.schemas, 6);
+  for (const id of [1, 2, 3, 4, 70]) {
+    assert.match((await clusters.rest.done("GET", `/schemas/ids/${id}`)).schema, new RegExp(`"f${id}"`));
+  }
+});
+
+Deno.test("a colliding schema id prevents the creation, verification and promotion of a mirror, but no other copy", async () => {
+  await using registry = new RegistryMock();
+  await using clusters = await startClusters(registry);
+  const { run, done, create } = clusters;
+  await clusters.rest.done("POST", "/subjects/local-value/versions", { schema: '"int"' });
+  registry.versions = [versionOf("a-value", 1, 1)];
+  await eventually(async () =>
+    assert.match(
+      (await run(`${create} --dry-run`)).stderr,
+      /schema ids collide with other schemas in this cluster: 1;/,
+    )
+  );
+  const ruleSet = { domainRules: [{ name: "pii", kind: "TRANSFORM", mode: "WRITEREAD", type: "ENCRYPT" }] };
+  registry.versions = [{ ...versionOf("b-value", 1, 2), ruleSet }];
+  await eventually(async () =>
+    assert.match((await run(`${create} --dry-run`)).stderr, /"b-value": it has an encryption rule/)
+  );
+  await done(create);
+  registry.versions.push(
+    versionOf("a-value", 1, 1),
+    { ...versionOf("invalid-value", 1, 3), schema: "{" },
+    versionOf("c-value", 1, 4),
+  );
+  for (const command of ["verify m", "promote m --yes --quiet-period 0 --wait 0"]) {
+    const { code, stderr } = await run(`mirror ${command}`);
+    assert.match(stderr, /subject "a-value": its id 1 belongs to another schema/);
+    assert.match(stderr, /subject "invalid-value": the import has failed/);
+    assert.equal(code, 1);
+  }
+  await clusters.untilId(4);
+});
