@@ -42,6 +42,7 @@ export class LogOutput {
       if (isWritten) this.#write(level, message, { ...fixed, ...fields });
     };
     return {
+      trace: at("trace"),
       debug: at("debug"),
       info: at("info"),
       warn: at("warning"),

@@ -74,7 +74,10 @@ for (const [what, token, message] of refusals) {
     assert.match(errorMessage!, message);
     assert.ok(performance.now() - startMs >= 149);
     assert.ok(await client.isClosedByBroker());
-    const said = () => shared.broker.stderr.slice(before).split("\n").filter((line) => line !== "");
+    const said = () =>
+      shared.broker.stderr.slice(before).split("\n").filter((line) =>
+        line !== "" && !line.includes("pausedMs")
+      );
     await becomes(() => said().length, 1);
     assert.match(said()[0]!, /"a login failed"/);
     assert.doesNotMatch(said()[0]!, /secret/);

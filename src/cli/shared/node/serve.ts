@@ -13,6 +13,7 @@ import { CommandError } from "../../exit.ts";
 import { routesTo } from "../../../node/cores/routes.ts";
 import { readyLine } from "../../../node/ready.ts";
 import type { Run } from "./run.ts";
+import { logPauses } from "../../../platform/time/pauses.ts";
 
 /** The delay before the executable's code is locked in memory. The first clients should not wait for that. */
 const LOCK_CODE_AFTER_MS = 1_000;
@@ -105,11 +106,13 @@ async function serve(config: BrokerConfig, run: Run, context: CliContext): Promi
   const leave = async () => await (await import("./leave.ts")).decommissionSelf(node, run, context);
   if (supervised !== null) ends.push(supervised.leaving.then(leave));
   if (supervised?.isWanted === true) void (await import("./leave.ts")).cancelDecommission(node, run, context);
+  const pauses = logPauses(platform, logger);
   try {
     const signal = await Promise.race(ends) ?? undefined;
     logger.info("stopping", { signal });
   } finally {
     locking.cancel();
+    pauses.cancel();
     await programs?.stop();
     await node.stop();
     const uptimeMs = Math.round(platform.clock.monotonicMs() - startupMs);

@@ -1,0 +1,53 @@
+/** The limits of the log of client events, and the report of process pauses. */
+
+import assert from "node:assert/strict";
+import { EventLog } from "../../../src/core/event_log.ts";
+import { type LogFields, silentLogger } from "../../../src/core/logger.ts";
+import { logPauses } from "../../../src/platform/time/pauses.ts";
+import { ManualTime } from "../../harness/log_world.ts";
+
+function setUp() {
+  const time = new ManualTime();
+  const lines: LogFields[] = [];
+  const logger = { ...silentLogger, info: (_: string, fields: LogFields = {}) => void lines.push(fields) };
+  const events = new EventLog({ clock: time.clock, logger });
+  const log = (subject: string, message = "joined") => events.info(message, { subject }, { subject });
+  return { time, lines, logger, log };
+}
+
+Deno.test("a subject in a loop is limited and counted, and does not silence other subjects", () => {
+  const { time, lines, log } = setUp();
+  for (let count = 0; count < 10_000; count++) log("looping");
+  log("other");
+  time.advance(60_000);
+  log("looping");
+  assert.deepEqual(lines.slice(10), [{ subject: "other" }, { subject: "looping", suppressed: 9_990 }]);
+});
+
+Deno.test("10,000 subjects are limited and counted, and do not silence other messages", () => {
+  const { time, lines, log } = setUp();
+  for (let count = 0; count < 10_000; count++) log(`group-${count}`);
+  log("other", "left");
+  time.advance(60_000);
+  log("later");
+  assert.deepEqual(lines.slice(100), [{ subject: "other" }, { subject: "later", leftOut: 9_900 }]);
+});
+
+Deno.test("a long name is truncated", () => {
+  const { lines, log } = setUp();
+  log("x".repeat(30_000));
+  assert.deepEqual(lines, [{ subject: `${"x".repeat(500)}...` }]);
+});
+
+Deno.test("a pause is logged, also if only the wall clock shows it", () => {
+  const { time, lines, logger } = setUp();
+  const watch = logPauses({ clock: time.clock, timers: time }, logger);
+  for (const stepMs of [1_000, 2_500, 8_000, 1_000]) time.advance(stepMs);
+  for (const jumpedMs of [60_000, 0]) {
+    time.jumpedMs = jumpedMs;
+    time.advance(1_000);
+  }
+  watch.cancel();
+  time.advance(8_000);
+  assert.deepEqual(lines.map((fields) => fields["pausedMs"]), [7_000, 60_000]);
+});
