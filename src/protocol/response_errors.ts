@@ -3,13 +3,17 @@
  * codecs, because it runs for every response.
  */
 
-import type { Fields, Message } from "./schema.ts";
+import type { Field, Fields, Message } from "./schema.ts";
 
 /** Calls `visit` for each error code in a response body, except NONE. */
 export type VisitErrors = (body: unknown, visit: (code: number) => void) => void;
 
 const NAME = /^errorCode$|ErrorCode$/;
 const visitors = new WeakMap<Message, VisitErrors>();
+
+export function isErrorCodeField(name: string, field: Field): boolean {
+  return field.type === "int16" && NAME.test(name);
+}
 
 /** The visitor for the error codes of a response type; created on first use. */
 export function errorVisitorOf(response: Message): VisitErrors {
@@ -28,7 +32,7 @@ export function errorVisitorOf(response: Message): VisitErrors {
 function textOf(fields: Fields, depth: number): string {
   const statements = Object.entries(fields).map(([name, field]) => {
     const value = `v${depth}.${name}`;
-    if (field.type === "int16" && NAME.test(name)) return `if (${value}) visit(${value});`;
+    if (isErrorCodeField(name, field)) return `if (${value}) visit(${value});`;
     const nested = textOf(field.fields ?? field.element?.fields ?? {}, depth + 1);
     if (nested === "") return "";
     const inner = field.type === "array" ? value : `[${value}]`;
