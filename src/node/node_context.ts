@@ -32,6 +32,7 @@ import { NodeSchemaRegistry } from "./schema_registry.ts";
 import type { RemoteStorage, RemoteStorageParts } from "./remote_storage.ts";
 import type { Controller } from "../controller/controller.ts";
 import type { MirrorService } from "../mirror/mirror_service.ts";
+import type { Uuid } from "../core/ids.ts";
 
 /** The options of a node. */
 export interface NodeOptions {
@@ -163,7 +164,8 @@ export class NodeContext {
       mostConnections: connectionsWithin(this.platform.disk),
       ofIps: new IpLimits(this.platform, logger),
     });
-    const server = new Server({ network, clock, timers, logger, limits });
+    const topicNameOf = (topicId: string) => this.image().topics.byId.get(topicId as Uuid)?.name;
+    const server = new Server({ network, clock, timers, logger, limits, topicNameOf });
     this.onFailure(() => server.stop(0));
     return server;
   }

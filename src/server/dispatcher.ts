@@ -38,6 +38,8 @@ export interface Dispatched {
   readonly version: number;
   readonly correlationId: number;
   readonly result: unknown;
+  /** Absent for a raw SASL token, and for an unsupported version of ApiVersions. */
+  call?: HandlerCall | undefined;
 }
 
 /** The context that the dispatcher needs for one request: its connection, its arrival time and the event loop. */
@@ -71,18 +73,20 @@ export function dispatch(
   const { clientId } = codecOf(requestHeader, isFlexible(request, apiVersion) ? 2 : 1).decode(reader);
   if (connection.activity !== undefined) connection.activity.clientId = clientId;
   const context: RequestContext = { apiVersion, correlationId, clientId, connection, receivedMs };
-  const called = { handler, context, loop };
+  const called: HandlerCall = { handler, context, loop, request: undefined };
   // Any bytes after the end of the request are ignored, as in Kafka. Some clients send them, such as librdkafka 2.2 to
   // 2.16.
   const result = reader.remaining <= SYNC_DECODE_BYTES
     ? callHandler(codecOf(request, apiVersion).decode(reader), called)
     : runWithRequest(decodeAndCall(reader, called), called);
-  return { handler, version: apiVersion, correlationId, result };
+  return { handler, version: apiVersion, correlationId, result, call: called };
 }
 
 /** A handler and its arguments. */
-interface HandlerCall {
+export interface HandlerCall {
   readonly handler: Handler;
+  /** Undefined until the request is decoded. */
+  request: unknown;
   readonly context: RequestContext;
   readonly loop: Loop;
 }
@@ -98,6 +102,7 @@ function* decodeAndCall(reader: ByteReader, called: HandlerCall): Steps<unknown>
 /** Calls the handler. If it fails, returns an error code in the API's own response, as Kafka does. */
 function callHandler(body: unknown, called: HandlerCall): unknown {
   const { handler: { api, handle, overlap }, context, loop } = called;
+  called.request = body;
   try {
     let result = handle(body, context);
     if (isSteps(result)) {

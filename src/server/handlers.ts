@@ -91,6 +91,8 @@ export interface RequestContext {
   readonly connection: ConnectionInfo;
   /** The time at which the last byte of the request was read, in monotonic milliseconds. */
   readonly receivedMs: number;
+  /** A handler that returns {@link NO_RESPONSE} despite an error leaves the error response here, for the log. */
+  unsentResponse?: unknown;
 }
 
 /** Returned by a handler when the client expects no response (Produce with acks=0). */

@@ -31,6 +31,8 @@ import { RequestMemory } from "./limits/request_memory.ts";
 import { ServerStats } from "./stats.ts";
 import { UnsentResponses } from "./limits/unsent_responses.ts";
 import { isApiVersions, unavailableApis } from "./shared_apis/unavailable.ts";
+import { RequestLog } from "./request_log/request_log.ts";
+import type { SubjectOptions } from "../protocol/message_subjects.ts";
 
 /** The limits on client connections and requests, from Kafka's configs. */
 export interface ServerLimits extends AdmissionLimits {
@@ -49,7 +51,7 @@ export interface ServerLimits extends AdmissionLimits {
 }
 
 /** The options of a server. */
-export interface ServerOptions {
+export interface ServerOptions extends SubjectOptions {
   readonly network: Network;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -91,6 +93,7 @@ export class Server {
   readonly #options: ServerOptions;
   readonly #buffers = new BufferPool();
   readonly #memory: RequestMemory;
+  readonly #requestLog: RequestLog;
   readonly #newcomers: TurnGate;
   readonly #fairTurns: FairTurns;
   /** Limits the memory of unsent responses; null if there is no limit. */
@@ -116,6 +119,7 @@ export class Server {
 
   constructor(options: ServerOptions) {
     this.#options = options;
+    this.#requestLog = new RequestLog(options);
     this.#memory = new RequestMemory(options.limits.maxQueuedBytes ?? -1, options);
     this.#newcomers = new TurnGate(NEWCOMERS_PER_TURN, () => options.timers.yield(true));
     this.#fairTurns = new FairTurns(options);
@@ -196,6 +200,7 @@ export class Server {
       refusals: new WarningLimiter({ clock, logger }, perSecond(MAX_REFUSALS_PER_SECOND)),
       tlsRefusals: new WarningLimiter({ clock, logger }, { repeatMs: 10_000, countField: "timesBefore" }),
       logger,
+      requestLog: this.#requestLog,
       stats: this.stats,
       buffers: this.#buffers,
       unsent: this.#unsent,

@@ -42,7 +42,9 @@ export class ApiStats {
   /** Whether a response is so large that it must be encoded in steps. */
   readonly isLong: (response: unknown) => boolean;
   readonly #visitErrors: VisitErrors;
+  #hasErrors = false;
   readonly #onError = (code: number): void => {
+    this.#hasErrors = true;
     this.errors.set(code, (this.errors.get(code) ?? 0) + 1);
   };
 
@@ -52,9 +54,11 @@ export class ApiStats {
     this.#visitErrors = errorVisitorOf(api.response);
   }
 
-  /** Counts the error codes in a response. */
-  onResponse(body: unknown): void {
+  /** Counts the error codes in a response, and returns whether there are any. */
+  onResponse(body: unknown): boolean {
+    this.#hasErrors = false;
     this.#visitErrors(body, this.#onError);
+    return this.#hasErrors;
   }
 
   /** Records the phases of a request whose response was written. */

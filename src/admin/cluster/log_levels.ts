@@ -8,11 +8,27 @@ import { changeOperation, operation } from "../operation.ts";
 import { needing, planOf, step } from "../plan.ts";
 import { list, oneOf, optional, string, struct } from "../schema.ts";
 import { runningBrokers } from "./brokers.ts";
+import { filterConfigs, REQUEST_FILTER_CONFIGS, type RequestFilter } from "../../core/logger.ts";
+import { OperationError } from "../errors.ts";
 
 export const LOG_LEVELS = ["trace", "debug", "info", "warning", "error"] as const;
 
 const ROOT = "root";
 const loggersOf = (broker: number) => ({ type: ResourceType.BROKER_LOGGER, name: String(broker) });
+
+const filterName = (what: string) =>
+  optional(
+    string({
+      description: `At the level \`trace\`, only requests of this ${what} are logged.`,
+      minLength: 1,
+      maxLength: 1_000,
+    }),
+  );
+const requestFilter = {
+  clientId: filterName("client id"),
+  topic: filterName("topic"),
+  group: filterName("group"),
+};
 
 export const listLogLevels = operation({
   name: "listLogLevels",
@@ -20,11 +36,17 @@ export const listLogLevels = operation({
   summary: "Lists the log levels of the running brokers",
   needs: [ClusterRight.DESCRIBE_CONFIGS],
   input: { broker: optional(brokerId) },
-  output: list(struct({ broker: brokerId, level: string() })),
+  output: list(struct({ broker: brokerId, level: string(), ...requestFilter })),
   run: async (cluster, input) =>
     await Promise.all((await runningBrokers(cluster, input.broker)).map(async (broker) => {
-      const root = (await describeConfigs(cluster, loggersOf(broker))).find(({ name }) => name === ROOT);
-      return { broker, level: root?.value?.toLowerCase().replace("warn", "warning") ?? "unknown" };
+      const configs = await describeConfigs(cluster, loggersOf(broker));
+      const root = configs.find(({ name }) => name === ROOT);
+      const filter: RequestFilter = {};
+      for (const { name, value } of configs) {
+        const key = REQUEST_FILTER_CONFIGS.get(name);
+        if (key !== undefined && value !== null) filter[key] = value;
+      }
+      return { broker, level: root?.value?.toLowerCase().replace("warn", "warning") ?? "unknown", ...filter };
     })),
 });
 
@@ -33,12 +55,19 @@ export const setLogLevel = changeOperation({
   tag: "Cluster",
   summary: "Sets the log level of running brokers until they stop",
   needs: [ClusterRight.ALTER_CONFIGS],
-  input: { level: oneOf(LOG_LEVELS), broker: optional(brokerId) },
-  async plan(cluster, { level, ...input }) {
+  input: { level: oneOf(LOG_LEVELS), broker: optional(brokerId), ...requestFilter },
+  async plan(cluster, { level, broker, ...filter }) {
+    const filters = filterConfigs(filter);
+    if (filters.length > 0 && level !== "trace") {
+      throw new OperationError(
+        "invalid",
+        `a client id, topic or group needs the level "trace", not "${level}"`,
+      );
+    }
     // Kafka's name of the level "warning" is WARN.
     const config = { name: ROOT, value: level.toUpperCase().replace("WARNING", "WARN") };
     return planOf(
-      ...(await listLogLevels.run(cluster, input)).map(({ broker, level: before }) =>
+      ...(await listLogLevels.run(cluster, { broker })).map(({ broker, level: before }) =>
         needing(
           [ClusterRight.ALTER_CONFIGS],
           step(
@@ -46,12 +75,16 @@ export const setLogLevel = changeOperation({
               action: "change",
               kind: "broker",
               name: String(broker),
-              details: [`log level: ${before} -> ${level}`],
+              details: [
+                `log level: ${before} -> ${level}`,
+                ...filters.map(({ name, value }) => `${name}: ${value}`),
+              ],
             },
             async () =>
               mustSucceed(
                 `cannot set the log level of broker ${broker}`,
-                await alterConfigs(cluster, loggersOf(broker), [config]),
+                // The filters come first, so that a broker without them refuses before it changes the level.
+                await alterConfigs(cluster, loggersOf(broker), [...filters, config]),
               ),
           ),
         )

@@ -138,13 +138,17 @@ function isTransactionalBatch(records: Uint8Array): boolean {
   return batch.next() && batch.isTransactional;
 }
 
-function refuseAll(request: ProduceRequest, { connection }: RequestContext) {
-  if (request.acks === 0) {
-    connection.close();
-    return NO_RESPONSE;
-  }
+function refuseAll(request: ProduceRequest, context: RequestContext) {
   const errorCode = ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
-  return refusalOf(produce, request, { errorCode, errorMessage: null });
+  const response = refusalOf(produce, request, { errorCode, errorMessage: null });
+  return request.acks === 0 ? closeInsteadOf(response, context) : response;
+}
+
+/** With acks=0, closing the connection is the only way to tell the producer of an error. */
+function closeInsteadOf(response: ProduceResponse, context: RequestContext): typeof NO_RESPONSE {
+  context.unsentResponse = response;
+  context.connection.close();
+  return NO_RESPONSE;
 }
 
 /**
@@ -161,8 +165,7 @@ function respondTo(
     const failed = response.responses.some((topic) =>
       topic.partitionResponses.some((one) => one.errorCode !== 0)
     );
-    if (failed) context.connection.close();
-    return NO_RESPONSE;
+    return failed ? closeInsteadOf(response, context) : NO_RESPONSE;
   }
   return pendingAcks === null || pendingAcks.isSettled
     ? addCurrentLeaders(broker, response, context)

@@ -2,12 +2,14 @@
 
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
-import { argument, choice, integer, message, option, optional } from "../shared/values/options.ts";
+import { argument, choice, integer, message, option, optional, string } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { leftOutText, otherBrokers, runningBrokers } from "../../admin/cluster/brokers.ts";
 import { listLogLevels, LOG_LEVELS, setLogLevel } from "../../admin/cluster/log_levels.ts";
 import { warn } from "../context.ts";
+import { UsageError } from "../../core/errors.ts";
+import type { RequestFilter } from "../../core/logger.ts";
 
 export const logLevelCommand = defineCommand({
   options: {
@@ -15,29 +17,49 @@ export const logLevelCommand = defineCommand({
     broker: optional(option("--broker", integer({ metavar: "N", min: 0 }), {
       description: message`Only this broker (default: all running brokers).`,
     })),
+    clientId: optional(option("--client-id", string({ metavar: "ID" }), {
+      description: message`With trace: log only the requests of this client id.`,
+    })),
+    topic: optional(option("--topic", string({ metavar: "TOPIC" }), {
+      description: message`With trace: log only the requests that name this topic.`,
+    })),
+    group: optional(option("--group", string({ metavar: "GROUP" }), {
+      description: message`With trace: log only the requests that name this group.`,
+    })),
     dryRun: dryRunFlag,
   },
   sharedOptions: resultFlags,
   description:
-    message`Shows the log level of brokers, or sets it until they stop: trace, debug, info, warning or error.`,
+    message`Shows the log level of brokers, or sets it until they stop: trace, debug, info, warning or error. At trace, a broker logs every request of its clients.`,
   examples: [
     ["sluice cluster log-level", "The level of each broker"],
     ["sluice cluster log-level debug --broker 1", "More messages from one broker"],
+    ["sluice cluster log-level trace --topic orders", "Log each request for one topic"],
   ],
   run: (options, context) =>
     withCluster(options, context, async (cluster) => {
-      const { level, broker, dryRun } = options;
+      const { level, broker, dryRun, clientId, topic, group } = options;
+      if (level !== "trace" && (clientId ?? topic ?? group) !== undefined) {
+        throw new UsageError('--client-id, --topic and --group need the level "trace"');
+      }
       if (broker === undefined) {
         const down = await otherBrokers(cluster, await runningBrokers(cluster, broker));
         await warn(context, down.map(leftOutText));
       }
-      const show = async () =>
-        await printResult(context, await listLogLevels.run(cluster, { broker }), {
+      const show = async () => {
+        const levels = await listLogLevels.run(cluster, { broker });
+        const filterColumn = (key: keyof RequestFilter) =>
+          levels.some((one) => one[key] !== undefined) && ((one: RequestFilter) => one[key] ?? "");
+        await printResult(context, levels, {
           BROKER: (one) => one.broker,
           LEVEL: (one) => one.level,
+          "CLIENT ID": filterColumn("clientId"),
+          TOPIC: filterColumn("topic"),
+          GROUP: filterColumn("group"),
         });
+      };
       if (level === undefined) return await show();
-      return await runPlan(await setLogLevel.plan(cluster, { level, broker }), {
+      return await runPlan(await setLogLevel.plan(cluster, { level, broker, clientId, topic, group }), {
         cluster,
         context,
         dryRun,

@@ -280,7 +280,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     const origin = { connection: this, receivedMs: this.#times.receivedMs, loop: this.#shared };
     const startedMs = this.#times.nowMs;
     const requestBytes = frame.remaining;
-    const { handler, version, correlationId, result } = this.gate === null
+    const { handler, version, correlationId, result, call } = this.gate === null
       ? dispatch(apis, frame, origin)
       : this.gate.dispatch(apis, frame, origin);
     const handledMs = clock.monotonicMs();
@@ -295,12 +295,13 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     activity.requests++;
     activity.receivedBytes += requestBytes;
     activity.lastApi = handler.api.name;
-    if (result === NO_RESPONSE) return;
+    if (result === NO_RESPONSE) return call && this.#shared.requestLog.onNoResponse(call);
     const isAwaited = result instanceof Promise;
     const pending: PendingResponse = {
       handler,
       version,
       correlationId,
+      call,
       stats,
       receivedMs: origin.receivedMs,
       startedMs,
@@ -316,13 +317,16 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   #awaitResult(pending: PendingResponse, result: Promise<unknown>): void {
-    const { handler } = pending;
+    const { handler, call } = pending;
     const blocksLaterRequests = handler.overlap !== "all" && !this.#shared.isShared;
     if (blocksLaterRequests) {
       this.#blockingRequests++;
       this.#blockingApiKey = handler.api.key;
     }
     result.then((body) => {
+      if (call !== undefined && (this.closed || body === NO_RESPONSE)) {
+        this.#shared.requestLog.onNoResponse(call);
+      }
       if (this.closed) return;
       if (blocksLaterRequests && --this.#blockingRequests === 0) this.#end("order");
       this.#responses.respond(pending, body);

@@ -20,3 +20,8 @@ export class ConnectionActivity {
     this.openedMs = openedMs;
   }
 }
+
+/** Whether a connection's client says that it is Sluice's own. */
+export function isSluiceClient({ activity }: { readonly activity?: ConnectionActivity }): boolean {
+  return activity?.software?.startsWith("sluice ") ?? false;
+}

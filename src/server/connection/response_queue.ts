@@ -20,6 +20,7 @@ import { holdingFor, releaseHeld, writeParts } from "./outgoing.ts";
 import { type Handler, NO_RESPONSE, type Pushes } from "../handlers.ts";
 import type { ApiStats, RequestTimes, ServerStats } from "../stats.ts";
 import type { UnsentResponse, UnsentResponses } from "../limits/unsent_responses.ts";
+import type { RequestLog } from "../request_log/request_log.ts";
 
 /** Responses are written together up to about this size, in bytes. */
 const COALESCED_BYTES = 256 * 1024;
@@ -42,6 +43,7 @@ export interface ResponseTools {
   readonly buffers: BufferPool;
   readonly refusals: WarningLimiter;
   readonly stats: ServerStats;
+  readonly requestLog: RequestLog;
   /** Limits the memory of responses that clients do not read; unlimited by default. */
   readonly unsent?: UnsentResponses | null;
 }
@@ -125,6 +127,7 @@ export class ResponseQueue implements Pushes {
       handler,
       version: 0,
       correlationId: PUSHED,
+      call: undefined,
       stats: this.#tools.stats.of(handler.api),
       receivedMs: nowMs,
       startedMs: nowMs,
@@ -189,16 +192,24 @@ export class ResponseQueue implements Pushes {
         const start = writer.length;
         pending.encodedMs = encodedMs;
         encodeResponse(writer, pending, pending.body);
-        pending.stats.onResponse(pending.body);
-        pending.body = undefined;
-        pending.stats.responseBytes += writer.length - start;
-        this.#connection.activity.sentBytes += writer.length - start;
+        this.#onEncoded(pending, writer.length - start);
       }
     } catch (error) {
       releaseHeld(writer);
       throw error;
     }
     return count;
+  }
+
+  /** Counts and logs a response, and releases the response and its request. */
+  #onEncoded(pending: PendingResponse, bytes: number): void {
+    const { stats, call, body } = pending;
+    const hasErrors = stats.onResponse(body);
+    if (call !== undefined) this.#tools.requestLog.onResponse(call, body, hasErrors);
+    pending.body = undefined;
+    pending.call = undefined;
+    stats.responseBytes += bytes;
+    this.#connection.activity.sentBytes += bytes;
   }
 
   /** Encodes a long response in steps and writes it. Other connections are served between the steps. Never rejects. */
@@ -210,10 +221,7 @@ export class ResponseQueue implements Pushes {
     try {
       const steps = encodeLongResponse(writer, pending, pending.body);
       await runSteps(steps, { loop: this.#tools, what: pending.handler.api.name });
-      pending.stats.onResponse(pending.body);
-      pending.body = undefined;
-      pending.stats.responseBytes += writer.length;
-      this.#connection.activity.sentBytes += writer.length;
+      this.#onEncoded(pending, writer.length);
     } catch (error) {
       releaseHeld(writer);
       return this.#connection.fail(error);

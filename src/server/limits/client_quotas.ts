@@ -22,6 +22,8 @@ import { type MeasuredClient, RateMeters } from "../../security/quota/meters.ts"
 import type { QuotaWindows } from "../../security/quota/sampled_rate.ts";
 import { ConnectionQuota } from "./connection_quota.ts";
 import { type Handler, NO_RESPONSE, type RequestContext } from "../handlers.ts";
+import { EventLog } from "../../core/event_log.ts";
+import { clientFields } from "../request_log/fields.ts";
 
 /** An immutable map whose values are the quota entities with their limits. The keys of the map are not needed here. */
 export type QuotaMap = { readonly size: number; values(): Iterable<QuotaEntity> };
@@ -46,10 +48,12 @@ export class ClientQuotas {
   readonly connections: ConnectionQuota;
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #windows: QuotaWindows;
+  readonly #events: EventLog;
   #quotas = EMPTY;
 
   constructor(config: BrokerConfig, platform: HostSource, logger: Logger) {
     this.#clock = platform.clock;
+    this.#events = new EventLog({ clock: platform.clock, logger }, { linesPerSubject: 1 });
     this.#windows = quotaWindows(config);
     this.produced = new RateMeters("producer_byte_rate", this.#windows);
     this.consumed = new RateMeters("consumer_byte_rate", this.#windows);
@@ -127,6 +131,12 @@ export class ClientQuotas {
     const waitMs = Math.max(waitForTimeMs, waitForBytesMs, existingThrottleMs);
     if (waitMs === 0) return body;
     context.connection.mute(waitMs);
+    const byteQuota = api.key === produce.key ? "producer_byte_rate" : "consumer_byte_rate";
+    const otherQuota = waitMs === waitForTimeMs ? "request_percentage" : "controller_mutation_rate";
+    const quota = waitMs === waitForBytesMs ? byteQuota : otherQuota;
+    this.#events.info("a quota throttles a client", { quota, ...clientFields(context), delayMs: waitMs }, {
+      subject: `${quota} ${client.user} ${client.clientId}`,
+    });
     return body === NO_RESPONSE ? body : { ...body as object, throttleTimeMs: Math.min(waitMs, 0x7fffffff) };
   }
 }

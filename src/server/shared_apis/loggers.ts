@@ -1,11 +1,19 @@
 /**
  * Lets Kafka's tools see and change the log level of a node (resource type BROKER_LOGGER, KIP-412). There is one
  * logger, `root`. A changed level lasts until the process exits.
+ *
+ * The request that sets the level may also set a filter for the request log. A level without a filter removes it.
  */
 
 import { AlterOperation, hasRepeatedKeys } from "../../config/changes/alter.ts";
 import { type ConfigRow, ConfigSource } from "../../config/changes/describe.ts";
-import type { Logger, LogLevel } from "../../core/logger.ts";
+import {
+  filterConfigs,
+  type Logger,
+  type LogLevel,
+  REQUEST_FILTER_CONFIGS,
+  type RequestFilter,
+} from "../../core/logger.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { IncrementalAlterConfigsRequest } from "../../protocol/messages/44_incremental_alter_configs.ts";
 import type { Access, Asker } from "../access/access.ts";
@@ -26,13 +34,14 @@ const levels: Readonly<Record<string, LogLevel>> = {
 const BROKER_LOGGER = 8;
 const ROOT = "root";
 
-/** The loggers whose level can be changed. */
+/** The loggers whose level can be changed, and the filter of the request log if there is one. */
 export function loggerRows({ threshold }: Logger): ConfigRow[] {
   if (threshold === undefined) return [];
   const value = Object.keys(levels).find((name) => levels[name] === threshold.level)!;
   const source = ConfigSource.dynamicBrokerLogger;
   const rest = { isReadOnly: false, isSensitive: false, type: 0, documentation: "", synonyms: [] };
-  return [{ name: ROOT, value, source, ...rest }];
+  const filters = filterConfigs(threshold.requestFilter ?? {});
+  return [{ name: ROOT, value }, ...filters].map((row) => ({ ...row, source, ...rest }));
 }
 
 type Change = IncrementalAlterConfigsRequest["resources"][number]["configs"][number];
@@ -75,7 +84,18 @@ function alterLoggers(
     return invalid(`Unexpected node id. Expected ${nodeId}, but received ${Number(resourceName)}`);
   }
   if (hasRepeatedKeys(configs)) return invalid("Error due to duplicate config keys");
+  const filter: RequestFilter = {};
+  const setsTrace = configs.some(({ name, value }) => name === ROOT && value === "TRACE");
   for (const { name, configOperation, value } of configs) {
+    const key = REQUEST_FILTER_CONFIGS.get(name);
+    if (key === undefined) continue;
+    if (configOperation !== AlterOperation.set || !value || !setsTrace) {
+      return invalid(`${name} must be set to a name, together with ${ROOT}=TRACE`);
+    }
+    filter[key] = value;
+  }
+  for (const { name, configOperation, value } of configs) {
+    if (REQUEST_FILTER_CONFIGS.has(name)) continue;
     if (configOperation !== AlterOperation.set && configOperation !== AlterOperation.delete) {
       return invalid(`${operationName(configOperation)} is not allowed for the BROKER_LOGGER resource`);
     }
@@ -95,7 +115,8 @@ function alterLoggers(
     }
     if (validateOnly) continue;
     logger.threshold.level = level;
-    logger.warn("changed the log level", { level });
+    logger.threshold.requestFilter = filter;
+    logger.warn("changed the log level", { level, ...filter });
   }
   return { errorCode: ErrorCode.NONE, errorMessage: null };
 }

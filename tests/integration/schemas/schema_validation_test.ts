@@ -154,4 +154,6 @@ validationTest("the data must be of the schema where the topic wants that too", 
   ]);
   assert.deepEqual(Object.keys(refused), ["1"]);
   assert.match(refused[1]!, /^the value does not match schema 1: /);
+  // The rest of the message may quote the record.
+  assert.match(place.node.log.join("\n"), /refused a request .*does not match schema 1"/);
 });

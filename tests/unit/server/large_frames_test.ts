@@ -15,6 +15,7 @@ import { BufferPool } from "../../../src/server/connection/buffer_pool.ts";
 import { ServerConnection } from "../../../src/server/connection/connection.ts";
 import { handler, HandlerTable, NO_RESPONSE } from "../../../src/server/handlers.ts";
 import { ServerStats } from "../../../src/server/stats.ts";
+import { RequestLog } from "../../../src/server/request_log/request_log.ts";
 
 function produceFrame(correlationId: number, records: Uint8Array, acks = 0): Uint8Array {
   const writer = new ByteWriter();
@@ -68,6 +69,7 @@ function connectionTo(stream: Connection, handlers: HandlerTable): ServerConnect
   return new ServerConnection(stream, { id: 1, listener: "TEST" }, {
     apis: handlers,
     login: null,
+    requestLog: new RequestLog({ clock: denoPlatform().clock, logger: silentLogger }),
     refusals: new WarningLimiter({ clock: { monotonicMs: () => 0 }, logger: silentLogger }, perSecond(1)),
     tlsRefusals: new WarningLimiter({ clock: { monotonicMs: () => 0 }, logger: silentLogger }, perSecond(1)),
     clock: denoPlatform().clock,
