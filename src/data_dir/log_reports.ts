@@ -1,11 +1,13 @@
 /**
  * Writes the events of partition logs to the server log. Each event gets one line, except that repeated disk failures
- * are rate-limited. Recoveries are also added up for one summary line.
+ * and deletions by retention are rate-limited. Recoveries are also added up for one summary line.
  */
 
 import type { Logger } from "../core/logger.ts";
 import { WarningLimiter, type WarningLimiterParts } from "../core/warning_limiter.ts";
 import type { LogEvent } from "../log/log_context.ts";
+import { EventLog } from "../core/event_log.ts";
+import { parsePartitionDirectoryName } from "../log/files/file_names.ts";
 
 const DAY_MS = 24 * 3_600_000;
 /** Checkpoints are retried every few seconds, so a full disk fails the same operation again and again. */
@@ -14,6 +16,7 @@ const FAILURE_REPEAT_MS = 300_000;
 export class LogReports {
   readonly #logger: Logger;
   readonly #failures: WarningLimiter;
+  readonly #deletions: EventLog;
   /** The number of logs that still await recovery after an unclean shutdown. */
   #unchecked = 0;
   #recovered = 0;
@@ -21,6 +24,7 @@ export class LogReports {
 
   constructor(parts: WarningLimiterParts) {
     this.#logger = parts.logger;
+    this.#deletions = new EventLog(parts);
     this.#failures = new WarningLimiter(parts, { repeatMs: FAILURE_REPEAT_MS, logsNewReason: true });
   }
 
@@ -50,6 +54,12 @@ export class LogReports {
     if (event.kind === "failed") {
       const failure = { path: event.log, reason: event.message };
       return this.#failures.warn("a disk operation failed", failure, { key: event.log, level: "error" });
+    }
+    if (event.kind === "expired") {
+      const { topic = event.log, partition } = parsePartitionDirectoryName(event.log) ?? {};
+      return this.#deletions.info("retention deleted records", { topic, partition, reason: event.message }, {
+        subject: topic,
+      });
     }
     if (event.kind === "limited") return this.#logger.info("a log exceeded its share of the disk", fields);
     if (event.kind === "shortened") {

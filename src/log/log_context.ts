@@ -50,6 +50,8 @@ export type LogEvent =
   | { readonly kind: "moved"; readonly log: string; readonly message: string }
   /** A second directory of a log, or an unfinished copy without its log, is not used. */
   | { readonly kind: "unused"; readonly log: string; readonly message: string }
+  /** Retention deleted the oldest records of a log. */
+  | { readonly kind: "expired"; readonly log: string; readonly message: string }
   /** A log exceeded its share of the disk, and its oldest records were deleted. */
   | { readonly kind: "limited"; readonly log: string; readonly message: string }
   /** Lost records were put back, here or on another replica, and are being restored. */

@@ -45,6 +45,7 @@ import { StretchLoader } from "./read/stretch_loader.ts";
 import { retainedFrom, sizeOf } from "./tier_retention.ts";
 import type { TierTimes } from "./tier_times.ts";
 import { TieredReads } from "./read/tiered_reads.ts";
+import { reportExpired } from "../log/retention/retention.ts";
 
 /**
  * How often a partition's summary object (its list of segments) is rewritten while a backlog of segments is uploaded.
@@ -507,9 +508,15 @@ export class PartitionTier {
   async expire(): Promise<void> {
     this.#updateSegments();
     if (!this.#isReconciled) return;
-    const offset = await retainedFrom(this.#owner.log, this.#inForce, this.#context.retentionClock);
+    const { offset, limit } = await retainedFrom(
+      this.#owner.log,
+      this.#inForce,
+      this.#context.retentionClock,
+    );
+    const from = this.startOffset;
     if (offset > this.startOffset) await this.raiseStart(offset);
     this.#raiseLocalStart(offset);
+    reportExpired(this.#owner.log, { from, to: Math.min(offset, this.startOffset) }, limit);
     await this.#stored.removeExpired();
   }
 

@@ -5,27 +5,29 @@
 
 import { sum } from "../core/collections/lists.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
-import { newestMs } from "../log/retention/retention.ts";
+import { newestMs, type RetentionLimit } from "../log/retention/retention.ts";
 import type { RetentionClock } from "../log/retention/retention_clock.ts";
 import type { SegmentInForce } from "./catalogue/segments_in_force.ts";
 
-/** Returns the offset before which retention deletes all records; 0 if it deletes nothing. */
+/** Returns the offset before which retention deletes all records (0 for none), and the limit that requires it. */
 export async function retainedFrom(
   log: PartitionLog,
   stored: readonly SegmentInForce[],
   clock: RetentionClock,
-): Promise<number> {
+): Promise<{ readonly offset: number; readonly limit: RetentionLimit }> {
   const { retentionMs, retentionBytes } = log.config.tier ?? { retentionMs: -1, retentionBytes: -1 };
   const limitMs = retentionMs < 0 ? -Infinity : clock.limitMs(retentionMs);
   const pieces = [...segmentsOf(log, stored)];
   let surplusBytes = retentionBytes < 0 ? -1 : sum(pieces.map((one) => one.sizeBytes)) - retentionBytes;
   let offset = 0;
+  let limit: RetentionLimit = { retentionMs };
   for (const { to, sizeBytes, newestMs, isDeletable } of pieces) {
     surplusBytes -= sizeBytes;
     if (!isDeletable || (surplusBytes < 0 && await newestMs() >= limitMs)) break;
     offset = to;
+    limit = surplusBytes < 0 ? { retentionMs } : { retentionBytes };
   }
-  return offset;
+  return { offset, limit };
 }
 
 /** The partition's segments: those in the store, then those that are only on the disk. */

@@ -9,6 +9,7 @@ import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { AutoTopics } from "../auto_topics.ts";
 import { type ForwardingParts, forwardToController } from "../controller_link/forwarding.ts";
+import { clientFields } from "../../server/request_log/fields.ts";
 
 /** The number of topics that a failure names. All names of a large topology would not fit into a Kafka string. */
 const NAMED_TOPICS = 3;
@@ -38,7 +39,10 @@ export function createInternalTopics(
       replicationFactor: replicationFactor || -1,
       configs: Object.fromEntries(topicConfigs.map(({ key, value }) => [key, value])),
     })),
-    (request) => forwardToController(broker, createTopics, { request, context: asClient }),
+    autoTopics.logged(
+      (request) => forwardToController(broker, createTopics, { request, context: asClient }),
+      { ...clientFields(context), reason: "it is an internal topic of a streams group" },
+    ),
   );
   lastFailures.set(missing, [
     ...failureOf("Unauthorized to CREATE on topics", denied.map(({ name }) => name)),

@@ -34,6 +34,7 @@ import type { BrokerContext } from "../context.ts";
 import { forwardToController } from "../controller_link/forwarding.ts";
 import { isInternalTopic, isValidTopicName } from "../../core/topic_names.ts";
 import type { TopicDescription as Topic } from "../metadata/topic_descriptions.ts";
+import { clientFields } from "../../server/request_log/fields.ts";
 
 const UNAUTHORIZED = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
 
@@ -80,7 +81,10 @@ async function create(
   const asClient = { ...context, apiVersion: createTopics.request.versions.max };
   const created = await autoTopics.createForClient(
     allowed,
-    (topics) => forwardToController(broker, createTopics, { request: topics, context: asClient }),
+    autoTopics.logged(
+      (topics) => forwardToController(broker, createTopics, { request: topics, context: asClient }),
+      { ...clientFields(context), reason: "a client requested it, and auto.create.topics.enable=true" },
+    ),
   );
   return new Map([...refused, ...created]);
 }

@@ -8,7 +8,7 @@ import { runSteps } from "../../core/work/runner.ts";
 import { type Steps, waitFor } from "../../core/work/steps.ts";
 import { DiskError } from "../../platform/disk.ts";
 import { isReported } from "../damage/integrity.ts";
-import { overlaps } from "../offset_range.ts";
+import { type OffsetRange, overlaps, rangeText } from "../offset_range.ts";
 import { refuseFailure } from "../append/log_appender.ts";
 import { largestTimestamp } from "../read/list_offsets.ts";
 import type { PartitionLog } from "../partition_log.ts";
@@ -65,15 +65,33 @@ async function removeOld(
   if (log.isBusy || log.truncations !== truncations) return;
   const tooMuch = retentionBytes < 0 ? 0 : endOfSurplus(log, log.sizeBytes - retentionBytes);
   const end = Math.max(tooOld, tooMuch);
+  const from = log.logStartOffset;
   if (log.expireTieredTo === null || !isTiered(log)) log.expireTo(end, fileDeleteDelayMs);
   else if (end > log.logStartOffset) log.expireTieredTo(end);
   if (isTiered(log)) await rollExpiredActive(log, clock);
+  else {reportExpired(
+      log,
+      { from, to: log.logStartOffset },
+      tooOld >= tooMuch ? { retentionMs } : { retentionBytes },
+    );}
   const share = options.maxBytes ?? Infinity;
   if (log.sizeBytes <= share) return;
   log.expireTo(
     endOfExcess(log, log.sizeBytes - share),
     Math.min(fileDeleteDelayMs, URGENT_DELETE_DELAY_MS),
   );
+}
+
+/** The config that makes retention delete records. */
+export type RetentionLimit = { readonly retentionMs: number } | { readonly retentionBytes: number };
+
+/** Reports the offsets that retention has deleted, if there are any. */
+export function reportExpired(log: PartitionLog, range: OffsetRange, limit: RetentionLimit): void {
+  if (range.to <= range.from) return;
+  const cause = "retentionMs" in limit
+    ? `the record timestamps are older than retention.ms=${limit.retentionMs}`
+    : `the partition exceeds retention.bytes=${limit.retentionBytes}`;
+  log.context.report({ kind: "expired", log: log.name, message: `${rangeText(range)}: ${cause}` });
 }
 
 /**
