@@ -13,6 +13,8 @@ import { ClusterRight, TopicRight, TransactionRight } from "../../security/acl/r
 import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { fencedErrorCode } from "../transactions/errors.ts";
+import { truncated } from "../../core/event_log.ts";
+import { formatAddress } from "../../platform/network/address.ts";
 
 /** The first version whose clients know PRODUCER_FENCED (KIP-588). */
 const FIRST_FENCED_VERSION = 4;
@@ -35,6 +37,7 @@ export function initProducerIdHandler(broker: BrokerContext): Handler {
       transactionalId,
       timeoutMs,
       expected,
+      client: `${truncated(context.clientId || "a client")} (${formatAddress(context.connection.remote)})`,
     });
     return {
       ...response,

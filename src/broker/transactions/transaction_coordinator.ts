@@ -33,6 +33,7 @@ import type { ProducerIds } from "../producer_ids.ts";
 import { MarkerSender } from "./marker_sender.ts";
 import { TransactionRunner } from "./transaction_runner.ts";
 import { type Question, Verifier } from "./verifier.ts";
+import { EventLog } from "../../core/event_log.ts";
 
 export interface TransactionCoordinatorParts extends CoordinatorParts {
   readonly producerIds: ProducerIds;
@@ -53,9 +54,11 @@ export class TransactionCoordinator {
   readonly #parts: TransactionCoordinatorParts;
   readonly #markers: MarkerSender;
   readonly #verifier: Verifier;
+  readonly #events: EventLog;
 
   constructor(parts: TransactionCoordinatorParts) {
     this.#parts = parts;
+    this.#events = new EventLog(parts);
     const { addPartitions, writeMarkers } = parts.local;
     this.#markers = new MarkerSender({ ...parts, peers: parts.markerPeers, writeLocally: writeMarkers });
     this.#verifier = new Verifier({
@@ -135,6 +138,7 @@ export class TransactionCoordinator {
         transactionVersion: () => this.transactionVersion,
       },
       markers: this.#markers,
+      events: this.#events,
       clock,
       timers,
       logger,

@@ -9,6 +9,7 @@ import type {
   Markers,
   Moment,
   TransactionConfig,
+  TransactionDecision,
   TransactionEffects,
   TransactionEvent,
   TransactionRecord,
@@ -23,12 +24,20 @@ import type { KeyValue, RunnerParts } from "../coordination/shard_writer.ts";
 import { isUncleanMark } from "../replica/unclean_election.ts";
 import type { MarkerSender } from "./marker_sender.ts";
 import { decodeTransactionRecord, encodeTransactionRecord } from "./transaction_records.ts";
+import type { EventLog } from "../../core/event_log.ts";
 
 export interface TransactionRunnerParts extends RunnerParts {
   readonly config: TransactionConfig;
   readonly sources: TransactionSources;
   readonly markers: MarkerSender;
+  readonly events: EventLog;
 }
+
+const DECISION_MESSAGES: Readonly<Record<TransactionDecision["kind"], string>> = {
+  aborted: "aborted a transaction",
+  fenced: "fenced the previous producer of a transactional id",
+  expired: "a transactional id expired",
+};
 
 export class TransactionRunner
   extends ShardRunner<TransactionEvent, TransactionRequest, TransactionRecord, TransactionResponse> {
@@ -61,7 +70,15 @@ export class TransactionRunner
     }
     const effects = this.shard.step(event, now);
     for (const markers of effects.markers) this.#write(markers);
+    for (const decision of effects.decisions) this.#log(decision);
     return effects;
+  }
+
+  #log(
+    { kind, transactionalId, state: { producerId, producerEpoch }, client, reason }: TransactionDecision,
+  ): void {
+    const fields = { transactionalId, client, producerId, producerEpoch, reason };
+    this.#parts.events.info(DECISION_MESSAGES[kind], fields, { subject: transactionalId });
   }
 
   #write(markers: Markers): void {

@@ -86,7 +86,7 @@ function end(
   if (nextProducerId === null) return state.refuse(request, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   const { wallMs } = state.now;
   const next = decided(current, { isCommit, transactionVersion, nextProducerId }, wallMs);
-  state.changeFor(request, transaction, next, completed(next, wallMs));
+  state.changeFor(request, transaction, next, { producer: completed(next, wallMs) });
 }
 
 /**

@@ -29,7 +29,9 @@ export function stepInitProducerId(state: TransactionShardState, request: InitPr
     return state.refuse(request, ErrorCode.PRODUCER_FENCED);
   }
   if (current.status === "Ongoing") {
+    const report = state.reporting(transaction, { kind: "aborted", reason: takeoverReason(request) });
     const errorCode = abort(state, transaction, current, (errorCode) => {
+      report(errorCode);
       // If the abort could not be written, fails the waiting request, because an immediate retry would fail too.
       if (errorCode !== ErrorCode.NONE) {
         state.refuseWaiting(transaction, request, appendErrorToResponse(errorCode));
@@ -39,7 +41,19 @@ export function stepInitProducerId(state: TransactionShardState, request: InitPr
   }
   const next = successor(state, current, request);
   if (typeof next === "number") return state.refuse(request, next);
-  state.changeFor(request, transaction, next);
+  const report = state.reporting(transaction, { kind: "fenced", reason: takeoverReason(request) });
+  const onSettled = (errorCode: number) => {
+    // A producer that sends its own id recovers from an error, and fences no other producer.
+    if (expected === null) report(errorCode);
+    if (errorCode === ErrorCode.NONE) transaction.client = request.client;
+  };
+  state.changeFor(request, transaction, next, { onSettled });
+}
+
+function takeoverReason({ client = "a client", expected }: InitProducerIdRequest): string {
+  return expected === null
+    ? `${client} started with the same transactional.id`
+    : `${client} recovers from an error`;
 }
 
 function create(
@@ -52,6 +66,7 @@ function create(
     state.transactions.delete(transaction.id);
     return state.refuse(request, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   }
+  transaction.client = request.client;
   state.changeFor(request, transaction, created(producerId, request.timeoutMs, state.now.wallMs));
 }
 

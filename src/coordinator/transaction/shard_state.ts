@@ -14,6 +14,7 @@ import type {
   Producer,
   TransactionAppend,
   TransactionConfig,
+  TransactionDecision,
   TransactionEffects,
   TransactionReply,
   TransactionRequest,
@@ -32,6 +33,8 @@ export interface Transaction {
   unmarked: PartitionSet | null;
   /** The requests that wait for the current state change, in arrival order. */
   readonly waiting: Set<Waiting>;
+  /** The client that last initialized the id. It is not stored. */
+  client?: string | undefined;
 }
 
 /**
@@ -94,6 +97,7 @@ export class TransactionShardState {
   #replies: TransactionReply[] = [];
   #appends: TransactionAppend[] = [];
   #markers: Markers[] = [];
+  readonly #decisions: TransactionDecision[] = [];
 
   constructor(config: TransactionConfig, sources: TransactionSources) {
     this.config = config;
@@ -106,6 +110,7 @@ export class TransactionShardState {
       replies: this.#replies,
       appends: this.#appends,
       markers: this.#markers,
+      decisions: this.#decisions.splice(0),
       nextDeadlineMs: this.#nextDeadlineMs(),
     };
     this.#replies = [];
@@ -136,6 +141,17 @@ export class TransactionShardState {
 
   refuse(request: TransactionRequest, errorCode: number): void {
     this.reply(request, { errorCode, producerId: -1, producerEpoch: -1 });
+  }
+
+  /** Returns the callback for a change, which reports the decision if the change is committed. */
+  reporting(
+    { id, state, client }: Transaction,
+    decision: Pick<TransactionDecision, "kind" | "reason">,
+  ): OnSettled {
+    return (errorCode) => {
+      if (errorCode !== ErrorCode.NONE || state === null) return;
+      this.#decisions.push({ ...decision, transactionalId: id, state, client });
+    };
   }
 
   sendMarkers(markers: Markers): void {
@@ -176,9 +192,13 @@ export class TransactionShardState {
     request: TransactionRequest,
     transaction: Transaction,
     next: TransactionState,
-    { producerId, producerEpoch }: Producer = next,
+    { producer: { producerId, producerEpoch } = next, onSettled }: {
+      readonly producer?: Producer;
+      readonly onSettled?: OnSettled;
+    } = {},
   ): void {
     this.change(transaction, next, (errorCode) => {
+      onSettled?.(errorCode);
       if (errorCode === ErrorCode.NONE) this.reply(request, { errorCode, producerId, producerEpoch });
       else this.refuse(request, appendErrorToResponse(errorCode));
     });

@@ -21,8 +21,14 @@ export function abortOverdue(state: TransactionShardState): void {
   for (const transaction of state.ongoing) {
     const current = settledState(transaction);
     if (current === null || current.startMs + current.timeoutMs >= wallMs) continue;
+    const report = state.reporting(transaction, {
+      kind: "aborted",
+      reason: `it timed out after ${
+        Math.round(wallMs - current.startMs)
+      } ms, with transaction.timeout.ms=${current.timeoutMs}`,
+    });
     // The abort can fail if it needs a new producer id and none is available. The next periodic check then tries again.
-    if (abort(state, transaction, current) !== ErrorCode.NONE) return;
+    if (abort(state, transaction, current, report) !== ErrorCode.NONE) return;
   }
 }
 
@@ -55,7 +61,8 @@ export function removeExpired(state: TransactionShardState): void {
     const current = settledState(transaction);
     if (current === null || current.status === "Ongoing" || current.updatedMs > expiredMs) continue;
     if (left-- === 0) break;
-    state.change(transaction, null, () => {});
+    const reason = `it was unused for transactional.id.expiration.ms=${state.config.idExpirationMs}`;
+    state.change(transaction, null, state.reporting(transaction, { kind: "expired", reason }));
   }
   state.nextRemovalMs = monotonicMs + (left < 0 ? PAUSE_MS : state.config.removeIntervalMs);
 }

@@ -88,6 +88,8 @@ export interface InitProducerIdRequest extends OfTransaction {
    * client.
    */
   readonly expected: Producer | null;
+  /** The client id and host of the sender, for the log. */
+  readonly client?: string;
 }
 
 export interface AddPartitionsRequest extends OfTransaction, Producer {
@@ -150,7 +152,19 @@ export interface Markers {
   readonly isStale?: boolean;
 }
 
+/** A committed decision of the coordinator that the affected producer has not requested. */
+export interface TransactionDecision {
+  readonly kind: "aborted" | "fenced" | "expired";
+  readonly transactionalId: string;
+  /** The state before the decision. */
+  readonly state: TransactionState;
+  /** The affected client; unknown if it initialized the id at another coordinator. */
+  readonly client: string | undefined;
+  readonly reason: string;
+}
+
 /** The output of one step of the shard: the actions that its caller must carry out. */
 export interface TransactionEffects extends ShardEffects<TransactionRecord, TransactionResponse> {
   readonly markers: readonly Markers[];
+  readonly decisions: readonly TransactionDecision[];
 }
