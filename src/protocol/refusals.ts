@@ -188,6 +188,7 @@ const itemized: Readonly<Record<number, Refuse>> = {
   77: byGroup("groupIds", "groups"),
   89: byGroup("groupIds", "groups"),
   90: ({ groups }, error) => ({ groups: each(groups, ({ groupId }) => ({ groupId, topics: [], ...error })) }),
+  1020: byGroup("groupIds", "groups"),
 };
 
 /** Builds the response that rejects the whole `request` with `error`. All other fields have their default values. */

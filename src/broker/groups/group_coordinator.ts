@@ -17,6 +17,7 @@ import { type CoordinatorParts, LedShards } from "../coordination/led_shards.ts"
 import type { Partition } from "../replica/partition.ts";
 import { groupConfigOf } from "./group_config.ts";
 import { GroupCounters, GroupRunner, type ShardRequest } from "./group_runner.ts";
+import { GroupHistory } from "./group_history.ts";
 
 export interface GroupCoordinatorParts extends CoordinatorParts {
   readonly random: Random;
@@ -24,6 +25,7 @@ export interface GroupCoordinatorParts extends CoordinatorParts {
 
 export class GroupCoordinator {
   readonly counters = new GroupCounters();
+  readonly history: GroupHistory;
   readonly shards: LedShards<GroupRunner>;
   readonly #parts: GroupCoordinatorParts;
   #topicsVersion = 0;
@@ -31,6 +33,7 @@ export class GroupCoordinator {
 
   constructor(parts: GroupCoordinatorParts) {
     this.#parts = parts;
+    this.history = new GroupHistory(parts);
     this.#warnings = new WarningLimiter(parts);
     this.shards = new LedShards(OFFSETS_TOPIC, {
       ...parts,
@@ -118,6 +121,7 @@ export class GroupCoordinator {
     const { clock, timers, logger, config, random, metadata } = this.#parts;
     return new GroupRunner({
       counters: this.counters,
+      history: this.history,
       topics: () => metadata.image.topics,
       onLoaded: () => this.#warnOfUnknownTypes(),
       partition,

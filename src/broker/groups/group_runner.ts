@@ -26,6 +26,7 @@ import { ShardRunner, type WithoutToken } from "../coordination/shard_runner.ts"
 import type { KeyValue, RunnerParts } from "../coordination/shard_writer.ts";
 import { decodeGroupRecord, encodeGroupRecord } from "./group_records.ts";
 import { WarningLimiter } from "../../core/warning_limiter.ts";
+import type { GroupHistory } from "./group_history.ts";
 
 /** The counters of all groups of a broker. */
 export class GroupCounters {
@@ -37,6 +38,7 @@ export class GroupCounters {
 
 export interface GroupRunnerParts extends RunnerParts {
   readonly counters: GroupCounters;
+  readonly history: GroupHistory;
   readonly config: GroupConfig;
   readonly newUuid: MemberIdSource;
   readonly topics: () => TopicsImage;
@@ -71,6 +73,7 @@ export class GroupRunner extends ShardRunner<GroupEvent, GroupRequest, GroupReco
     for (const { to } of effects.transitions) {
       if (to === "CompletingRebalance") this.#parts.counters.rebalances++;
     }
+    for (const activity of effects.activity) this.#parts.history.add(activity);
     for (const group of effects.tooLarge) this.#warnTooLarge(group);
     if (event.type === "loaded") this.#parts.onLoaded();
     return effects;

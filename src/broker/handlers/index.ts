@@ -63,6 +63,7 @@ import { impersonateHandler } from "./1010_impersonate.ts";
 import { alterMirrorHandler } from "./1011_alter_mirror.ts";
 import { describeMirrorsHandler } from "./1013_describe_mirrors.ts";
 import { fetchMirrorSourceHandler } from "./1014_fetch_mirror_source.ts";
+import { describeGroupActivityHandler } from "./1020_describe_group_activity.ts";
 import { forwardedHandlers } from "./forwarded.ts";
 
 export function brokerHandlers(broker: BrokerContext): Handler[] {
@@ -121,6 +122,7 @@ export function brokerHandlers(broker: BrokerContext): Handler[] {
     topologyDescriptionUpdateHandler(broker),
     findSchemaHandler(broker),
     listConnectionsHandler(broker),
+    describeGroupActivityHandler(broker),
     shareJobsHandler(broker),
     shareLocksHandler(broker),
     impersonateHandler(broker),

@@ -112,6 +112,7 @@ import type {
   GroupState,
   MemberIdSource,
   Moment,
+  RequestOf,
 } from "./types.ts";
 
 export interface GroupSummary {
@@ -164,6 +165,13 @@ export class GroupShard {
     return patternsToMatch(this.#state, request, { topicsVersion, nowMs });
   }
 
+  /** The running rebalance and the heartbeats of a group at the monotonic time `nowMs`. */
+  activityOf(groupId: string, nowMs: number) {
+    const { groups, activity, config } = this.#state;
+    const group = groups.get(groupId);
+    return group && activity.describe(group, { config, nowMs });
+  }
+
   get groupCount(): number {
     return this.#state.groups.size;
   }
@@ -210,12 +218,29 @@ function isRequest(event: GroupEvent): event is GroupRequest {
   return "token" in event;
 }
 
+/** A classic member sends JoinGroup and SyncGroup instead of heartbeats during a rebalance. */
+const HEARTBEATS = [
+  "heartbeat",
+  "joinGroup",
+  "syncGroup",
+  "consumerHeartbeat",
+  "shareHeartbeat",
+  "streamsHeartbeat",
+] as const;
+
+function isHeartbeat(event: GroupRequest): event is RequestOf<(typeof HEARTBEATS)[number]> {
+  return (HEARTBEATS as readonly string[]).includes(event.type);
+}
+
 function stepRequest(state: GroupShardState, event: GroupRequest): void {
   if (state.phase !== "serving") {
     const errorCode = state.phase === "loading"
       ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
       : ErrorCode.NOT_COORDINATOR;
     return state.reply(event.token, refuseGroupRequest(event, errorCode));
+  }
+  if (isHeartbeat(event)) {
+    state.activity.onHeartbeat(state.groups.get(event.request.groupId), event.request.memberId);
   }
   switch (event.type) {
     case "heartbeat":

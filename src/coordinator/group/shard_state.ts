@@ -33,6 +33,8 @@ import type {
   Token,
   Transition,
 } from "./types.ts";
+import { ActivityRecorder } from "./activity/recorder.ts";
+import { watchWrite } from "./activity/written_changes.ts";
 
 /** The maximum length of a logged reason for a state change, because reasons may contain text from clients. */
 const MAX_REASON_LENGTH = 300;
@@ -67,6 +69,7 @@ export class GroupShardState {
   /** The position of the sweep for expired offsets; null between sweeps. */
   sweep: Iterator<Group> | null = null;
   now: Moment = { monotonicMs: 0, wallMs: 0 };
+  readonly activity = new ActivityRecorder(() => this.now.monotonicMs);
   #replies: Reply[] = [];
   #appends: Append[] = [];
   #transitions: Transition[] = [];
@@ -90,6 +93,7 @@ export class GroupShardState {
       appends: this.#appends,
       transitions: this.#transitions,
       tooLarge: this.#tooLarge,
+      activity: this.activity.take(),
       nextDeadlineMs: this.#paused.size > 0
         ? this.now.monotonicMs
         : Math.min(this.deadlines.nextMs, this.inFlight.nextDueMs),
@@ -159,6 +163,7 @@ export class GroupShardState {
     onFate: () => void = () => {},
   ): void {
     this.#block(groupId);
+    const recordChanges = watchWrite(this.activity, { group: this.groups.get(groupId), records });
     this.append({
       group: null,
       records,
@@ -166,6 +171,7 @@ export class GroupShardState {
       onFate: () => {
         this.#unblock(groupId);
         onFate();
+        recordChanges(this.groups.get(groupId));
       },
     });
   }
@@ -330,6 +336,9 @@ export class GroupShardState {
     group.state = to;
     group.stateTimestampMs = this.now.wallMs;
     this.#transitions.push({ groupId, from, to, generationId, reason: reason.slice(0, MAX_REASON_LENGTH) });
+    if (to === "PreparingRebalance") {
+      this.activity.onRebalanceStarted(group, reason.slice(0, MAX_REASON_LENGTH));
+    } else if (to !== "CompletingRebalance") this.activity.onSettled(group);
   }
 
   /** Restarts the member's session timer, with its session timeout or with `timeoutMs`. */

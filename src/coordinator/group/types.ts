@@ -47,6 +47,7 @@ import type {
 import type { AssignedGroupState } from "./assigned/assigned_group.ts";
 import type { StreamsGroupRecord } from "./streams/records.ts";
 import type { StreamsRequest, StreamsResponse, StreamsSettings } from "./streams/types.ts";
+import type { ActivityEvent } from "./activity/types.ts";
 
 export type { Moment, Token };
 
@@ -254,6 +255,7 @@ export interface Transition {
 /** The output of one step of the shard: the actions that its caller must carry out. */
 export interface Effects extends ShardEffects<GroupRecord, GroupResponse> {
   readonly transitions: readonly Transition[];
+  readonly activity: readonly ActivityEvent[];
   /**
    * The ids of groups whose join or assignment was rejected because the group's record would exceed the log's size
    * limit.

@@ -36,7 +36,7 @@ export abstract class AssignedGroup<Key = string, Member extends AssignedMember<
   /** The session timeouts of members. */
   readonly sessions = new Map<string, Deadline<MemberTimer>>();
   /** Members that have timed out but cannot be removed yet, because the group has a log append in flight. */
-  readonly overdue = new Set<string>();
+  readonly overdue = new Map<string, MemberTimer["kind"]>();
   /** The revocation deadlines by member id. A member that does not release its partitions in time is removed. */
   readonly revocations = new Map<string, Deadline<MemberTimer>>();
   readonly #members = new Map<string, Member>();

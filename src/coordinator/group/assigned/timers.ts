@@ -4,6 +4,7 @@ import { Deadline } from "../deadlines.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { AssignedGroup, MemberTimer } from "./assigned_group.ts";
 import { type AssignedMember, MemberState } from "./member.ts";
+import { missedRebalance, sessionExpired } from "../activity/departures.ts";
 
 type Member = AssignedMember<string>;
 
@@ -17,12 +18,19 @@ export const RETRY_MS = 50;
 export function takeOverdue(shard: GroupShardState, { kind, group, memberId }: MemberTimer): string[] {
   const { groupId, members, overdue } = group;
   if (shard.groups.get(groupId) as unknown !== group || !members.has(memberId)) return [];
-  overdue.add(memberId);
+  overdue.set(memberId, kind);
   // Sets the timer again, so that the removal is retried if the log append fails. A successful removal cancels the
   // timer.
   shard.armIn((kind === "revocation" ? group.revocations : group.sessions).get(memberId)!, RETRY_MS);
   if (shard.isWriting(groupId)) return [];
-  const gone = [...overdue].filter((id) => members.has(id));
+  const gone = [...overdue.keys()].filter((id) => members.has(id));
+  for (const id of gone) {
+    const member = members.get(id)!;
+    const departure = overdue.get(id) === "revocation"
+      ? missedRebalance("give up its partitions", member.rebalanceTimeoutMs)
+      : sessionExpired(sessionTimeoutMs(shard, group, member));
+    shard.activity.departures.set(member, departure);
+  }
   overdue.clear();
   return gone;
 }

@@ -35,6 +35,8 @@ import type { GroupShardState } from "../shard_state.ts";
 import { replaceStaticMember } from "./static_member.ts";
 import type { GroupRequestContext, RequestOf } from "../types.ts";
 import { validateMember } from "./validate.ts";
+import { GROUP_IS_FULL } from "../activity/departures.ts";
+import { recordRefusedJoin } from "../activity/refusals.ts";
 
 /**
  * From this version on, a new dynamic member first receives a member id and must then join again with that id
@@ -122,6 +124,7 @@ function refuse(
   errorCode: number,
   memberId = join.request.memberId,
 ): void {
+  recordRefusedJoin(shard, join, errorCode);
   shard.reply(join.waiting.token, joinError(join.waiting, errorCode, memberId));
 }
 
@@ -161,7 +164,7 @@ function makeRoomInRecord(
       if (total <= maxRecordBytes) break;
       if (!member.isNew) continue;
       total -= leastBytesOf(member.protocols);
-      dropMember(shard, group, member, ErrorCode.GROUP_MAX_SIZE_REACHED);
+      dropMember(shard, group, member, GROUP_IS_FULL);
     }
   }
   return shard.hasRoomFor(group, total);
@@ -188,7 +191,7 @@ function isWithinMaxSize(shard: GroupShardState, group: ClassicGroup, existing: 
 function refuseForSize(shard: GroupShardState, group: ClassicGroup, join: Join): void {
   const { memberId } = join.request;
   const member = group.members.get(memberId);
-  if (member !== undefined) dropMember(shard, group, member, ErrorCode.GROUP_MAX_SIZE_REACHED);
+  if (member !== undefined) dropMember(shard, group, member, GROUP_IS_FULL);
   forgetPending(shard, group, memberId);
   refuse(shard, join, ErrorCode.GROUP_MAX_SIZE_REACHED, "");
   maybeCompleteJoin(shard, group);
@@ -241,7 +244,7 @@ function rejoin(shard: GroupShardState, group: ClassicGroup, join: Join, member:
   member.sessionTimeoutMs = join.request.sessionTimeoutMs;
   member.rebalanceTimeoutMs = join.rebalanceTimeoutMs;
   parkJoin(shard, group, member, join.waiting);
-  const reason = join.request.reason ?? (changed ? "metadata changed" : "rejoined");
+  const reason = join.request.reason || (changed ? "metadata changed" : "rejoined");
   rebalanceOrCompleteJoin(shard, group, `${member.memberId}: ${reason}`);
 }
 
@@ -265,11 +268,12 @@ function addMember(shard: GroupShardState, group: ClassicGroup, join: Join, memb
   member.isNew = true;
   member.awaitingJoin = join.waiting;
   group.addMember(member, join.request.protocolType);
+  shard.activity.onJoined(group, member);
   if (group.initialRebalance !== null) group.initialRebalance.newMemberAdded = true;
   // Starts a timeout for the new member, in case its client is gone. The coordinator has no other way to notice that.
   // It does not see closed connections, and clients send no heartbeats while they wait for the JoinGroup response.
   shard.armSession(member, shard.config.newMemberJoinTimeoutMs);
-  const reason = join.request.reason ?? "new member";
+  const reason = join.request.reason || "new member";
   rebalanceOrCompleteJoin(shard, group, `${memberId}: ${reason}`);
 }
 

@@ -13,6 +13,7 @@ import { dropMember, maybeCompleteJoin, rebalanceOrCompleteJoin } from "./rebala
 import type { GroupShardState } from "../shard_state.ts";
 import type { GroupRequestContext, RequestOf, Token } from "../types.ts";
 import { type MemberIdentity, validateMember } from "./validate.ts";
+import { leftBy } from "../activity/departures.ts";
 
 /** From this version on a request names many members, and each has its own result. */
 const BATCHED_FROM = 3;
@@ -67,6 +68,7 @@ function leaveConsumerGroup(
       return leaveResult(leaving, ErrorCode.FENCED_INSTANCE_ID);
     }
     gone.add(member.memberId);
+    shard.activity.departures.set(member, leftBy(member, { ...context, reason: leaving.reason }));
     return leaveResult(leaving, ErrorCode.NONE);
   });
   const response = leaveResponse(context, results);
@@ -76,7 +78,7 @@ function leaveConsumerGroup(
 
 function leave(shard: GroupShardState, group: ClassicGroup, request: LeaveRequest): void {
   const sizeBefore = group.members.size;
-  const results = request.members.map((member) => leaveOne(shard, group, member));
+  const results = request.members.map((member) => leaveOne(shard, group, member, request.context));
   const lastAppend = shard.inFlight.last;
   // No rebalance is needed if no member was removed. For example, a client may leave after it has received a member id
   // but before it has joined.
@@ -90,7 +92,12 @@ function leave(shard: GroupShardState, group: ClassicGroup, request: LeaveReques
   shard.afterInFlight(shard.replyWhenSettled(request.token, response, leaveError));
 }
 
-function leaveOne(shard: GroupShardState, group: ClassicGroup, leaving: Leaving): LeaveResult {
+function leaveOne(
+  shard: GroupShardState,
+  group: ClassicGroup,
+  leaving: Leaving,
+  context: GroupRequestContext,
+): LeaveResult {
   const pending = group.pendingJoin.get(leaving.memberId);
   if (pending !== undefined) {
     shard.deadlines.disarm(pending);
@@ -101,7 +108,7 @@ function leaveOne(shard: GroupShardState, group: ClassicGroup, leaving: Leaving)
   const errorCode = validateMember(group, identity);
   const member = group.members.get(identity.memberId);
   if (errorCode !== ErrorCode.NONE || member === undefined) return leaveResult(leaving, errorCode);
-  dropMember(shard, group, member, ErrorCode.UNKNOWN_MEMBER_ID);
+  dropMember(shard, group, member, leftBy(member, { ...context, reason: leaving.reason }));
   return leaveResult(leaving, ErrorCode.NONE);
 }
 

@@ -13,6 +13,8 @@ import type { JoinGroupResponse } from "../../../protocol/messages/11_join_group
 import { type ClassicGroup, type Member, NO_BYTES, type Waiting } from "./classic_group.ts";
 import { groupMetadataRecord } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
+import { GROUP_IS_FULL, missedRebalance, sessionExpired } from "../activity/departures.ts";
+import type { Departure } from "../activity/types.ts";
 
 /**
  * The minimum delay when the join deadline is set again. Without this minimum, a rebalance timeout of zero would cause
@@ -109,19 +111,22 @@ export function respondToSync(
 }
 
 /**
- * Removes a member without advancing the group's state. Its waiting requests fail with `errorCode`, so that a live
- * member rejoins.
+ * Removes a member without advancing the group's state. Its waiting requests fail, so that a live member rejoins.
  */
 export function dropMember(
   shard: GroupShardState,
   group: ClassicGroup,
   member: Member,
-  errorCode: number,
+  departure: Departure,
 ): void {
+  const errorCode = departure === GROUP_IS_FULL
+    ? ErrorCode.GROUP_MAX_SIZE_REACHED
+    : ErrorCode.UNKNOWN_MEMBER_ID;
   respondToJoin(shard, group, member, (waiting) => joinError(waiting, errorCode, ""));
   respondToSync(shard, group, member, errorCode);
   shard.deadlines.disarm(member.session);
   group.removeMember(member);
+  shard.activity.onDeparted(group, member, departure);
 }
 
 /** Advances the group's state after its membership or a member's protocols changed. */
@@ -189,7 +194,7 @@ function completeJoin(shard: GroupShardState, group: ClassicGroup): void {
   for (const member of group.members.values()) {
     // Removes only dynamic members. A static member may be restarting, so it stays until its session expires (KIP-345).
     const absent = member.awaitingJoin === null && member.groupInstanceId === null;
-    if (absent) dropMember(shard, group, member, ErrorCode.UNKNOWN_MEMBER_ID);
+    if (absent) dropMember(shard, group, member, missedRebalance("rejoin", member.rebalanceTimeoutMs));
   }
   if (group.members.size > 0 && !electJoinedLeader(group)) {
     // Only static members are left and none has rejoined: wait until one rejoins or their sessions expire.
@@ -248,7 +253,9 @@ export function onSyncDeadline(shard: GroupShardState, group: ClassicGroup): voi
   );
   for (const memberId of [...group.pendingSync]) {
     const member = group.members.get(memberId);
-    if (member !== undefined) dropMember(shard, group, member, ErrorCode.UNKNOWN_MEMBER_ID);
+    if (member !== undefined) {
+      dropMember(shard, group, member, missedRebalance("send SyncGroup", member.rebalanceTimeoutMs));
+    }
   }
   prepareRebalance(shard, group, "timeout waiting for SyncGroup from members");
 }
@@ -285,7 +292,10 @@ export function onSessionDeadline(shard: GroupShardState, group: ClassicGroup, m
   //
   // A new member is removed even while it waits, because only this timeout can detect that its client is gone.
   if (!member.isNew && (member.awaitingJoin !== null || member.awaitingSync !== null)) return;
-  dropMember(shard, group, member, ErrorCode.UNKNOWN_MEMBER_ID);
+  const departure: Departure = member.isNew
+    ? { kind: "removed", reason: `its join did not finish within ${shard.config.newMemberJoinTimeoutMs} ms` }
+    : sessionExpired(member.sessionTimeoutMs);
+  dropMember(shard, group, member, departure);
   rebalanceOrCompleteJoin(shard, group, `session of ${memberId} timed out`);
 }
 

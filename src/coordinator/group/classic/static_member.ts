@@ -25,6 +25,7 @@ import {
 import { groupMetadataRecord } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import { subscribedTopicsOf } from "./subscription.ts";
+import { replacedBy } from "../activity/departures.ts";
 
 /** From this version on a response can say that the leader need not assign partitions (KIP-814). */
 const SKIP_ASSIGNMENT_FROM = 9;
@@ -89,6 +90,8 @@ function takePlace(shard: GroupShardState, group: ClassicGroup, from: Member, to
   respondToSync(shard, group, from, ErrorCode.FENCED_INSTANCE_ID);
   shard.deadlines.disarm(from.session);
   group.replaceMember(from, to);
+  shard.activity.onDeparted(group, from, replacedBy(to));
+  shard.activity.onJoined(group, to);
   shard.armSession(to);
 }
 

@@ -17,6 +17,7 @@ import { isRefusal, type Refusal } from "../../refusal.ts";
 import { keepAlive } from "../assigned/timers.ts";
 import { removeMembers } from "./removal.ts";
 import { planStep, subscriptionOf } from "./step.ts";
+import { leftBy } from "../activity/departures.ts";
 
 export function stepConsumerHeartbeat(shard: GroupShardState, event: ConsumerHeartbeat): void {
   const { token, request } = event;
@@ -89,6 +90,7 @@ function leave(shard: GroupShardState, event: ConsumerHeartbeat): void {
   const left = { errorCode: ErrorCode.NONE, memberId: member.memberId, memberEpoch, heartbeatIntervalMs: 0 };
   const onSettled = shard.replyWhenSettled(token, left, heartbeatError);
   if (memberEpoch !== AWAY_EPOCH || request.instanceId === null) {
+    shard.activity.departures.set(member, leftBy(member, event.context));
     return removeMembers(shard, group, [member.memberId], onSettled);
   }
   shard.write(groupId, [currentRecord(groupId, awayMember(member))], onSettled);

@@ -23,6 +23,7 @@ import type { Commit } from "../group.ts";
 import { offsetCommitRecord } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { GroupRecord, RequestOf } from "../types.ts";
+import { recordRefusedCommit } from "../activity/refusals.ts";
 
 /** The first version of each API that supports the error codes of consumer groups (KIP-848, KIP-1319). */
 const CONSUMER_ERRORS_FROM = { offsetCommit: 9, txnOffsetCommit: 6 };
@@ -32,7 +33,10 @@ const NO_RETENTION_TIME = -1;
 export function stepOffsetCommit(shard: GroupShardState, commit: Commit): void {
   const { token, request } = commit;
   const errorCode = validateCommit(shard, commit);
-  if (errorCode !== ErrorCode.NONE) return shard.reply(token, commitError(request, errorCode));
+  if (errorCode !== ErrorCode.NONE) {
+    recordRefusedCommit(shard, commit, errorCode);
+    return shard.reply(token, commitError(request, errorCode));
+  }
 
   const { groupId, memberId } = request;
   if (!shard.groups.has(groupId)) shard.createGroup(groupId);

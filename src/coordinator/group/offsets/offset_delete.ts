@@ -99,8 +99,15 @@ interface DeletionOptions {
 /** Removes an empty group and all its offsets. */
 export function deleteEmptyGroup(shard: GroupShardState, group: Group, options: DeletionOptions): void {
   const records = offsetTombstones(shard, group.groupId).concat(group.tombstones());
-  if (isOfType(group, "classic")) deleteClassicGroup(shard, group, { ...options, records });
-  else shard.write(group.groupId, records, options.onSettled ?? (() => {}));
+  const { groupId } = group;
+  const onSettled = (errorCode: number) => {
+    if (errorCode === ErrorCode.NONE) {
+      shard.activity.record({ kind: "deleted", groupId, reason: options.reason });
+    }
+    options.onSettled?.(errorCode);
+  };
+  if (isOfType(group, "classic")) deleteClassicGroup(shard, group, { ...options, records, onSettled });
+  else shard.write(groupId, records, onSettled);
 }
 
 /**

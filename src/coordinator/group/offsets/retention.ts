@@ -17,6 +17,7 @@ import { deleteEmptyGroup, recordsInFlight } from "./offset_delete.ts";
 import { offsetTombstone } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { GroupRecord } from "../types.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
 
 /** The retention sweep checks about this many offsets and groups, then pauses for a millisecond. */
 const SLICE = 10_000;
@@ -66,8 +67,18 @@ function expireOffsets(shard: GroupShardState, group: Group): number {
   const classic = isOfType(group, "classic") ? group : null;
   const isJoining = classic !== null && classic.pendingJoin.size > 0;
   const gone = kept === 0 && !isPending && !isJoining && group.state === "Empty";
-  if (gone) deleteEmptyGroup(shard, group, { reason: "expired" });
-  else if (tombstones.length > 0) shard.append({ group: classic, records: tombstones });
+  const onSettled = (errorCode: number) => {
+    if (errorCode !== ErrorCode.NONE || tombstones.length === 0) return;
+    shard.activity.record({
+      kind: "offsets-expired",
+      groupId: group.groupId,
+      reason: `they were unused for offsets.retention.minutes=${shard.config.offsetsRetentionMs / 60_000}, ` +
+        "or for the retention time of their commit",
+      details: { partitions: tombstones.length },
+    });
+  };
+  if (gone) deleteEmptyGroup(shard, group, { reason: "expired", onSettled });
+  else if (tombstones.length > 0) shard.append({ group: classic, records: tombstones, onSettled });
   return seen;
 }
 

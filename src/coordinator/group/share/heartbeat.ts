@@ -27,6 +27,7 @@ import { listOf, memberTombstones, type ShareGroupRecord } from "./records.ts";
 import { blankMember, type ShareGroup, type ShareMember, topicNamesOf } from "./share_group.ts";
 import { findShareGroup, missingPartitions, startInitializing, writeChange } from "./state_changes.ts";
 import type { ShareHeartbeatResponse, StateWork } from "./types.ts";
+import { leftBy, sessionExpired } from "../activity/departures.ts";
 
 type Heartbeat = RequestOf<"shareHeartbeat">;
 
@@ -39,6 +40,7 @@ export function stepShareHeartbeat(shard: GroupShardState, event: Heartbeat): vo
   if (isRefusal(member)) return shard.reply(token, heartbeatError(member.errorCode, member.errorMessage));
   if (memberEpoch >= 0) return stay(shard, group as ShareGroup, member, event);
   const left = { errorCode: ErrorCode.NONE, memberId, memberEpoch, heartbeatIntervalMs: 0 };
+  shard.activity.departures.set(member, leftBy(member, event.context));
   remove(shard, group as ShareGroup, memberId, shard.replyWhenSettled(token, left, heartbeatError));
 }
 
@@ -244,5 +246,8 @@ export function onShareSessionDeadline(shard: GroupShardState, group: ShareGroup
   // Sets the timer again, so that the removal is retried if the log append fails. A successful removal cancels the
   // timer.
   shard.armIn(group.sessions.get(memberId)!, RETRY_MS);
-  if (!shard.isWriting(group.groupId) && shard.topics !== null) remove(shard, group, memberId, () => {});
+  if (shard.isWriting(group.groupId) || shard.topics === null) return;
+  const timeoutMs = shard.config.share.sessionTimeoutMs(group.groupId);
+  shard.activity.departures.set(group.members.get(memberId)!, sessionExpired(timeoutMs));
+  remove(shard, group, memberId, () => {});
 }

@@ -22,6 +22,7 @@ import { sameEndpoint, sameTasks, StreamsGroup } from "./streams_group.ts";
 import { fromLists, type TaskIds, toLists, withoutEpochs, withPromotions } from "./tasks.ts";
 import { Status } from "./topology.ts";
 import type { StreamsHeartbeat, StreamsHeartbeatResponse } from "./types.ts";
+import { leftBy } from "../activity/departures.ts";
 
 export function* stepStreamsHeartbeat(shard: GroupShardState, event: StreamsHeartbeat): PlainSteps<void> {
   const { token, request } = event;
@@ -220,7 +221,7 @@ function endpointsOf({ members, topology }: StreamsGroup, topics: TopicsImage) {
 function leave(
   shard: GroupShardState,
   { group, member }: { readonly group: StreamsGroup; readonly member: StreamsMember },
-  { token, request }: StreamsHeartbeat,
+  { token, request, context }: StreamsHeartbeat,
 ): void {
   const { groupId, memberId, memberEpoch } = request;
   if (request.shutdownApplication) group.requestShutdown(memberId);
@@ -228,7 +229,10 @@ function leave(
   const onSettled = shard.replyWhenSettled(token, left, streamsHeartbeatError);
   if (memberEpoch === AWAY_EPOCH) {
     shard.write(groupId, [currentRecord(groupId, awayMember(member))], onSettled);
-  } else removeStreamsMembers(shard, group, [memberId], onSettled);
+  } else {
+    shard.activity.departures.set(member, leftBy(member, context));
+    removeStreamsMembers(shard, group, [memberId], onSettled);
+  }
 }
 
 /** Removes members. Their tasks are reassigned at the next heartbeat of a remaining member. */

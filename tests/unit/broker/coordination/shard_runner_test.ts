@@ -16,6 +16,7 @@ import { ErrorCode, errorInfo } from "../../../../src/protocol/error_codes.ts";
 import type { OffsetCommitResponse } from "../../../../src/protocol/messages/08_offset_commit.ts";
 import { BatchView } from "../../../../src/records/batch.ts";
 import { recordsOf } from "../../../../src/records/record.ts";
+import { GroupHistory } from "../../../../src/broker/groups/group_history.ts";
 
 /** A partition that keeps batches, and refuses or delays them when a test wants it to. */
 class FakePartition {
@@ -62,6 +63,7 @@ function startedOn(
   return new GroupRunner({
     onLoaded: () => {},
     counters: new GroupCounters(),
+    history: new GroupHistory({ clock: { monotonicMs: () => 0 }, logger: silentLogger }),
     partition: partition as unknown as Partition,
     config: { ...defaultGroupConfig, offsetMetadataMaxBytes: 100_000 },
     newUuid: () => {

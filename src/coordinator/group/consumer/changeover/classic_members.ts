@@ -19,6 +19,7 @@ import { findJoining, type FoundMember } from "../../assigned/membership.ts";
 import { isRefusal } from "../../../refusal.ts";
 import { awaitRejoin, keepAlive } from "../../assigned/timers.ts";
 import { planStep, subscriptionOf } from "../step.ts";
+import { recordRefusedJoin } from "../../activity/refusals.ts";
 
 /**
  * Handles a classic JoinGroup request for a consumer group. `protocols` is the request's protocol list without
@@ -38,6 +39,7 @@ export function joinConsumerGroup(
   const isUnderstood = request.protocolType === CONSUMER_PROTOCOL_TYPE && subscription !== null;
   const { migrates } = shard.config.consumer;
   if (!isUnderstood || !(migrates.up || migrates.down) || !sharesProtocol(group, protocols)) {
+    recordRefusedJoin(shard, { context, request }, ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
     return respond(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
   }
   if (topics === null) return respond(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);

@@ -1,0 +1,105 @@
+/**
+ * Collects the events of a shard's groups, and tracks running rebalances and the last heartbeat of each member. Nothing
+ * here is stored or influences a decision of the coordinator.
+ */
+
+import { firstOf } from "../../../core/text/amounts.ts";
+import { type Group, isOfType } from "../group.ts";
+import type { GroupConfig } from "../types.ts";
+import {
+  type AnyMember,
+  instanceIdOf,
+  isAwaited,
+  isWaiting,
+  membersOf,
+  sessionTimeoutOf,
+  subscriptionOf,
+} from "./members.ts";
+import type { ActivityEvent, Departure } from "./types.ts";
+
+const MAX_NAMES = 10;
+
+export class ActivityRecorder {
+  /** The reasons of removals that take effect only when their records are committed. */
+  readonly departures = new WeakMap<object, Departure>();
+  readonly #nowMs: () => number;
+  readonly #rebalances = new WeakMap<Group, { readonly reason: string; readonly startMs: number }>();
+  readonly #heartbeatsMs = new WeakMap<Group, Map<string, number>>();
+  #events: ActivityEvent[] = [];
+
+  /** `nowMs` returns the monotonic time of the current step. */
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs;
+  }
+
+  record(event: ActivityEvent): void {
+    this.#events.push(event);
+  }
+
+  /** Returns and clears the events collected since the last call. */
+  take(): ActivityEvent[] {
+    return this.#events.splice(0);
+  }
+
+  onHeartbeat(group: Group | undefined, memberId: string): void {
+    if (group === undefined || !membersOf(group).has(memberId)) return;
+    let times = this.#heartbeatsMs.get(group);
+    if (times === undefined) this.#heartbeatsMs.set(group, times = new Map());
+    times.set(memberId, this.#nowMs());
+  }
+
+  onJoined(group: Group, member: AnyMember): void {
+    this.onHeartbeat(group, member.memberId);
+    const details = {
+      type: group.type,
+      instanceId: instanceIdOf(member) ?? undefined,
+      topics: firstOf(subscriptionOf(group, member), MAX_NAMES) || undefined,
+    };
+    this.record({ kind: "joined", groupId: group.groupId, member, reason: "", details });
+  }
+
+  onDeparted(group: Group, member: AnyMember, departure: Departure): void {
+    this.#heartbeatsMs.get(group)?.delete(member.memberId);
+    const details = { instanceId: instanceIdOf(member) ?? undefined, members: group.members.size };
+    this.record({ ...departure, groupId: group.groupId, member, details });
+  }
+
+  /** A rebalance that restarts before it has finished keeps its first reason and start time. */
+  onRebalanceStarted(group: Group, reason: string): void {
+    if (group.members.size === 0 || this.#rebalances.has(group)) return;
+    this.#rebalances.set(group, { reason, startMs: this.#nowMs() });
+    this.record({ kind: "rebalancing", groupId: group.groupId, reason });
+  }
+
+  /** Called when a group is stable or empty. */
+  onSettled(group: Group): void {
+    const rebalance = this.#rebalances.get(group);
+    this.#rebalances.delete(group);
+    if (rebalance === undefined || group.members.size === 0) return;
+    this.record({
+      kind: "rebalanced",
+      groupId: group.groupId,
+      reason: rebalance.reason,
+      durationMs: Math.round(this.#nowMs() - rebalance.startMs),
+      details: {
+        generation: group.epoch,
+        members: group.members.size,
+        assignor: isOfType(group, "classic") ? group.protocolName : undefined,
+      },
+    });
+  }
+
+  /** The current state of a group, in the form of a DescribeGroupActivity response. */
+  describe(group: Group, { config, nowMs }: { readonly config: GroupConfig; readonly nowMs: number }) {
+    const since = (timeMs: number | undefined) => timeMs === undefined ? -1 : Math.round(nowMs - timeMs);
+    return {
+      rebalancingMs: since(this.#rebalances.get(group)?.startMs),
+      members: Array.from(membersOf(group).values(), (member) => ({
+        memberId: member.memberId,
+        heartbeatAgeMs: isWaiting(member) ? 0 : since(this.#heartbeatsMs.get(group)?.get(member.memberId)),
+        sessionTimeoutMs: sessionTimeoutOf(group, member, config),
+        isAwaited: isAwaited(group, member),
+      })),
+    };
+  }
+}

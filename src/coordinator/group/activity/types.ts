@@ -1,0 +1,21 @@
+/** The events that a group shard reports for the log and for `sluice group describe`. */
+
+import type { LogFields } from "../../../core/logger.ts";
+import type { ActivityKind } from "../../../protocol/own/group_activity.ts";
+
+export interface ActivityEvent {
+  readonly kind: ActivityKind;
+  readonly groupId: string;
+  readonly member?: { readonly memberId: string; readonly clientId: string; readonly clientHost: string };
+  readonly reason: string;
+  readonly errorCode?: number;
+  readonly durationMs?: number;
+  /** Fields for the log only. They may name topics that a user who describes the group must not see. */
+  readonly details?: LogFields;
+}
+
+/** Why a member is no longer in its group. */
+export interface Departure {
+  readonly kind: "left" | "removed";
+  readonly reason: string;
+}
