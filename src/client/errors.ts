@@ -78,3 +78,8 @@ export function isConnectionError(error: unknown): boolean {
   if (error instanceof NotServedError) return false;
   return error instanceof NetworkError || error instanceof DecodeError;
 }
+
+/** Says that the failed address came from the cluster's metadata, because users expect their bootstrap address. */
+export function unreachableBrokerText(brokerId: number | null, reason: string): string {
+  return `broker ${brokerId} cannot be reached at its advertised address (${reason})`;
+}

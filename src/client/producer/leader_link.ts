@@ -4,6 +4,9 @@ import { asError } from "../../core/errors.ts";
 import { Retries } from "../../platform/time/retries.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ClientConnection } from "../connection/connection.ts";
+import { unreachableBrokerText } from "../errors.ts";
+import { NetworkError } from "../../platform/network/network.ts";
+import { formatAddress } from "../../platform/network/address.ts";
 
 export class LeaderLink {
   readonly brokerId: number;
@@ -47,7 +50,11 @@ export class LeaderLink {
       return null;
     } catch (error) {
       this.retries.postpone();
-      return asError(error);
+      const address = this.#cluster.brokers.get(this.brokerId);
+      if (!(error instanceof NetworkError) || address === undefined) return asError(error);
+      const where = formatAddress(address);
+      const reason = error.message.includes(where) ? error.message : `${where}: ${error.message}`;
+      return new NetworkError(error.code, unreachableBrokerText(this.brokerId, reason));
     } finally {
       this.isOpening = false;
     }

@@ -50,6 +50,8 @@ const MAX_STALLS = 3;
 const UPKEEP_INTERVAL_MS = 5_000;
 /** How long a stop may take, in milliseconds. Docker kills a process 10 seconds after it has asked it to stop. */
 const STOP_TIMEOUT_MS = 8_000;
+/** How long a failed instance waits for the id of the cluster, in milliseconds. */
+const CLUSTER_ID_TIMEOUT_MS = 2_000;
 
 /**
  * The error codes from which the instance recovers by rejoining the group and continuing from the last commit. Retrying
@@ -78,6 +80,8 @@ export class StreamInstance {
   #session: Session | null = null;
   #upkeep: Timer | null = null;
   #stalls = { id: "", count: 0 };
+  /** The id of the cluster in which the first session opened. */
+  #clusterId: string | null = null;
   #isStopped = false;
   #isAbandoned = false;
   readonly #stopped = Promise.withResolvers<void>();
@@ -127,7 +131,12 @@ export class StreamInstance {
         await this.#runSession();
         continue;
       } catch (error) {
-        if (!isRecoverable(error) || this.#session === null) throw this.#explained(error);
+        if (!isRecoverable(error) || this.#session === null) {
+          await this.#refreshClusterId();
+          this.#checkClusterId();
+          throw this.#explained(error);
+        }
+        this.#checkClusterId();
         if (this.#isAbandoned) return;
         this.#countStall(error);
         this.#options.onState?.("recovering");
@@ -165,6 +174,25 @@ export class StreamInstance {
     await this.#session?.abandon().catch((error) => {
       if (!isRecoverable(error)) throw this.#explained(error);
     });
+  }
+
+  /** Finds out whether a new cluster is the cause of a fatal error. If no broker responds, that error is reported. */
+  async #refreshClusterId(): Promise<void> {
+    if (this.#clusterId === null) return;
+    const { writes } = this.#clusters;
+    await within(writes.options.timers, CLUSTER_ID_TIMEOUT_MS, Promise.allSettled([writes.refresh([])]));
+  }
+
+  /** Throws if another cluster has taken the brokers' addresses. The offsets and stores belong to the former one. */
+  #checkClusterId(): void {
+    const { clusterId } = this.#clusters.writes;
+    if (this.#clusterId === null || clusterId === null || clusterId === this.#clusterId) return;
+    throw new BrokerError(
+      "cannot continue",
+      ErrorCode.INCONSISTENT_CLUSTER_ID,
+      `the cluster was replaced by a new one (cluster id ${this.#clusterId}, now ${clusterId}); ` +
+        "start the application again to process the new input",
+    );
   }
 
   #explained(error: unknown): unknown {
@@ -205,6 +233,7 @@ export class StreamInstance {
     const counts = await prepareTopics(cluster, topology, {
       checkMissing: (missing) => application.checkMissing(missing),
     });
+    this.#checkClusterId();
     const haveTopicsChanged = watchTopics(cluster, topology);
     await application.checkBeforeSession();
     this.#taskCounts = topology.subtopologies.map((one) => taskCount(one, counts));
@@ -225,6 +254,7 @@ export class StreamInstance {
       firstTopics: this.#firstTopics,
       onAssigned: () => application.onRunning(),
     });
+    this.#clusterId ??= cluster.clusterId;
     const upkeep = this.#upkeep = this.#startUpkeep(session, topology, haveTopicsChanged);
     if (this.#isStopped) await session.close();
     await session.run().finally(() => upkeep.cancel());

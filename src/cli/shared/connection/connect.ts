@@ -5,7 +5,7 @@
  */
 
 import { Cluster, type ClusterOptions } from "../../../client/cluster.ts";
-import { UnreachableError } from "../../../client/errors.ts";
+import { unreachableBrokerText, UnreachableError } from "../../../client/errors.ts";
 import { UsageError } from "../../../core/errors.ts";
 import type { Logger } from "../../../core/logger.ts";
 import { VERSION } from "../../../core/version.ts";
@@ -287,7 +287,7 @@ function shortTimeoutHint(timeoutMs: number): string[] {
  */
 function unreachableBrokerLines({ brokerId, message }: UnreachableError): string[] {
   return [
-    `broker ${brokerId} cannot be reached at its advertised address (${message})`,
+    unreachableBrokerText(brokerId, message),
     'Check that the broker is running. If its address is wrong, change it with "sluice broker --advertise HOST:PORT".',
   ];
 }
