@@ -15,7 +15,7 @@ import { WireClient } from "../harness/wire.ts";
 const browserPath = findBrowser();
 
 requires(BROWSER).test({
-  name: "the dashboard shows the tasks and the problems of a streams group, as text",
+  name: "the dashboard shows the tasks, findings, events and problems of a streams group, as text",
   async fn() {
     const session = {
       "group.streams.session.timeout.ms": 600_000,
@@ -38,6 +38,9 @@ requires(BROWSER).test({
     await page.getByText("Streams group").waitFor();
     await page.getByText(/^<img src=x>.*_0, <img src=x>.*_1$/).waitFor();
     await page.getByText("orders: 0, 1").waitFor();
+    await page.getByText(/^No record has been produced to orders yet/).waitFor();
+    await page.getByText(/^m: new member/).waitFor();
+    await page.getByRole("row", { name: /wire-test.* ago/ }).waitFor();
     await thread.beat(client, { shutdownApplication: true });
     await page.reload();
     await page.getByText(/^Member m has requested a shutdown/).waitFor();

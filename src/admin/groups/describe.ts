@@ -37,6 +37,10 @@ import { offlineCoordinators } from "../cluster/brokers.ts";
 import { topicsAllowing } from "../../client/admin/access/rights.ts";
 import { AclOperation } from "../../security/acl/names.ts";
 import { mayMissTopics } from "../access/hidden_topics.ts";
+import { activitiesOf } from "../../client/group/activity.ts";
+import { diagnose } from "./diagnosis/diagnose.ts";
+import { groupFinding } from "./diagnosis/facts.ts";
+import { lacksOffsets, uncommittedPartitions } from "./diagnosis/offsets.ts";
 
 /** The partitions of a topic that are assigned to a member. */
 export const assignedPartitions = named(
@@ -51,6 +55,9 @@ const member = named(
     groupInstanceId: nullable(string({ description: "The instance id of a static member (KIP-345)." })),
     clientId: string(),
     host: string(),
+    heartbeatAgeMs: optional(
+      integer({ description: "The time since its last heartbeat, if the coordinator reports it." }),
+    ),
     assigned: nullable(
       list(assignedPartitions, { description: "Null when the protocol of the group has no partitions." }),
     ),
@@ -82,6 +89,22 @@ const groupPartition = named(
     }))),
     metadata: string({ description: "The text that was committed with the offset." }),
     memberId: nullable(string({ description: "The member that reads it now; null in a share group." })),
+  }),
+);
+
+const groupEvent = named(
+  "GroupEvent",
+  struct({
+    kind: string({
+      description:
+        "`joined`, `left`, `removed`, `rebalancing`, `rebalanced`, `join-refused`, `commit-refused` or `offsets-expired`.",
+    }),
+    ageMs: integer(),
+    memberId: nullable(string()),
+    clientId: nullable(string()),
+    reason: string(),
+    error: nullable(string({ description: "The error of a refusal." })),
+    durationMs: nullable(integer({ description: "The duration of a finished rebalance." })),
   }),
 );
 
@@ -151,6 +174,9 @@ export const listGroupLags = operation({
         }),
         { description: "Null when the coordinator does not respond." },
       )),
+      lacksOffsets: boolean({
+        description: "True if the lag is unknown because committed offsets are missing.",
+      }),
       description: optional(struct({ state: string(), protocol: string(), members: list(member) })),
     })),
     unreachable: list(
@@ -175,10 +201,17 @@ export const listGroupLags = operation({
       listed.filter(({ state }) => members || state !== "Empty"),
     );
     const lags = await lagsOf(cluster, listed, described);
+    const withLags = listed.map((group, index) => ({ ...group, partitions: lags[index] ?? [] }));
+    const uncommitted = await uncommittedPartitions(cluster, withLags);
     const groups = listed.map((group, index) => {
       const found = members ? described.get(group.groupId) : undefined;
       const description = found && { ...factsOf(found), members: found.members.map((one) => memberOf(one)) };
-      return { ...group, partitions: lags[index] ?? null, ...description && { description } };
+      return {
+        ...group,
+        partitions: lags[index] ?? null,
+        lacksOffsets: lags[index] !== null && lacksOffsets(withLags[index]!, uncommitted[index]!),
+        ...description && { description },
+      };
     });
     return { groups, unreachable: [...unreachable, ...await offlineCoordinators(cluster, OFFSETS_TOPIC)] };
   },
@@ -186,7 +219,8 @@ export const listGroupLags = operation({
 
 /** Returns the fields of a description that are shown as they are. */
 function factsOf(
-  { members: _members, inputs: _inputs, internalTopics: _topics, ...facts }: GroupDescription,
+  { members: _members, inputs: _inputs, internalTopics: _topics, subscriptions: _subscriptions, ...facts }:
+    GroupDescription,
 ) {
   return facts;
 }
@@ -231,7 +265,7 @@ export const describeGroup = operation({
     lag: integer({ description: "The sum over all partitions." }),
     isLagComplete: boolean({
       description:
-        "False if `lag` leaves out unavailable partitions, or if ACLs may hide topics from the user.",
+        "False if `lag` leaves out unavailable partitions, if committed offsets are missing, or if ACLs may hide topics from the user.",
     }),
     members: list(member),
     throttledMembers: list(string(), {
@@ -241,6 +275,14 @@ export const describeGroup = operation({
       description:
         "Only in a streams group: the reasons why its application cannot run, such as a missing topic.",
     })),
+    findings: list(groupFinding, {
+      description: "The known reasons why its consumers may receive no records.",
+    }),
+    events: optional(
+      list(groupEvent, {
+        description: "The recent events, oldest first. Apache Kafka does not report them.",
+      }),
+    ),
     partitions: list(groupPartition),
     topology: nullable(
       string({ description: "The operators, topics and stores, if the group is a stream application." }),
@@ -266,13 +308,32 @@ export const describeGroup = operation({
     const lags = partitions.map(({ lag }) => lag);
     const throttled = totalLag(lags) ? await throttledMembers(cluster, description.members) : [];
     const lagsMs = times ? await lagTimes(cluster, partitions) : null;
-    const { members } = description;
+    const reported = (await activitiesOf(cluster, [description])).get(group);
+    // The reason that a client gives for a rebalance may name its topics.
+    const activity = reported && hidden.size > 0
+      ? { ...reported, events: reported.events.filter(({ error }) => error !== null) }
+      : reported;
+    const [findings = []] = await diagnose(cluster, [{ description, partitions, activity }]);
+    const heartbeats = new Map(activity?.members.map((one) => [one.memberId, one.heartbeatAgeMs]));
+    const members = description.members.map((one) => {
+      const heartbeatAgeMs = heartbeats.get(one.memberId) ?? -1;
+      return { ...memberOf(one, isVisible), ...heartbeatAgeMs >= 0 && { heartbeatAgeMs } };
+    });
     return {
       ...factsOf(description),
       ...hidden.size > 0 && { topology: null },
       lag: totalLag(lags) ?? 0,
-      isLagComplete: isLagComplete(lags) && !await mayMissTopics(cluster),
-      members: members.map((one) => memberOf(one, isVisible)),
+      isLagComplete: isLagComplete(lags) && !findings.some(({ kind }) => kind === "no-offsets") &&
+        !await mayMissTopics(cluster),
+      members,
+      findings: findings.map(({ kind, text }) => ({ kind, text })),
+      ...activity &&
+        {
+          events: activity.events.map((one) => ({
+            ...one,
+            durationMs: one.durationMs < 0 ? null : one.durationMs,
+          })),
+        },
       throttledMembers: throttled.map(({ memberId }) => memberId),
       partitions: partitions.map((one, index) => ({ ...one, ...lagsMs && { lagMs: lagsMs[index] } })),
     };

@@ -13,6 +13,7 @@ import { humanBytes } from "../../core/text/amounts.ts";
 import { brokerFindings } from "./broker_checks.ts";
 import { deadLetterFindings } from "./dead_letters.ts";
 import type { Finding } from "./finding.ts";
+import { groupFindings } from "./groups.ts";
 import { listPrograms } from "../programs.ts";
 import { messageOf } from "../../core/errors.ts";
 import { offsetsText } from "../change.ts";
@@ -50,6 +51,7 @@ export async function findingsOf(
     ...remoteStorage(dirs),
     ...await programFindings(cluster),
     ...await deadLetterFindings(cluster),
+    ...await groupFindings(cluster, overview),
     ...await mirrorFindings(cluster),
   ];
 }

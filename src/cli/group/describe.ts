@@ -7,15 +7,20 @@ import { BrokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
-import { type CliContext, complain, print, warn } from "../context.ts";
+import { type CliContext, complain, print, sayLine, warn } from "../context.ts";
 import { mayMissTopics } from "../../admin/access/hidden_topics.ts";
 import type { Running } from "../shared/change.ts";
 import { printJson, printTable, tableOf } from "../shared/terminal/output.ts";
 import { styleFor } from "../shared/terminal/style.ts";
-import { groupNames, shortMemberId, shortPartitions } from "../shared/group_names.ts";
+import { groupNames, shortPartitions } from "../shared/group_names.ts";
 import { counted } from "../../core/text/amounts.ts";
 import { toggle } from "../shared/values/options.ts";
 import { inWords } from "../../core/text/durations.ts";
+import { shortMemberId } from "../../core/text/member_ids.ts";
+import { eventDetails } from "../../core/text/group_events.ts";
+
+/** The JSON output has all events. */
+const MAX_SHOWN_EVENTS = 10;
 
 export const describeCommand = defineCommand({
   options: {
@@ -24,7 +29,7 @@ export const describeCommand = defineCommand({
   },
   sharedOptions: resultFlags,
   description:
-    message`Shows the committed offset, end, lag and consumer of each partition, and the members of the groups. In a pipe, one line per partition begins with the name of the group and ends with member, client and host.`,
+    message`Shows the committed offset, end, lag and consumer of each partition, the members and recent events of the groups, and the known reasons why a consumer receives no records. In a pipe, one line per partition begins with the name of the group and ends with member, client and host.`,
   examples: [
     ["sluice group describe orders-app", "Show the lag and the members"],
     ["sluice group describe orders-app -o json | jq '.[0].lag'", "Only the total lag"],
@@ -51,8 +56,14 @@ export const describeCommand = defineCommand({
         await printGroup(group, context);
       }
     }
-    await warnOfIncompleteLag(context, groups);
+    await warnOfIncompleteLag(
+      context,
+      groups.filter(({ partitions }) => partitions.some(({ lag }) => lag === null)),
+    );
     await warn(context, groups.flatMap((group) => [...problemTexts(group), ...throttleText(group)]));
+    for (const { groupId, findings } of context.isJson ? [] : groups) {
+      for (const { text } of findings) await sayLine(context, `note: group "${groupId}": ${text}`);
+    }
     return await complain(context, ...missing);
   },
 });
@@ -116,7 +127,9 @@ async function printGroup(group: Described, context: CliContext): Promise<void> 
       (({ lagMs = null }) => lagMs === null ? "?" : isTerminal ? inWords(lagMs) : lagMs),
   });
   await printTable(context, table);
-  if (isTerminal) await printMembers(group, context);
+  if (!isTerminal) return;
+  await printMembers(group, context);
+  await printEvents(group, context);
 }
 
 function heading(group: Described, { process }: CliContext): string {
@@ -124,9 +137,10 @@ function heading(group: Described, { process }: CliContext): string {
   const { groupId, state, protocolType, protocol, coordinator, members, partitions, lag } = group;
   const kind = [protocolType || "no protocol", protocol].filter((part) => part !== "").join(", ");
   const counts = `${counted(members.length, "member")}, ${counted(partitions.length, "partition")}, lag`;
-  const shade = lag > 0 ? style.yellow : style.green;
+  const isUnknown = group.findings.some(({ kind }) => kind === "no-offsets");
+  const shade = lag > 0 || isUnknown ? style.yellow : style.green;
   return `${style.bold(groupId)}  ${state}  ${style.dim(`${kind}, coordinated by broker ${coordinator}`)}\n` +
-    `${counts} ${shade(String(lag))}\n` + (partitions.length > 0 ? "\n" : "");
+    `${counts} ${shade(isUnknown ? "unknown" : String(lag))}\n` + (partitions.length > 0 ? "\n" : "");
 }
 
 async function printMembers({ members }: Described, context: CliContext): Promise<void> {
@@ -139,6 +153,8 @@ async function printMembers({ members }: Described, context: CliContext): Promis
     CLIENT: (one) => one.clientId,
     HOST: (one) => one.host,
     INSTANCE: hasStatic && ((one) => one.groupInstanceId ?? ""),
+    HEARTBEAT: members.some(({ heartbeatAgeMs }) => heartbeatAgeMs !== undefined) &&
+      (({ heartbeatAgeMs }) => heartbeatAgeMs === undefined ? "?" : `${inWords(heartbeatAgeMs)} ago`),
     "ACTIVE TASKS": hasTasks && ((one) => one.tasks?.active.join(" ") ?? ""),
     "STANDBY TASKS": hasTasks && ((one) => one.tasks?.standby.join(" ") ?? ""),
     PARTITIONS: !hasTasks &&
@@ -146,6 +162,17 @@ async function printMembers({ members }: Described, context: CliContext): Promis
         one.assigned === null
           ? "?"
           : shortPartitions(new Map(one.assigned.map(({ topic, partitions }) => [topic, partitions])))),
+  });
+  await printTable(context, table);
+}
+
+async function printEvents({ events = [] }: Described, context: CliContext): Promise<void> {
+  if (events.length === 0) return;
+  await print(context, "\n");
+  const table = tableOf(events.slice(-MAX_SHOWN_EVENTS), {
+    WHEN: ({ ageMs }) => `${inWords(ageMs)} ago`,
+    EVENT: ({ kind }) => kind,
+    DETAILS: eventDetails,
   });
   await printTable(context, table);
 }

@@ -53,13 +53,17 @@ export const listCommand = defineCommand({
         const lags = partitions?.map(({ lag }) => lag);
         return { ...group, lag: totalLag(lags ?? []), isLagComplete: isLagComplete(lags) };
       });
-      await printResult(context, await withHiddenLag(groups, { cluster, context }), {
+      const shown = groups.map((one) => ({ ...one, isLagComplete: one.isLagComplete && !one.lacksOffsets }));
+      await printResult(context, await withHiddenLag(shown, { cluster, context }), {
         GROUP: (one) => one.groupId,
         STATE: (one) => one.state,
         PROTOCOL: (one) => one.protocolType || "none",
         TYPE: (one) => one.type,
         COORDINATOR: (one) => one.coordinator,
-        LAG: (one) => one.lag ?? "-",
+        LAG: (one) =>
+          one.lag !== null && one.lacksOffsets && context.process.stdout.isTerminal
+            ? `${one.lag}?`
+            : one.lag ?? "-",
       });
       await warnOfIncompleteLag(context, groups);
       if (failure === undefined) return;

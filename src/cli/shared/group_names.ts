@@ -1,4 +1,4 @@
-/** Shared by the group commands: names of groups and members, and partitions in readable form. */
+/** Shared by the group commands: names of groups, and partitions in readable form. */
 
 import type { TopicPartitions } from "../../client/group/consumer_protocol.ts";
 import { UsageError } from "../../core/errors.ts";
@@ -50,9 +50,4 @@ function ranges(numbers: readonly number[]): string {
     else found.push([number, number]);
   }
   return found.map(([first, last]) => first === last ? `${first}` : `${first}-${last}`).join(",");
-}
-
-/** Shortens a member id for display: keeps only the first 8 digits of the UUID at its end. */
-export function shortMemberId({ memberId }: { readonly memberId: string }): string {
-  return memberId.replace(/(-[0-9a-f]{8})-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/, "$1");
 }

@@ -18,6 +18,7 @@ import { BrokerError, isConnectionError, mustSucceed, NotServedError } from "../
 import {
   CONSUMER_PROTOCOL,
   decodeAssignment,
+  decodeSubscription,
   NO_GENERATION,
   type TopicPartitions,
 } from "./consumer_protocol.ts";
@@ -81,6 +82,8 @@ export interface GroupDescription {
   readonly protocol: string;
   readonly coordinator: number;
   readonly members: readonly GroupMember[];
+  /** The topics that each member subscribes to by name. Members whose subscription is unknown are left out. */
+  readonly subscriptions?: readonly (readonly string[])[];
   /** The topology of a stream application; null for other groups. */
   readonly topology: string | null;
   /** Only in a streams group: all partitions that it must read. */
@@ -305,6 +308,10 @@ function classicGroupOf(
     protocol: protocolData,
     coordinator,
     members: members.map((member) => memberOf(member, protocolType)),
+    subscriptions: protocolType !== CONSUMER_PROTOCOL ? [] : members.flatMap(({ memberMetadata }) => {
+      const subscription = tryDecode(memberMetadata, decodeSubscription);
+      return subscription === null ? [] : [[...subscription.topics]];
+    }),
     topology: protocolType === CONSUMER_PROTOCOL
       ? topologyIn(members.map(({ memberAssignment }) => memberAssignment))
       : null,
@@ -338,6 +345,9 @@ async function assignedGroupOf(
       host: member.clientHost.replace(/^\//, ""),
       ...work.members[index]!,
     })),
+    subscriptions: group.members.flatMap((one) =>
+      "subscribedTopicNames" in one ? [one.subscribedTopicNames] : []
+    ),
     topology: null,
   };
 }
@@ -352,13 +362,14 @@ function memberOf(
     groupInstanceId,
     clientId,
     host: clientHost.replace(/^\//, ""),
-    assigned: protocolType === CONSUMER_PROTOCOL ? readAssignment(memberAssignment) : null,
+    assigned: protocolType === CONSUMER_PROTOCOL ? tryDecode(memberAssignment, decodeAssignment) : null,
   };
 }
 
-function readAssignment(bytes: Uint8Array): TopicPartitions | null {
+/** Members may send any bytes, so an unknown format gives null. */
+function tryDecode<T>(bytes: Uint8Array, decode: (bytes: Uint8Array) => T): T | null {
   try {
-    return decodeAssignment(bytes);
+    return decode(bytes);
   } catch (error) {
     if (error instanceof DecodeError) return null;
     throw error;

@@ -37,7 +37,7 @@ Deno.test("the lag of a partition without a commit", async (t) => {
   using member = await GroupMember.connect(broker.address, "g");
   await member.enter({ sessionTimeoutMs: HOUR_MS });
 
-  await t.step("counts in every view", async () => {
+  await t.step("counts in every view, and is marked as incomplete", async () => {
     for (
       const group of [
         await json("group describe g"),
@@ -45,7 +45,7 @@ Deno.test("the lag of a partition without a commit", async (t) => {
         await rest.done("GET", "/consumer-groups/g"),
       ]
     ) {
-      assert.deepEqual([group.lag, group.isLagComplete], [500, true]);
+      assert.deepEqual([group.lag, group.isLagComplete], [500, false]);
     }
     const scrape = await Scrape.of(broker.httpUrl);
     assert.deepEqual(scrape.find("sluice_group_lag_records", { group: "g" }).map(({ value }) => value), [
@@ -87,12 +87,12 @@ Deno.test("the lag of a partition without a commit", async (t) => {
       await tryProduce(producer, { topic: "t" }, batch(["v".repeat(10_000)]));
       const connections = JSON.parse((await sluice("cluster connections -o json")).stdout);
       assert.ok(connections.some((one: { isThrottled: boolean }) => one.isThrottled));
-      assert.equal((await sluice("group describe g")).stderr, "");
+      assert.doesNotMatch((await sluice("group describe g")).stderr, /warning|quota/);
     });
   });
 
   await t.step("names a quota that holds the member back", async () => {
-    assert.equal((await sluice("group describe g")).stderr, "");
+    assert.doesNotMatch((await sluice("group describe g")).stderr, /warning|quota/);
     const [{ clientId }] = (await json("group describe g")).members;
     await rest.done("PATCH", "/quotas", { clientId, limits: { consumer_byte_rate: 10 } });
     await eventually(async () => {
@@ -112,7 +112,10 @@ Deno.test("the lag of a partition without a commit", async (t) => {
     await eventually(async () => {
       for (const line of ["group describe g", "group list"]) {
         const { lag, isLagComplete } = await json(line);
-        assert.deepEqual([lag, isLagComplete, (await sluice(line)).stderr], [0, true, ""]);
+        const note = line === "group list"
+          ? ""
+          : 'note: group "g": it subscribes to a topic that does not exist: t\n';
+        assert.deepEqual([lag, isLagComplete, (await sluice(line)).stderr], [0, true, note]);
       }
       const scrape = await Scrape.of(broker.httpUrl);
       for (const name of ["lag_records", "unknown_lag_partitions", "max_lag_seconds"]) {

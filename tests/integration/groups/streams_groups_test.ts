@@ -131,7 +131,7 @@ test("streams groups: commands, REST and metrics show the tasks and the lag", as
     "streams",
     "sticky",
     2,
-    true,
+    false,
   ]);
   assert.deepEqual(group.members[0].tasks, {
     processId: "a",
@@ -141,9 +141,10 @@ test("streams groups: commands, REST and metrics show the tasks and the lag", as
   assert.equal(group.partitions.length, 3);
   const listed = (await json("list")).find(({ groupId }: { groupId: string }) => groupId === "shown");
   assert.deepEqual([listed.type, listed.lag], ["streams", 2]);
+  const withoutAge = (member: object) => ({ ...member, heartbeatAgeMs: 0 });
   assert.deepEqual(
-    (await (await fetch(`${shared.broker.httpUrl}/consumer-groups/shown`)).json()).members,
-    group.members,
+    (await (await fetch(`${shared.broker.httpUrl}/consumer-groups/shown`)).json()).members.map(withoutAge),
+    group.members.map(withoutAge),
   );
   await eventually(async () => {
     const page = await (await fetch(`${shared.broker.httpUrl}/metrics`)).text();
@@ -293,7 +294,7 @@ test("streams groups: a request to shut down is shown until the group is empty",
   const a = await threadOf(client, "ending", { topology });
   const b = await threadOf(client, "ending", { topology, memberId: "b" });
   for (const thread of [a, b]) await thread.beat(client);
-  assert.equal((await sluice("describe ending")).stderr, "");
+  assert.doesNotMatch((await sluice("describe ending")).stderr, /warning|shutdown/);
   await a.beat(client, { memberEpoch: -1, shutdownApplication: true });
   assert.match(
     (await sluice("describe ending")).stderr,

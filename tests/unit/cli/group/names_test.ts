@@ -2,9 +2,10 @@
 
 import assert from "node:assert/strict";
 import { membersInWords } from "../../../../src/admin/groups/change.ts";
-import { parseChosenTopic, shortMemberId, shortPartitions } from "../../../../src/cli/shared/group_names.ts";
+import { parseChosenTopic, shortPartitions } from "../../../../src/cli/shared/group_names.ts";
 import { parseResetPosition } from "../../../../src/cli/group/reset_position.ts";
 import { UsageError } from "../../../../src/core/errors.ts";
+import { shortMemberId } from "../../../../src/core/text/member_ids.ts";
 
 Deno.test("group names: topics with and without partitions", () => {
   assert.deepEqual(parseChosenTopic("orders"), { topic: "orders", partitions: [] });

@@ -16,6 +16,7 @@ import { beat, groups as known, history, latestRate } from "../../state/live.ts"
 import { hrefOf, route } from "../../state/route.ts";
 import { type GroupView, groupViews, whyGroupsAreMissing } from "../../state/view.ts";
 import { DeleteGroup, DeleteOffsets, RedriveGroup, ResetGroup } from "./group_reset.tsx";
+import { GroupEvents } from "./group_events.tsx";
 import { GroupJobs } from "./group_jobs.tsx";
 import { GroupStores } from "./group_stores.tsx";
 import { GroupTopology } from "./group_topology.tsx";
@@ -26,6 +27,7 @@ import { useResponse } from "../../state/response.ts";
 import { type OutputOf } from "../../../../../admin/operation.ts";
 import { type describeGroup } from "../../../../../admin/groups/describe.ts";
 import { groupRateSeries } from "../../../history/series_names.ts";
+import { inWords } from "../../../../../core/text/durations.ts";
 
 function ownerOf(group: GroupView, topic: string, partition: number): string {
   const owners = group.members.filter(({ assigned }) =>
@@ -34,7 +36,7 @@ function ownerOf(group: GroupView, topic: string, partition: number): string {
   return owners.length > 1 ? plural(owners.length, "member") : owners[0]?.clientId ?? UNKNOWN;
 }
 
-/** How often the ages of the next records are read, in milliseconds. */
+/** How often the findings, the events and the ages of the next records are read, in milliseconds. */
 const AGES_MS = 10_000;
 
 type Described = OutputOf<typeof describeGroup>;
@@ -115,7 +117,8 @@ function taskColumn(head: string, role: "active" | "standby") {
   return { head, class: "wrap", cell };
 }
 
-function Members({ group: { members, type } }: { group: GroupView }) {
+function Members({ group: { members, type }, response }: { group: GroupView; response: Described | null }) {
+  const heartbeats = new Map(response?.members.map((one) => [one.memberId, one.heartbeatAgeMs]));
   if (members.length === 0) {
     return (
       <Empty title="No members">
@@ -133,6 +136,13 @@ function Members({ group: { members, type } }: { group: GroupView }) {
       columns={[
         { head: "Client", cell: ({ clientId }) => clientId },
         { head: "Host", cell: ({ host }) => host },
+        {
+          head: "Last heartbeat",
+          cell: ({ memberId }) => {
+            const ageMs = heartbeats.get(memberId);
+            return ageMs === undefined ? UNKNOWN : `${inWords(ageMs)} ago`;
+          },
+        },
         ...type === "streams"
           ? [taskColumn("Active tasks", "active"), taskColumn("Standby tasks", "standby")]
           : [],
@@ -157,14 +167,19 @@ function Members({ group: { members, type } }: { group: GroupView }) {
 
 function GroupBody({ group }: { group: GroupView }) {
   const { groupId, members, assignor, coordinator } = group;
-  const address = group.lag > 0 || group.type === "streams"
-    ? `${path("consumer-groups", groupId)}?times=true`
-    : null;
-  const { response, problem } = useResponse<Described>(address, { everyMs: AGES_MS });
+  const address = `${path("consumer-groups", groupId)}?times=true`;
+  const { response, problem } = useResponse<Described>(address, {
+    everyMs: AGES_MS,
+    after: `${group.state} ${members.length} ${group.lag > 0}`,
+  });
+  const isLagUnknown = response?.findings.some(({ kind }) => kind === "no-offsets") ?? false;
   const throttled = response?.throttledMembers.length ?? 0;
   return (
     <div class="stack">
       {response?.problems?.map((text) => <Note key={text} tone="bad">{text}</Note>)}
+      {response?.findings.map(({ text }) => (
+        <Note key={text}>{visible(text[0]!.toUpperCase() + text.slice(1))}.</Note>
+      ))}
       {throttled > 0 && (
         <Note>
           A quota throttles {plural(throttled, "member")} of this group.{" "}
@@ -173,7 +188,9 @@ function GroupBody({ group }: { group: GroupView }) {
       )}
       <Figures
         items={[
-          { label: "Lag", value: lagText(group, compact), unit: "records" },
+          isLagUnknown
+            ? { label: "Lag", value: "unknown", tone: "words" }
+            : { label: "Lag", value: lagText(group, compact), unit: "records" },
           { label: "Consumes", value: rate(latestRate(groupRateSeries(groupId))) },
           { label: "Members", value: members.length },
           { label: "Assignor", value: assignor === "" ? UNKNOWN : visible(assignor), tone: "words" },
@@ -206,8 +223,9 @@ function GroupBody({ group }: { group: GroupView }) {
         <Offsets group={group} response={response} problem={problem} />
       </Panel>
       <Panel title="Members" flush>
-        <Members group={group} />
+        <Members group={group} response={response} />
       </Panel>
+      <GroupEvents events={response?.events} />
     </div>
   );
 }

@@ -1,0 +1,70 @@
+/** The findings that follow from a coordinator's recent events and from the heartbeats of a group's members. */
+
+import { firstOf } from "../../../core/text/amounts.ts";
+import { inWords } from "../../../core/text/durations.ts";
+import { shortMemberId } from "../../../core/text/member_ids.ts";
+import type { GroupActivity } from "../../../protocol/own/group_activity.ts";
+import { type GroupFinding, LASTING_MS, MAX_NAMES, RECENT_MS } from "./facts.ts";
+
+/** The errors of commits that an ordinary rebalance does not cause. */
+const NOT_A_MEMBER: ReadonlySet<string | null> = new Set(["UNKNOWN_MEMBER_ID", "FENCED_INSTANCE_ID"]);
+const MANY_REBALANCES = 5;
+const REMOVE_ADVICE = '"sluice group remove-member" removes a member whose process has exited';
+
+export function* memberFindings(activity: GroupActivity): Generator<GroupFinding> {
+  yield* unresponsiveMembers(activity);
+  const recent = (wanted: string) =>
+    activity.events.filter(({ kind, ageMs }) => kind === wanted && ageMs < RECENT_MS);
+  const refusalText = (what: string, { clientId, ageMs, reason }: GroupActivity["events"][number]) =>
+    `${what} of client "${clientId}" was refused ${inWords(ageMs)} ago: ${reason}`;
+
+  const join = recent("join-refused").at(-1);
+  if (join !== undefined) {
+    const hasJoinedSince = recent("joined").some(({ clientId, ageMs }) =>
+      clientId === join.clientId && ageMs < join.ageMs
+    );
+    yield { kind: "refused-join", text: refusalText("a join", join), mayBeNormal: hasJoinedSince };
+  }
+  const commits = recent("commit-refused").filter(({ error }) => NOT_A_MEMBER.has(error));
+  if (commits.length > 0) {
+    // A consumer may send one last commit while it closes.
+    yield {
+      kind: "refused-commit",
+      text: refusalText("a commit", commits.at(-1)!),
+      mayBeNormal: commits.length === 1,
+    };
+  }
+  const rebalances = recent("rebalanced");
+  if (rebalances.length >= MANY_REBALANCES) {
+    const text =
+      `it rebalanced ${rebalances.length} times in the last ${
+        inWords(Math.max(1_000, rebalances[0]!.ageMs))
+      }; ` +
+      `the last reason was: ${rebalances.at(-1)!.reason}`;
+    yield { kind: "frequent-rebalances", text, mayBeNormal: true };
+  }
+}
+
+function* unresponsiveMembers({ members, rebalancingMs }: GroupActivity): Generator<GroupFinding> {
+  const namesOf = (some: typeof members) => firstOf(some.map(shortMemberId), MAX_NAMES);
+  const awaited = rebalancingMs < 0 ? [] : members.filter(({ isAwaited }) => isAwaited);
+  if (awaited.length > 0) {
+    const text = `its rebalance began ${inWords(rebalancingMs)} ago, and waits for ${
+      namesOf(awaited)
+    }; ${REMOVE_ADVICE}`;
+    // A rebalance of the newer protocols takes up to three heartbeat intervals of five seconds.
+    const isOverdue = rebalancingMs >= 2 * LASTING_MS ||
+      awaited.some((one) => one.heartbeatAgeMs >= LASTING_MS);
+    yield { kind: "waiting-rebalance", text, mayBeNormal: !isOverdue };
+  }
+  // Clients send at least three heartbeats in each session timeout.
+  const silent = members.filter((one) =>
+    one.heartbeatAgeMs > one.sessionTimeoutMs / 2 && !awaited.includes(one)
+  );
+  if (silent.length > 0) {
+    const text = `no heartbeat has arrived from ${namesOf(silent)} for ${
+      inWords(silent[0]!.heartbeatAgeMs)
+    }; ${REMOVE_ADVICE}`;
+    yield { kind: "silent-members", text, mayBeNormal: false };
+  }
+}

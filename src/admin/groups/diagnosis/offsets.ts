@@ -1,0 +1,97 @@
+/** The findings that follow from a group's committed offsets. */
+
+import type { Cluster } from "../../../client/cluster.ts";
+import { CONSUMER_PROTOCOL } from "../../../client/group/consumer_protocol.ts";
+import { boundsOf, type PartitionLag } from "../../../client/group/lag.ts";
+import { SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
+import { keyOf } from "../../../client/group/topic_partitions.ts";
+import type { TopicPartition } from "../../../client/leaders.ts";
+import { firstOf } from "../../../core/text/amounts.ts";
+import { type GroupFacts, type GroupFinding, isSettled, MAX_NAMES } from "./facts.ts";
+
+interface GroupLags {
+  readonly protocolType: string;
+  readonly state: string;
+  readonly partitions: readonly PartitionLag[];
+}
+
+/**
+ * Returns, for each group, the partitions of its topics that have records but no committed offset. Only the client's
+ * `auto.offset.reset` says whether those records will be read. The metadata of the topics must be cached.
+ */
+export async function uncommittedPartitions(
+  cluster: Cluster,
+  groups: readonly GroupLags[],
+): Promise<TopicPartition[][]> {
+  const unlisted = groups.map(({ protocolType, partitions }) => {
+    if (protocolType === SHARE_PROTOCOL) return [];
+    const listed = new Set(partitions.map(keyOf));
+    return [...new Set(partitions.map(({ topic }) => topic))]
+      .flatMap((topic) =>
+        cluster.known(topic)?.partitions.map(({ index }) => ({ topic, partition: index })) ?? []
+      )
+      .filter((place) => !listed.has(keyOf(place)));
+  });
+  const boundsAt = await boundsOf(cluster, [
+    ...new Map(unlisted.flat().map((one) => [keyOf(one), one])).values(),
+  ]);
+  const mayHaveRecords = (place: TopicPartition) => {
+    const bounds = boundsAt(place);
+    return bounds === undefined || bounds.end > bounds.start;
+  };
+  return groups.map(({ partitions }, index) => [
+    ...partitions.filter(({ committedOffset, lag }) => committedOffset === null && (lag ?? 0) > 0),
+    ...unlisted[index]!.filter(mayHaveRecords),
+  ]);
+}
+
+/** Whether a group's lag is unknown because offsets are missing. A stopped group without any names no topics. */
+export function lacksOffsets(
+  { protocolType, state, partitions }: GroupLags,
+  uncommitted: readonly TopicPartition[],
+): boolean {
+  const commitsOffsets = protocolType === CONSUMER_PROTOCOL || protocolType === "streams";
+  return uncommitted.length > 0 || (commitsOffsets && state === "Empty" && partitions.length === 0);
+}
+
+export function* offsetFindings(facts: GroupFacts): Generator<GroupFinding> {
+  const { description, partitions, uncommitted } = facts;
+  const namesOf = (places: readonly TopicPartition[]) => firstOf(places.map(keyOf), MAX_NAMES);
+  const committed = partitions.filter(({ committedOffset }) => committedOffset !== null);
+  if (lacksOffsets({ ...description, partitions }, uncommitted)) {
+    const where = committed.length > 0 ? ` for ${namesOf(uncommitted)}` : "";
+    const text =
+      `it has no committed offsets${where}, so its lag is unknown; its consumers have not committed yet, ` +
+      "or skip the existing records because of auto.offset.reset=latest";
+    yield { kind: "no-offsets", text, mayBeNormal: committed.length > 0 || !isSettled(facts) };
+  }
+  if (
+    description.members.length > 0 && partitions.length > 0 &&
+    partitions.every(({ endOffset }) => endOffset === 0)
+  ) {
+    const topics = firstOf([...new Set(partitions.map(({ topic }) => topic))], MAX_NAMES);
+    const text =
+      `no record has been produced to ${topics} yet; check that the producers use the same topic name`;
+    yield { kind: "empty-topics", text, mayBeNormal: true };
+  }
+  if (description.protocolType === SHARE_PROTOCOL) return;
+
+  const known = committed.filter(({ endOffset, lag }) => endOffset !== null && lag !== null);
+  const ahead = known.filter((one) => one.committedOffset! > one.endOffset!);
+  if (ahead.length > 0) {
+    const text = `its committed offset is beyond the end of ${
+      namesOf(ahead)
+    }; correct it with "sluice group reset"`;
+    yield { kind: "offset-beyond-end", text, mayBeNormal: false };
+  }
+  // The lag does not count deleted records.
+  const overtaken = known.filter((one) => Number(one.committedOffset) + one.lag! < one.endOffset!);
+  if (overtaken.length > 0) {
+    const text =
+      `its committed offset is before the start of ${
+        namesOf(overtaken)
+      }, whose older records were deleted; ` +
+      "auto.offset.reset decides where it continues";
+    yield { kind: "offset-before-start", text, mayBeNormal: true };
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * The check of `sluice doctor` for groups whose consumers may receive no records. The findings are notes, because the
+ * cause lies in an application and not in the cluster. A healthy group gets no finding.
+ */
+
+import type { ClusterOverview } from "../../client/admin/overview.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { activitiesOf } from "../../client/group/activity.ts";
+import { describeGroups, listGroups } from "../../client/group/group_admin.ts";
+import { lagsOf } from "../../client/group/lag.ts";
+import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
+import { messageOf } from "../../core/errors.ts";
+import { diagnose } from "../groups/diagnosis/diagnose.ts";
+import { RECENT_MS } from "../groups/diagnosis/facts.ts";
+import type { Finding } from "./finding.ts";
+
+const MAX_GROUPS = 1_000;
+const MAX_FINDINGS = 20;
+
+const note = (check: string, detail: string): Finding => ({ status: "note", check, detail });
+
+export async function groupFindings(cluster: Cluster, { totals }: ClusterOverview): Promise<Finding[]> {
+  // Requests would wait for the offline partitions.
+  if (totals.offline > 0) return [note("groups", "not checked while partitions are offline")];
+  try {
+    const findings = await checkGroups(cluster);
+    const more = findings.length - MAX_FINDINGS;
+    if (more <= 0) return findings;
+    return [
+      ...findings.slice(0, MAX_FINDINGS),
+      note("groups", `${more} more findings; see "sluice group describe"`),
+    ];
+  } catch (error) {
+    return [note("groups", `cannot be checked: ${messageOf(error)}`)];
+  }
+}
+
+async function checkGroups(cluster: Cluster): Promise<Finding[]> {
+  const all = await listGroups(cluster);
+  const active = all.filter(({ state }) => state !== "Empty");
+  const listed = [...active, ...all.filter(({ state }) => state === "Empty")].slice(0, MAX_GROUPS);
+  const activities = await activitiesOf(cluster, listed, { maxAgeMs: RECENT_MS });
+  // A group whose only consumer keeps dropping out is empty much of the time.
+  const inUse = listed.filter(({ groupId, state }) =>
+    state !== "Empty" || activities.get(groupId)?.events.length
+  );
+  const described = await describeGroups(cluster, inUse);
+  // The offsets of share groups would cost a request for each group.
+  const reading = inUse.filter(({ state, protocolType }) =>
+    state !== "Empty" && protocolType !== SHARE_PROTOCOL
+  );
+  const lags = new Map(
+    (await lagsOf(cluster, reading, described)).map((one, index) => [reading[index]!.groupId, one]),
+  );
+  const groups = Array.from(described, ([groupId, description]) => ({
+    description,
+    partitions: lags.get(groupId) ?? [],
+    activity: activities.get(groupId),
+  }));
+  const findings = (await diagnose(cluster, groups)).flatMap((found, index) =>
+    found.filter(({ mayBeNormal }) => !mayBeNormal).map(({ text }) =>
+      note(`group ${groups[index]!.description.groupId}`, text)
+    )
+  );
+  if (active.length <= MAX_GROUPS) return findings;
+  return [{
+    status: "ok",
+    check: "groups",
+    detail: `only ${MAX_GROUPS} of ${active.length} active groups were checked`,
+  }, ...findings];
+}

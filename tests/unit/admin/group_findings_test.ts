@@ -1,0 +1,137 @@
+/** Which findings a group gets, and which of them `doctor` reports. */
+
+import assert from "node:assert/strict";
+import type { GroupFacts, GroupFinding } from "../../../src/admin/groups/diagnosis/facts.ts";
+import { memberFindings } from "../../../src/admin/groups/diagnosis/members.ts";
+import { offsetFindings } from "../../../src/admin/groups/diagnosis/offsets.ts";
+import { subscriptionFindings } from "../../../src/admin/groups/diagnosis/subscriptions.ts";
+import { transactionFindings } from "../../../src/admin/groups/diagnosis/transactions.ts";
+import type { PartitionLag } from "../../../src/client/group/lag.ts";
+import type { GroupActivity } from "../../../src/protocol/own/group_activity.ts";
+
+/** The kinds of findings. Those that `doctor` omits are in parentheses. */
+const kindsOf = (findings: Iterable<GroupFinding>) =>
+  Array.from(findings, ({ kind, mayBeNormal }) => mayBeNormal ? `(${kind})` : kind).join(" ");
+
+const event = (kind: string, ageMs: number, error: string | null = null) => ({
+  kind,
+  ageMs,
+  error,
+  memberId: "m",
+  clientId: "c",
+  reason: "",
+  durationMs: -1,
+});
+
+const activityWith = (fields: Partial<GroupActivity>): GroupActivity => ({
+  errorCode: 0,
+  groupId: "g",
+  rebalancingMs: -1,
+  members: [],
+  events: [],
+  ...fields,
+});
+
+const partitionAt = (committedOffset: number | null, lag: number): PartitionLag => ({
+  topic: "t",
+  partition: 0,
+  committedOffset,
+  endOffset: 10,
+  lag,
+  metadata: "",
+  memberId: "m0",
+});
+
+/** A stable group whose members have the given partitions of the topic `t`. */
+function groupWith(assignments: number[][], fields: Partial<GroupFacts["description"]> = {}): GroupFacts {
+  const members = assignments.map((partitions, index) => ({
+    memberId: `m${index}`,
+    groupInstanceId: null,
+    clientId: "c",
+    host: "h",
+    assigned: new Map([["t", partitions]]),
+  }));
+  const description = {
+    groupId: "g",
+    state: "Stable",
+    protocolType: "consumer",
+    protocol: "range",
+    coordinator: 1,
+    topology: null,
+    members,
+    subscriptions: members.map(() => ["t"]),
+    ...fields,
+  };
+  return { description, partitions: [], uncommitted: [], activity: undefined };
+}
+
+Deno.test("refusals are reported while they are recent, unless an ordinary rebalance causes them", () => {
+  const found = (...events: GroupActivity["events"]) => kindsOf(memberFindings(activityWith({ events })));
+  const commit = (error: string) => event("commit-refused", 1_000, error);
+  assert.equal(found(commit("ILLEGAL_GENERATION"), commit("REBALANCE_IN_PROGRESS")), "");
+  assert.equal(found(commit("UNKNOWN_MEMBER_ID")), "(refused-commit)");
+  assert.equal(found(commit("UNKNOWN_MEMBER_ID"), commit("UNKNOWN_MEMBER_ID")), "refused-commit");
+  assert.equal(found(event("join-refused", 9_000)), "refused-join");
+  assert.equal(found(event("join-refused", 9_000), event("joined", 1_000)), "(refused-join)");
+  assert.equal(found(event("join-refused", 400_000)), "");
+  assert.equal(found(...Array(5).fill(event("rebalanced", 1_000))), "(frequent-rebalances)");
+});
+
+Deno.test("a member is reported once its heartbeats are overdue", () => {
+  const found = (heartbeatAgeMs: number, rebalancingMs: number) => {
+    const members = [{ memberId: "m", heartbeatAgeMs, sessionTimeoutMs: 45_000, isAwaited: true }];
+    return kindsOf(memberFindings(activityWith({ members, rebalancingMs })));
+  };
+  assert.deepEqual(
+    [found(-1, -1), found(15_000, -1), found(30_000, -1), found(2_000, 2_000), found(30_000, 2_000)],
+    ["", "", "silent-members", "(waiting-rebalance)", "waiting-rebalance"],
+  );
+});
+
+Deno.test("subscriptions are compared with the topics that the user may see", () => {
+  const found = (...group: Parameters<typeof groupWith>) =>
+    kindsOf(subscriptionFindings(groupWith(...group), new Map([["t", 2], ["other", 1], ["missing", 0]])));
+  assert.equal(found([[0], [1]]), "");
+  assert.equal(found([[0], [1], []]), "idle-members");
+  assert.equal(found([[0], [1], []], { protocol: "stream" }), "");
+  assert.equal(found([[0], []], { state: "Reconciling" }), "");
+  assert.equal(found([[0, 1]], { subscriptions: [["t", "missing"]] }), "missing-topic");
+  assert.equal(found([[0], [1]], { subscriptions: [["t"], ["t", "hidden"]] }), "");
+  assert.equal(
+    found([[0], [1]], { subscriptions: [["t"], ["other"]] }),
+    "(different-subscriptions) unassigned-partitions",
+  );
+});
+
+Deno.test("offsets are reported if they are out of range, or missing after the group had time to commit", () => {
+  const found = (partition: PartitionLag, stableMs = 60_000) =>
+    kindsOf(offsetFindings({
+      ...groupWith([[0]]),
+      partitions: [partition],
+      uncommitted: partition.committedOffset === null ? [partition] : [],
+      activity: activityWith({ events: [event("rebalanced", stableMs)] }),
+    }));
+  assert.equal(found(partitionAt(4, 6)), "");
+  assert.equal(found(partitionAt(4, 2)), "(offset-before-start)");
+  assert.equal(found(partitionAt(11, 0)), "offset-beyond-end");
+  assert.equal(found(partitionAt(null, 10)), "no-offsets");
+  assert.equal(found(partitionAt(null, 10), 3_000), "(no-offsets)");
+});
+
+Deno.test("a transaction is reported only for a group that has not read past it", () => {
+  const holds = [{ topic: "t", partition: 0, offset: 4, waiting: 6 }];
+  const transactions = [{ transactionalId: "x", producerId: 1, startMs: 0, timeoutMs: 60_000, holds }];
+  const found = (offset: number, nowMs: number) =>
+    kindsOf(
+      transactionFindings([partitionAt(offset, 10 - offset)], {
+        stableOffsets: new Map([["t-0", 4]]),
+        transactions,
+        nowMs,
+      }),
+    );
+  assert.deepEqual([found(4, 3_000), found(4, 30_000), found(5, 30_000)], [
+    "(open-transaction)",
+    "open-transaction",
+    "",
+  ]);
+});
