@@ -85,7 +85,7 @@ _sluice() {
   case $last:${typed[1]} in
     1:*) words="broker controller topic produce consume work group mirror schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor telemetry context demo help completions --help --version" ;;
     2:topic) words="create list describe producers clone analyze alter delete trim accept-loss --help" ;;
-    2:group) words="list describe reset delete redrive jobs cancel-job run-job clone export import --help" ;;
+    2:group) words="list describe reset delete remove-member redrive jobs cancel-job run-job clone export import --help" ;;
     2:mirror) words="create status verify alter pause resume promote delete --help" ;;
     2:schema) words="list show register check compatibility mode delete export import --help" ;;
     2:config) words="list get set --help" ;;
@@ -501,6 +501,23 @@ __sluice_words() {
         *) case $cur in
           -*) words="--if-exists --topic --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names group) ;;
+        esac ;;
+      esac ;;
+    "group remove-member")
+      case $prev in
+        --context) names=$(__sluice_names context) ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) __sluice_client_configs ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        -o | --output) words="table json" ;;
+        *) case $cur in
+          -*) words="--all --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          *) : ;;
         esac ;;
       esac ;;
     "group redrive")
@@ -1534,6 +1551,9 @@ __sluice_words() {
     "cluster log-level")
       case $prev in
         --broker) : ;;
+        --client-id) : ;;
+        --topic) names=$(__sluice_names topic) ;;
+        --group) names=$(__sluice_names group) ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
@@ -1545,7 +1565,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--broker --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--broker --client-id --topic --group --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) words="trace debug info warning error" ;;
         esac ;;
       esac ;;

@@ -26,6 +26,7 @@ import * as groupChanges from "./groups/change.ts";
 import * as groups from "./groups/describe.ts";
 import * as jobs from "./groups/jobs.ts";
 import * as redrive from "./groups/redrive.ts";
+import * as groupMembers from "./groups/remove_members.ts";
 import * as groupTransfers from "./groups/transfer.ts";
 import * as health from "./health/operations.ts";
 import * as mirrorChanges from "./mirrors/change.ts";
@@ -45,6 +46,7 @@ const files: readonly object[] = [
   topicDeletions,
   groups,
   groupChanges,
+  groupMembers,
   groupTransfers,
   redrive,
   jobs,

@@ -87,6 +87,11 @@ export const catalog: Group = {
         () => import("./group/reset.ts"),
       ),
       command("delete", "Delete groups without members", () => import("./group/delete.ts")),
+      {
+        name: "remove-member",
+        brief: "Remove members from a group, such as killed consumers",
+        load: async () => (await import("./group/remove_member.ts")).removeMemberCommand,
+      },
       operation(
         "redrive",
         "Requeue the dead-letter records of a share group",

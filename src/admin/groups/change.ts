@@ -184,7 +184,8 @@ async function hasChangelogs(cluster: Cluster, { internalTopics }: GroupDescript
   return topics.some(({ partitions }) => partitions.length > 0);
 }
 
-const HAS_MEMBERS = "the group has active members; stop its consumers first";
+const STOP_MEMBERS = 'stop its consumers first, and remove killed ones with "sluice group remove-member"';
+const HAS_MEMBERS = `the group has active members; ${STOP_MEMBERS}`;
 const COMMIT_REFUSALS: Readonly<Record<number, string>> = {
   [ErrorCode.UNKNOWN_MEMBER_ID]: HAS_MEMBERS,
   [ErrorCode.NON_EMPTY_GROUP]: HAS_MEMBERS,
@@ -302,7 +303,11 @@ export const deleteGroup = changeOperation({
     const admin = new GroupAdmin(cluster, group);
     const action = `cannot delete group "${group}"`;
     const refuseMembers = ({ members }: GroupDescription) =>
-      new BrokerError(action, ErrorCode.NON_EMPTY_GROUP, `it has ${membersInWords(members)}`);
+      new BrokerError(
+        action,
+        ErrorCode.NON_EMPTY_GROUP,
+        `it has ${membersInWords(members)}; ${STOP_MEMBERS}`,
+      );
     const run = async () => {
       const outcome = await admin.delete();
       if (outcome.errorCode === ErrorCode.NON_EMPTY_GROUP) throw refuseMembers(await admin.describe());
@@ -359,7 +364,7 @@ export const deleteGroupOffsets = changeOperation({
       throw new BrokerError(
         `cannot ${action}`,
         ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC,
-        `it has ${membersInWords(readers)}`,
+        `it has ${membersInWords(readers)}; ${STOP_MEMBERS}`,
       );
     }
     const changes = committed.map((one): Change => (
@@ -395,7 +400,7 @@ function refuseActive({ groupId, state, members }: GroupDescription): void {
   throw new BrokerError(
     `cannot reset group "${groupId}"`,
     ErrorCode.NON_EMPTY_GROUP,
-    `it is ${state} with ${membersInWords(members)}; stop its consumers first`,
+    `it is ${state} with ${membersInWords(members)}; ${STOP_MEMBERS}`,
   );
 }
 

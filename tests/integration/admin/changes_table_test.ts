@@ -72,6 +72,7 @@ const TESTED_ELSEWHERE = {
   "cluster_commands_test.ts": ["quorum", "elect", "balance", "upgrade"].map((name) => `cluster ${name}`),
   "log_directories_test.ts": ["cluster disks"],
   "client_telemetry_test.ts": ["telemetry unsubscribe"],
+  "remove_member_test.ts": ["group remove-member"],
   "damage_test.ts": ["topic accept-loss"],
   "schema_plans_test.ts": ["register", "compatibility", "mode", "delete", "import"].map((name) =>
     `schema ${name}`

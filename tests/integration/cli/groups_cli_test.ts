@@ -218,7 +218,10 @@ cliTest("reset and delete refuse a group that is in use, and say who is in it", 
   );
   const deleted = await sluice("group", "delete", group, "no-such-group");
   assert.equal(deleted.code, 1);
-  assert.match(deleted.stderr, /it has 1 member: sluice-cli \(127\.0\.0\.1\) \(NON_EMPTY_GROUP\)/);
+  assert.match(
+    deleted.stderr,
+    /it has 1 member: sluice-cli \(127\.0\.0\.1\); .*remove-member" \(NON_EMPTY_GROUP\)/,
+  );
   assert.match(deleted.stderr, /there is no such group \(GROUP_ID_NOT_FOUND\)/);
   child.kill("SIGINT");
   reader.releaseLock();
