@@ -1,0 +1,173 @@
+/** The broker logs refusals, new topics, deletions and transaction aborts with their causes, and requests at `trace`. */
+
+import assert from "node:assert/strict";
+import { produce } from "../../../src/protocol/messages/00_produce.ts";
+import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
+import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
+import { saslHandshake } from "../../../src/protocol/messages/17_sasl_handshake.ts";
+import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
+import { addOffsetsToTxn } from "../../../src/protocol/messages/25_add_offsets_to_txn.ts";
+import { batch } from "../../harness/batches.ts";
+import { becomes, eventually } from "../../harness/eventually.ts";
+import { GroupMember } from "../../harness/group_member.ts";
+import { openTransaction } from "../../harness/open_transaction.ts";
+import { createTopic, produceTo, setConfigs, tryFetch, tryProduce } from "../../harness/requests.ts";
+import type { WireClient } from "../../harness/wire.ts";
+import { loggedBroker, LONG_SESSION } from "./logged_broker.ts";
+
+const { shared, test, lines, logged, run, sluice } = loggedBroker({
+  "log.initial.task.delay.ms": 0,
+  "log.retention.check.interval.ms": 200,
+  "log.retention.ms": -1,
+  "transaction.abort.timed.out.transaction.cleanup.interval.ms": 100,
+});
+
+let markers = 0;
+
+/** Waits until all earlier lines have arrived, by causing one more line. */
+async function flushLog(client: WireClient): Promise<void> {
+  const topic = `marker-${markers++}`;
+  await client.send(metadata, 12, { topics: [{ name: topic }], allowAutoTopicCreation: false });
+  await logged({ topic, error: "UNKNOWN_TOPIC_OR_PARTITION" });
+}
+
+test("a steady producer, a steady consumer and the tools cause no lines", async (client) => {
+  await createTopic(client, "t");
+  using member = await GroupMember.connect(shared.address, "steady");
+  await member.enter(LONG_SESSION);
+  await flushLog(client);
+  const before = lines().length;
+  for (let offset = 0; offset < 20; offset++) {
+    await produceTo(client, { topic: "t" }, batch(["v"]));
+    await tryFetch(client, { topic: "t" }, offset);
+    assert.deepEqual([await member.beat(), await member.commit("t", { 0: offset + 1 })], ["NONE", ["NONE"]]);
+  }
+  assert.doesNotMatch((await run("doctor")).stdout, /^\w+ +group/m);
+  assert.equal((await sluice("group describe steady")).stderr, "");
+  await sluice("export");
+  await flushLog(client);
+  // A busy machine may pause the broker.
+  const added = lines().slice(before).filter((line) => !("pausedMs" in line));
+  assert.deepEqual(added.slice(0, -1), []);
+});
+
+test("a topic that is created by a typo is logged with the similar name", async (client) => {
+  await createTopic(client, "invoices");
+  await client.send(metadata, 12, { topics: [{ name: "invoces" }], allowAutoTopicCreation: true });
+  await logged({
+    level: "info",
+    topic: "invoces",
+    similarTo: "invoices",
+    clientId: "wire-test",
+    reason: /auto\.create/,
+  });
+});
+
+test("retention names the config that deletes records", async (client) => {
+  for (const [name, value] of [["retention.ms", "86400000"], ["retention.bytes", "0"]] as const) {
+    await createTopic(client, name, { configs: { [name]: value } });
+    await produceTo(client, { topic: name }, batch([{ value: "v", timestamp: Date.UTC(2020, 0) }]));
+    await logged({
+      message: "retention deleted records",
+      topic: name,
+      partition: 0,
+      reason: new RegExp(`${name}=${value}`),
+    });
+  }
+});
+
+test("a repeated refusal is logged once, with its cause", async (client) => {
+  await createTopic(client, "small", { configs: { "max.message.bytes": "100" } });
+  for (let count = 0; count < 20; count++) {
+    await tryProduce(client, { topic: "small" }, batch(["v".repeat(200)]));
+  }
+  await tryFetch(client, { topic: "small" }, 99);
+  await client.send(saslHandshake, 1, { mechanism: "PLAIN" });
+  await logged({ error: "OFFSET_OUT_OF_RANGE", topic: "small", partition: 0, offset: 99 });
+  await logged({ mechanism: "PLAIN", listener: "PLAINTEXT", reason: /does not use SASL/ });
+  assert.equal(lines({ level: "info", topic: "small", reason: /max\.message\.bytes/ }).length, 1);
+});
+
+test("a refusal with acks=0 is logged, with the name of its topic id", async (client) => {
+  const topicId = await createTopic(client, "keyed", { configs: { "cleanup.policy": "compact" } });
+  const topicData = [{ topicId, partitionData: [{ index: 0, records: batch(["v"]) }] }];
+  await client.sendOnly(produce, 13, { acks: 0, timeoutMs: 1_000, topicData });
+  await logged({ error: "INVALID_RECORD", topic: "keyed", acks: 0, reason: /requires a key/ });
+});
+
+test("names stay text, and a refused broker config is not quoted", async (client) => {
+  const name = 'x"}\n{"message":"forged';
+  await client.send(metadata, 12, { topics: [{ name }], allowAutoTopicCreation: false });
+  await logged({ topic: name });
+  assert.match(await setConfigs(client, { broker: "" }, { "max.connections": "hunter2" }) ?? "", /hunter2/);
+  await logged({ api: "IncrementalAlterConfigs", message: "refused a request" });
+  assert.doesNotMatch(shared.broker.stderr, /hunter2/);
+});
+
+test("an abort for a timeout is logged", async (client) => {
+  const transactionalId = "slow";
+  await client.send(findCoordinator, 4, { keyType: 1, coordinatorKeys: [transactionalId] });
+  await eventually(async () => {
+    const producer = await client.send(initProducerId, 4, { transactionalId, transactionTimeoutMs: 1 });
+    assert.equal(
+      (await client.send(addOffsetsToTxn, 3, { ...producer, transactionalId, groupId: "g" })).errorCode,
+      0,
+    );
+  });
+  await logged({
+    message: "aborted a transaction",
+    transactionalId,
+    client: /^wire-test/,
+    reason: /transaction\.timeout\.ms=1$/,
+  });
+});
+
+test("a takeover of a transactional id names both clients", async (client) => {
+  await createTopic(client, "fenced");
+  await openTransaction(client, "fenced", { transactionalId: "shared" });
+  await sluice("transaction abort shared");
+  for (const message of [/^aborted/, /^fenced/]) {
+    await logged({ message, transactionalId: "shared", client: /^wire-test/, reason: /^sluice-cli/ });
+  }
+});
+
+test("the request log has each request that matches its filter, without record contents", async (client) => {
+  await createTopic(client, "traced");
+  using member = await GroupMember.connect(shared.address, "tracers");
+  const tracedWith = async (level: string) => {
+    await sluice(`cluster log-level ${level}`);
+    await flushLog(client);
+    const wanted = { level: "trace", clientId: "wire-test", api: /Produce|Heartbeat/ };
+    const before = lines(wanted).length;
+    await produceTo(client, { topic: "traced" }, batch(["confidential"]), { acks: 1 });
+    await member.beat();
+    await flushLog(client);
+    return lines(wanted).slice(before).map((line) => line["api"]);
+  };
+  assert.deepEqual(await tracedWith("trace --topic traced"), ["Produce"]);
+  assert.equal(JSON.parse((await sluice("cluster log-level -o json")).stdout)[0].topic, "traced");
+  assert.deepEqual(await tracedWith("trace --group tracers --client-id wire-test"), ["Heartbeat"]);
+  assert.deepEqual(await tracedWith("trace --client-id other"), []);
+  assert.deepEqual(await tracedWith("trace"), ["Produce", "Heartbeat"]);
+  assert.deepEqual(await tracedWith("info"), []);
+  await logged({
+    api: "Produce",
+    version: 12,
+    acks: 1,
+    topics: "traced",
+    offsets: "traced-0@0",
+    durationMs: /^\d/,
+  });
+  await logged({ api: "Heartbeat", group: "tracers", errors: "UNKNOWN_MEMBER_ID" });
+  assert.doesNotMatch(shared.broker.stderr, /confidential/);
+  assert.equal((await run("cluster log-level debug --topic traced")).code, 2);
+});
+
+test("a quota that throttles a client is logged", async (client) => {
+  await createTopic(client, "throttled");
+  await sluice("quota add --client-id wire-test producer_byte_rate=10000");
+  await becomes(async () => {
+    await produceTo(client, { topic: "throttled" }, batch(["v".repeat(5_000)]));
+    return lines({ quota: "producer_byte_rate", clientId: "wire-test" }).length > 0;
+  }, true);
+});

@@ -1,0 +1,107 @@
+/** The log, `group describe` and `doctor` explain why a consumer receives no records. */
+
+import assert from "node:assert/strict";
+import { batch } from "../../harness/batches.ts";
+import { eventually } from "../../harness/eventually.ts";
+import { GroupMember, subscriptionTo } from "../../harness/group_member.ts";
+import { commitTransaction, openTransaction } from "../../harness/open_transaction.ts";
+import { createTopic, produceTo } from "../../harness/requests.ts";
+import { loggedBroker, LONG_SESSION } from "./logged_broker.ts";
+
+const { shared, test, logged, run, sluice, describe } = loggedBroker({ "group.min.session.timeout.ms": 100 });
+
+// The members of the harness read the topic `t`.
+Deno.test.beforeAll(async () => void await sluice("produce t", { input: "a\nb\n" }));
+
+const notesOf = async (group: string) => (await sluice(`group describe ${group}`)).stderr;
+
+test("a consumer that exceeds its poll interval leaves a trace everywhere", async () => {
+  const group = "slow";
+  for (let round = 0; round < 2; round++) {
+    using member = await GroupMember.connect(shared.address, group);
+    await member.enter(LONG_SESSION);
+    await member.leave();
+    assert.deepEqual(await member.commit("t", { 0: 1 }), ["UNKNOWN_MEMBER_ID"]);
+  }
+  await logged({ group, message: "a member left a group", clientId: "wire-test" });
+  await logged({ group, message: "refused an offset commit", reason: /max\.poll\.interval\.ms/ });
+  const round = ["joined", "rebalanced", "left", "commit-refused"];
+  assert.deepEqual((await describe(group)).events.map(({ kind }: { kind: string }) => kind), [
+    ...round,
+    ...round,
+  ]);
+  assert.match(
+    (await sluice("group describe slow", { isTerminal: true })).stdout,
+    /rebalanced .*new member \(took \d+ ms\)/,
+  );
+  assert.match((await run("doctor")).stdout, /^note +group slow: a commit .*max\.poll\.interval\.ms/m);
+});
+
+test("a dead member is named while its group waits for it, and can be removed", async () => {
+  using dead = await GroupMember.connect(shared.address, "blocked");
+  using replacement = await GroupMember.connect(shared.address, "blocked");
+  await dead.enter(LONG_SESSION);
+  const entering = replacement.enter(LONG_SESSION);
+  const shortId = dead.memberId.slice(0, "wire-test-12345678".length);
+  await eventually(async () =>
+    assert.match(await notesOf("blocked"), new RegExp(`waits for ${shortId};.*remove-member`))
+  );
+  await sluice(`group remove-member blocked ${shortId}`);
+  await entering;
+  assert.deepEqual(replacement.members, [replacement.memberId]);
+});
+
+test("a refused join names both lists of assignors, or the allowed session timeouts", async () => {
+  using first = await GroupMember.connect(shared.address, "mixed");
+  using second = await GroupMember.connect(shared.address, "mixed");
+  await first.enter(LONG_SESSION);
+  await second.tryJoin({ sessionTimeoutMs: 5 });
+  await second.tryJoin({ protocols: [{ name: "sticky", metadata: subscriptionTo("t") }] });
+  await logged({ group: "mixed", reason: /session\.timeout\.ms=5 .*group\.min\.session\.timeout\.ms=100/ });
+  await logged({ group: "mixed", reason: /\[sticky\].*\[range\]/ });
+  assert.match(await notesOf("mixed"), /\[sticky\].*\[range\]/);
+});
+
+test("the lag of a group without offsets is unknown, while it runs and after it has stopped", async () => {
+  using member = await GroupMember.connect(shared.address, "latest");
+  await member.enter(LONG_SESSION);
+  assert.match(await notesOf("latest"), /^note: .*no committed offsets.*auto\.offset\.reset=latest\n$/);
+  assert.equal((await describe("latest")).isLagComplete, false);
+  await member.leave();
+  assert.equal((await describe("latest")).isLagComplete, false);
+});
+
+test("the lag of a stopped group is incomplete once a partition without an offset has records", async (client) => {
+  await createTopic(client, "halves", { partitions: 2 });
+  await sluice("group reset half --topic halves:0 --to end");
+  const completeness = async () => {
+    const listed = JSON.parse((await sluice("group list -o json")).stdout);
+    return [await describe("half"), ...listed].filter((one) => one.groupId === "half").map((one) =>
+      one.isLagComplete
+    );
+  };
+  assert.deepEqual(await completeness(), [true, true]);
+  await produceTo(client, { topic: "halves", partition: 1 }, batch(["v"]));
+  assert.deepEqual(await completeness(), [false, false]);
+  assert.match(await notesOf("half"), /no committed offsets for halves-1/);
+});
+
+test("an open transaction is named until it ends", async (client) => {
+  await createTopic(client, "imports");
+  await sluice("group reset stalled --topic imports --to start");
+  const open = await openTransaction(client, "imports", { transactionalId: "importer" });
+  await eventually(async () =>
+    assert.match(await notesOf("stalled"), /transaction "importer".*imports-0 at offset 0/)
+  );
+  await commitTransaction(client, "importer", open);
+  await eventually(async () => assert.equal(await notesOf("stalled"), ""));
+});
+
+test("a subscription to a missing topic is reported", async () => {
+  using member = await GroupMember.connect(shared.address, "typo");
+  await member.enter({
+    ...LONG_SESSION,
+    protocols: [{ name: "range", metadata: subscriptionTo("t", "ordres") }],
+  });
+  assert.match((await run("doctor")).stdout, /^note +group typo: .*does not exist: ordres$/m);
+});
