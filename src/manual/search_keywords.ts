@@ -121,6 +121,7 @@ export const KEYWORDS: Readonly<Record<string, string>> = {
   "troubleshooting#a-broker-is-down":
     "broker failure, dead broker, replace broker, replace failed broker, failed broker, " +
     "broker won't start, broker crash",
+  "troubleshooting#a-consumer-receives-no-records": "consumer stuck, no messages, not consuming",
   "troubleshooting#a-disk-is-full": "disk space, disk usage",
   "troubleshooting#clients-cannot-connect": "connection refused, ECONNREFUSED",
   "troubleshooting#internal-and-external-advertised-listeners": "advertised.listeners, listeners, NAT",

@@ -101,8 +101,9 @@ follow() {
   rm followed
 }
 # Compares what stays on a terminal: without colours, and without lines of progress that were overwritten.
+# The events of a group are skipped, because their times and member ids vary.
 shows() {
-  local same='s/\r$//; s/.*\r//; s/\x1b\[[0-9;]*[A-Za-z]//g; s/ *$//; s/[0-9]\{13\}/TIME/g'
+  local same='s/\r$//; s/.*\r//; s/\x1b\[[0-9;]*[A-Za-z]//g; s/ *$//; s/[0-9]\{13\}/TIME/g; /^WHEN  *EVENT/,$d'
   diff <(printf %s "$2" | sed "$same") <(script -qec "stty cols 120; $1" /dev/null </dev/null | sed "$same; $ a\\")
 }
 eventually() { for _ in $(seq 300); do "$@" >/dev/null 2>&1 && return; sleep 0.2; done; "$@"; }
