@@ -62,9 +62,10 @@ export class RequestLog {
     if (isFromNode(context) || api.key === findSchema.key) return;
     const counts = new Map<number, number>();
     errorVisitorOf(api.response)(response, (code) => counts.set(code, (counts.get(code) ?? 0) + 1));
-    // Sluice's tools look up optional topics all the time, and report a missing topic themselves.
-    if (api.key === metadata.key && isSluiceClient(context.connection)) {
-      counts.delete(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+    // Sluice's tools routinely look up or create optional topics, and report these errors where they matter.
+    if (isSluiceClient(context.connection)) {
+      counts.delete(ErrorCode.TOPIC_ALREADY_EXISTS);
+      if (api.key === metadata.key) counts.delete(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     }
     for (const [code, count] of counts) {
       if (isLoggedRefusal(api, code)) this.#logRefusal(call, response, { code, count });

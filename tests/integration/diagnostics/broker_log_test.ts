@@ -45,6 +45,7 @@ test("a steady producer, a steady consumer and the tools cause no lines", async 
   assert.doesNotMatch((await run("doctor")).stdout, /^\w+ +group/m);
   assert.equal((await sluice("group describe steady")).stderr, "");
   await sluice("export");
+  await sluice("topic create t --if-not-exists");
   await flushLog(client);
   // A busy machine may pause the broker.
   const added = lines().slice(before).filter((line) => !("pausedMs" in line));
