@@ -24,6 +24,14 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
       description: "Its metrics cannot be scraped. Is the process running, and can the network reach it?",
     },
     {
+      name: "SluiceBrokerDown",
+      expr: "sluice_machine_broker_up == 0",
+      lasts: "1m",
+      severity: "critical",
+      summary: "{{ $labels.instance }}: broker {{ $labels.core }} of the machine does not respond",
+      description: "It hangs, keeps crashing or is still starting. See /health and the log of the machine.",
+    },
+    {
       name: "SluiceNoActiveController",
       expr: "sum by (job) (sluice_controller_active) == 0",
       lasts: "1m",
@@ -94,7 +102,7 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
     },
     {
       name: "SluiceIsrFlaps",
-      expr: "sum by (job, instance) (rate(sluice_broker_isr_shrinks_total[10m])) > 0.1",
+      expr: "max by (job, instance) (rate(sluice_broker_isr_shrinks_total[10m])) > 0.1",
       lasts: "10m",
       severity: "warning",
       summary: "{{ $labels.instance }}: replicas leave the ISR repeatedly",
@@ -110,7 +118,7 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
     },
     {
       name: "SluiceQuorumUnstable",
-      expr: "sum by (job, instance) (increase(sluice_quorum_elections_total[10m])) > 5",
+      expr: "max by (job, instance) (increase(sluice_quorum_elections_total[10m])) > 5",
       lasts: "0m",
       severity: "warning",
       summary: "The metadata quorum changes its leader repeatedly",
@@ -180,7 +188,7 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
     },
     {
       name: "SluiceGroupRebalances",
-      expr: "sum by (job, instance) (rate(sluice_group_rebalances_total[10m])) > 0.2",
+      expr: "max by (job, instance) (rate(sluice_group_rebalances_total[10m])) > 0.2",
       lasts: "10m",
       severity: "info",
       summary: "{{ $labels.instance }}: groups rebalance repeatedly",
@@ -189,7 +197,7 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
     },
     {
       name: "SluiceProduceSlow",
-      expr: `${p99("sluice_request_duration_seconds", "job, instance", '{api="Produce"}')} > 1`,
+      expr: `${p99("sluice_request_duration_seconds", "job, instance, node_id", '{api="Produce"}')} > 1`,
       lasts: "10m",
       severity: "warning",
       summary:
@@ -227,7 +235,7 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
   "sluice-process": [
     {
       name: "SluiceEventLoopLate",
-      expr: `${p99("sluice_event_loop_delay_seconds", "job, instance")} > 0.1`,
+      expr: `${p99("sluice_event_loop_delay_seconds", "job, instance, node_id")} > 0.1`,
       lasts: "10m",
       severity: "warning",
       summary: "{{ $labels.instance }}: the event loop is {{ $value | humanizeDuration }} late",

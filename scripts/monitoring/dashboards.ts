@@ -12,6 +12,8 @@ const rate = (metric: string, by = "", labels = "") => {
   const matchers = labels === "" ? NODE : `${NODE}, ${labels}`;
   return `sum${by === "" ? "" : ` by (${by})`} (rate(${metric}{${matchers}}[$__rate_interval]))`;
 };
+/** For values that do not add up over the brokers of a machine with `--cores`. */
+const highestOfMachine = (expr: string) => `max by (instance) (${expr})`;
 const top = (count: number, expr: string) => `topk(${count}, ${expr})`;
 
 const cluster: Dashboard = {
@@ -64,7 +66,11 @@ const cluster: Dashboard = {
     {
       title: "Health and metadata",
       panels: [
-        table("Failing checks", "none", `sluice_node_check_up{${NODE}} == 0`),
+        table(
+          "Failing checks",
+          "none",
+          `sluice_node_check_up{${NODE}} == 0 or sluice_machine_broker_up{${NODE}} == 0`,
+        ),
         table("Nodes", "none", `sluice_node_info{${NODE}}`),
         lines(
           "Epoch of the metadata quorum",
@@ -77,11 +83,11 @@ const cluster: Dashboard = {
       title: "Metadata log",
       panels: [
         lines("Committed metadata", "cps", [
-          `rate(sluice_quorum_high_watermark{${NODE}}[$__rate_interval])`,
+          highestOfMachine(rate("sluice_quorum_high_watermark", "instance, node_id")),
           "{{instance}}",
         ]),
         lines("Not applied yet", "none", [
-          sum("sluice_quorum_apply_lag_records", "instance"),
+          highestOfMachine(`sluice_quorum_apply_lag_records{${NODE}}`),
           "{{instance}}",
         ]),
         lines("Commit p99", "s", [
@@ -163,7 +169,7 @@ const performance: Dashboard = {
           [sum("sluice_process_heap_used_bytes", "instance"), "{{instance}} heap"],
         ),
         lines("Event loop delay, p99", "s", [
-          percentile(0.99, "sluice_event_loop_delay_seconds", NODE, "instance"),
+          highestOfMachine(percentile(0.99, "sluice_event_loop_delay_seconds", NODE, "instance, node_id")),
           "{{instance}}",
         ]),
         lines("HTTP requests", "reqps", [rate("sluice_http_requests_total", "status"), "{{status}}"]),
@@ -294,7 +300,10 @@ const replication: Dashboard = {
     {
       title: "Metadata quorum",
       panels: [
-        lines("Elections", "cps", [rate("sluice_quorum_elections_total", "instance"), "{{instance}}"]),
+        lines("Elections", "cps", [
+          highestOfMachine(rate("sluice_quorum_elections_total", "instance, node_id")),
+          "{{instance}}",
+        ]),
         lines("Lag behind the leader", "none", [
           sum("sluice_quorum_replica_lag_records", "replica, role"),
           "{{role}} {{replica}}",

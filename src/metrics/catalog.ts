@@ -192,6 +192,13 @@ export const nodeMetrics: Metrics<NodeSample> = [
   }),
 ];
 
+export const machineMetrics = labelled<{ readonly isUp: boolean }>(["node_id", "core"], [
+  gauge("sluice_machine_broker_up", {
+    help: "Whether a broker of this machine has delivered its metrics for this scrape. Only with --cores.",
+    read: (one) => one.isUp,
+  }),
+]);
+
 export const requestMetrics = labelled<ApiSample>(["api"], [
   counter("sluice_requests_total", {
     help: "Requests received.",

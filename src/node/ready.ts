@@ -23,6 +23,8 @@ export interface Ready {
    * several.
    */
   readonly nodes?: readonly number[];
+  /** The numbers on this machine of the brokers that failed to start, and are being retried. Set only if there are any. */
+  readonly failedCores?: readonly number[];
 }
 
 /** Parses a node's ready line in JSON format. Returns null for any other line. */
@@ -37,13 +39,16 @@ export function readyLine(
 ): string {
   const startupMs = Math.round(ready.startupMs);
   if (format === "json") return JSON.stringify({ event: "ready", ...ready, startupMs }) + "\n";
-  const { nodeId, listeners, controller, http, dataDir, nodes } = ready;
+  const { nodeId, listeners, controller, http, dataDir, nodes, failedCores } = ready;
   const addresses = Object.entries(listeners).map(([name, address]) => `${formatAddress(address)} (${name})`);
   if (addresses.length === 0 && controller !== null) {
     addresses.push(`${formatAddress(controller)} (controllers only)`);
   }
   const page = http === null ? "" : `${isHttpSecure ? "https" : "http"}://${formatAddress(http)}, `;
   const who = nodes === undefined ? `node ${nodeId}` : `nodes ${nodes.join(", ")}`;
+  const failure = failedCores === undefined
+    ? ""
+    : `, but broker ${failedCores.join(", ")} of this machine failed to start`;
   return `sluice ${VERSION} serves on ${addresses.join(", ")} as ${who}, ${page}` +
-    `data in ${dataDir}, ready in ${startupMs} ms\n`;
+    `data in ${dataDir}, ready in ${startupMs} ms${failure}\n`;
 }

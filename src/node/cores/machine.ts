@@ -11,16 +11,18 @@ import type { BrokerConfig } from "../../config/broker_config.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
 import { uuidFromRandom } from "../../core/bytes/uuid.ts";
-import { configuredListeners, endpointOf } from "../listeners/listeners.ts";
+import { configuredListeners, controllerListener, endpointOf } from "../listeners/listeners.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
 import { isSameAddress } from "../../platform/network/address.ts";
 import type { LocalRoute } from "../../platform/network/local_routes.ts";
 import type { Address } from "../../platform/network/network.ts";
+import { quorumVoters } from "../../quorum/raft_config.ts";
 import type { Ready } from "../ready.ts";
 import { type Host, wantedCores } from "./core_count.ts";
 import { Member, shownAddresses } from "./member.ts";
 import { otherCores, removeData } from "./member_data.ts";
 import { firstSettings, httpWish, listenerSettings, otherSettings, withSettings } from "./member_settings.ts";
+import type { MemberStatus } from "./member_status.ts";
 import { Ports } from "./ports.ts";
 import { routesTo } from "./routes.ts";
 
@@ -79,9 +81,14 @@ export class Machine {
   /** Reserves all configured ports, so that none of them is given to an additional broker. */
   #reservePorts(): void {
     const http = httpWish(this.#config);
-    const listeners = (["broker", "controller"] as const).flatMap((role) =>
-      configuredListeners(this.#config, role)
-    );
+    const listeners = [
+      ...configuredListeners(this.#config, "broker"),
+      ...configuredListeners(this.#config, "controller"),
+      controllerListener(this.#config, 0),
+    ];
+    // Without a configured node id, any entry in the list of voters may be this node's controller.
+    const voters = this.#config.statics.has("node.id") ? [] : quorumVoters(this.#config);
+    this.#ports.reserve(voters.flatMap(({ endpoints }) => endpoints).map(({ port }) => port));
     this.#ports.reserve([...listeners, ...(http === null ? [] : [http])].map(({ address }) => address.port));
     const registries = this.#config.get("schema.registry.listeners");
     this.#ports.reserve(registries.map((url) => Number(/:(\d+)\/?$/.exec(url)?.[1])));
@@ -107,8 +114,7 @@ export class Machine {
    */
   async #startMissing(): Promise<void> {
     if (this.#isStopping) return;
-    const wanted = Array.from({ length: wantedCores(this.#config, this.#host) }, (_, index) => index + 1);
-    const all = new Set([...wanted, ...otherCores(this.#config, this.#host.platform.disk)]);
+    const all = new Set([...this.#wantedCores(), ...otherCores(this.#config, this.#host.platform.disk)]);
     const missing = [...all].filter((core) => !this.#members.has(core));
     await Promise.allSettled(missing.map((core) => this.#add(core).start()));
   }
@@ -126,7 +132,7 @@ export class Machine {
       if (!this.#members.delete(core)) continue;
       this.#readyMessages.delete(core);
       this.#routes.delete(core);
-      this.#sendHttpAddresses();
+      this.#sendStatus();
       try {
         const kept = await removeData(this.#config, core, this.#host.platform.disk);
         logger.info("a broker has left the cluster permanently", { core });
@@ -161,8 +167,9 @@ export class Machine {
       this.#reservePorts();
       logger.info("restarting the brokers one at a time");
       for (const member of [...this.#members.values()].reverse()) {
-        // A broker that is not serving is already starting, so it needs no restart.
-        if (member.isServing && !this.#isStopping) await member.restart();
+        // In the other states a broker is already starting, so it needs no restart.
+        const hasStarted = member.state === "ready" || member.state === "hung";
+        if (hasStarted && !this.#isStopping) await member.restart();
       }
       await this.#startMissing();
       logger.info("restarted all brokers");
@@ -191,7 +198,21 @@ export class Machine {
   /** Returns one ready message for the whole machine: the first broker's message, plus the node ids of all brokers. */
   ready(startupMs: number): Ready {
     const nodes = [...this.#members.keys()].flatMap((core) => this.#readyMessages.get(core)?.nodeId ?? []);
-    return { ...this.#readyMessages.get(1)!, startupMs, nodes };
+    const failedCores = this.#others().filter(({ state }) => state !== "ready").map(({ core }) => core);
+    return { ...this.#readyMessages.get(1)!, startupMs, nodes, ...failedCores.length > 0 && { failedCores } };
+  }
+
+  #wantedCores(): number[] {
+    return Array.from({ length: wantedCores(this.#config, this.#host) }, (_, index) => index + 1);
+  }
+
+  /** The status of all brokers except the first, including those that have not been started yet. */
+  #others(): MemberStatus[] {
+    const cores = new Set([...this.#wantedCores(), ...this.#members.keys()]);
+    return [...cores].filter((core) => core !== 1).map((core) => {
+      const { nodeId = null, http = null } = this.#readyMessages.get(core) ?? {};
+      return { core, nodeId, http, state: this.#members.get(core)?.state ?? "starting" };
+    });
   }
 
   #add(core: number): Member {
@@ -213,12 +234,16 @@ export class Machine {
           : otherSettings(this.#config, core, { ports: this.#ports, first: this.#firstAddress() });
         own = withSettings(this.#config, settings);
         this.#updateRoutes(core, routesTo(own, { ready: undefined, hostName }));
-        return { settings, routes: [...this.#routes.values()].flat() };
+        return {
+          settings,
+          routes: [...this.#routes.values()].flat(),
+          others: core === 1 ? this.#others() : null,
+        };
       },
+      onStateChange: () => this.#sendStatus(),
       onReady: (facts) => {
         this.#readyMessages.set(core, facts);
         this.#updateRoutes(core, routesTo(own, { ready: facts, hostName }));
-        this.#sendHttpAddresses();
         this.#keepPorts(core, facts);
         logger.info("a broker is ready", { core, node: facts.nodeId, address: shownAddresses(facts) });
       },
@@ -250,12 +275,9 @@ export class Machine {
     for (const member of this.#members.values()) member.say({ routes: [...this.#routes.values()].flat() });
   }
 
-  /** Sends the HTTP addresses of the other brokers to the first broker. */
-  #sendHttpAddresses(): void {
-    const neighbours = [...this.#readyMessages].flatMap(([core, { nodeId, http }]) =>
-      core === 1 || http === null ? [] : [[nodeId, http] as const]
-    );
-    this.#members.get(1)?.say({ neighbours });
+  /** Sends the status of the other brokers to the first broker. */
+  #sendStatus(): void {
+    this.#members.get(1)?.say({ neighbours: this.#others() });
   }
 
   /** Returns the address at which the other brokers reach the first broker. */

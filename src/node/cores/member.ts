@@ -13,8 +13,10 @@ import type { Platform } from "../../platform/platform.ts";
 import type { ChildProcess, Process } from "../../platform/process.ts";
 import { type ChildEnd, type SupervisedChild, Supervisor, withOutput } from "../../platform/supervisor.ts";
 import { type Ready, readyIn } from "../ready.ts";
-import { APPLIED, LEFT, type SupervisorCommand } from "./supervised_broker.ts";
+import { APPLIED, LEFT, PONG, type SupervisorCommand } from "./supervised_broker.ts";
 import { MEMBER_VARIABLE, type MemberPlace } from "./member_settings.ts";
+import type { MemberState } from "./member_status.ts";
+import { Watchdog } from "./watchdog.ts";
 
 /** The exit code of a broker with invalid configs. It also stands for a broker that was not started for that reason. */
 const INVALID_CONFIGS = 2;
@@ -32,6 +34,8 @@ export class MemberError extends Error {
 
 /** The back-off before a broker that has exited is restarted. */
 const BACKOFF = { firstMs: 100, maxMs: 30_000 };
+/** From this many exits in a row, the log says that a broker keeps crashing. */
+const REPEATED_EXITS = 3;
 /** The time that a graceful stop may take in addition to flushing the logs. */
 const STOP_GRACE_MS = 15_000;
 
@@ -41,12 +45,14 @@ export interface MemberParts {
   readonly logger: Logger;
   /** The secret that the brokers of this machine share. */
   readonly key: string;
-  /** Returns the broker's settings and routes. Called before each start of its process. */
-  plan(): Pick<MemberPlace, "settings" | "routes">;
+  /** Returns the broker's settings, and what it must know of the others. Called before each start of its process. */
+  plan(): Pick<MemberPlace, "settings" | "routes" | "others">;
   /** Whether the current configuration includes this broker. */
   isWanted(): boolean;
   /** Called each time the broker becomes ready to serve requests: after its first start and after each restart. */
   onReady(facts: Ready): void;
+  /** Called after each change of {@link Member.state}. */
+  onStateChange(): void;
   /** The value of `log.close.timeout.ms`: how long a stopping broker may take to flush its logs. */
   readonly closeTimeoutMs: number;
 }
@@ -56,7 +62,8 @@ export class Member {
   readonly #parts: MemberParts;
   #supervisor: Supervisor | null = null;
   #child: ChildProcess | null = null;
-  #isServing = false;
+  #watchdog: Watchdog | null = null;
+  #state: MemberState = "starting";
   #hasServed = false;
   /** Whether the broker's directories are empty and the cluster has unregistered it. */
   #hasLeft = false;
@@ -75,9 +82,8 @@ export class Member {
     this.#parts = parts;
   }
 
-  /** Whether the broker is running and ready. */
-  get isServing(): boolean {
-    return this.#isServing;
+  get state(): MemberState {
+    return this.#state;
   }
 
   /**
@@ -168,24 +174,46 @@ export class Member {
     });
     const ended = child.ended.finally(() => {
       this.#child = null;
-      this.#isServing = false;
+      this.#watchdog?.stop();
+      if (this.#state !== "crashed") this.#setState("starting");
     });
     return { ...child, ended };
   }
 
   #onLine(line: string): void {
+    if (line === PONG) this.#watchdog?.onResponse();
     if (line === LEFT) this.#hasLeft = true;
     if (line.startsWith(APPLIED)) this.#applied?.resolve(JSON.parse(line.slice(APPLIED.length)));
     const facts = readyIn(line);
     if (facts === null) return;
-    this.#isServing = this.#hasServed = true;
+    this.#hasServed = true;
     this.#parts.onReady(facts);
+    this.#setState("ready");
+    this.#watch(facts);
     this.#nextReady.resolve();
     if (this.#left !== null) this.say("leave");
     if (this.#applied !== null) this.say("apply");
   }
 
-  #onEnded({ code: exitCode, error, pauseMs }: ChildEnd): "later" | "never" {
+  #watch({ nodeId }: Ready): void {
+    const { platform, logger } = this.#parts;
+    const fields = { core: this.core, node: nodeId, pid: this.#child?.pid };
+    this.#watchdog = new Watchdog(platform.timers, {
+      ping: () => this.say("ping"),
+      onChange: (isHung) => {
+        if (isHung) logger.error("a broker does not respond; kill its process to have it restarted", fields);
+        else logger.info("a broker responds again", fields);
+        this.#setState(isHung ? "hung" : "ready");
+      },
+    });
+  }
+
+  #setState(state: MemberState): void {
+    this.#state = state;
+    this.#parts.onStateChange();
+  }
+
+  #onEnded({ code: exitCode, error, attempt, pauseMs }: ChildEnd): "later" | "never" {
     const { core } = this;
     const { logger } = this.#parts;
     const code = exitCode ?? INVALID_CONFIGS;
@@ -201,6 +229,10 @@ export class Member {
       return "never";
     }
     logger.error("a broker exited; restarting it", { core, code, pauseMs });
+    if (attempt === REPEATED_EXITS) {
+      logger.error("a broker keeps crashing; its earlier lines have the cause", { core });
+    }
+    this.#setState("crashed");
     return "later";
   }
 }

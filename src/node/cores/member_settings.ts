@@ -7,6 +7,7 @@ import { formatAddress } from "../../platform/network/address.ts";
 import type { LocalRoute } from "../../platform/network/local_routes.ts";
 import type { Address } from "../../platform/network/network.ts";
 import { directoriesOf, memberDirectory } from "./member_data.ts";
+import type { MemberStatus } from "./member_status.ts";
 import type { Ports, PortWish } from "./ports.ts";
 
 /** Configs that override the common ones; null removes a config. */
@@ -24,6 +25,8 @@ export interface MemberPlace {
    * a local address.
    */
   readonly routes: readonly LocalRoute[];
+  /** For the first broker, the status of the other brokers when it starts; otherwise null. */
+  readonly others: readonly MemberStatus[] | null;
   /** The secret that the brokers of this machine share. */
   readonly key: string;
 }

@@ -5,18 +5,20 @@ import { messageOf } from "../../core/errors.ts";
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import type { Neighbours } from "../http/neighbours.ts";
 import type { LocalRoute } from "../../platform/network/local_routes.ts";
-import type { Address } from "../../platform/network/network.ts";
 import type { Process } from "../../platform/process.ts";
 import { SupervisedProcess } from "./supervised_process.ts";
 import { linesOf } from "../../platform/lines.ts";
 import { MEMBER_VARIABLE, type MemberPlace, withSettings } from "./member_settings.ts";
+import type { MemberStatus } from "./member_status.ts";
 
 /** The messages that the parent process sends to a broker's standard input, one JSON line each. */
 export type SupervisorCommand =
-  /** Sent only to the first broker: the HTTP addresses of the other brokers, by node id. */
-  | { readonly neighbours: readonly (readonly [number, Address])[] }
+  /** Sent only to the first broker: the status of the other brokers. */
+  | { readonly neighbours: readonly MemberStatus[] }
   /** The local routes to all brokers of this machine. A route maps an advertised address to a local address. */
   | { readonly routes: readonly LocalRoute[] }
+  /** The broker must print {@link PONG}, which shows that its event loop runs. */
+  | "ping"
   /** The broker must leave its cluster permanently. */
   | "leave"
   /** Tells the first broker to apply the cluster file, if any. Sent once all brokers are ready. */
@@ -31,6 +33,8 @@ export const APPLIED = "applied ";
 /** Printed by a broker on standard output when it has left the cluster. */
 export const LEFT = "left";
 
+export const PONG = "pong";
+
 export class SupervisedBroker {
   /** The broker's own process, wrapped so that its parent process controls when it stops. */
   readonly process: Process;
@@ -44,7 +48,6 @@ export class SupervisedBroker {
   /** The current local routes to the brokers of this machine. A route maps an advertised address to a local address. */
   routes: readonly LocalRoute[];
   readonly #place: MemberPlace;
-  readonly #addresses = new Map<number, Address>();
   readonly #leaving = Promise.withResolvers<void>();
   readonly #applying = Promise.withResolvers<void>();
 
@@ -62,7 +65,7 @@ export class SupervisedBroker {
     this.routes = place.routes;
     this.#place = place;
     this.leaving = this.#leaving.promise;
-    this.neighbours = { key: place.key, addresses: place.core === 1 ? this.#addresses : null };
+    this.neighbours = { key: place.key, others: place.others };
     // Stops the broker when its standard input ends, which happens when the parent process exits for any reason.
     void this.#readCommands().catch(() => {}).finally(() => supervised.stop());
   }
@@ -85,12 +88,10 @@ export class SupervisedBroker {
     for await (const line of linesOf(this.process.stdin)) {
       const command = JSON.parse(line) as SupervisorCommand;
       if (command === "leave") this.#leaving.resolve();
+      else if (command === "ping") this.process.stdout.writeNow(encodeUtf8(`${PONG}\n`));
       else if (command === "apply") this.#applying.resolve();
       else if ("routes" in command) this.routes = command.routes;
-      else {
-        this.#addresses.clear();
-        for (const [id, address] of command.neighbours) this.#addresses.set(id, address);
-      }
+      else this.neighbours.others = command.neighbours;
     }
   }
 }

@@ -16,7 +16,7 @@ const [groupsByState, ...groupCounts] = groupTotalMetrics;
 
 /** All metrics by subject, in the order of the documentation. */
 export const metricAreas: readonly (readonly [string, readonly Metric[]])[] = [
-  ["Node", catalog.nodeMetrics],
+  ["Node", [...catalog.nodeMetrics, ...catalog.machineMetrics]],
   ["Broker traffic", catalog.brokerTraffic],
   ["Traffic by topic", catalog.topicTraffic],
   ["Traffic by partition", catalog.partitionTraffic],

@@ -32,8 +32,9 @@ import { NodeHealth } from "./health.ts";
 import { withLogin } from "./http_login.ts";
 import { HttpUsers } from "./http_users.ts";
 import { LoopDelay } from "./loop_delay.ts";
+import { MachineRoutes } from "./machine/machine_routes.ts";
 import { NodeMetrics } from "./metrics_source.ts";
-import { onlyFromNeighbours, withNeighbours } from "./neighbours.ts";
+import { onlyFromNeighbours } from "./neighbours.ts";
 import type { ShownNode } from "./parts.ts";
 import { NextTimestamps } from "./next_timestamps.ts";
 import { RemoteEnds } from "./remote_ends.ts";
@@ -143,7 +144,7 @@ export class NodeHttp {
    * forwards.
    */
   get #isInternalOnly(): boolean {
-    return this.#context.options.neighbours?.addresses === null;
+    return this.#context.options.neighbours?.others === null;
   }
 
   /**
@@ -197,9 +198,9 @@ export class NodeHttp {
       origins: node.config.get("http.allowed.origins"),
     });
     const { options: { neighbours }, platform: { http } } = this.#context;
-    const handle = neighbours === undefined || http === undefined
+    const handle = neighbours === undefined || http === undefined || this.#isInternalOnly
       ? handler
-      : withNeighbours(handler, neighbours, { ownId: node.id, http });
+      : new MachineRoutes(handler, { ownId: node.id, neighbours, http, clock, timers }).handle;
     const authenticated = await withLogin(handle, this.#context, this.#users);
     const isHidden = neighbours !== undefined && this.#isInternalOnly;
     this.#handler = isHidden

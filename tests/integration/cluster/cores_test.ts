@@ -10,12 +10,13 @@ import {
   temporaryDirectory,
 } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
-import { freePort } from "../../../scripts/testing/free_ports.ts";
+import { freePort, freePorts } from "../../../scripts/testing/free_ports.ts";
 import { patientKafkaJs, spareKafkaJsWorkers } from "../../harness/patient_clients.ts";
 import { overviewOf } from "../../harness/cluster_state.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";
 import { Secured } from "../../harness/secured.ts";
 import { runSluice } from "../../harness/sluice_command.ts";
+import { childrenOf } from "../../harness/child_processes.ts";
 
 const { Kafka, logLevel } = kafkajs;
 
@@ -30,18 +31,6 @@ function kafkaOf({ address }: BrokerProcess) {
     retry: { retries: 20 },
     ...patientKafkaJs,
   });
-}
-
-/** The processes that a process has started, in the order of their start. */
-function childrenOf(pid: number): number[] {
-  return [...Deno.readDirSync("/proc")].map(({ name }) => Number(name)).filter((id) => {
-    try {
-      const stat = Deno.readTextFileSync(`/proc/${id}/stat`);
-      return Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[1]) === pid;
-    } catch {
-      return false;
-    }
-  }).sort((one, other) => one - other);
 }
 
 function runs(pid: number): boolean {
@@ -177,7 +166,7 @@ Deno.test("cores: a first broker that cannot start ends the command", async () =
 });
 
 Deno.test("cores: the others serve without a broker whose data cannot be opened, until it can", async () => {
-  await using broker = await startCores(2);
+  await using broker = await startCores(2, { http: "127.0.0.1:0" });
   await broker.stop();
   const meta = `${broker.dataDir}/cores/2/meta.properties`;
   const content = Deno.readTextFileSync(meta);
@@ -186,8 +175,13 @@ Deno.test("cores: the others serve without a broker whose data cannot be opened,
   const states = async () => (await brokersOf(broker)).map(({ state }) => state).join();
   assert.equal(await states(), "alive,fenced");
   assert.match(broker.stderr, /a broker exited; restarting it/);
+  const readiness = async () => await (await fetch(`${broker.httpUrl}/health/ready`)).text();
+  assert.match(await readiness(), /"down".*Broker 2 of this machine has exited/);
+  await eventually(() => assert.match(broker.stderr, /a broker keeps crashing/));
   Deno.writeTextFileSync(meta, content);
   await becomes(states, "alive,alive");
+  await eventually(async () => assert.match(await readiness(), /"status":"up"/));
+  assert.match((await broker.stop()).stdout, /"nodes":\[1\],"failedCores":\[2\]/);
 });
 
 Deno.test("cores: one HTTP port tells of every broker", async () => {
@@ -403,3 +397,12 @@ Deno.test("cores: options that cannot work with several brokers are refused at o
     assert.equal(code, 2);
   }
 });
+
+for (const flag of ["--controller-listen", "--controllers"]) {
+  Deno.test(`cores: the second broker skips the port that ${flag} gives to the controller`, async () => {
+    const [port, controllerPort] = freePorts(3);
+    const address = `${flag === "--controllers" ? "1@" : ""}127.0.0.1:${controllerPort}`;
+    await using broker = await startCores(2, { port: port!, args: ["--node-id", "1", flag, address] });
+    assert.deepEqual((await brokersOf(broker)).map(({ state }) => state), ["alive", "alive"]);
+  });
+}

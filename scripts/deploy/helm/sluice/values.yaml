@@ -21,6 +21,7 @@ storage:
   class: ""
 
 # Broker configs by Kafka's names, such as log.retention.ms: 3d
+# A pod runs one broker, so broker.cores is refused. To use more cores, raise replicas.
 config: {}
 # Variables of the pods in Kubernetes' form, for configs from secrets: SLUICE_REMOTE_STORAGE_SECRET_ACCESS_KEY.
 env: []

@@ -83,7 +83,7 @@ export const brokerFlags = {
   ...nodeFlags,
   cores: optional(option("--cores", string({ metavar: "N|all" }), {
     description:
-      message`The number of brokers on this machine, such as one per core (default: 1). Each has its own process, port and part of the data. When you lower it, the extra brokers first move their data to the others.`,
+      message`The number of brokers on this machine, such as one per core (default: 1). Each has its own process, port and partitions, so a topic with one partition uses one core. When you lower it, the extra brokers first move their data to the others.`,
   })),
   apply: optional(option("--apply", string({ metavar: "FILE" }), {
     description:

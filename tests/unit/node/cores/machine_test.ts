@@ -44,6 +44,7 @@ class FakeBroker implements ChildProcess {
   write(bytes: Uint8Array): Promise<void> {
     this.words.push(new TextDecoder().decode(bytes).trim());
     if (this.words.at(-1) === '"apply"') this.say("applied null");
+    if (this.words.at(-1) === '"ping"') this.say("pong");
     return Promise.resolve();
   }
 

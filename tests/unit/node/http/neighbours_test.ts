@@ -2,28 +2,36 @@
 
 import assert from "node:assert/strict";
 import { anybody } from "../../../../src/http/sender.ts";
-import { forwardedUser, onlyFromNeighbours, withNeighbours } from "../../../../src/node/http/neighbours.ts";
+import { forwardedUser, onlyFromNeighbours } from "../../../../src/node/http/neighbours.ts";
+import { MachineRoutes } from "../../../../src/node/http/machine/machine_routes.ts";
+import { testPlatform } from "../../../harness/platform.ts";
 
 const remote = { host: "127.0.0.1", port: 1 };
-const second = { key: "secret", addresses: null };
+const second = { key: "secret", others: null };
 
 /** Passes on what is asked of node 2, and answers for it with what came there. */
 function firstBroker(key: string) {
   const there = onlyFromNeighbours(
-    (request) => {
+    (request, info) => {
       const { url, headers } = request;
       const user = forwardedUser(request, second)?.name;
-      return new Response(`${url} ${user} ${headers.get("authorization")} ${headers.get("cookie")}`);
+      return new Response(
+        `${url} ${user} ${info.remote.host} ${headers.get("authorization")} ${headers.get("cookie")}`,
+      );
     },
     second,
   );
   const http = { fetchDirect: (request: Request) => Promise.resolve(there(request, { remote })) };
-  const neighbours = { key, addresses: new Map([[2, { host: "127.0.0.1", port: 4711 }]]) };
-  const answer = withNeighbours(() => new Response("mine"), neighbours, { ownId: 1, http });
+  const neighbours = {
+    key,
+    others: [{ core: 2, nodeId: 2, state: "ready", http: { host: "127.0.0.1", port: 4711 } }] as const,
+  };
+  const answer =
+    new MachineRoutes(() => new Response("mine"), { ...testPlatform(), neighbours, ownId: 1, http }).handle;
   return async (path: string) => {
     const headers = { authorization: "Basic x", cookie: "of the first", "x-sluice-user": "admin" };
     const response = await answer(new Request(`http://first:8080${path}`, { headers }), {
-      remote,
+      remote: { host: "127.9.8.7", port: 1 },
       sender: {
         ...anybody,
         client: { principal: { type: "User", name: "zoë" }, remote: { host: "127.0.0.1" } },
@@ -35,8 +43,11 @@ function firstBroker(key: string) {
 
 Deno.test("what is asked of another broker goes there with the name of who asks, and without their password", async () => {
   const ask = firstBroker("secret");
-  assert.deepEqual(await ask("/metrics?node=2"), [200, "http://127.0.0.1:4711/metrics zoë null null"]);
-  for (const path of ["/metrics", "/metrics?node=1", "/topics?node=2", "/health/readiness/?x=2"]) {
+  assert.deepEqual(await ask("/metrics?node=2"), [
+    200,
+    "http://127.0.0.1:4711/metrics zoë 127.9.8.7 null null",
+  ]);
+  for (const path of ["/live", "/metrics?node=1", "/topics?node=2", "/health/readiness/?x=2"]) {
     assert.deepEqual(await ask(path), [200, "mine"]);
   }
   const [status, problem] = await ask("/health/ready?node=3");
@@ -56,6 +67,6 @@ Deno.test("the name of a user counts only beside the first broker, and only with
     });
   assert.equal(forwardedUser(request("secret"), second)?.name, "admin");
   assert.equal(forwardedUser(request("a guess"), second), null);
-  assert.equal(forwardedUser(request("secret"), { key: "secret", addresses: new Map() }), null);
+  assert.equal(forwardedUser(request("secret"), { key: "secret", others: [] }), null);
   assert.equal(forwardedUser(request("secret"), undefined), null);
 });

@@ -1,6 +1,15 @@
 {{- if lt (int .Values.replicas) (int .Values.controllers) }}
 {{- fail (printf "invalid replicas %v; expected at least the %v controllers" .Values.replicas .Values.controllers) }}
 {{- end }}
+{{- $cores := list (get .Values.config "broker.cores" | default 1 | toString) }}
+{{- range .Values.env }}
+{{- if regexMatch "^(SLUICE|KAFKA|KAFKA_CFG)_BROKER_CORES$" .name }}
+{{- $cores = append $cores (toString .value) }}
+{{- end }}
+{{- end }}
+{{- if without $cores "1" }}
+{{- fail "broker.cores must be 1, because the chart's hook and services expect one broker per pod; to use more cores, raise replicas" }}
+{{- end }}
 {{- if and .Values.racksFromZones (semverCompare "<1.35.0-0" .Capabilities.KubeVersion.Version) }}
 {{- fail (printf "racksFromZones needs Kubernetes 1.35, which tells a pod its zone; this is %s" .Capabilities.KubeVersion.Version) }}
 {{- end }}

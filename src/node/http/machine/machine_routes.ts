@@ -1,0 +1,148 @@
+/**
+ * Makes the HTTP port of a machine's first broker speak for all its brokers. `/metrics` and the health endpoints cover
+ * the whole machine. With `?node=N`, these paths and `/live` cover only that broker.
+ */
+
+import { Problem } from "../../../admin/problem.ts";
+import { messageOf } from "../../../core/errors.ts";
+import { runSteps } from "../../../core/work/runner.ts";
+import { jsonResponse } from "../../../http/json.ts";
+import { pathOf } from "../../../http/origin/url.ts";
+import { problemResponse } from "../../../http/problem_response.ts";
+import type { SentHandler, SentInfo } from "../../../http/sender.ts";
+import { formatFor } from "../../../metrics/text.ts";
+import type { Http } from "../../../platform/http.ts";
+import type { Platform } from "../../../platform/platform.ts";
+import { type MemberStatus, statusText } from "../../cores/member_status.ts";
+import { forward, type Neighbours } from "../neighbours.ts";
+import { brokersCheck, machineChecks } from "./machine_health.ts";
+import { machinePage } from "./machine_metrics.ts";
+
+/** The paths whose response differs between nodes. */
+const PER_NODE_PATHS = /^\/(metrics|live|health(\/.*)?)$/;
+/** How long a health request waits for the other brokers. */
+const HEALTH_WAIT_MS = 3_000;
+/** The default `scrape_timeout` of Prometheus, which states the actual value in a header. */
+const SCRAPE_TIMEOUT_MS = 10_000;
+/** A scrape waits only for this share of its timeout, so that one hung broker does not cost the metrics of all. */
+const SCRAPE_WAIT_SHARE = 0.6;
+/** How long a request with `?node=N` waits for that broker. */
+const MAX_WAIT_MS = 60_000;
+
+interface MachineParts extends Pick<Platform, "clock" | "timers"> {
+  readonly ownId: number;
+  readonly neighbours: Neighbours;
+  readonly http: Pick<Http, "fetchDirect">;
+}
+
+interface Call {
+  readonly request: Request;
+  readonly info: SentInfo;
+}
+
+export class MachineRoutes {
+  /** Responds for the first broker alone. */
+  readonly #handler: SentHandler;
+  readonly #parts: MachineParts;
+
+  constructor(handler: SentHandler, parts: MachineParts) {
+    this.#handler = handler;
+    this.#parts = parts;
+  }
+
+  readonly handle: SentHandler = (request, info) => {
+    const isRead = request.method === "GET" || request.method === "HEAD";
+    if (!isRead || !PER_NODE_PATHS.test(pathOf(request.url))) return this.#handler(request, info);
+    const nodeId = new URL(request.url).searchParams.get("node");
+    if (nodeId !== null) return this.#ofNode(nodeId, { request, info });
+    if (this.#others.length === 0) return this.#handler(request, info);
+    const response = this.#ofMachine({
+      request: new Request(request.url, { headers: request.headers }),
+      info,
+    });
+    return request.method === "GET" ? response : response.then((whole) => new Response(null, whole));
+  };
+
+  get #others(): readonly MemberStatus[] {
+    return this.#parts.neighbours.others ?? [];
+  }
+
+  async #ofNode(nodeId: string, call: Call): Promise<Response> {
+    const { ownId } = this.#parts;
+    if (nodeId === String(ownId)) return await this.#handler(call.request, call.info);
+    const refuse = (status: number, detail: string) =>
+      problemResponse(new Problem(status, detail), pathOf(call.request.url));
+    const member = this.#others.find((one) => one.nodeId === Number(nodeId));
+    if (member === undefined) {
+      const ids = [ownId, ...this.#others.flatMap((one) => one.nodeId ?? [])].join(", ");
+      return refuse(404, `node "${nodeId}" is not on this machine; the nodes on this machine are ${ids}`);
+    }
+    const response = await this.#query(member, call, MAX_WAIT_MS);
+    return typeof response === "string" ? refuse(503, response) : response;
+  }
+
+  async #ofMachine(call: Call): Promise<Response> {
+    const path = pathOf(call.request.url);
+    if (path === "/metrics") return await this.#metrics(call);
+    if (path === "/health" || path === "/health/ready") {
+      return await this.#health(call, path === "/health/ready");
+    }
+    // A restart of the machine cures only a hung broker. The supervisor already restarts one that exits.
+    const hung = this.#others.filter(({ state }) => state === "hung");
+    if (path === "/health/live" && hung.length > 0) {
+      return jsonResponse({ status: "down", checks: [brokersCheck(hung.map(statusText))] }, 503);
+    }
+    return await this.#handler(call.request, call.info);
+  }
+
+  async #health(call: Call, isReadiness: boolean): Promise<Response> {
+    const others = Promise.all(this.#others.map(async (member) => {
+      const response = await this.#query(member, call, HEALTH_WAIT_MS);
+      if (typeof response === "string") return response;
+      const { checks, detail } = await response.json();
+      return checks === undefined ? `Node ${member.nodeId}: ${detail}` : { nodeId: member.nodeId!, checks };
+    }));
+    const [own, results] = await Promise.all([this.#handler(call.request, call.info), others]);
+    const body = await own.clone().json();
+    if (body.checks === undefined) return own;
+    const checks = machineChecks([{ nodeId: this.#parts.ownId, checks: body.checks }, ...results]);
+    const failed = checks.filter(({ status }) => status === "down");
+    const isUp = failed.length === 0;
+    return jsonResponse(
+      { ...body, status: isUp ? "up" : "down", checks: isReadiness ? failed : checks },
+      isUp ? 200 : 503,
+    );
+  }
+
+  async #metrics(call: Call): Promise<Response> {
+    const { headers } = call.request;
+    const statedMs = 1_000 * Number(headers.get("x-prometheus-scrape-timeout-seconds"));
+    const waitMs = Math.min(SCRAPE_WAIT_SHARE * (statedMs > 0 ? statedMs : SCRAPE_TIMEOUT_MS), MAX_WAIT_MS);
+    const others = Promise.all(this.#others.map(async (member) => {
+      const response = await this.#query(member, call, waitMs);
+      return { ...member, text: typeof response !== "string" && response.ok ? await response.text() : null };
+    }));
+    const [own, pages] = await Promise.all([this.#handler(call.request, call.info), others]);
+    if (!own.ok) return own;
+    const first = { core: 1, nodeId: this.#parts.ownId, text: await own.text() };
+    const steps = machinePage([first, ...pages], formatFor(headers.get("accept")));
+    const pieces = await runSteps(steps, { loop: this.#parts, what: "GET /metrics" });
+    return new Response(new Blob(pieces), { headers: own.headers });
+  }
+
+  /** Returns the complete response of another broker, or a sentence that says why there is none. */
+  async #query(member: MemberStatus, call: Call, waitMs: number): Promise<Response | string> {
+    if (member.state !== "ready" || member.http === null) return statusText(member);
+    const { neighbours: { key }, http, timers } = this.#parts;
+    const timeout = new AbortController();
+    const timer = timers.after(waitMs, () => timeout.abort());
+    try {
+      return await forward(member.http, { ...call, key, http, signal: timeout.signal });
+    } catch (error) {
+      const reason = timeout.signal.aborted ? `no response within ${waitMs} ms` : messageOf(error);
+      return `Node ${member.nodeId} cannot be queried: ${reason}.`;
+    } finally {
+      timer.cancel();
+    }
+  }
+}
