@@ -20,6 +20,10 @@ const EMPTY_HELP =
   "this node has no metadata, and will not create a new cluster while another controller has metadata; if most " +
   'controllers have lost their disks, see "sluice help troubleshooting"';
 
+const DENIED = "this node is not authorized to use the controllers";
+const DENIED_HELP =
+  "add its principal to super.users on all nodes; the log of a controller names that principal";
+
 export class LeaderWatch {
   readonly #member: QuorumMember;
   readonly #transport: PeerTransport;
@@ -62,6 +66,7 @@ export class LeaderWatch {
   get waitReason(): string | null {
     const { quorum } = this.#member;
     if (this.#misses < FIRST_MISSES || quorum.isInTouch) return null;
+    if (this.#transport.isDenied) return `${DENIED}; ${DENIED_HELP}`;
     const missing = quorum.voters.filter(({ endpoints }) => this.#transport.hasFailed(endpoints)).map((
       { id },
     ) => id);
@@ -84,10 +89,13 @@ export class LeaderWatch {
     const misses = this.#misses = quorum.isInTouch ? 0 : hadContact ? 1 : this.#misses + 1;
     if (misses === FIRST_MISSES) this.onWaiting();
     if (misses === 0 || misses !== FIRST_MISSES && misses % WARNING_MISSES !== 0) return;
-    this.#logger[misses === WARNING_MISSES ? "warn" : "info"]("this node cannot find an active controller", {
+    const { isDenied } = this.#transport;
+    const message = isDenied ? DENIED : "this node cannot find an active controller";
+    this.#logger[misses === WARNING_MISSES ? "warn" : "info"](message, {
       voters: quorum.voters.map(({ id }) => id).join(),
       reasons: this.#transport.troubles.join("; "),
       ...quorum.logEndOffset === 0 && controller !== null && { help: EMPTY_HELP },
+      ...isDenied && { help: DENIED_HELP },
     });
     if (quorum.leadership.leaderId < 0) void this.#recall();
   }

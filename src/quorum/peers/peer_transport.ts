@@ -14,11 +14,18 @@ import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
 import type { Endpoint } from "../../raft/types.ts";
 import type { QuorumTransport } from "../options.ts";
 
+/** The errors with which a running controller refuses every request of this node, and their explanations. */
+const REFUSALS: Readonly<Record<number, string>> = {
+  [ErrorCode.INCONSISTENT_CLUSTER_ID]: "it belongs to another cluster (INCONSISTENT_CLUSTER_ID)",
+  [ErrorCode.CLUSTER_AUTHORIZATION_FAILED]:
+    "it denies this node CLUSTER_ACTION (CLUSTER_AUTHORIZATION_FAILED)",
+};
+
 export class PeerTransport implements QuorumTransport {
   readonly #connections: Connections;
   /**
-   * The error of the last request to each address. An address that responded has no entry, unless it belongs to another
-   * cluster.
+   * The error of the last request to each address. An address that responded has no entry, unless it refuses this
+   * node.
    */
   readonly #lastErrors = new Map<string, string>();
   #isClosed = false;
@@ -56,16 +63,21 @@ export class PeerTransport implements QuorumTransport {
     return [...this.#lastErrors].map(([address, reason]) => `${address}: ${reason}`);
   }
 
+  /** Whether a controller has denied the last request of this node for lack of a permission. */
+  get isDenied(): boolean {
+    return [...this.#lastErrors.values()].includes(REFUSALS[ErrorCode.CLUSTER_AUTHORIZATION_FAILED]!);
+  }
+
   /** Whether the last request to these endpoints has failed. */
   hasFailed([endpoint]: readonly Endpoint[]): boolean {
     return endpoint !== undefined && this.#lastErrors.has(`${endpoint.host}:${endpoint.port}`);
   }
 
   #note(address: string, response: unknown): void {
-    const { errorCode } = response as { readonly errorCode?: number };
-    if (errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID) {
-      this.#lastErrors.set(address, "it belongs to another cluster (INCONSISTENT_CLUSTER_ID)");
-    } else this.#lastErrors.delete(address);
+    const { errorCode = ErrorCode.NONE } = response as { readonly errorCode?: number };
+    const refusal = REFUSALS[errorCode];
+    if (refusal === undefined) this.#lastErrors.delete(address);
+    else this.#lastErrors.set(address, refusal);
   }
 
   /** Closes all connections; pending requests reject. */
