@@ -19,3 +19,11 @@ export function totalLag(lags: readonly (number | null)[]): number | null {
 export function isLagComplete(lags: readonly (number | null)[] | undefined): boolean {
   return lags !== undefined && !lags.includes(null);
 }
+
+/**
+ * Whether a record's timestamp can tell its age. Producers also set counters, seconds or 0, which as Unix milliseconds
+ * are all before the year 2000.
+ */
+export function isWallClockTime(timestamp: number): boolean {
+  return timestamp >= Date.UTC(2000, 0);
+}

@@ -13,6 +13,7 @@ import type {
   DiskSample,
   GossipSample,
   GroupPartitionSample,
+  GroupSample,
   HistogramSample,
   HttpSample,
   NodeSample,
@@ -82,7 +83,16 @@ const QUORUM_STATES = [
 ];
 
 /** Returns null for an unknown lag or offset (-1), so that the metric is omitted. */
-export const ifKnown = (lag: number) => lag >= 0 ? lag : null;
+const ifKnown = (lag: number) => lag >= 0 ? lag : null;
+
+/**
+ * The largest known lag of a group in seconds. It is reported beside unknown partitions too, so that an alert can fire,
+ * unless it would claim that the group has caught up.
+ */
+export function maxLagSeconds({ partitions }: GroupSample): number | null {
+  const most = partitions.reduce((most, { lagSeconds }) => Math.max(most, lagSeconds), -1);
+  return most === 0 && partitions.some(({ lagSeconds }) => lagSeconds < 0) ? null : ifKnown(most);
+}
 
 /** The kinds of traffic, each with a metric for the broker, for each topic, and for each partition. */
 const traffic = [
@@ -285,15 +295,15 @@ export const storageMetrics = labelled<DiskSample>(["directory"], [
   }),
   gauge("sluice_disk_size_bytes", {
     help: "The size of the disk of a log directory.",
-    read: (one) => one.totalBytes,
+    read: (one) => one.totalBytes > 0 ? one.totalBytes : null,
   }),
   gauge("sluice_disk_free_bytes", {
     help: "The free space on the disk of a log directory.",
-    read: (one) => one.freeBytes,
+    read: (one) => one.totalBytes > 0 ? one.freeBytes : null,
   }),
   gauge("sluice_disk_used_bytes", {
     help: "The used space on the disk of a log directory.",
-    read: (one) => one.totalBytes - one.freeBytes,
+    read: (one) => one.totalBytes > 0 ? one.totalBytes - one.freeBytes : null,
   }),
   gauge("sluice_disk_backlog_bytes", {
     help: "The records that wait to be written to the disk of a log directory.",

@@ -2,6 +2,7 @@
 
 import type { Cluster } from "../../client/cluster.ts";
 import { boundsOf, type PartitionLag } from "../../client/group/lag.ts";
+import { isWallClockTime } from "../../core/lag.ts";
 import { nextTimestamp } from "./next_timestamp.ts";
 import { topicsAllowing } from "../../client/admin/access/rights.ts";
 import { AclOperation } from "../../security/acl/names.ts";
@@ -25,7 +26,7 @@ export async function lagTimes(
     if (bounds === undefined) continue;
     const offset = Math.max(bounds.start, Number(one.committedOffset ?? 0));
     const { timestamp } = await nextTimestamp(cluster, one, { offset, endOffset: bounds.end });
-    if (timestamp !== null) {
+    if (timestamp !== null && isWallClockTime(timestamp)) {
       times.set(one, Math.max(0, Math.round(cluster.options.clock.wallMs() - timestamp)));
     }
   }

@@ -3,7 +3,7 @@
  * client requests.
  */
 
-import { lagAt } from "../../core/lag.ts";
+import { isWallClockTime, lagAt } from "../../core/lag.ts";
 import type { GroupSummary } from "../../coordinator/group/group_shard.ts";
 import type { ProducerEntry } from "../../log/producers/producer_entry.ts";
 import type { NodeId } from "../../core/ids.ts";
@@ -173,7 +173,7 @@ export class BrokerMetrics {
     nowMs: number,
   ): { lag: number; lagSeconds: number } {
     const partition = this.broker.replicas.find(topic, index);
-    const isLocal = partition !== undefined && this.knowsOffsets(partition);
+    const isLocal = partition !== undefined && this.knowsOffsets(partition, committed ?? -1);
     const remote = isLocal ? undefined : this.remoteEnd(topic, index);
     const bounds = isLocal ? partition : remote;
     if (bounds === undefined) return { lag: -1, lagSeconds: -1 };
@@ -189,7 +189,9 @@ export class BrokerMetrics {
     const next = { topic, partition: index, offset: from, endOffset: bounds.highWatermark };
     const mayBeOld = nowMs - estimatedMs > ESTIMATED_UP_TO_MS || remote?.predatesHistory(from);
     const timestamp = mayBeOld ? this.nextTimestamp(next) : null;
-    const sinceMs = timestamp === null ? estimatedMs : Math.min(timestamp, nowMs);
+    const sinceMs = timestamp === null || !isWallClockTime(timestamp)
+      ? estimatedMs
+      : Math.min(timestamp, nowMs);
     return { lag, lagSeconds: sinceMs === Infinity ? -1 : Math.max(0, nowMs - sinceMs) / 1000 };
   }
 
@@ -201,11 +203,15 @@ export class BrokerMetrics {
   }
 
   /**
-   * Whether a local replica has the same start and end offsets as its leader. A follower that is out of sync has an old
-   * end offset, and a follower of a tiered topic knows only the start of its local log.
+   * Whether a local replica knows which records exist from `offset` on. A follower that is out of sync has an old end
+   * offset. A replica of a tiered topic knows only its local log, unless it leads and has reached remote storage.
    */
-  knowsOffsets({ reportedStartOffset, state: { leader, isr } }: Partition): boolean {
-    return reportedStartOffset >= 0 && leader >= 0 && isr.includes(this.broker.nodeId);
+  knowsOffsets(
+    { reportedStartOffset, log, tier, state: { leader, isr } }: Partition,
+    offset: number,
+  ): boolean {
+    const knowsStart = reportedStartOffset >= 0 || offset >= log.logStartOffset;
+    return knowsStart && tier?.isEndUnknown !== true && leader >= 0 && isr.includes(this.broker.nodeId);
   }
 
   /** Returns the age in seconds of the open transaction that blocks read_committed consumers, or 0 if there is none. */
@@ -221,7 +227,8 @@ export class BrokerMetrics {
    * estimate.
    */
   #openSince(partition: Partition, { currentTxnFirstOffset, lastTimestampMs }: ProducerEntry): number {
-    return this.#history.readableSince(partition, currentTxnFirstOffset) ?? lastTimestampMs;
+    return this.#history.readableSince(partition, currentTxnFirstOffset) ??
+      (isWallClockTime(lastTimestampMs) ? lastTimestampMs : this.#history.startMs(partition) ?? Infinity);
   }
 
   #hasLateTransaction(partition: Partition, lateMs: number): boolean {

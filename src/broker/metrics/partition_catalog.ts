@@ -1,7 +1,8 @@
 /** The catalog of per-partition and per-group metrics. Each entry reads its value from the replica or the group. */
 
 import { type Group, isOfType } from "../../coordinator/group/group.ts";
-import { counter, gauge, ifKnown, labelled, type Reading } from "../../metrics/catalog.ts";
+import { totalLag } from "../../core/lag.ts";
+import { counter, gauge, labelled, maxLagSeconds, type Reading } from "../../metrics/catalog.ts";
 import type { GroupSample, PartitionSample } from "../../metrics/samples.ts";
 import type { PartitionTier } from "../../tier/partition_tier.ts";
 import type { Partition } from "../replica/partition.ts";
@@ -20,23 +21,31 @@ export interface CoordinatedGroup extends GroupSample {
   readonly group: Group;
 }
 
+/** Wraps the read function of an end offset, which an empty tiered log knows only once it has reached remote storage. */
+const ofKnownEnd = (read: (one: ReplicaSample) => Reading) => (one: ReplicaSample) =>
+  one.replica.tier?.isEndUnknown ? null : read(one);
+
 /** Wraps a metric's read function, so that only the partition's leader reports a value. */
 const led = (read: (one: ReplicaSample) => Reading) => (one: ReplicaSample) =>
   one.isLeader ? read(one) : null;
 
+/** Wraps the read function of a metric whose value is unknown until the partition's remote objects have been listed. */
+const listed = (read: (remote: PartitionTier["sample"]) => Reading) => ({ replica, remote }: ReplicaSample) =>
+  remote !== null && replica.tier?.isLoaded ? read(remote) : null;
+
 export const partitionMetrics = labelled<ReplicaSample>(["topic", "partition"], [
   gauge("sluice_partition_log_start_offset", {
     help: "The log start offset.",
-    read: (one) => one.logStartOffset,
+    read: (one) => one.replica.tier?.isLoaded === false ? null : one.logStartOffset,
     jmx: "kafka.log:type=Log,name=LogStartOffset,topic=*,partition=*",
   }),
   gauge("sluice_partition_high_watermark", {
     help: "The high watermark: the end of the records that consumers can read.",
-    read: (one) => one.highWatermark,
+    read: ofKnownEnd((one) => one.highWatermark),
   }),
   gauge("sluice_partition_last_stable_offset", {
     help: "The last stable offset: the end of the records that read_committed consumers can read.",
-    read: ({ replica }) => replica.lastStableOffset,
+    read: ofKnownEnd(({ replica }) => replica.lastStableOffset),
   }),
   gauge("sluice_partition_last_stable_offset_lag", {
     help: "The number of offsets that open transactions hide from read_committed consumers.",
@@ -53,7 +62,7 @@ export const partitionMetrics = labelled<ReplicaSample>(["topic", "partition"], 
   }),
   gauge("sluice_partition_log_end_offset", {
     help: "The offset of the next record.",
-    read: (one) => one.logEndOffset,
+    read: ofKnownEnd((one) => one.logEndOffset),
     jmx: "kafka.log:type=Log,name=LogEndOffset,topic=*,partition=*",
   }),
   gauge("sluice_partition_log_size_bytes", {
@@ -68,7 +77,7 @@ export const partitionMetrics = labelled<ReplicaSample>(["topic", "partition"], 
   }),
   gauge("sluice_partition_remote_size_bytes", {
     help: "Bytes of the partition in remote storage.",
-    read: ({ remote }) => remote && remote.sizeBytes,
+    read: listed((remote) => remote.sizeBytes),
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteLogSizeBytes,topic=*",
   }),
   gauge("sluice_partition_remote_copy_lag_bytes", {
@@ -82,7 +91,7 @@ export const partitionMetrics = labelled<ReplicaSample>(["topic", "partition"], 
   }),
   gauge("sluice_partition_remote_segments", {
     help: "How many segments of the partition are in remote storage.",
-    read: ({ remote }) => remote && remote.segments,
+    read: listed((remote) => remote.segments),
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteLogMetadataCount,topic=*",
   }),
   gauge("sluice_partition_remote_copy_lag_segments", {
@@ -177,18 +186,21 @@ export const groupMetrics = labelled<CoordinatedGroup>(["group"], [
   }),
   gauge("sluice_group_lag_records", {
     help:
-      "The lag of a consumer group, in records, over all its partitions. The group's coordinator reports it.",
+      "The lag of a consumer group, in records, over all its partitions. The group's coordinator reports it, if it knows them all.",
     read: ({ group, partitions }) =>
-      group.type === "share" ? null : partitions.reduce((sum, { lag }) => sum + Math.max(0, lag), 0),
+      group.type === "share" || partitions.some(({ lag }) => lag < 0)
+        ? null
+        : totalLag(partitions.map(({ lag }) => lag)),
   }),
   gauge("sluice_group_unknown_lag_partitions", {
-    help: "Partitions that are missing from a group's lag, because their leader has not responded.",
+    help:
+      "Partitions in which a group's lag is unknown, because their leader or remote storage is unavailable.",
     read: ({ group, partitions }) =>
       group.type === "share" ? null : partitions.filter(({ lag }) => lag < 0).length,
   }),
   gauge("sluice_group_max_lag_seconds", {
-    help: "Age of the oldest record that a group has not consumed.",
-    read: ({ partitions }) =>
-      ifKnown(partitions.reduce((most, { lagSeconds }) => Math.max(most, lagSeconds), -1)),
+    help:
+      "Age of the oldest record that a group has not consumed, by its timestamp. For a timestamp before 2000, by its arrival.",
+    read: maxLagSeconds,
   }),
 ]);

@@ -2,6 +2,7 @@
 
 import type { Long } from "../../core/bytes/long.ts";
 import { partitionPoint } from "../../core/collections/lists.ts";
+import { isWallClockTime } from "../../core/lag.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { Segment } from "../../log/segments/segment.ts";
 
@@ -36,9 +37,9 @@ function indexedBefore({ indexes }: Segment, offset: number): number | null {
 }
 
 /**
- * Returns the timestamp as a number, or null if it is unknown. Segments represent an unknown timestamp as a negative
+ * Returns the timestamp as a number, or null if it tells no time. Segments represent an unknown timestamp as a negative
  * number or NaN.
  */
 function known(timestamp: Long | undefined): number | null {
-  return timestamp !== undefined && timestamp >= 0 ? Number(timestamp) : null;
+  return timestamp !== undefined && isWallClockTime(Number(timestamp)) ? Number(timestamp) : null;
 }

@@ -66,10 +66,11 @@ export const shareMetrics: Metrics<BrokerView> = [
 
 /**
  * Computes each share group's lag from the share coordinator's stored state. Partition leaders cannot provide the lag,
- * because they keep no state for a group without active consumers.
+ * because they keep no state for a group without active consumers. A group with an unknown end offset is left out.
  */
 export function lagsByGroup({ broker, metrics }: BrokerView): Map<string, number> {
   const lags = new Map<string, number>();
+  const unknown = new Set<string>();
   for (const runner of broker?.shares.coordinator.shards ?? []) {
     if (!runner.isLoaded) continue;
     for (
@@ -79,13 +80,17 @@ export function lagsByGroup({ broker, metrics }: BrokerView): Map<string, number
       const topic = broker!.metadata.topicById(topicId)?.name;
       if (topic === undefined || startOffset === -1) continue;
       const local = broker!.replicas.find(topic, partition);
-      const isCurrent = local !== undefined && metrics!.knowsOffsets(local);
-      const end = (isCurrent ? local : metrics!.remoteEnd(topic, partition) ?? local)?.highWatermark;
-      if (end === undefined) continue;
+      const isCurrent = local !== undefined && metrics!.knowsOffsets(local, startOffset);
+      const end = (isCurrent ? local : metrics!.remoteEnd(topic, partition))?.highWatermark;
+      if (end === undefined) {
+        unknown.add(groupId);
+        continue;
+      }
       const lag = Math.max(0, end - startOffset - Math.max(0, deliveryCompleteCount));
       lags.set(groupId, (lags.get(groupId) ?? 0) + lag);
     }
   }
+  for (const groupId of unknown) lags.delete(groupId);
   return lags;
 }
 

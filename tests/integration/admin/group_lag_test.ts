@@ -185,3 +185,19 @@ Deno.test("the first scrape after a commit has the lag in time, also of another 
     );
   });
 });
+
+Deno.test("the lag in time of a record with timestamp 1000 counts from its arrival, before and after it is read", async () => {
+  const startMs = Date.now();
+  await using broker = await startBroker({ http: "127.0.0.1:0", configs: { "log.retention.ms": -1 } });
+  const rest = new Rest(broker.httpUrl);
+  await rest.done("POST", "/topics/t", { partitions: 1 });
+  await rest.done("POST", "/consumer-groups/g/reset", { topics: [{ topic: "t" }], to: "earliest" });
+  await rest.done("POST", "/topics/t/produce", { value: "v", timestamp: 1_000 });
+  // The broker reads the record's timestamp once the estimated lag exceeds five seconds.
+  let seconds = 0;
+  await eventually(async () => {
+    seconds = (await Scrape.of(broker.httpUrl)).value("sluice_group_max_lag_seconds", { group: "g" }) ?? 0;
+    assert(seconds > 6);
+  });
+  assert(seconds <= (Date.now() - startMs) / 1_000, `${seconds} s`);
+});

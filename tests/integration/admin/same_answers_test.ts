@@ -187,9 +187,10 @@ Deno.test("all views agree on offsets, lag and records", async (t) => {
       }
       const scrape = await Scrape.of(nodes[0]!);
       const metric = (name: string) => scrape.find(name, { group: "tiered" }).map(({ value }) => value);
-      assert.deepEqual([metric("sluice_group_lag_records"), metric("sluice_group_unknown_lag_partitions")], [[
-        lag,
-      ], [1]]);
+      assert.deepEqual([metric("sluice_group_lag_records"), metric("sluice_group_unknown_lag_partitions")], [
+        [],
+        [1],
+      ]);
     });
   });
 });
