@@ -1,5 +1,7 @@
 /** The alert rules for Prometheus. Each says what is wrong, for how long it may be, and what to do. */
 
+import { SERVER_ERRORS, THRESHOLDS } from "../../src/metrics/thresholds.ts";
+
 interface Alert {
   readonly name: string;
   readonly expr: string;
@@ -93,8 +95,8 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
     },
     {
       name: "SluiceHangingTransaction",
-      // No transaction may take longer than transaction.max.timeout.ms, 15 minutes unless set.
-      expr: "max by (job, topic, partition) (sluice_partition_oldest_transaction_seconds) > 1200",
+      expr:
+        `max by (job, topic, partition) (sluice_partition_oldest_transaction_seconds) > ${THRESHOLDS.openTransactionSeconds}`,
       lasts: "5m",
       severity: "warning",
       summary: "{{ $labels.topic }}-{{ $labels.partition }}: a transaction is hanging",
@@ -102,7 +104,8 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
     },
     {
       name: "SluiceIsrFlaps",
-      expr: "max by (job, instance) (rate(sluice_broker_isr_shrinks_total[10m])) > 0.1",
+      expr:
+        `max by (job, instance) (rate(sluice_broker_isr_shrinks_total[10m])) > ${THRESHOLDS.isrShrinksPerSecond}`,
       lasts: "10m",
       severity: "warning",
       summary: "{{ $labels.instance }}: replicas leave the ISR repeatedly",
@@ -118,7 +121,8 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
     },
     {
       name: "SluiceQuorumUnstable",
-      expr: "max by (job, instance) (increase(sluice_quorum_elections_total[10m])) > 5",
+      expr:
+        `max by (job, instance) (increase(sluice_quorum_elections_total[10m])) > ${THRESHOLDS.electionsInTenMinutes}`,
       lasts: "0m",
       severity: "warning",
       summary: "The metadata quorum changes its leader repeatedly",
@@ -180,7 +184,7 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
   "sluice-clients": [
     {
       name: "SluiceGroupLags",
-      expr: "max by (job, group) (sluice_group_max_lag_seconds) > 300",
+      expr: `max by (job, group) (sluice_group_max_lag_seconds) > ${THRESHOLDS.groupLagSeconds}`,
       lasts: "10m",
       severity: "warning",
       summary: "{{ $labels.group }} is {{ $value | humanizeDuration }} behind",
@@ -188,7 +192,8 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
     },
     {
       name: "SluiceGroupRebalances",
-      expr: "max by (job, instance) (rate(sluice_group_rebalances_total[10m])) > 0.2",
+      expr:
+        `max by (job, instance) (rate(sluice_group_rebalances_total[10m])) > ${THRESHOLDS.rebalancesPerSecond}`,
       lasts: "10m",
       severity: "info",
       summary: "{{ $labels.instance }}: groups rebalance repeatedly",
@@ -197,7 +202,9 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
     },
     {
       name: "SluiceProduceSlow",
-      expr: `${p99("sluice_request_duration_seconds", "job, instance, node_id", '{api="Produce"}')} > 1`,
+      expr: `${
+        p99("sluice_request_duration_seconds", "job, instance, node_id", '{api="Produce"}')
+      } > ${THRESHOLDS.produceP99Seconds}`,
       lasts: "10m",
       severity: "warning",
       summary:
@@ -207,7 +214,8 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
     {
       name: "SluiceRequestsFail",
       expr: "sum by (job, instance, api, error) " +
-        '(rate(sluice_request_errors_total{error=~"UNKNOWN_SERVER_ERROR|KAFKA_STORAGE_ERROR|NOT_ENOUGH_REPLICAS.*|REQUEST_TIMED_OUT|CORRUPT_MESSAGE"}[5m])) > 0.1',
+        `(rate(sluice_request_errors_total{error=~"${SERVER_ERRORS.join("|")}"}[5m])) > ` +
+        THRESHOLDS.serverErrorsPerSecond,
       lasts: "5m",
       severity: "warning",
       summary: "{{ $labels.instance }}: {{ $labels.api }} fails with {{ $labels.error }}",
@@ -235,7 +243,9 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
   "sluice-process": [
     {
       name: "SluiceEventLoopLate",
-      expr: `${p99("sluice_event_loop_delay_seconds", "job, instance, node_id")} > 0.1`,
+      expr: `${
+        p99("sluice_event_loop_delay_seconds", "job, instance, node_id")
+      } > ${THRESHOLDS.loopDelayP99Seconds}`,
       lasts: "10m",
       severity: "warning",
       summary: "{{ $labels.instance }}: the event loop is {{ $value | humanizeDuration }} late",

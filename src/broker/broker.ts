@@ -145,6 +145,8 @@ const FENCING_TIMEOUT_MS = 1_000;
 export class Broker {
   readonly handlers: readonly Handler[];
   readonly metrics: BrokerMetrics;
+  /** Set by the node if it has health checks and metrics. */
+  nodeFindings: BrokerContext["nodeFindings"] = () => Promise.resolve([]);
   readonly #options: BrokerOptions;
   readonly #context: BrokerContext;
   readonly #replication: Replication;
@@ -355,6 +357,7 @@ export class Broker {
       damaged: this.#damaged,
       rates: new PartitionRates(platform, () => replicas.partitions()),
       slowDirectories: () => this.#slowDisks.paths,
+      nodeFindings: () => this.nodeFindings(),
       logMoves: new LogMoves({ config, logger, clock, logs, replicas, diskGuard }),
       autoTopics,
       diskGuard,

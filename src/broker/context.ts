@@ -30,6 +30,7 @@ import type { TopicDescriptions } from "./metadata/topic_descriptions.ts";
 import type { TransactionCoordinator } from "./transactions/transaction_coordinator.ts";
 import type { Telemetry } from "./telemetry/telemetry.ts";
 import type { MirrorHost } from "./mirror_host.ts";
+import type { NodeFinding } from "../metrics/samples.ts";
 
 export interface BrokerContext {
   readonly nodeId: NodeId;
@@ -48,6 +49,8 @@ export interface BrokerContext {
   readonly rates: PartitionRates;
   /** The log directories with slow disks. */
   readonly slowDirectories: () => readonly string[];
+  /** Returns what this node contributes to `sluice doctor`. */
+  readonly nodeFindings: () => Promise<readonly NodeFinding[]>;
   readonly channel: ControllerChannel;
   readonly autoTopics: AutoTopics;
   readonly groups: GroupCoordinator;

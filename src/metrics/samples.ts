@@ -271,3 +271,13 @@ export interface MetricsSource {
   /** The throttling statistics, keyed by the name of the quota. */
   throttles(): ReadonlyMap<string, ThrottleSample>;
 }
+
+/** A finding of `sluice doctor` that only the node itself can make, from its health checks and metrics. */
+export interface NodeFinding {
+  readonly status: "ok" | "note" | "wrong";
+  readonly check: string;
+  readonly detail: string;
+  /** The topic or group that the text names. Only a user who may describe it gets the finding. */
+  readonly topic?: string;
+  readonly group?: string;
+}

@@ -251,10 +251,15 @@ export class PartitionTier {
       segments: this.#inForce.length,
       copyLagBytes: sum(closed.map(({ sizeBytes }) => sizeBytes)),
       copyLagSegments: closed.length,
-      failure: this.#failure ?? this.#describeDamage() ?? this.#release.failure,
+      failure: this.failure,
       ...this.#copies,
       ...this.reads.counts,
     };
+  }
+
+  /** Why remote storage is failing for this partition; null if it is not. */
+  get failure(): string | null {
+    return this.#failure ?? this.#describeDamage() ?? this.#release.failure;
   }
 
   /**

@@ -1,11 +1,13 @@
-/** Checks the advertised address, the clock and the build of each broker. */
+/** Checks the advertised address, the clock and the build of each broker, and collects the broker's own findings. */
 
 import { isItself } from "../../client/admin/brokers.ts";
 import { clockAheadMs } from "../../client/admin/cluster.ts";
 import type { BrokerOverview, ClusterOverview } from "../../client/admin/overview.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import { mustSucceed } from "../../client/errors.ts";
 import { messageOf } from "../../core/errors.ts";
 import { formatAddress } from "../../platform/network/address.ts";
+import { describeLogDirs } from "../../protocol/messages/35_describe_log_dirs.ts";
 import type { Finding } from "./finding.ts";
 
 const MAX_CLOCK_DIFFERENCE_MS = 1_000;
@@ -13,7 +15,31 @@ const MAX_CLOCK_DIFFERENCE_MS = 1_000;
 export async function brokerFindings(cluster: Cluster, { brokers }: ClusterOverview): Promise<Finding[]> {
   const addresses = await Promise.all(brokers.map((broker) => checkAddress(cluster, broker, brokers)));
   const alive = brokers.filter(({ state }) => state !== "fenced");
-  return [...addresses, await clocks(cluster, alive), builds(alive)];
+  const [clock, own] = await Promise.all([
+    clocks(cluster, alive),
+    // Apache Kafka, and a broker that has not responded, have no build.
+    Promise.all(alive.filter(({ build }) => build !== null).map(({ id }) => ownFindings(cluster, id))),
+  ]);
+  return [...addresses, clock, builds(alive), ...own.flat()];
+}
+
+/** Returns the findings that a broker derives from its own health checks and metrics. */
+async function ownFindings(cluster: Cluster, brokerId: number): Promise<Finding[]> {
+  try {
+    const response = await cluster.send(brokerId, describeLogDirs, { topics: [], wantsFindings: true });
+    mustSucceed("cannot query the broker", response);
+    return (response.findings ?? []).map(({ status, check, detail }) => ({
+      status: status === "ok" || status === "wrong" ? status : "note",
+      check: `${check} of broker ${brokerId}`,
+      detail,
+    }));
+  } catch (error) {
+    return [{
+      status: "note",
+      check: `health of broker ${brokerId}`,
+      detail: `cannot be checked: ${messageOf(error)}`,
+    }];
+  }
 }
 
 /** Names the build of each broker. Different builds work together, but should be left only during an upgrade. */

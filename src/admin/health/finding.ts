@@ -8,3 +8,6 @@ export const finding = struct({
   detail: string({ description: "The result, with advice when something is wrong." }),
 });
 export type Finding = Infer<typeof finding>;
+
+/** The most partitions or topics that one check names. */
+export const MAX_NAMED_PARTITIONS = 20;

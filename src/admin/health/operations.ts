@@ -14,6 +14,7 @@ import { finding } from "./finding.ts";
 
 export const checkCluster = operation({
   name: "checkCluster",
+  route: "GET /cluster/findings",
   tag: "Cluster",
   summary: "Checks a cluster for common problems",
   needs: [ClusterRight.DESCRIBE, TopicRight.DESCRIBE],

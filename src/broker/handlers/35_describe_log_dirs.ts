@@ -4,11 +4,13 @@
  * Sluice extends the response:
  * - It always says which disks are slow or saturated.
  * - On request (a tagged field), it includes the broker's time and build, the segments, corruption, throughput and
- *   remote size of each replica, and the logs that cannot be opened. Another field requests the stray directories.
+ *   remote size of each replica, and the logs that cannot be opened. Other fields request the stray directories,
+ *   and the node's findings for `sluice doctor`.
  */
 
 import { addTo } from "../../core/collections/lists.ts";
 import { BUILD } from "../../core/version.ts";
+import { outcomeOf } from "../../core/work/steps.ts";
 import { isMarked } from "../../log/files/directory_entries.ts";
 import { STRAY_DIRECTORY_SUFFIX } from "../../log/files/file_names.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -16,8 +18,8 @@ import {
   describeLogDirs,
   type DescribeLogDirsRequest,
 } from "../../protocol/messages/35_describe_log_dirs.ts";
-import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
+import { ClusterRight, GroupRight, TopicRight } from "../../security/acl/rights.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { isCordoned } from "../replica/log_configs.ts";
 import type { FutureReplica } from "../disks/log_moves.ts";
@@ -25,7 +27,8 @@ import type { Partition } from "../replica/partition.ts";
 import { reportedMissing } from "../repair/damaged_replicas.ts";
 
 export function describeLogDirsHandler(broker: BrokerContext): Handler {
-  return handler(describeLogDirs, function* (request) {
+  return handler(describeLogDirs, function* (request, context) {
+    const findings = request.wantsFindings ? yield* outcomeOf(visibleFindings(broker, context)) : [];
     const byDirectory = new Map(
       broker.replicas.directories.map((path) => [path, new Map<string, Described[]>()]),
     );
@@ -78,8 +81,16 @@ export function describeLogDirsHandler(broker: BrokerContext): Handler {
       }),
       clockMs: request.storage ? Math.round(broker.platform.clock.wallMs()) : 0,
       build: request.storage ? BUILD : "",
+      findings,
     };
   }, { needs: broker.access.onCluster(ClusterRight.DESCRIBE) });
+}
+
+async function visibleFindings({ access, nodeFindings }: BrokerContext, context: RequestContext) {
+  return (await nodeFindings()).filter(({ topic, group }) =>
+    (topic === undefined || access.has(context, TopicRight.DESCRIBE, topic)) &&
+    (group === undefined || access.has(context, GroupRight.DESCRIBE, group))
+  );
 }
 
 /** A log that was never created has no directory, so it is listed under the first one that works. */

@@ -53,7 +53,9 @@ export function openMetrics(context: HttpContext): Endpoint[] {
  * Samples the groups. If data for their lags is missing, reads it and samples again, at most twice: first for the end
  * offsets of partitions, then for the timestamps of records.
  */
-async function sampleGroups(context: HttpContext): Promise<GroupSample[]> {
+export async function sampleGroups(
+  context: Pick<HttpContext, "metrics" | "clock" | "timers">,
+): Promise<GroupSample[]> {
   const { metrics, clock, timers } = context;
   for (let round = 0;; round++) {
     const sinceMs = clock.monotonicMs();

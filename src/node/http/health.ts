@@ -51,6 +51,8 @@ export class NodeHealth implements HealthSource {
         replicas(serving, nameOf),
         records(serving, nameOf),
         partitions(serving, nameOf),
+        ...remoteStorage(serving, nameOf),
+        ...mirrors(serving),
       ]),
       this.#quorum(),
     ];
@@ -211,6 +213,24 @@ function writeProblem({ state, role, isLeader, hasEnoughInSync, tier }: Partitio
   if (role.isHandoverOverdue) return "is waiting for records of other replicas";
   if (tier?.isEndUnknown && tier.sample.failure !== null) return "is waiting for remote storage";
   return isLeader && !hasEnoughInSync ? "has too few in-sync replicas for acks=all" : null;
+}
+
+/** Checks remote storage, if this broker leads a tiered partition. The node stays ready, because it serves its disks. */
+function remoteStorage({ broker }: CheckedBroker, nameOf: NameOf): HealthCheck[] {
+  const tiered = [...broker.partitions()].filter(({ tier }) => tier !== null);
+  if (tiered.length === 0) return [];
+  const problems = tiered.filter(({ tier }) => tier!.failure !== null)
+    .map((partition) => `remote storage is failing for ${nameOf(partition)}`);
+  return [listCheck("remote-storage", problems, "No remote storage operation is failing.")];
+}
+
+/** Checks the mirrors, if there are any. It names none, because a probe needs no permission. */
+function mirrors({ broker }: CheckedBroker): HealthCheck[] {
+  const samples = broker.metrics.broker.mirrors.samples();
+  if (samples.length === 0) return [];
+  const isStalled = samples.some(({ stalledPartitions, failedTasks }) => stalledPartitions + failedTasks > 0);
+  const problems = isStalled ? ['A mirror is stalled; see "sluice mirror status"'] : [];
+  return [listCheck("mirrors", problems, "No mirror is stalled.")];
 }
 
 /** A check that is down while there are problems, and that readiness does not depend on. */

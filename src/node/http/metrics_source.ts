@@ -23,6 +23,9 @@ import type { PartitionTotals } from "../../metrics/partition_totals.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { Clock } from "../../platform/platform.ts";
+import { sum } from "../../core/collections/lists.ts";
+import { SERVER_ERRORS, THRESHOLDS } from "../../metrics/thresholds.ts";
+import { countAbove, type EventCounts } from "./findings/trends.ts";
 import type { LoopDelay } from "./loop_delay.ts";
 import type { ShownNode } from "./parts.ts";
 import { apiSamples, connectionSample } from "./request_samples.ts";
@@ -73,6 +76,24 @@ export class NodeMetrics implements MetricsSource {
     const { highWatermark } = this.#node.quorum;
     if (this.#image().offset >= highWatermark - 1) this.#behindSinceMs = null;
     else this.#behindSinceMs ??= this.#clock.monotonicMs();
+  }
+
+  eventCounts(): EventCounts {
+    const apis = this.apis();
+    const producesAbove = (seconds: number) =>
+      sum(apis.filter(({ name }) => name === "Produce").map(({ total }) => countAbove(total, seconds)));
+    return {
+      isrShrinks: this.counters().isrShrinks,
+      elections: this.#elections,
+      uncleanElections: this.#uncleanElections,
+      rebalances: this.#node.serving?.broker.metrics.broker.groups.counters.rebalances ?? 0,
+      serverErrors: sum(apis.flatMap(({ errors }) => SERVER_ERRORS.map((name) => errors.get(name) ?? 0))),
+      refusedConnections: this.connections().refused,
+      produces: producesAbove(0),
+      slowProduces: producesAbove(THRESHOLDS.produceP99Seconds),
+      loopSamples: countAbove(this.#loopDelay.histogram, 0),
+      lateLoopSamples: countAbove(this.#loopDelay.histogram, THRESHOLDS.loopDelayP99Seconds),
+    };
   }
 
   apis() {

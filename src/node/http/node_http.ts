@@ -28,6 +28,7 @@ import type { Address } from "../../platform/network/network.ts";
 import type { Timer } from "../../platform/platform.ts";
 import type { NodeContext } from "../node_context.ts";
 import { ConnectionRoom } from "./connection_room.ts";
+import { Trends } from "./findings/trends.ts";
 import { NodeHealth } from "./health.ts";
 import { withLogin } from "./http_login.ts";
 import { HttpUsers } from "./http_users.ts";
@@ -70,6 +71,7 @@ function starting(url: string, reason: string | null): Response {
 interface Serving {
   readonly health: NodeHealth;
   readonly metrics: NodeMetrics;
+  readonly trends: Trends;
   readonly loopDelay: LoopDelay;
   readonly stopping: AbortController;
   readonly remoteEnds: RemoteEnds;
@@ -180,12 +182,18 @@ export class NodeHttp {
       return reads.some((one) => one !== null) ? Promise.all(reads) : null;
     };
     const metrics = new NodeMetrics(node, { clock, loopDelay, http: counters, readMissingLags });
+    const trends = new Trends(() => metrics.eventCounts(), clock.monotonicMs());
     if (node.serving !== null) {
-      node.serving.broker.metrics.remoteEnd = (topic, partition) => remoteEnds.find(topic, partition);
-      node.serving.broker.metrics.nextTimestamp = (place) =>
+      const { broker } = node.serving;
+      broker.nodeFindings = async () => {
+        const { nodeFindings } = await import("./findings/node_findings.ts");
+        return await nodeFindings({ context, broker, trends, others: neighbours?.others ?? [] });
+      };
+      broker.metrics.remoteEnd = (topic, partition) => remoteEnds.find(topic, partition);
+      broker.metrics.nextTimestamp = (place) =>
         timestamps.find(place, context.image().topics.byName.get(place.topic)?.id);
     }
-    this.#serving = { health, metrics, loopDelay, stopping, remoteEnds, timestamps, cluster: null };
+    this.#serving = { health, metrics, trends, loopDelay, stopping, remoteEnds, timestamps, cluster: null };
     const context = this.#contextOf(node, this.#serving, load);
     const whole = lazily(() => withLive(context, loopDelay));
     const apps = {
@@ -232,6 +240,7 @@ export class NodeHttp {
   #samplePeriodically(): void {
     this.#room.look();
     this.#serving?.metrics.look();
+    this.#serving?.trends.sample(this.#context.platform.clock.monotonicMs());
     this.#serving?.remoteEnds.look();
     this.#serving?.timestamps.look();
     this.#timer = this.#context.platform.timers.after(SAMPLE_INTERVAL_MS, () => this.#samplePeriodically());

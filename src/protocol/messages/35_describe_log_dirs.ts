@@ -32,6 +32,8 @@ export const describeLogDirsRequest = message("DescribeLogDirsRequest", {
     storage: bool("2+", { tag: OWN_TAGS }),
     /** Asks for the stray folders of each log directory: folders with logs that no partition uses. */
     strays: bool("2+", { tag: OWN_TAGS + 9 }),
+    /** Asks for `findings`. */
+    wantsFindings: bool("2+", { tag: OWN_TAGS + 10 }),
   },
 });
 
@@ -97,6 +99,12 @@ export const describeLogDirsResponse = message("DescribeLogDirsResponse", {
         reason: string("2+"),
       }, { optional: true, tag: OWN_TAGS + 2 }),
     }),
+    /** Sluice extension, on request: what the health checks and metrics of the node add to `sluice doctor`. */
+    findings: array("2+", {
+      status: string("2+"),
+      check: string("2+"),
+      detail: string("2+"),
+    }, { optional: true, tag: OWN_TAGS + 10 }),
     /** Sluice extension: the broker's time in Unix milliseconds if the request sets `storage`; otherwise 0. */
     clockMs: int64("2+", { tag: OWN_TAGS }),
     /** The broker's version and commit if the request sets `storage`; otherwise empty. */

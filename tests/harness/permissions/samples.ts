@@ -161,6 +161,7 @@ export const SAMPLES: Readonly<Record<string, Prepare>> = {
     };
   },
 
+  "GET /cluster/findings": () => ({ filtersBy: [TopicRight.DESCRIBE] }),
   "GET /cluster/status": () => ({ filtersBy: [TopicRight.DESCRIBE] }),
   "POST /admin/rebalance": (name) => ({ body: { moves: [{ topic: name, partition: 0, to: [2] }] } }),
   "POST /brokers/{broker}/drain": () => ({

@@ -24,6 +24,7 @@ import { loadSession, session, startLive } from "./state/live.ts";
 import { pageAt, type PageName } from "./state/pages.ts";
 import { followLocation, route } from "./state/route.ts";
 import { startTheme } from "./state/theme.ts";
+import { startChecks } from "./state/findings.ts";
 
 function NotFound() {
   return (
@@ -91,5 +92,6 @@ function App() {
 startTheme();
 followLocation();
 startLive();
+startChecks();
 void loadSession();
 render(<App />, document.body);

@@ -19,6 +19,7 @@ import { route } from "./state/route.ts";
 import { chooseTheme, type Theme, theme } from "./state/theme.ts";
 import { isStale, runsPrograms, troubles } from "./state/view.ts";
 import { followers, MANY_FOLLOWERS } from "./state/tabs.ts";
+import { findings } from "./state/findings.ts";
 
 /** The entries of the navigation. `isShown` hides a screen that does not apply to this cluster or user. */
 const navigationEntries: readonly {
@@ -83,8 +84,11 @@ function HealthStatus() {
   if (connection.value === "lost") return <Chip tone="warn">No connection</Chip>;
   if (connection.value === "connecting") return <Chip>Connecting</Chip>;
   const [worst] = troubles.value;
-  if (worst === undefined) return <Chip tone="good">Healthy</Chip>;
-  return <Chip tone={worst.tone}>{worst.tone === "bad" ? "Unhealthy" : "Degraded"}</Chip>;
+  if (worst?.tone === "bad") return <Chip tone="bad">Unhealthy</Chip>;
+  if (worst !== undefined || findings.value?.[0]?.status === "wrong") {
+    return <Chip tone="warn">Degraded</Chip>;
+  }
+  return findings.value === null ? <Chip>Checking</Chip> : <Chip tone="good">Healthy</Chip>;
 }
 
 function FollowersNote() {

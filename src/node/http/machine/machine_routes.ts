@@ -70,7 +70,7 @@ export class MachineRoutes {
   async #ofNode(nodeId: string, call: Call): Promise<Response> {
     const { ownId } = this.#parts;
     if (nodeId === String(ownId)) return await this.#handler(call.request, call.info);
-    const refuse = (status: number, detail: string) =>
+    const refuse = (status: 404 | 503, detail: string) =>
       problemResponse(new Problem(status, detail), pathOf(call.request.url));
     const member = this.#others.find((one) => one.nodeId === Number(nodeId));
     if (member === undefined) {

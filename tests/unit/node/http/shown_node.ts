@@ -85,7 +85,7 @@ export class FakeNode {
       get image() {
         return image();
       },
-      metrics: { directories: () => self.disks, look() {} },
+      metrics: { directories: () => self.disks, look() {}, broker: { mirrors: { samples: () => [] } } },
       partitions: () => [],
       unopenedReplicas: () => [],
     };

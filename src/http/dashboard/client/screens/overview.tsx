@@ -15,6 +15,7 @@ import {
   troubles,
   withInternal,
 } from "../state/view.ts";
+import { Findings } from "./findings.tsx";
 import { FirstRecord } from "./first_record.tsx";
 import { BusyTopics } from "./topics/busy_topics.tsx";
 import { NodePanel } from "./node_panel.tsx";
@@ -171,6 +172,7 @@ export function Overview() {
       </PageHead>
       <div class="stack">
         <Totals />
+        <Findings />
         {isEmpty && <FirstRecord />}
         <OpenTransactions />
         <div class="grid">

@@ -209,7 +209,7 @@ export interface Trouble {
   readonly href: string;
 }
 
-/** The cluster's problems, worst first. */
+/** The counts of unavailable brokers and partitions in the live updates, worst first. The findings explain them. */
 export const troubles = computed<readonly Trouble[]>(() => {
   const found: Trouble[] = [];
   const partitions = partitionShapes.value;

@@ -1,0 +1,105 @@
+/**
+ * The findings that a broker contributes to `sluice doctor`. They come from the code behind its `/health` and `/metrics`,
+ * so that the command agrees with the probes and the alert rules.
+ */
+
+import type { Broker } from "../../../broker/broker.ts";
+import { sum } from "../../../core/collections/lists.ts";
+import type { HttpContext } from "../../../http/context.ts";
+import { sampleGroups } from "../../../http/metrics/routes.ts";
+import { maxLagSeconds } from "../../../metrics/catalog.ts";
+import type { GroupSample, NodeFinding } from "../../../metrics/samples.ts";
+import { THRESHOLDS } from "../../../metrics/thresholds.ts";
+import { type MemberStatus, statusText } from "../../cores/member_status.ts";
+import type { Trends } from "./trends.ts";
+
+/** The health checks whose subjects `doctor` examines in more detail for the whole cluster. */
+const CHECKED_BY_DOCTOR = [
+  "log-directories",
+  "replicas",
+  "records",
+  "partitions",
+  "remote-storage",
+  "mirrors",
+];
+const MAX_NAMED = 20;
+
+export interface FindingSources {
+  readonly context: Pick<HttpContext, "node" | "config" | "clock" | "timers" | "health" | "metrics">;
+  readonly broker: Pick<Broker, "partitions" | "metrics">;
+  readonly trends: Trends;
+  /** The other brokers of the machine, if this is its first broker. */
+  readonly others: readonly MemberStatus[];
+}
+
+export async function nodeFindings(sources: FindingSources): Promise<NodeFinding[]> {
+  const { context, trends, others } = sources;
+  const groups = await sampleGroups(context);
+  const failed = context.health.checks(() => false)
+    .filter(({ name, status }) => status === "down" && !CHECKED_BY_DOCTOR.includes(name));
+  return [
+    {
+      status: "ok",
+      check: "uptime",
+      detail: `running since ${new Date(context.node.startedMs).toISOString()}`,
+    },
+    ...failed.map(({ detail }): NodeFinding => ({ status: "wrong", check: "health", detail })),
+    ...others.filter(({ state }) => state !== "ready").map((member): NodeFinding => ({
+      status: member.state === "starting" ? "note" : "wrong",
+      check: "machine",
+      detail: statusText(member),
+    })),
+    ...trends.findings(),
+    ...laggingGroups(groups),
+    ...oldTransactions(sources),
+    ...omittedMetrics(sources, groups),
+  ];
+}
+
+/** These are only notes, because a group may be stopped on purpose. */
+function laggingGroups(groups: readonly GroupSample[]): NodeFinding[] {
+  return groups.map((one) => ({ group: one.groupId, seconds: maxLagSeconds(one) ?? 0 }))
+    .filter(({ seconds }) => seconds > THRESHOLDS.groupLagSeconds)
+    .sort((a, b) => b.seconds - a.seconds).slice(0, MAX_NAMED)
+    .map(({ group, seconds }) => ({
+      status: "note",
+      check: "consumer lag",
+      detail: `group ${JSON.stringify(group)} is ${
+        minutes(seconds)
+      } behind; its consumers are slow, stuck or stopped`,
+      group,
+    }));
+}
+
+function oldTransactions({ broker }: FindingSources): NodeFinding[] {
+  return [...broker.partitions()].filter(({ isLeader }) => isLeader).flatMap((partition): NodeFinding[] => {
+    const { topic, index } = partition;
+    const seconds = broker.metrics.oldestTransactionSeconds(partition);
+    if (seconds <= THRESHOLDS.openTransactionSeconds) return [];
+    const detail =
+      `a transaction has blocked read_committed consumers of ${topic}-${index} for ${minutes(seconds)}; ` +
+      'see "sluice transaction --help"';
+    return [{ status: "note", check: "transactions", detail, topic }];
+  }).slice(0, MAX_NAMED);
+}
+
+function omittedMetrics(
+  { context: { config, metrics }, broker }: FindingSources,
+  groups: readonly GroupSample[],
+): NodeFinding[] {
+  const omitted = {
+    "metrics.max.partitions": [...broker.partitions()].length - config.get("metrics.max.partitions"),
+    "metrics.max.group.partitions": sum(groups.map(({ partitions }) => partitions.length)) -
+      config.get("metrics.max.group.partitions"),
+    "metrics.max.client.series": sum(metrics.clients().map(({ leftOut }) => leftOut)),
+  };
+  return Object.entries(omitted).filter(([, count]) => count > 0).map(([limit, count]) => ({
+    status: "note",
+    check: "metrics",
+    detail: `${limit} is exceeded by ${count}, so some series are left out`,
+  }));
+}
+
+function minutes(seconds: number): string {
+  return `${Math.round(seconds / 60)} minutes`;
+}
