@@ -69,6 +69,9 @@ const logStart = [
   '}, { nullable: "0+", default: null, tag: OWN_TAGS }),',
 ];
 
+const remoteFailure =
+  "/** Sluice extension, only for Sluice's client: a KAFKA_STORAGE_ERROR comes from remote storage. */";
+
 /** The fields that only nodes of Sluice know, by the path of the structure that they end. */
 export const ownFields: Readonly<Record<string, readonly string[]>> = {
   "ShareFetchRequest.topics.partitions.acknowledgementBatches": acknowledgement,
@@ -149,6 +152,12 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     '  compactedTo: int64("12+"),',
     '  deletionsEnd: int64("12+"),',
     '}, { nullable: "12+", default: null, tag: OWN_TAGS }),',
+    remoteFailure,
+    'isRemoteFailure: bool("12+", { default: false, tag: OWN_TAGS + 1 }),',
+  ],
+  "ListOffsetsResponse.topics.partitions": [
+    remoteFailure,
+    'isRemoteFailure: bool("6+", { default: false, tag: OWN_TAGS }),',
   ],
   FetchResponse: [
     "/** Sluice extension: the keys for gossip messages. Nodes sign with the first key and accept all keys. */",

@@ -37,6 +37,20 @@ export class BrokerError extends Error {
   }
 }
 
+/** The error fields of one partition in a leader's response. */
+export interface PartitionError {
+  readonly errorCode: number;
+  readonly isRemoteFailure?: boolean;
+}
+
+/** The error for a partition that its leader has refused, or has left out of its response. */
+export function partitionRefusal(action: string, response: PartitionError | undefined): BrokerError {
+  const detail = response?.isRemoteFailure
+    ? 'the broker cannot read from its bucket or other remote storage; "sluice doctor" shows why'
+    : null;
+  return new BrokerError(action, response?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR, detail);
+}
+
 /** The error for a topic that was deleted while records were read or written. */
 export function topicDeleted(topic: string): BrokerError {
   const code = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;

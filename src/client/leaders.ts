@@ -10,7 +10,13 @@ import { messageOf } from "../core/errors.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { Retries } from "../platform/time/retries.ts";
 import type { Cluster } from "./cluster.ts";
-import { BrokerError, isConnectionError, UnreachableError } from "./errors.ts";
+import {
+  BrokerError,
+  isConnectionError,
+  type PartitionError,
+  partitionRefusal,
+  UnreachableError,
+} from "./errors.ts";
 
 export interface TopicPartition {
   readonly topic: string;
@@ -23,8 +29,7 @@ export function comparePlaces(a: TopicPartition, b: TopicPartition): number {
 }
 
 /** The part of a leader's response that concerns one partition. */
-export interface LeaderResponse<Result> {
-  readonly errorCode: number;
+export interface LeaderResponse<Result> extends PartitionError {
   readonly result: Result;
 }
 
@@ -135,7 +140,7 @@ async function askLeader<Place extends TopicPartition, Result>(
       results.set(place, response.result);
       continue;
     }
-    const refusal = new BrokerError(nameOf(place), response?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
+    const refusal = partitionRefusal(nameOf(place), response);
     if (!refusal.retriable) throw refusal;
     problem = refusal;
   }

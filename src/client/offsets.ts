@@ -60,7 +60,7 @@ export function offsetCall(
         timeoutMs: cluster.options.requestTimeoutMs,
       });
       return led.map(partitionFinder(topics)).map((found) =>
-        found && { errorCode: found.errorCode, result: found.offset }
+        found && { errorCode: found.errorCode, isRemoteFailure: found.isRemoteFailure, result: found.offset }
       );
     },
   };

@@ -11,7 +11,6 @@ import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
 import { brokerFindings } from "./broker_checks.ts";
 import { busyTopicFindings } from "./busy_topics.ts";
 import { deadLetterFindings } from "./dead_letters.ts";
-import type { Finding } from "./finding.ts";
 import { groupFindings } from "./groups.ts";
 import { type Finding, MAX_NAMED_PARTITIONS } from "./finding.ts";
 import { listPrograms } from "../programs.ts";

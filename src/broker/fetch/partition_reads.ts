@@ -77,6 +77,8 @@ export interface PartitionRead {
   readonly isStored: boolean;
   /** Null when there is nothing to return. */
   readonly records: RecordsSource | null;
+  /** Set if the error comes from remote storage, and not from the disk. */
+  readonly isRemoteFailure?: true;
   /** How far the log is compacted. Only a follower that reads compacted records is told. */
   readonly compaction?: BatchSource["bounds"];
 }
@@ -160,7 +162,9 @@ function readStored(
   const { reader } = options;
   const read = partition.tier!.reads.read(wanted.fetchOffset, options);
   if (read === "on-disk") return null;
-  if (read === "failed") return refusedRead(ErrorCode.KAFKA_STORAGE_ERROR, partition);
+  if (read === "failed") {
+    return { ...refusedRead(ErrorCode.KAFKA_STORAGE_ERROR, partition), isRemoteFailure: true };
+  }
   const described = { ...describe(partition, reader), isStored: true };
   if (read === "coming") return described;
   if (read.bytes.length === 0) {

@@ -32,6 +32,7 @@ import { type FetchPlace, type FetchWait, FetchWatch } from "../fetch/watch.ts";
 import type { PartitionRead } from "../fetch/partition_reads.ts";
 import type { FetchReader } from "../fetch/readers.ts";
 import { handleRepair } from "../repair/repair_reads.ts";
+import { isSluiceClient } from "../../server/connection/connection_activity.ts";
 
 type FetchResult = FetchResponse | Promise<FetchResponse>;
 type Topic = FetchResponse["responses"][number];
@@ -199,7 +200,11 @@ function respond(broker: BrokerContext, fetch: Fetch, round: Round): FetchRespon
     }
     const errorCode = errorCodeFor(fetch.context, read.errorCode);
     topic.partitions.push(
-      describe(wanted, read, { errorCode, currentLeader: leaders.of(wanted, read.errorCode) }),
+      describe(wanted, read, {
+        errorCode,
+        currentLeader: leaders.of(wanted, read.errorCode),
+        context: fetch.context,
+      }),
     );
   }
   const sessionId = session?.id ?? 0;
@@ -234,7 +239,8 @@ function errorCodeFor({ apiVersion }: RequestContext, errorCode: number): number
 function describe(
   wanted: FetchedPartition,
   read: PartitionRead,
-  { errorCode, currentLeader }: {
+  { errorCode, currentLeader, context }: {
+    readonly context: RequestContext;
     readonly errorCode: number;
     readonly currentLeader: CurrentLeader | undefined;
   },
@@ -251,5 +257,7 @@ function describe(
     abortedTransactions: read.abortedTransactions,
     records: read.records ?? NO_BYTES,
     compaction: read.compaction ?? null,
+    // Some other clients fail at a tagged field that they do not know.
+    isRemoteFailure: read.isRemoteFailure === true && isSluiceClient(context.connection),
   };
 }

@@ -29,6 +29,7 @@ import type { BrokerContext } from "../context.ts";
 import { StoreError } from "../../tier/store/object_store.ts";
 import { within } from "../../platform/time/within.ts";
 import type { Partition } from "../replica/partition.ts";
+import { isSluiceClient } from "../../server/connection/connection_activity.ts";
 
 type Requested = ListOffsetsRequest["topics"][number]["partitions"][number];
 type PartitionResponse = ListOffsetsResponse["topics"][number]["partitions"][number];
@@ -123,7 +124,13 @@ function handlePartition(
   const wanted = timestamp === EARLIEST && asked.request.replicaId >= 0 ? EARLIEST_LOCAL : timestamp;
   const look = () => lookUp(partition, wanted, readableEnd(partition, asked.request));
   const isLocal = partition.tier === null || onlyLocal.has(wanted) && !partition.tier.isEndUnknown;
-  const respond = (position: Position | number): PartitionResponse => {
+  const respond = (position: Position | number | "remote-failure"): PartitionResponse => {
+    if (position === "remote-failure") {
+      return {
+        ...refuse(ErrorCode.KAFKA_STORAGE_ERROR),
+        isRemoteFailure: isSluiceClient(asked.context.connection),
+      };
+    }
     // A new leader's high watermark may at first be lower than offsets that clients have already seen. Until it has
     // caught up, the client gets a retriable error (KIP-207).
     if (isBehind && (timestamp === LATEST || position === NOT_FOUND)) return refuse(notYet(asked.context));
@@ -201,16 +208,16 @@ function startOf({ log, tier }: Partition, offset: number): Position {
 
 /**
  * Runs the lookup `look` once the partition's remote storage state is loaded. Returns an error code if remote storage
- * fails or times out.
+ * times out.
  */
 async function lookUpInStore(
   { platform, config }: BrokerContext,
   partition: Partition,
   look: () => Position | Promise<Position | number>,
-): Promise<Position | number> {
+): Promise<Position | number | "remote-failure"> {
   const found = partition.tier!.whenLoaded().then(look).catch((error) => {
     if (!(error instanceof StoreError)) throw error;
-    return ErrorCode.KAFKA_STORAGE_ERROR;
+    return "remote-failure" as const;
   });
   const timeoutMs = config.get("remote.list.offsets.request.timeout.ms");
   return await within(platform.timers, timeoutMs, found) ?? ErrorCode.REQUEST_TIMED_OUT;

@@ -13,7 +13,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { fetch } from "../../protocol/messages/01_fetch.ts";
 import { Retries } from "../../platform/time/retries.ts";
 import type { Cluster } from "../cluster.ts";
-import { isConnectionError, UnreachableError } from "../errors.ts";
+import { isConnectionError, type PartitionError, UnreachableError } from "../errors.ts";
 import { Gate } from "../gate.ts";
 import { keyOf } from "../group/topic_partitions.ts";
 import type { TopicPartition } from "../leaders.ts";
@@ -302,7 +302,7 @@ export class Fetcher {
     responses?.forEach((response, index) => {
       const reading = readings[index]!;
       if (!this.#isCurrent(reading) || reading.wanted !== position || !this.#isWanted(reading)) return;
-      if (response?.errorCode !== ErrorCode.NONE) return this.#onRefusal(reading, response?.errorCode);
+      if (response?.errorCode !== ErrorCode.NONE) return this.#onRefusal(reading, response);
       reading.wanted = null;
       this.#continueAt(reading, response.result);
     });
@@ -339,12 +339,14 @@ export class Fetcher {
       if (outcome.kind === "postponed") return;
       if (outcome.kind === "data") this.#onPartitionData(reading, outcome.data);
       else if (outcome.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.#onOutOfRange(reading);
-      else this.#onRefusal(reading, outcome.errorCode);
+      else this.#onRefusal(reading, outcome);
     });
   }
 
   #onPartitionData(reading: Reading, response: PartitionResponse): void {
-    reading.onSuccess();
+    // Between two failed reads from remote storage, a broker responds with neither records nor an error.
+    const isWithheld = !response.records?.length && reading.offset < response.lastStableOffset;
+    if (!isWithheld) reading.onSuccess();
     const { epoch, endOffset } = response.divergingEpoch ?? { epoch: -1, endOffset: -1 };
     // The new leader lacks some records of the former leader. Reading continues at the offset where the two logs
     // diverge.
@@ -385,8 +387,8 @@ export class Fetcher {
     this.#troubles.onFailure(reading, `${keyOf(reading)}: the offset ${reading.offset} is out of range`);
   }
 
-  #onRefusal(reading: Reading, errorCode: number = ErrorCode.UNKNOWN_SERVER_ERROR): void {
-    this.#troubles.onRefusal(reading, errorCode, this.#readings.values());
+  #onRefusal(reading: Reading, response: PartitionError | undefined): void {
+    this.#troubles.onRefusal(reading, response, this.#readings.values());
     reading.loseLeader();
     this.#ensureFetching(reading);
   }

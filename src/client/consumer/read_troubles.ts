@@ -8,7 +8,13 @@ import { WarningLimiter } from "../../core/warning_limiter.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { MetadataResponse } from "../../protocol/messages/03_metadata.ts";
 import type { ClusterOptions } from "../cluster.ts";
-import { BrokerError, topicDeleted, UnreachableError } from "../errors.ts";
+import {
+  BrokerError,
+  type PartitionError,
+  partitionRefusal,
+  topicDeleted,
+  UnreachableError,
+} from "../errors.ts";
 import { keyOf } from "../group/topic_partitions.ts";
 import { MissingTopics } from "../missing_topics.ts";
 import { EVERY_MINUTE, SILENT_MS } from "../warnings.ts";
@@ -47,9 +53,9 @@ export class ReadTroubles {
    * A leader returned an error for one partition. A topic authorization error throws at once, unless `mayVanish` allows
    * it. Otherwise this throws only if `all` partitions have had non-retriable errors for `outageTimeoutMs`.
    */
-  onRefusal(reading: Reading, errorCode: number, all: Iterable<Reading>): void {
-    const refusal = new BrokerError(`cannot fetch ${keyOf(reading)}`, errorCode);
-    if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) this.#onGone(reading.topic, refusal);
+  onRefusal(reading: Reading, response: PartitionError | undefined, all: Iterable<Reading>): void {
+    const refusal = partitionRefusal(`cannot fetch ${keyOf(reading)}`, response);
+    if (refusal.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED) this.#onGone(reading.topic, refusal);
     this.#cluster.logger.debug("a fetch request was rejected", { reason: refusal.message });
     this.onFailure(reading, refusal.message);
     const nowMs = this.#cluster.clock.monotonicMs();

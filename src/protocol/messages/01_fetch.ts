@@ -120,6 +120,8 @@ export const fetchResponse = message("FetchResponse", {
           compactedTo: int64("12+"),
           deletionsEnd: int64("12+"),
         }, { nullable: "12+", default: null, tag: OWN_TAGS }),
+        /** Sluice extension, only for Sluice's client: a KAFKA_STORAGE_ERROR comes from remote storage. */
+        isRemoteFailure: bool("12+", { default: false, tag: OWN_TAGS + 1 }),
       }),
     }),
     nodeEndpoints: array("16+", {

@@ -8,6 +8,7 @@
 import {
   api,
   array,
+  bool,
   type Decoded,
   type Encodable,
   int16,
@@ -16,6 +17,7 @@ import {
   int8,
   long,
   message,
+  OWN_TAGS,
   string,
 } from "../schema.ts";
 
@@ -50,6 +52,8 @@ export const listOffsetsResponse = message("ListOffsetsResponse", {
         timestamp: long("1+", { default: -1 }),
         offset: int64("1+", { default: -1 }),
         leaderEpoch: int32("4+", { default: -1 }),
+        /** Sluice extension, only for Sluice's client: a KAFKA_STORAGE_ERROR comes from remote storage. */
+        isRemoteFailure: bool("6+", { default: false, tag: OWN_TAGS }),
       }),
     }),
   },

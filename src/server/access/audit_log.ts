@@ -15,6 +15,7 @@ import type { Api } from "../../protocol/schema.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
 import { ANONYMOUS, impersonatorOf, NODE, type Principal, principalText } from "../../security/principal.ts";
 import type { ConnectionInfo, Handler, RequestContext } from "../handlers.ts";
+import { isSluiceClient } from "../connection/connection_activity.ts";
 import { isBrokerClientId } from "../limits/admission.ts";
 import type { Access, Asker } from "./access.ts";
 import { type AuditMetadata, CHANGED_RESOURCES, changedValues, IS_CHANGE } from "./audited_changes.ts";
