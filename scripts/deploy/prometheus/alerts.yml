@@ -10,6 +10,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not respond"
           description: "Its metrics cannot be scraped. Is the process running, and can the network reach it?"
+      - alert: SluiceBrokerDown
+        expr: "sluice_machine_broker_up == 0"
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }}: broker {{ $labels.core }} of the machine does not respond"
+          description: "It hangs, keeps crashing or is still starting. See /health and the log of the machine."
       - alert: SluiceNoActiveController
         expr: "sum by (job) (sluice_controller_active) == 0"
         for: 1m
@@ -77,7 +85,7 @@ groups:
           summary: "{{ $labels.topic }}-{{ $labels.partition }}: a transaction is hanging"
           description: "It blocks read_committed consumers at its first offset. Find and abort it."
       - alert: SluiceIsrFlaps
-        expr: "sum by (job, instance) (rate(sluice_broker_isr_shrinks_total[10m])) > 0.1"
+        expr: "max by (job, instance) (rate(sluice_broker_isr_shrinks_total[10m])) > 0.1"
         for: 10m
         labels:
           severity: warning
@@ -93,7 +101,7 @@ groups:
           summary: "An out-of-sync replica was elected leader"
           description: "Records that were acknowledged may be lost. unclean.leader.election.enable allowed it."
       - alert: SluiceQuorumUnstable
-        expr: "sum by (job, instance) (increase(sluice_quorum_elections_total[10m])) > 5"
+        expr: "max by (job, instance) (increase(sluice_quorum_elections_total[10m])) > 5"
         for: 0m
         labels:
           severity: warning
@@ -161,7 +169,7 @@ groups:
           summary: "{{ $labels.group }} is {{ $value | humanizeDuration }} behind"
           description: "Its consumers are too slow, stuck, or gone."
       - alert: SluiceGroupRebalances
-        expr: "sum by (job, instance) (rate(sluice_group_rebalances_total[10m])) > 0.2"
+        expr: "max by (job, instance) (rate(sluice_group_rebalances_total[10m])) > 0.2"
         for: 10m
         labels:
           severity: info
@@ -169,7 +177,7 @@ groups:
           summary: "{{ $labels.instance }}: groups rebalance repeatedly"
           description: "Members keep joining and leaving, or do not poll in time: check their max.poll.interval.ms."
       - alert: SluiceProduceSlow
-        expr: "histogram_quantile(0.99, sum by (le, job, instance) (rate(sluice_request_duration_seconds_bucket{api=\"Produce\"}[5m]))) > 1"
+        expr: "histogram_quantile(0.99, sum by (le, job, instance, node_id) (rate(sluice_request_duration_seconds_bucket{api=\"Produce\"}[5m]))) > 1"
         for: 10m
         labels:
           severity: warning
@@ -177,7 +185,7 @@ groups:
           summary: "{{ $labels.instance }}: one in a hundred Produce requests takes {{ $value | humanizeDuration }}"
           description: "The performance dashboard shows which phase is slow."
       - alert: SluiceRequestsFail
-        expr: "sum by (job, instance, api, error) (rate(sluice_request_errors_total{error=~\"UNKNOWN_SERVER_ERROR|KAFKA_STORAGE_ERROR|NOT_ENOUGH_REPLICAS.*|REQUEST_TIMED_OUT|CORRUPT_MESSAGE\"}[5m])) > 0.1"
+        expr: "sum by (job, instance, api, error) (rate(sluice_request_errors_total{error=~\"UNKNOWN_SERVER_ERROR|KAFKA_STORAGE_ERROR|NOT_ENOUGH_REPLICAS|NOT_ENOUGH_REPLICAS_AFTER_APPEND|REQUEST_TIMED_OUT|CORRUPT_MESSAGE\"}[5m])) > 0.1"
         for: 5m
         labels:
           severity: warning
@@ -205,7 +213,7 @@ groups:
   - name: sluice-process
     rules:
       - alert: SluiceEventLoopLate
-        expr: "histogram_quantile(0.99, sum by (le, job, instance) (rate(sluice_event_loop_delay_seconds_bucket[5m]))) > 0.1"
+        expr: "histogram_quantile(0.99, sum by (le, job, instance, node_id) (rate(sluice_event_loop_delay_seconds_bucket[5m]))) > 0.1"
         for: 10m
         labels:
           severity: warning
