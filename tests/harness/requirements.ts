@@ -56,3 +56,4 @@ export const FRANZ_GO = installedAt("SLUICE_GO_CLIENT", "the franz-go test clien
 export const KFAKE = installedAt("SLUICE_KFAKE", "the kfake broker of franz-go");
 export const S3_SERVER = installedAt("SLUICE_S3_SERVER", "versitygw");
 export const SEAWEEDFS = installedAt("SLUICE_SEAWEEDFS", "SeaweedFS");
+export const HELM = installedAt("SLUICE_HELM", "Helm");
