@@ -69,7 +69,7 @@ async function askLeader(
     const response = await sendFetch(cluster, brokerId, place, { ...options, maxWaitMs });
     mustSucceed("cannot fetch", response);
     const outcome = outcomeFor(place, response);
-    if (outcome.kind === "error") return { errorCode: outcome.errorCode, result: null };
+    if (outcome.kind === "error") return { ...outcome, result: null };
     const result = outcome.kind === "data" ? recordsIn(place, outcome.data, options) : null;
     if (result?.isWithheld === false) return { errorCode: ErrorCode.NONE, result };
     if (response.throttleTimeMs > 0) {

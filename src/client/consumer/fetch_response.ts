@@ -3,6 +3,7 @@
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { fetch } from "../../protocol/messages/01_fetch.ts";
 import type { Decoded } from "../../protocol/schema.ts";
+import type { PartitionError } from "../errors.ts";
 import type { Isolation } from "../offsets.ts";
 import { type FetchPlace, type PartitionResponse, responseFor } from "./fetch_request.ts";
 import { type FetchedOptions, FetchedRecords } from "./fetched.ts";
@@ -10,7 +11,7 @@ import { type FetchedOptions, FetchedRecords } from "./fetched.ts";
 /** A "postponed" fetch says nothing about the partition, and must be repeated after the response's throttle time. */
 type FetchOutcome =
   | { readonly kind: "data"; readonly data: PartitionResponse }
-  | { readonly kind: "error"; readonly errorCode: number }
+  | { readonly kind: "error" } & PartitionError
   | { readonly kind: "postponed" };
 
 export function outcomeFor(place: FetchPlace, response: Decoded<typeof fetch.response>): FetchOutcome {
@@ -19,7 +20,11 @@ export function outcomeFor(place: FetchPlace, response: Decoded<typeof fetch.res
   if (errorCode === ErrorCode.NONE) return { kind: "data", data: data! };
   // A throttled response has no partitions (KIP-219).
   if (errorCode === undefined && response.throttleTimeMs > 0) return { kind: "postponed" };
-  return { kind: "error", errorCode: errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR };
+  return {
+    kind: "error",
+    errorCode: errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR,
+    isRemoteFailure: data?.isRemoteFailure ?? false,
+  };
 }
 
 /** Throws `DecodeError` for a corrupt batch. */

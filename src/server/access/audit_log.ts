@@ -20,7 +20,6 @@ import { isBrokerClientId } from "../limits/admission.ts";
 import type { Access, Asker } from "./access.ts";
 import { type AuditMetadata, CHANGED_RESOURCES, changedValues, IS_CHANGE } from "./audited_changes.ts";
 import { alterShareGroupOffsets } from "../../protocol/messages/91_alter_share_group_offsets.ts";
-import { isSluiceClient } from "../connection/connection_activity.ts";
 
 /** A request with more resources continues on further lines. */
 const NAMES_PER_LINE = 100;
