@@ -38,8 +38,9 @@ export interface MirrorBroker {
 /** The metrics of one mirror on one broker. */
 export interface MirrorSample {
   readonly name: string;
-  readonly lag: number;
-  readonly lagMs: number;
+  /** Null while unknown, like `lagMs`. */
+  readonly lag: number | null;
+  readonly lagMs: number | null;
   readonly stalledPartitions: number;
   readonly missedOffsets: number;
   readonly failedTasks: number;

@@ -131,10 +131,14 @@ export class RunningMirror {
 
   sample(): MirrorSample {
     const partitions = this.#partitions.describe();
+    // A paused mirror does not watch its source, and one without partitions may never have reached it.
+    const isKnown = (field: "lag" | "lagMs") =>
+      this.context.settings.state === "promoted" ||
+      (this.context.isRunning && partitions.length > 0 && partitions.every((one) => one[field] >= 0));
     return {
       name: this.context.settings.name,
-      lag: sum(partitions.map(({ lag }) => Math.max(0, lag))),
-      lagMs: partitions.reduce((most, { lagMs }) => Math.max(most, lagMs), 0),
+      lag: isKnown("lag") ? sum(partitions.map(({ lag }) => lag)) : null,
+      lagMs: isKnown("lagMs") ? partitions.reduce((most, { lagMs }) => Math.max(most, lagMs), 0) : null,
       stalledPartitions: this.context.isRunning
         ? partitions.filter(({ problem }) => problem !== null).length
         : 0,

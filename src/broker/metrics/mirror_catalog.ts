@@ -7,10 +7,15 @@ interface MirrorView {
   readonly mirrors: readonly MirrorSample[];
 }
 
-function ofEachMirror(valueOf: (sample: MirrorSample) => number) {
+/** A mirror whose value is null gets no sample. */
+function ofEachMirror(valueOf: (sample: MirrorSample) => number | null) {
   return {
     labels: ["mirror"],
-    read: ({ mirrors }: MirrorView) => mirrors.map((sample) => [sample.name, valueOf(sample)] as const),
+    read: ({ mirrors }: MirrorView) =>
+      mirrors.flatMap((sample) => {
+        const value = valueOf(sample);
+        return value === null ? [] : [[sample.name, value] as const];
+      }),
   };
 }
 
@@ -21,7 +26,7 @@ export const mirrorMetrics: Metrics<MirrorView> = [
   }),
   gauge("sluice_mirror_lag_seconds", {
     help: "Largest time by which a mirrored partition led by this broker is behind its source.",
-    ...ofEachMirror(({ lagMs }) => lagMs / 1000),
+    ...ofEachMirror(({ lagMs }) => lagMs === null ? null : lagMs / 1000),
   }),
   gauge("sluice_mirror_stalled_partitions", {
     help:

@@ -150,6 +150,11 @@ Deno.test("the metrics of a mirror show missed records, lag and an unreachable s
         assert(Number(value) > 0, `${name} is ${value}`);
       }
     }, 120_000);
+  const untilAbsent = (pattern: RegExp) =>
+    eventually(
+      async () => assert.doesNotMatch(await (await rest.request("GET", "/metrics")).text(), pattern),
+      120_000,
+    );
   {
     await using source = await startNode(CONFIGS);
     const atSource = commandsFor(source).done;
@@ -157,6 +162,8 @@ Deno.test("the metrics of a mirror show missed records, lag and an unreachable s
     await done(`mirror create m --source ${bootstrapOf(source.address)} --rate 1KiB`);
     await untilPositive("copied_bytes_total");
     await done("mirror pause m");
+    await done("mirror status");
+    await untilAbsent(/^sluice_mirror_lag_/m);
     await atSource("produce orders", "b\n");
     await new Rest(source.node.httpAddress!).done("POST", "/topics/orders/trim", { before: "latest" });
     await done("mirror resume m");
@@ -165,6 +172,12 @@ Deno.test("the metrics of a mirror show missed records, lag and an unreachable s
     await untilPositive("lag_records", "lag_seconds");
   }
   await untilPositive("stalled_partitions", "failed_tasks");
+  await untilAbsent(/^sluice_mirror_lag_records/m);
+  // A resumed mirror has forgotten its progress, like a restarted broker.
+  await done("mirror pause m");
+  await done("mirror resume m");
+  await untilPositive("stalled_partitions");
+  await untilAbsent(/^sluice_mirror_lag_/m);
 });
 
 Deno.test("on a terminal, deleting a mirror with read-only topics needs a confirmation", async () => {
