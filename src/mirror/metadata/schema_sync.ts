@@ -98,6 +98,14 @@ export class SchemaSync {
         { subject, id },
       ) => [subject, `its id ${id} belongs to another schema in this cluster`]),
     );
+    for (const { subject, version } of replacements(stored, entries)) {
+      if (reasons.has(subject)) continue;
+      reasons.set(
+        subject,
+        `version ${version} is another schema in this cluster; to copy the subject again, ` +
+          "delete it here, which can make records with the old schema unreadable",
+      );
+    }
     const wanted = entries.filter(({ subject }) => !reasons.has(subject));
     const plan = await planImport(local, [...onlyStored(stored, wanted), ...wanted]);
     // The controller refuses this update after a promotion, of which this broker may not know yet.
@@ -149,6 +157,12 @@ function onlyStored(stored: readonly SchemaVersion[], wanted: readonly SchemaVer
   const subjects = new Set(wanted.map(({ subject }) => subject));
   const keys = new Set(wanted.map(versionKey));
   return stored.filter((one) => !one.deleted && subjects.has(one.subject) && !keys.has(versionKey(one)));
+}
+
+/** The versions of the source that have another id here, as after the source has deleted and recreated a subject. */
+function replacements(stored: readonly SchemaVersion[], wanted: readonly SchemaVersion[]): SchemaVersion[] {
+  const liveIds = new Map(stored.filter(({ deleted }) => !deleted).map((one) => [versionKey(one), one.id]));
+  return wanted.filter((one) => (liveIds.get(versionKey(one)) ?? one.id) !== one.id);
 }
 
 /** A registry drops a soft-deleted version when its schema is registered again, so only the id of such a version counts. */

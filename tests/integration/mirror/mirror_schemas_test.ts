@@ -117,3 +117,22 @@ Deno.test("a colliding schema id prevents the creation, verification and promoti
   }
   await clusters.untilId(4);
 });
+
+Deno.test("a subject that the source has recreated prevents the promotion, but no other copy", async () => {
+  await using registry = new RegistryMock();
+  registry.versions = [versionOf("a-value", 1, 1)];
+  await using clusters = await startClusters(registry);
+  const { run, done, rest, untilId } = clusters;
+  await done(clusters.create);
+  await untilId(1);
+  registry.versions = [versionOf("a-value", 1, 2)];
+  const { code, stderr } = await run("mirror promote m --yes --quiet-period 0 --wait 0");
+  assert.match(stderr, /subject "a-value": version 1 is another schema in this cluster/);
+  assert.equal(code, 1);
+  registry.versions.push(versionOf("b-value", 1, 3));
+  await untilId(3);
+  await untilId(1);
+  await rest.done("DELETE", "/subjects/a-value");
+  await untilId(2);
+  await done("mirror promote m --yes --quiet-period 0 --wait 2m");
+});
