@@ -56,6 +56,17 @@ export async function fetchOnce(
   return fetched!;
 }
 
+/** For readers whose result would be wrong if they took a withheld response for the end of the log. */
+export class WithheldError extends BrokerError {
+  constructor(fetched: FetchedRecords) {
+    super(
+      `cannot read ${keyOf(fetched)} at offset ${fetched.fromOffset}`,
+      ErrorCode.REQUEST_TIMED_OUT,
+      `the broker returns no records, although the partition ends at offset ${fetched.endOffset}`,
+    );
+  }
+}
+
 async function askLeader(
   cluster: Cluster,
   brokerId: number,

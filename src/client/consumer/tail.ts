@@ -8,7 +8,7 @@ import type { Cluster } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
 import type { TopicPartition } from "../leaders.ts";
 import type { Isolation } from "../offsets.ts";
-import { fetchOnce } from "./fetch_once.ts";
+import { fetchOnce, WithheldError } from "./fetch_once.ts";
 import type { FetchedRecords } from "./fetched.ts";
 import type { StartingPoint } from "./positions.ts";
 
@@ -42,7 +42,7 @@ interface SearchOptions extends TailOptions {
 
 /**
  * Finds, for each partition, the offset at which its last `count` visible records begin. The offsets in `points` are
- * first estimates: the end offset minus `count`.
+ * first estimates: the end offset minus `count`. Throws `WithheldError` if a broker keeps returning no records.
  */
 export async function withTails(
   cluster: Cluster,
@@ -90,6 +90,7 @@ async function tailOffset(
     }
     return from;
   } catch (error) {
+    if (error instanceof WithheldError) throw error;
     // If reading fails, returns the best estimate so far instead of an error. A user may be allowed to trim a topic or
     // reset a group without being allowed to read records.
     if (error instanceof BrokerError || error instanceof DecodeError) return from;
@@ -139,6 +140,7 @@ class Tail {
     for (let next = from; next < to;) {
       if (this.#bytes >= this.#options.maxBytes) return false;
       const fetched = await this.#fetch(next);
+      if (fetched.isWithheld) throw new WithheldError(fetched);
       if (fetched.isEmpty) break;
       fetched.forEach(({ offset }) => {
         if (offset < to) offsets.push(offset);

@@ -8,7 +8,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
 import { EARLIEST, findOffsets } from "../offsets.ts";
-import { fetchOnce } from "./fetch_once.ts";
+import { fetchOnce, WithheldError } from "./fetch_once.ts";
 import type { FetchedRecords } from "./fetched.ts";
 
 /** The maximum size of one fetch, in bytes. */
@@ -39,7 +39,8 @@ export class TopicFollower {
 
   /**
    * Applies all new committed records. If there are none, waits up to `maxWaitMs` for the first one. Throws the same
-   * errors as `fetchOnce`. If the topic does not exist, the state is emptied before the error is thrown.
+   * errors as `fetchOnce`, and `WithheldError`. If the topic does not exist, the state is emptied before the error is
+   * thrown.
    */
   async read(cluster: Cluster, maxWaitMs = 0): Promise<void> {
     try {
@@ -75,6 +76,7 @@ export class TopicFollower {
       this.#restart(topicId, 0);
       if (hasBegun) return false;
     }
+    if (fetched.isWithheld) throw new WithheldError(fetched);
     await this.#state.apply(fetched);
     this.#nextOffset = fetched.nextOffset;
     return fetched.isEmpty || fetched.nextOffset >= fetched.highWatermark;

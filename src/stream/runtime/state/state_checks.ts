@@ -3,6 +3,7 @@
 import { topicConfigValues } from "../../../client/admin/configs.ts";
 import { createTopics } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
+import { WithheldError } from "../../../client/consumer/fetch_once.ts";
 import type { FetchedRecord } from "../../../client/consumer/fetched.ts";
 import { type StartingPoint, startingPoints } from "../../../client/consumer/positions.ts";
 import { CoordinatorClient } from "../../../client/group/coordinator_client.ts";
@@ -79,6 +80,7 @@ export async function* committedRecords(cluster: Cluster, range: Range): AsyncGe
   for (let offset = startOffset; offset < endOffset;) {
     const fetched = await fetchPiece(cluster, { topic, partition }, offset);
     for (const record of fetched.records()) if (record.offset < endOffset) yield record;
+    if (fetched.isWithheld) throw new WithheldError(fetched);
     if (fetched.isEmpty) break;
     offset = fetched.nextOffset;
   }
