@@ -12,7 +12,7 @@ function setUp() {
   const logger = { ...silentLogger, info: (_: string, fields: LogFields = {}) => void lines.push(fields) };
   const events = new EventLog({ clock: time.clock, logger });
   const log = (subject: string, message = "joined") => events.info(message, { subject }, { subject });
-  return { time, lines, logger, log };
+  return { time, lines, logger, events, log };
 }
 
 Deno.test("a subject in a loop is limited and counted, and does not silence other subjects", () => {
@@ -31,6 +31,16 @@ Deno.test("10,000 subjects are limited and counted, and do not silence other mes
   time.advance(60_000);
   log("later");
   assert.deepEqual(lines.slice(100), [{ subject: "other" }, { subject: "later", leftOut: 9_900 }]);
+});
+
+Deno.test("a client that loops over many subjects is limited and counted, and does not silence other clients", () => {
+  const { time, lines, events } = setUp();
+  const log = (clientId: string, subject: string) => events.info("refused", { clientId }, { subject });
+  for (let count = 0; count < 300; count++) log("looping", `topic-${count}`);
+  log("other", "orders");
+  time.advance(60_000);
+  log("looping", "later");
+  assert.deepEqual(lines.slice(50), [{ clientId: "other" }, { clientId: "looping", leftOutForClient: 250 }]);
 });
 
 Deno.test("a long name is truncated", () => {
