@@ -215,9 +215,10 @@ function wrongTimestamp(record: PassedRecord, { batch, config, nowMs }: CheckInp
     return "only the broker may set the log append time";
   }
   if (isAllowed(timestamp, config, nowMs)) return null;
-  const { messageTimestampBeforeMaxMs: before, messageTimestampAfterMaxMs: after } = config;
-  return `timestamp ${timestamp} is out of range; it may be at most ${before} ms before or ${after} ms after ` +
-    `the broker's time, ${nowMs}`;
+  const limit = toNumber(timestamp) > nowMs
+    ? `message.timestamp.after.max.ms=${config.messageTimestampAfterMaxMs} after`
+    : `message.timestamp.before.max.ms=${config.messageTimestampBeforeMaxMs} before`;
+  return `timestamp ${timestamp} is out of range; expected milliseconds, at most ${limit} the broker's time, ${nowMs}`;
 }
 
 /** Returns true after every `RECORDS_AT_ONCE` records. The check should then yield to the event loop. */

@@ -89,6 +89,15 @@ test("a repeated refusal is logged once, with its cause", async (client) => {
   assert.equal(lines({ level: "info", topic: "small", reason: /max\.message\.bytes/ }).length, 1);
 });
 
+test("a refused timestamp is logged with the config that it exceeds", async (client) => {
+  for (const [side, timestamp] of [["before", 1_000], ["after", Date.now() * 1_000]] as const) {
+    const topic = `message.timestamp.${side}.max.ms`;
+    await createTopic(client, topic, { configs: { [topic]: "60000" } });
+    await tryProduce(client, { topic }, batch([{ value: "v", timestamp }]));
+    await logged({ topic, reason: new RegExp(`milliseconds, at most ${topic}=60000 ${side}`) });
+  }
+});
+
 test("a refusal with acks=0 is logged, with the name of its topic id", async (client) => {
   const topicId = await createTopic(client, "keyed", { configs: { "cleanup.policy": "compact" } });
   const topicData = [{ topicId, partitionData: [{ index: 0, records: batch(["v"]) }] }];
