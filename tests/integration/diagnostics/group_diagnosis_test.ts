@@ -105,3 +105,12 @@ test("a subscription to a missing topic is reported", async () => {
   });
   assert.match((await run("doctor")).stdout, /^note +group typo: .*does not exist: ordres$/m);
 });
+
+test("a subscription to an invalid topic name is reported", async () => {
+  using member = await GroupMember.connect(shared.address, "comma");
+  await member.enter({
+    ...LONG_SESSION,
+    protocols: [{ name: "range", metadata: subscriptionTo("t", "orders,payments") }],
+  });
+  assert.match(await notesOf("comma"), /a topic that does not exist: orders,payments$/m);
+});

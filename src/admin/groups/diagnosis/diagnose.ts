@@ -37,7 +37,8 @@ async function partitionCounts(cluster: Cluster, names: readonly string[]): Prom
   if (names.length === 0) return new Map();
   const { topics } = await cluster.refresh([...new Set(names)]);
   const known = topics.filter(({ errorCode }) =>
-    errorCode === ErrorCode.NONE || errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    errorCode === ErrorCode.NONE || errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ||
+    errorCode === ErrorCode.INVALID_TOPIC_EXCEPTION
   );
   return new Map(known.map(({ name, partitions }) => [name!, partitions.length]));
 }
