@@ -118,6 +118,14 @@ Deno.test("offsets are reported if they are out of range, or missing after the g
   assert.equal(found(partitionAt(null, 10), 3_000), "(no-offsets)");
 });
 
+Deno.test("a lag of 1 is reported only if there are several partitions and all have it", () => {
+  const found = (...lags: number[]) => {
+    const partitions = lags.map((lag, partition) => ({ ...partitionAt(10 - lag, lag), partition }));
+    return kindsOf(offsetFindings({ ...groupWith([[0, 1]]), partitions }));
+  };
+  assert.deepEqual([found(1, 1), found(1), found(1, 0), found(1, 2)], ["(lag-of-one)", "", "", ""]);
+});
+
 Deno.test("a transaction is reported only for a group that has not read past it", () => {
   const holds = [{ topic: "t", partition: 0, offset: 4, waiting: 6 }];
   const transactions = [{ transactionalId: "x", producerId: 1, startMs: 0, timeoutMs: 60_000, holds }];

@@ -94,4 +94,11 @@ export function* offsetFindings(facts: GroupFacts): Generator<GroupFinding> {
       "auto.offset.reset decides where it continues";
     yield { kind: "offset-before-start", text, mayBeNormal: true };
   }
+  // With a single partition, a lag of 1 is too often a coincidence.
+  const used = partitions.filter(({ endOffset }) => endOffset !== 0);
+  if (used.length > 1 && used.every((one) => one.lag === 1 && one.committedOffset === one.endOffset! - 1)) {
+    const text = "its lag is 1 in every partition that has records; if that persists, its consumers commit " +
+      "the last processed offset instead of the next one, or the partitions end with transaction markers";
+    yield { kind: "lag-of-one", text, mayBeNormal: true };
+  }
 }
