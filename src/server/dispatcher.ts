@@ -150,9 +150,12 @@ function errorResponseFor(error: unknown, api: Api, body: unknown, { connection 
  */
 function refuseVersion(handler: Handler, apiVersion: number, correlationId: number): Dispatched {
   if (handler.api.key !== apiVersions.key) {
+    const cause = apiVersion < handler.versions.min
+      ? ": the client is too old, or is configured for an old broker version"
+      : "";
     throw new DecodeError(
       `cannot read request: unsupported ${handler.api.name} v${apiVersion}; expected ${handler.versions.min} to ` +
-        `${handler.versions.max}`,
+        `${handler.versions.max}${cause}`,
     );
   }
   const result = {

@@ -12,7 +12,7 @@ import { becomes, eventually } from "../../harness/eventually.ts";
 import { GroupMember } from "../../harness/group_member.ts";
 import { openTransaction } from "../../harness/open_transaction.ts";
 import { createTopic, produceTo, setConfigs, tryFetch, tryProduce } from "../../harness/requests.ts";
-import type { WireClient } from "../../harness/wire.ts";
+import { encodeRequest, framed, type WireClient } from "../../harness/wire.ts";
 import { loggedBroker, LONG_SESSION } from "./logged_broker.ts";
 
 const { shared, test, lines, logged, run, sluice } = loggedBroker({
@@ -96,6 +96,16 @@ test("a refused timestamp is logged with the config that it exceeds", async (cli
     await tryProduce(client, { topic }, batch([{ value: "v", timestamp }]));
     await logged({ topic, reason: new RegExp(`milliseconds, at most ${topic}=60000 ${side}`) });
   }
+});
+
+test("a request version that is too old is logged with its cause", async (client) => {
+  const request = encodeRequest(produce, 3, { acks: 1, timeoutMs: 1_000, topicData: [] }, {
+    correlationId: 1,
+  });
+  // The codec cannot encode version 1, so overwrite the version, which follows the API key.
+  request.set([0, 1], 2);
+  await client.write(framed(request));
+  await logged({ reason: /Produce v1; .*the client is too old/ });
 });
 
 test("a refusal with acks=0 is logged, with the name of its topic id", async (client) => {
