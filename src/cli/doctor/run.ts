@@ -4,6 +4,7 @@
  */
 
 import { VERSION } from "../../core/version.ts";
+import { visible } from "../../core/text/visible.ts";
 import { readCluster } from "../shared/connection/connect.ts";
 import { type CliContext, ExitCode, print, sayLine } from "../context.ts";
 import { printJson } from "../shared/terminal/output.ts";
@@ -31,7 +32,7 @@ async function printFindings(findings: readonly Finding[], context: CliContext):
   const style = styleFor(context.process.stdout, context.process);
   const colors = { ok: style.green, note: style.yellow, wrong: style.red };
   for (const { status, check, detail } of findings) {
-    await print(context, `${colors[status](status.padEnd(5))}  ${check}: ${detail}\n`);
+    await print(context, `${colors[status](status.padEnd(5))}  ${visible(check)}: ${visible(detail)}\n`);
   }
 }
 

@@ -5,6 +5,7 @@ import { describeGroup } from "../../admin/groups/describe.ts";
 import type { OutputOf } from "../../admin/operation.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
+import { visible } from "../../core/text/visible.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { type CliContext, complain, print, sayLine, warn } from "../context.ts";
@@ -139,7 +140,9 @@ function heading(group: Described, { process }: CliContext): string {
   const counts = `${counted(members.length, "member")}, ${counted(partitions.length, "partition")}, lag`;
   const isUnknown = group.findings.some(({ kind }) => kind === "no-offsets");
   const shade = lag > 0 || isUnknown ? style.yellow : style.green;
-  return `${style.bold(groupId)}  ${state}  ${style.dim(`${kind}, coordinated by broker ${coordinator}`)}\n` +
+  return `${style.bold(visible(groupId))}  ${state}  ${
+    style.dim(`${visible(kind)}, coordinated by broker ${coordinator}`)
+  }\n` +
     `${counts} ${shade(isUnknown ? "unknown" : String(lag))}\n` + (partitions.length > 0 ? "\n" : "");
 }
 

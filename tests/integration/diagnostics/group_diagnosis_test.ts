@@ -114,3 +114,14 @@ test("a subscription to an invalid topic name is reported", async () => {
   });
   assert.match(await notesOf("comma"), /a topic that does not exist: orders,payments$/m);
 });
+
+test("the names of groups and topics cannot forge a line of doctor or group describe", async () => {
+  const name = "x\nforged";
+  using member = await GroupMember.connect(shared.address, name);
+  await member.enter({ ...LONG_SESSION, protocols: [{ name, metadata: subscriptionTo("t", name) }] });
+  for (const line of ["doctor", `group describe ${name}`, `group remove-member ${name} --all`]) {
+    const { stdout, stderr } = await run(line, { isTerminal: true });
+    assert.match(stdout + stderr, /x\\nforged/, line);
+    assert.doesNotMatch(stdout + stderr, /^forged/m, line);
+  }
+});
