@@ -13,7 +13,7 @@ import { Problem } from "../../admin/problem.ts";
 import { RegistryError } from "../../registry/errors.ts";
 import { formatAddress } from "../../platform/network/address.ts";
 import { clientSettings } from "../shared/connection/access.ts";
-import { clientOf, withClientConfig } from "../shared/connection/connect.ts";
+import { clientOf, setsBrokers, withClientConfig } from "../shared/connection/connect.ts";
 import { type CliContext, ExitCode, sayLine } from "../context.ts";
 import { contextFile, contextNames } from "../shared/connection/context_files.ts";
 import { CommandError } from "../exit.ts";
@@ -39,7 +39,7 @@ export async function clustersOf(
   const { options, inUse } = await withClientConfig(given, context);
   const isNamed = given.context !== undefined || (inUse === null &&
     Boolean(options.bootstrap ?? options.clientConfig ?? context.process.env("SLUICE_BOOTSTRAP")));
-  const names = isNamed ? [] : contextNames(context).sort();
+  const names = isNamed || setsBrokers(given) ? [] : contextNames(context).sort();
   const first = inUse?.name ?? names[0];
   const isUnselected = inUse === null && names.length > 1;
   if (

@@ -103,3 +103,21 @@ Deno.test("a context does not send an unencrypted PLAIN password to a cached bro
   }
   assert.deepEqual(codes, [0, 3]);
 });
+
+Deno.test("--set bootstrap.servers uses the credentials of a context only together with --context", async () => {
+  await using node = await startNode({
+    "listeners": "SASL_PLAINTEXT://127.0.0.1:0",
+    "cluster.first.users": "ann:secret",
+  });
+  const env = { ...saveContexts({ prod: asUser("ann", "secret") }), SLUICE_CONTEXT: "prod" };
+  const words = [
+    "topic",
+    "list",
+    "--timeout",
+    "5s",
+    "--set",
+    `bootstrap.servers=${bootstrapOf(node.address)}`,
+  ];
+  assert.match((await runCommand(words, { env })).stderr, /authentication/);
+  assert.equal((await runCommand([...words, "--context", "prod"], { env })).code, 0);
+});

@@ -92,7 +92,7 @@ async function accessFor(options: ConnectionOptions, context: CliContext): Promi
 
 /**
  * Adds the path of the client config file to the options: that of --context or --config, or else SLUICE_CLIENT_CONFIG.
- * The current context applies only if none of these, --bootstrap or SLUICE_BOOTSTRAP is set. `inUse` is the context
+ * The current context applies only if none of these is set, and nothing else names brokers. `inUse` is the context
  * that selects the brokers, or null.
  */
 export async function withClientConfig<O extends ConnectionOptions>(options: O, context: CliContext) {
@@ -114,9 +114,14 @@ export async function withClientConfig<O extends ConnectionOptions>(options: O, 
   if (isNamed && (options.bootstrap ?? options.clientConfig) === undefined) {
     await warnOfConflictingVariables(options, context);
   }
-  const inUse = isNamed ? null : await contextInUse(context);
+  const inUse = isNamed || setsBrokers(options) ? null : await contextInUse(context);
   // Scripts pass an empty --config to mean no file.
   return { options: { ...options, clientConfig: (clientConfig ?? inUse?.clientConfig) || undefined }, inUse };
+}
+
+/** Whether --set names the brokers. */
+export function setsBrokers({ set }: ConnectionOptions): boolean {
+  return set.some(([name]) => name === "bootstrap.servers");
 }
 
 /** Warns if two environment variables name different clusters. Called only if no flag selects the cluster. */
@@ -124,7 +129,7 @@ async function warnOfConflictingVariables(options: ConnectionOptions, context: C
   const [file, bootstrap, name] = ["SLUICE_CLIENT_CONFIG", "SLUICE_BOOTSTRAP", "SLUICE_CONTEXT"]
     .map((one) => context.process.env(one) || undefined);
   if ([file, bootstrap, name].filter(Boolean).length < 2) return;
-  if (options.set.some(([config]) => config === "bootstrap.servers")) return;
+  if (setsBrokers(options)) return;
   const { clientSettings } = await import("./access.ts");
   const { contextFile, contextNames } = await import("./context_files.ts");
   const brokersIn = (clientConfig: string | undefined) =>
