@@ -2,6 +2,7 @@
 # which alerts.yml knows them.
 global:
   scrape_interval: 15s
+  evaluation_interval: 15s
 rule_files:
   - alerts.yml
 scrape_configs:
