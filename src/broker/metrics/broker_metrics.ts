@@ -187,8 +187,14 @@ export class BrokerMetrics {
       (partition && timestampAfter(partition.log, from)) ?? Infinity,
     );
     const next = { topic, partition: index, offset: from, endOffset: bounds.highWatermark };
-    const mayBeOld = nowMs - estimatedMs > ESTIMATED_UP_TO_MS || remote?.predatesHistory(from);
-    const timestamp = mayBeOld ? this.nextTimestamp(next) : null;
+    // A record that is neither in the local log nor in the history may be much older than the estimate.
+    const isInLog = isLocal && from >= partition.log.logStartOffset;
+    const mayHaveAnyAge = !isInLog &&
+      (isLocal ? this.#history.readableSince(partition, from) === null : remote!.predatesHistory(from));
+    const timestamp = mayHaveAnyAge || nowMs - estimatedMs > ESTIMATED_UP_TO_MS
+      ? this.nextTimestamp(next)
+      : null;
+    if (mayHaveAnyAge && timestamp === null) return { lag, lagSeconds: -1 };
     const sinceMs = timestamp === null || !isWallClockTime(timestamp)
       ? estimatedMs
       : Math.min(timestamp, nowMs);

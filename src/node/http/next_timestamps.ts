@@ -13,6 +13,8 @@ const READS_PER_LOOK = 20;
 const READS_PER_SCRAPE = 100;
 /** A timestamp is forgotten if nobody has asked for it for this many milliseconds. */
 const UNUSED_MS = 120_000;
+/** A read that has failed, as during an outage of remote storage, is repeated after this many milliseconds. */
+const RETRY_MS = 15_000;
 
 interface PartitionOffset {
   readonly topic: string;
@@ -25,14 +27,17 @@ interface Entry {
   place: PartitionOffset;
   askedMs: number;
   /** The last result, with the partition's end offset at the time of the read. */
-  read?: NextTimestamp & { readonly endOffset: number };
+  read?: NextTimestamp & { readonly endOffset: number; readonly atMs: number };
 }
 
 /**
- * Whether to read: there is no result yet, or it is provisional and a record or transaction marker has arrived since.
+ * Whether to read: there is no result yet, or it is provisional and a record or transaction marker has arrived since,
+ * or the last read failed a while ago.
  */
-function isDue({ place, read }: Entry): boolean {
-  return read === undefined || (!read.isFinal && place.endOffset > read.endOffset);
+function isDue({ place, read, askedMs }: Entry): boolean {
+  if (read === undefined) return true;
+  if (read.isFinal) return false;
+  return place.endOffset > read.endOffset || (read.timestamp === null && askedMs - read.atMs > RETRY_MS);
 }
 
 export class NextTimestamps {
@@ -92,7 +97,7 @@ export class NextTimestamps {
       try {
         found = await nextTimestamp(this.#parts.cluster(), place, place);
       } finally {
-        entry.read = { ...found, endOffset: place.endOffset };
+        entry.read = { ...found, endOffset: place.endOffset, atMs: this.#parts.clock.monotonicMs() };
       }
     }
   }

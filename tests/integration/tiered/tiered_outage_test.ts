@@ -11,7 +11,7 @@ import { offsetOf } from "../../harness/requests.ts";
 import { requires } from "../../harness/requires.ts";
 import { Rest } from "../../harness/rest.ts";
 import { spawnCommand } from "../../harness/sluice_command.ts";
-import { createTiered, fill, tieredNode } from "../../harness/tiered.ts";
+import { createTiered, fill, tieredNode, TIME_0 } from "../../harness/tiered.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 Deno.test("after a restart during an outage of remote storage", async (t) => {
@@ -89,4 +89,28 @@ Deno.test("after a restart during an outage of remote storage", async (t) => {
       await page.locator(".side footer").getByText("Degraded").waitFor();
     },
   );
+});
+
+Deno.test("the lag in time is left out while its record cannot be read from remote storage", async () => {
+  const store = temporaryDirectory();
+  await using broker = await startBroker({ http: "127.0.0.1:0", configs: tieredNode(store) });
+  const place = { topic: "orders", partition: 0 };
+  using wire = await WireClient.connect(broker.address);
+  await createTiered(wire, place.topic);
+  await fill(wire, place, 5);
+  await becomes(() => offsetOf(wire, place, EARLIEST_LOCAL), 40);
+  await broker.restart();
+  await new Rest(broker.httpUrl).done("POST", "/consumer-groups/g/reset", {
+    topics: [{ topic: "orders" }],
+    to: "earliest",
+  });
+  const valueOf = async (name: string) => (await Scrape.of(broker.httpUrl)).value(`sluice_group_${name}`);
+  Deno.renameSync(store, `${store}-away`);
+  Deno.writeTextFileSync(store, "a file where the directory was");
+  await becomes(() => valueOf("lag_records"), 50);
+  assert.equal(await valueOf("max_lag_seconds"), null);
+  Deno.removeSync(store);
+  Deno.renameSync(`${store}-away`, store);
+  const leastSeconds = (Date.now() - TIME_0) / 1_000 - 1;
+  await eventually(async () => assert((await valueOf("max_lag_seconds") ?? 0) >= leastSeconds));
 });
