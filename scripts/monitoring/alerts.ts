@@ -121,8 +121,9 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
     },
     {
       name: "SluiceQuorumUnstable",
+      // A restarted node counts the leaders that it finds as elections, but the epoch stays the same.
       expr:
-        `max by (job, instance) (increase(sluice_quorum_elections_total[10m])) > ${THRESHOLDS.electionsInTenMinutes}`,
+        `max by (job, instance) (changes(sluice_quorum_epoch[10m])) > ${THRESHOLDS.electionsInTenMinutes}`,
       lasts: "0m",
       severity: "warning",
       summary: "The metadata quorum changes its leader repeatedly",

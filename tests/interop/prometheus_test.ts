@@ -139,3 +139,29 @@ scrape_configs:
     await server.status;
   }
 });
+
+prometheus(
+  "the alert for an unstable quorum fires after six elections, but not in a rolling restart",
+  async () => {
+    const directory = temporaryDirectory();
+    Deno.writeTextFileSync(
+      `${directory}/alerts.yml`,
+      monitoringFiles().get("scripts/deploy/prometheus/alerts.yml")!,
+    );
+    const testOf = (epochs: string, elections: string, alerts: number) => ({
+      interval: "1m",
+      input_series: [
+        { series: "sluice_quorum_epoch", values: epochs },
+        { series: "sluice_quorum_elections_total", values: elections },
+      ],
+      promql_expr_test: [{
+        expr: 'count(ALERTS{alertname="SluiceQuorumUnstable"}) or vector(0)',
+        eval_time: "6m",
+        exp_samples: [{ labels: "{}", value: alerts }],
+      }],
+    });
+    const tests = [testOf("1 2 3 4 4 4 4", "1 2 3 4 2 2 2", 0), testOf("1+1x6", "1+1x6", 1)];
+    Deno.writeTextFileSync(`${directory}/test.yml`, JSON.stringify({ rule_files: ["alerts.yml"], tests }));
+    assert.match(await run("promtool", ["test", "rules", `${directory}/test.yml`]), /SUCCESS/);
+  },
+);

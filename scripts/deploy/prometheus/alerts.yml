@@ -101,7 +101,7 @@ groups:
           summary: "An out-of-sync replica was elected leader"
           description: "Records that were acknowledged may be lost. unclean.leader.election.enable allowed it."
       - alert: SluiceQuorumUnstable
-        expr: "max by (job, instance) (increase(sluice_quorum_elections_total[10m])) > 5"
+        expr: "max by (job, instance) (changes(sluice_quorum_epoch[10m])) > 5"
         for: 0m
         labels:
           severity: warning
