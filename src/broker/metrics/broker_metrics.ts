@@ -187,14 +187,12 @@ export class BrokerMetrics {
       (partition && timestampAfter(partition.log, from)) ?? Infinity,
     );
     const next = { topic, partition: index, offset: from, endOffset: bounds.highWatermark };
-    // A record that is neither in the local log nor in the history may be much older than the estimate.
+    // Only the index of the local log makes an estimate good enough to stand in for a timestamp that cannot be read.
     const isInLog = isLocal && from >= partition.log.logStartOffset;
-    const mayHaveAnyAge = !isInLog &&
-      (isLocal ? this.#history.readableSince(partition, from) === null : remote!.predatesHistory(from));
-    const timestamp = mayHaveAnyAge || nowMs - estimatedMs > ESTIMATED_UP_TO_MS
-      ? this.nextTimestamp(next)
-      : null;
-    if (mayHaveAnyAge && timestamp === null) return { lag, lagSeconds: -1 };
+    const isRecent = nowMs - estimatedMs <= ESTIMATED_UP_TO_MS &&
+      (isInLog || remote?.predatesHistory(from) === false);
+    const timestamp = isRecent ? estimatedMs : this.nextTimestamp(next);
+    if (timestamp === null && !isInLog) return { lag, lagSeconds: -1 };
     const sinceMs = timestamp === null || !isWallClockTime(timestamp)
       ? estimatedMs
       : Math.min(timestamp, nowMs);

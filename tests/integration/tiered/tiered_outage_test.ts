@@ -99,7 +99,6 @@ Deno.test("the lag in time is left out while its record cannot be read from remo
   await createTiered(wire, place.topic);
   await fill(wire, place, 5);
   await becomes(() => offsetOf(wire, place, EARLIEST_LOCAL), 40);
-  await broker.restart();
   await new Rest(broker.httpUrl).done("POST", "/consumer-groups/g/reset", {
     topics: [{ topic: "orders" }],
     to: "earliest",
