@@ -69,9 +69,29 @@ export function remarksOf({ partitions, notices }: MirrorDescription): string[] 
   ];
 }
 
+/** The ranges between the start offsets of both sides, without the offsets that the mirror has missed. */
+export function startDifferences(
+  { startOffsets, partitions }: MirrorDescription,
+): MirrorDescription["startOffsets"] {
+  const missedIn = new Map(partitions.map((one) => [keyOf(one), one.missed]));
+  return startOffsets.flatMap((starts) => {
+    if (starts.local >= starts.source) return [starts];
+    const ranges = [];
+    let { local } = starts;
+    for (const { from, to } of missedIn.get(keyOf(starts)) ?? []) {
+      ranges.push({ ...starts, local, source: Math.min(from, starts.source) });
+      local = Math.max(local, to);
+    }
+    return [...ranges, { ...starts, local }].filter(({ local, source }) => local < source);
+  });
+}
+
 /** Says which old records only one side still has. */
-export function startOffsetTexts({ startOffsets }: MirrorDescription): string[] {
-  const bySide = Map.groupBy(startOffsets, ({ local, source }) => local < source ? "mirror" : "source");
+export function startOffsetTexts(mirror: MirrorDescription): string[] {
+  const bySide = Map.groupBy(
+    startDifferences(mirror),
+    ({ local, source }) => local < source ? "mirror" : "source",
+  );
   return [...bySide].map(([side, partitions]) => {
     const ranges = partitions.map((one) =>
       `${offsetsText(Math.min(one.local, one.source), Math.max(one.local, one.source))} of ${keyOf(one)}`

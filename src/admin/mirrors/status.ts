@@ -13,6 +13,7 @@ import {
   missedTexts,
   nullIfNegative,
   partitionReasons,
+  startDifferences,
 } from "./completeness.ts";
 import { progressOf } from "./progress.ts";
 import { mirrorName, noticeText, queryMirror, queryMirrors } from "./requests.ts";
@@ -121,7 +122,7 @@ function mirrorState({ state, topics, partitions, notices }: MirrorDescription):
 
 export function statusOf(mirror: MirrorDescription): MirrorStatus {
   const { name, source, registry, topicPatterns, groupPatterns } = mirror;
-  const starts = Map.groupBy(mirror.startOffsets, ({ topic }) => topic);
+  const starts = Map.groupBy(startDifferences(mirror), ({ topic }) => topic);
   const byTopic = Map.groupBy(mirror.partitions, ({ topic }) => topic);
   return {
     name,

@@ -1,6 +1,7 @@
 /** The progress of one partition that this broker leads and copies from another cluster, the source. */
 
 import type { Partition } from "../../broker/replica/partition.ts";
+import { isWallClockTime } from "../../core/lag.ts";
 import { type PartitionProgress, withCause } from "../../protocol/own/mirrors.ts";
 import type { MirrorContext } from "../context.ts";
 import { MirroredLog } from "./mirrored_log.ts";
@@ -85,7 +86,7 @@ export class MirroredPartition {
     const endOffset = Math.max(replica.highWatermark, startOffset);
     const sourceEndOffset = this.sourceProblem === null ? this.#sourceEndOffset : -1;
     const lag = sourceEndOffset < 0 ? -1 : Math.max(0, sourceEndOffset - endOffset);
-    const copiedUntilMs = Math.max(this.#caughtUpMs, lastTimestampMs);
+    const copiedUntilMs = Math.max(this.#caughtUpMs, isWallClockTime(lastTimestampMs) ? lastTimestampMs : -1);
     const ends = [position, replica.highWatermark, this.log.endOffset];
     return {
       topic: this.topic,
