@@ -328,7 +328,7 @@ const groups: readonly Mutation[] = [
     seeds: 60,
     nodes: "3..5",
     in: "onSessionDeadline",
-    find: "dropMember(shard, group, member, ErrorCode.UNKNOWN_MEMBER_ID)",
+    find: "dropMember(shard, group, member, departure)",
     replace: "return",
   },
   {

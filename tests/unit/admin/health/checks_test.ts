@@ -32,7 +32,8 @@ async function disksWith(logDirs: readonly LogDir[], about = "disk"): Promise<st
   const cluster = {
     options: { clock: { wallMs: () => 1 }, logger: silentLogger },
     brokers: new Map([[1, {}], [2, {}]]),
-    refresh: () => Promise.resolve({ topics: [] }),
+    refresh: () => Promise.resolve({ topics: [{ name: "t", errorCode: ErrorCode.NONE, partitions: [] }] }),
+    known: (name: string) => name === "t" ? { name, errorCode: ErrorCode.NONE, partitions: [] } : undefined,
     send: (id: number, { name }: Api) => {
       if (id === 2) return Promise.reject(new NetworkError("timeout", "no answer"));
       return Promise.resolve(

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import type { BrokerContext } from "../../../../src/broker/context.ts";
 import { deleteRecordsHandler } from "../../../../src/broker/handlers/21_delete_records.ts";
 import { nodeId } from "../../../../src/core/ids.ts";
+import { emptyImage } from "../../../../src/metadata/image.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import type { DeleteRecordsResponse } from "../../../../src/protocol/messages/21_delete_records.ts";
 import { answerOf } from "../../../harness/handler.ts";
@@ -38,6 +39,7 @@ Deno.test("a topic without any cleanup.policy gives up what is deleted; one that
 function deleteBelow3({ partition, time }: TestReplica): Promise<DeleteRecordsResponse> {
   const broker = {
     access: { allows: () => true },
+    metadata: { image: emptyImage("c") },
     replicas: { leaderOf: () => partition, saveLogStartOffsets: () => Promise.resolve(true) },
     platform: { timers: time },
   } as unknown as BrokerContext;

@@ -4,12 +4,13 @@ import assert from "node:assert/strict";
 import { BrokerMetrics, type MeasuredParts } from "../../../../src/broker/metrics/broker_metrics.ts";
 
 Deno.test("the age of a lag does not fall when the follower's segments move to remote storage", () => {
-  let nowMs = 0;
+  const startMs = Date.UTC(2026, 0);
+  let nowMs = startMs;
   const follower = {
     highWatermark: 0,
     startOffset: 0,
     reportedStartOffset: 0,
-    log: { segments: { list: [], indexOf: () => -1 } },
+    log: { logStartOffset: 0, segments: { list: [], indexOf: () => -1 } },
     state: { leader: 2, isr: [1, 2] },
   };
   const offsets = new Map([["t", new Map([[0, { offset: 0 }]])]]);
@@ -23,18 +24,20 @@ Deno.test("the age of a lag does not fall when the follower's segments move to r
   const lag = () =>
     [...metrics.groups()].flatMap((one) => one?.partitions ?? []).map((one) => [one.lag, one.lagSeconds]);
   metrics.look();
-  [nowMs, follower.highWatermark] = [1_000, 100];
+  [nowMs, follower.highWatermark] = [startMs + 1_000, 100];
   metrics.look();
-  nowMs = 400_000;
+  nowMs = startMs + 400_000;
   assert.deepEqual(lag(), [[100, 400]]);
 
   // The leader is first queried now, so it proves only that the record exists now.
-  [follower.startOffset, follower.reportedStartOffset] = [100, -1];
+  [follower.startOffset, follower.log.logStartOffset, follower.reportedStartOffset] = [100, 100, -1];
   metrics.remoteEnd = () => ({
     startOffset: 0,
     highWatermark: 100,
     readableSince: () => nowMs,
     predatesHistory: () => true,
   });
+  assert.deepEqual(lag(), [[100, -1]], "unknown until the record has been read");
+  metrics.nextTimestamp = () => startMs;
   assert.deepEqual(lag(), [[100, 400]]);
 });

@@ -11,7 +11,14 @@ const directory = new URL("../../../golden/kafka_data_dir", import.meta.url).pat
 type Line = Readonly<Record<string, unknown>> & { readonly type: string };
 
 async function dump(file: string): Promise<Line[]> {
-  const { code, stdout, stderr } = await runCommand(["log", "dump", "-o", "json", `${directory}/${file}`]);
+  const { code, stdout, stderr } = await runCommand([
+    "log",
+    "dump",
+    "--show-secrets",
+    "-o",
+    "json",
+    `${directory}/${file}`,
+  ]);
   assert.equal(code, 0, stderr);
   return stdout.trim().split("\n").filter((line) => line !== "").map((line) => JSON.parse(line));
 }
