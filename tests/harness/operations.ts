@@ -242,6 +242,11 @@ async function connections(ask: Operator): Promise<void> {
   await ask.refused(404, "GET", "/cluster/connections?broker=77");
 }
 
+async function findings(ask: Operator): Promise<void> {
+  const response = await ask.done("GET", "/cluster/findings");
+  assert.equal(response.findings.find(({ check }: { check: string }) => check === "broker 1").status, "ok");
+}
+
 async function telemetry(ask: Operator): Promise<void> {
   const subscription = {
     intervalMs: 1_000,
@@ -296,6 +301,7 @@ export async function checkOperations(t: Deno.TestContext, rest: Rest): Promise<
       quotas,
       transactions,
       connections,
+      findings,
       telemetry,
       programs,
       mirrors,

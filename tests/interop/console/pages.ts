@@ -126,9 +126,9 @@ export async function checkPages(t: Deno.TestContext, browser: TestBrowser, targ
   const { page } = shown;
   const step = stepsOn(t, shown);
   await using _ = { [Symbol.asyncDispose]: () => page.close() };
-  const enter = async (name: string, password: string) => {
+  const enter = async (name: string, password: string, status: string) => {
     await logIn(page, name, password);
-    await shows(page, ".side", "Healthy");
+    await shows(page, ".side", status);
   };
 
   await step("the login page", async () => {
@@ -137,7 +137,7 @@ export async function checkPages(t: Deno.TestContext, browser: TestBrowser, targ
     await page.getByRole("alert").waitFor();
     await isSound(page);
   }, /status of 401/);
-  await enter("bob", "b");
+  await enter("bob", "b", "Healthy");
   await step("a link survives the login page", () => shows(page, "h1", "pages"));
   for (const [at, , text] of all) {
     await step(`bob at ${at.slice(0, 50)}`, async () => {
@@ -159,7 +159,8 @@ export async function checkPages(t: Deno.TestContext, browser: TestBrowser, targ
   await page.goto("about:blank");
   await page.context().clearCookies();
   await page.goto(target.url);
-  await enter("admin", "a");
+  // Only admin may see the failing stream application.
+  await enter("admin", "a", "Degraded");
   const seenDialogs = new Set<string>();
   for (const [index, [at, text]] of all.entries()) {
     await step(`admin at ${at.slice(0, 50)}`, async () => {
