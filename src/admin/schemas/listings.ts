@@ -80,6 +80,12 @@ export async function listedSchemas(
   const found = await allPages<SchemaEntry>(registry, `/schemas?${query}`, versionKey).catch(
     emptyIfUnsupported,
   );
+  if (found.some(({ subject }) => typeof subject !== "string")) {
+    throw new OperationError(
+      "conflict",
+      "invalid response of the registry to GET /schemas; expected a subject in each entry",
+    );
+  }
   return found.filter(({ subject }) => hasPrefix(subject, prefix)).map(withoutNulls);
 }
 

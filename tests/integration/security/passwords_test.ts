@@ -27,11 +27,12 @@ const asAdmin = (words: string[], input = "") =>
   });
 
 /** A schema registry without logins, which keeps each request with the login that it had. */
-function mockRegistry() {
+function mockRegistry(schemas: unknown = [{ subject: "mine-value", version: 1, id: 1, schema: '"int"' }]) {
   const asked: string[] = [];
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, ({ method, url, headers }) => {
     const login = atob(headers.get("authorization")?.replace("Basic ", "") ?? "");
     asked.push(`${method} ${new URL(url).pathname} ${login}`.trimEnd());
+    if (new URL(url).pathname === "/schemas") return Response.json(schemas);
     return Response.json(method === "GET" ? ["mine-value", "secret-value"] : [1]);
   });
   return {
@@ -85,6 +86,12 @@ Deno.test("a login with the prefix schema.registry is that of the registry", asy
   );
   const { code, stderr } = await runCommand(["schema", "list", "--config", path, "--timeout", "30s"]);
   assert.deepEqual([code, stderr, registry.asked[0]], [0, "", "GET /schemas KEY:pw"]);
+});
+
+Deno.test("schema list refuses a listing whose entries have no subject", async () => {
+  await using registry = mockRegistry(["mine-value"]);
+  const { stderr } = await asAdmin(["schema", "list", "--registry", registry.url]);
+  assert.match(stderr, /invalid response of the registry to GET \/schemas/);
 });
 
 Deno.test("apply finds a password that differs for one mechanism only", async () => {
