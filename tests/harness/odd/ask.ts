@@ -186,7 +186,7 @@ function told(value: unknown, key: string): unknown {
   }
   if (typeof value === "object" && value !== null) {
     const isUnset = (name: string, one: unknown) =>
-      ["strays", "unopened", "build"].includes(name)
+      ["strays", "unopened", "build", "findings"].includes(name)
         ? (one as unknown[] | string).length === 0
         : name === "compaction" && one === null || "missingTo" in value && REPAIR_DEFAULTS[name] === one;
     const kept = Object.entries(value).filter(([name, one]) => !untold.test(name) && !isUnset(name, one))
