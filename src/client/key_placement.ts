@@ -64,6 +64,8 @@ export interface Partitioning {
   readonly keys: readonly PlacedKey[];
   /** The partitioners that the topic may use, in order of preference: all if it has no keys, none for a custom one. */
   readonly hashes: readonly PartitionerName[];
+  /** The topic config `key.partitioner`; undefined if the cluster lacks it, or the client may not see it. */
+  readonly config?: string | undefined;
   /** Whether the topic config states `hashes`. */
   readonly isConfigured: boolean;
   /** Whether `hashes` is configured, or the sample has enough distinct keys to rule out a coincidence. */
@@ -98,11 +100,14 @@ export async function partitioningOf(
   const mayRead = allows?.(AclOperation.READ) !== false;
   if (!mayRead && !isConfigured) return { ...NO_KEYS, isHidden: true };
   const keys = isSampled && mayRead ? keysOf(await samplePartitions(cluster, topic, sampling)) : [];
-  return fitted(keys, count, isConfigured ? config : undefined);
+  return fitted(keys, count, { config, isConfigured });
 }
 
-function fitted(keys: readonly PlacedKey[], count: number, config: string | undefined): Partitioning {
-  const isConfigured = config !== undefined;
+function fitted(
+  keys: readonly PlacedKey[],
+  count: number,
+  { config, isConfigured }: Pick<Partitioning, "config" | "isConfigured">,
+): Partitioning {
   // A repeated key counts once.
   const distinct = groupedByKey(keys);
   const hashes = PARTITIONER_NAMES.filter((name) => {
@@ -113,7 +118,13 @@ function fitted(keys: readonly PlacedKey[], count: number, config: string | unde
     });
     return fitting.length >= FITTING_SHARE * distinct.length;
   });
-  return { keys, hashes, isConfigured, isConclusive: isConfigured || count ** distinct.length >= MIN_ODDS };
+  return {
+    keys,
+    hashes,
+    config,
+    isConfigured,
+    isConclusive: isConfigured || count ** distinct.length >= MIN_ODDS,
+  };
 }
 
 async function configOf(cluster: Cluster, topic: string): Promise<string | undefined> {

@@ -1,7 +1,6 @@
 /** Preserves what a topic's keys show about its partitioner. After partitions are added, they match no partitioner. */
 
 import { topicPermissions } from "../../client/admin/access/permissions.ts";
-import { topicConfigValues } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { partitioningOf } from "../../client/key_placement.ts";
 import { AclOperation } from "../../security/acl/names.ts";
@@ -21,14 +20,9 @@ export async function keptPartitioner(
 ): Promise<{ readonly configs: WantedConfig[]; readonly warning?: string }> {
   if (changes.some(({ name }) => name === CONFIG)) return { configs: [] };
   await cluster.refresh([topic]);
+  const { hashes, config, isConfigured } = await partitioningOf(cluster, topic);
+  if (isConfigured || hashes.length !== 1) return { configs: [] };
   const allows = (await topicPermissions(cluster, [topic])).get(topic);
-  // A broker logs each denied request.
-  const config = allows?.(AclOperation.DESCRIBE_CONFIGS) === false
-    ? undefined
-    : (await topicConfigValues(cluster, [topic], CONFIG)).get(topic);
-  if (config !== undefined && config !== "auto") return { configs: [] };
-  const { hashes } = await partitioningOf(cluster, topic, { config: "auto" });
-  if (hashes.length !== 1) return { configs: [] };
   const value = hashes[0]!;
   if (config === "auto" && allows?.(AclOperation.ALTER_CONFIGS) !== false) {
     return { configs: [{ name: CONFIG, value }] };

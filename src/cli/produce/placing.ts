@@ -6,9 +6,10 @@
  * and tombstones that would delete nothing.
  */
 
-import { ExportSources, type FileScan } from "../../admin/records/input/export_sources.ts";
+import type { FileScan } from "../../admin/records/input/export_sources.ts";
 import type { Draft } from "../../admin/records/input/json_part.ts";
-import { isCompacted, isPlainJson, Target } from "../../admin/records/input/target.ts";
+import { Placement } from "../../admin/records/input/placement.ts";
+import { isPlainJson, Target } from "../../admin/records/input/target.ts";
 import { findOriginal, type InputRecord } from "../../admin/records/originals.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { outlast } from "../../client/outlast.ts";
@@ -20,8 +21,6 @@ import { OPTION_NAMES } from "../shared/records/json_record.ts";
 import type { Interrupts } from "../shared/terminal/interrupt.ts";
 import { hasKeys } from "./check_options.ts";
 import type { ProduceOptions } from "./command.ts";
-import { NewestCopies } from "../../admin/records/input/newest_copies.ts";
-import { KeptPartitions } from "../../admin/records/input/kept_partitions.ts";
 
 /** The first byte of a key in the wire format of the schema registry. */
 const SCHEMA_MAGIC_BYTE = 0;
@@ -40,35 +39,26 @@ interface Parts {
 export class Placing {
   readonly #parts: Parts;
   readonly #target: Target;
-  /** Null if the partitions of exported records make no difference. */
-  readonly #sources: ExportSources | null;
-  /** Null unless the topic is compacted. */
-  readonly #newest: NewestCopies | null;
+  readonly #placement: Placement;
   /** Whether the topic has been examined for its partitioner and its use of schemas. */
   #isExamined = false;
   /** Whether the input was exported from this very topic; undefined until a record names it. */
   #isOwnExport: boolean | undefined;
   /** For the final note: the first partitioner other than Java's that was applied without the user choosing it. */
   #detectedPartitioner: PartitionerName | undefined;
-  /** Counts the records that stay in the partition that they name, although their key hashes to another one. */
-  readonly #kept: KeptPartitions | null;
 
   private constructor(parts: Parts) {
-    const { cluster, configs, scan, options: { topic, partition, partitioner } } = parts;
+    const { cluster, scan, options: { topic, partition, partitioner } } = parts;
     this.#parts = parts;
     this.#target = new Target(cluster, topic, OPTION_NAMES);
-    const hasChoice = (partition ?? partitioner) === undefined && this.#target.count > 1;
-    this.#sources = hasChoice ? new ExportSources(cluster, topic, scan) : null;
-    this.#kept = this.#sources && new KeptPartitions(this.#target, this.#sources);
-    this.#newest = isCompacted(configs) ? new NewestCopies() : null;
+    const chosen = partition === undefined ? partitioner : "keep";
+    this.#placement = new Placement(cluster, this.#target, { chosen, scan });
   }
 
   static async open(parts: Parts): Promise<Placing> {
     const placing = new Placing(parts);
-    const { options } = parts;
     // The keys are sampled before any input is read, so the pace of the input cannot change the sample.
-    const needsKeys = placing.#target.count > 1 || placing.#newest !== null;
-    if (hasKeys(options) && needsKeys) await placing.#examine();
+    if (hasKeys(parts.options)) await placing.#examine();
     return placing;
   }
 
@@ -85,13 +75,9 @@ export class Placing {
   /** Starts the next request that {@link placed} needs for this record. Returns undefined if there is none. */
   lookUp(record: InputRecord): Promise<void> | undefined {
     if (!this.#isExamined && isPlainJson(record)) return this.#examine();
-    return record.origin === undefined ? undefined : this.#lookUpSource(record);
-  }
-
-  #lookUpSource(record: InputRecord): Promise<void> | undefined {
+    if (this.#placement.needsLookUp(record)) return this.#withRetries(() => this.#placement.lookUp(record));
     const { cluster, options } = this.#parts;
-    if (this.#sources?.needsLookUp(record)) return this.#withRetries(() => this.#sources!.lookUp(record));
-    if (this.#isOwnExport !== undefined || record.origin!.topic !== options.topic) return undefined;
+    if (this.#isOwnExport !== undefined || record.origin?.topic !== options.topic) return undefined;
     return this.#withRetries(async () => {
       this.#isOwnExport = await findOriginal(cluster, record) !== null;
     });
@@ -109,20 +95,17 @@ export class Placing {
 
   /** Returns the record with its partitioning and warnings, and collects the facts for {@link notes}. */
   placed(given: InputRecord): InputRecord {
-    const { partition, partitioner } = this.#parts.options;
+    const { partition } = this.#parts.options;
     const target = this.#target;
-    const checked = target.checked(given);
-    if (partition !== undefined) return checked;
-    if (this.#sources === null) return target.placed(checked, partitioner);
-    const record = target.placed(this.#sources.withKeyHash(checked), partitioner);
+    if (partition !== undefined) return target.checked(given);
+    const record = this.#placement.placed(given);
     const { hash = "java" } = record;
     if (
-      this.#detectedPartitioner === undefined && hash !== "java" &&
+      this.#placement.followsInput && this.#detectedPartitioner === undefined && hash !== "java" &&
       target.partitionOf(record) !== given.partition
     ) {
       this.#detectedPartitioner = hash;
     }
-    this.#kept!.add(given, record);
     return record;
   }
 
@@ -139,7 +122,7 @@ export class Placing {
       const model = isOfTopic ? `that "${this.#parts.options.topic}" has` : "of the input";
       notes.push(`keys are partitioned by ${this.#detectedPartitioner}'s hash, like those ${model}`);
     }
-    const kept = this.#kept?.warning(OPTION_NAMES);
+    const kept = this.#placement.kept.warning(OPTION_NAMES);
     if (kept) notes.push(`warning: in ${counted(kept.count, "record")}, ${kept.text}`);
     return notes;
   }
@@ -150,7 +133,9 @@ export class Placing {
    */
   checkTombstoneKey({ key, origin }: Draft): void {
     const { topic, partition, partitioner = "keep" } = this.#parts.options;
-    if (origin !== undefined || this.#newest === null || partition !== undefined || partitioner !== "keep") {
+    if (
+      origin !== undefined || !this.#target.isCompacted || partition !== undefined || partitioner !== "keep"
+    ) {
       return;
     }
     const isTextKey = key instanceof Uint8Array && key[0] !== SCHEMA_MAGIC_BYTE;
@@ -163,7 +148,7 @@ export class Placing {
 
   /** Whether a placed record must be dropped, because it would replace a newer one that is already sent. */
   isSuperseded(record: InputRecord): boolean {
-    return this.#newest?.isSuperseded(record, this.#target) === true;
+    return this.#placement.isSuperseded(record);
   }
 
   /**

@@ -66,8 +66,8 @@ function whyUnknown(
 
 /** The topic that records are written to, as it was before the first of them. */
 export class Target {
+  readonly topic: string;
   readonly #cluster: Cluster;
-  readonly #topic: string;
   readonly #names: OptionNames;
   #partitioning: Partitioning = NO_KEYS;
   #hasSchemas = false;
@@ -81,7 +81,7 @@ export class Target {
 
   constructor(cluster: Cluster, topic: string, names: OptionNames) {
     this.#cluster = cluster;
-    this.#topic = topic;
+    this.topic = topic;
     this.#names = names;
   }
 
@@ -90,7 +90,7 @@ export class Target {
     configs: ReadonlyMap<string, string | null>,
     client = this.#cluster,
   ): Promise<void> {
-    const topic = this.#topic;
+    const topic = this.topic;
     const config = configs.get("key.partitioner") ?? undefined;
     const onRecord = (record: FetchedRecord) => void (this.#hasSchemas ||= hasSchema(record));
     const newest = this.#partitioning = await partitioningOf(client, topic, {
@@ -116,7 +116,7 @@ export class Target {
 
   /** The number of partitions; infinite while the topic does not exist. */
   get count(): number {
-    return this.#cluster.known(this.#topic)?.partitions.length ?? Infinity;
+    return this.#cluster.known(this.topic)?.partitions.length ?? Infinity;
   }
 
   get isCompacted(): boolean {
@@ -195,7 +195,7 @@ export class Target {
     if (!this.#isMixed || (mayRead && known !== undefined)) return tombstone;
     return withWarning(
       tombstone,
-      `the tombstone may miss its key, because no single partitioner fits the keys of "${this.#topic}"; ` +
+      `the tombstone may miss its key, because no single partitioner fits the keys of "${this.topic}"; ` +
         '"sluice help scripting" shows how to delete it wherever it is',
     );
   }
@@ -205,8 +205,8 @@ export class Target {
     if (!this.#hasSchemas || !isPlainJson(record)) return record;
     return withWarning(
       record,
-      `the value is plain JSON, but other values of "${this.#topic}" have a schema; to encode it, pass ` +
-        `${this.#names.value} with a subject such as ${this.#topic}-value`,
+      `the value is plain JSON, but other values of "${this.topic}" have a schema; to encode it, pass ` +
+        `${this.#names.value} with a subject such as ${this.topic}-value`,
     );
   }
 }

@@ -6,8 +6,7 @@
  * records. An exported record is one that was read from a topic and names its origin or its key hash.
  */
 
-import { ExportSources } from "../../../../admin/records/input/export_sources.ts";
-import { NewestCopies } from "../../../../admin/records/input/newest_copies.ts";
+import { Placement } from "../../../../admin/records/input/placement.ts";
 import { isPlainJson, Target } from "../../../../admin/records/input/target.ts";
 import { type KeyHasher, keyHasherOf } from "../../../../admin/records/key_hash.ts";
 import { type InputRecord, withWarning } from "../../../../admin/records/originals.ts";
@@ -18,7 +17,6 @@ import type { Sender } from "../../../sender.ts";
 import { OPTION_NAMES } from "../record_json.ts";
 import { TopicCache } from "../topic_cache.ts";
 import type { TargetLookup } from "./target_lookup.ts";
-import { KeptPartitions } from "../../../../admin/records/input/kept_partitions.ts";
 
 /** Records that are ready for the producer, and their partitioner if it is neither Java's nor the chosen one. */
 interface Placed<T> {
@@ -66,10 +64,13 @@ export class Partitioners {
   ): Placed<T> | Promise<Placed<T>> {
     const writer = { chosen, mayRead: () => sender.has(TopicPermission.READ, topic) };
     if (records.some(isExported)) return this.#placeExport(topic, records, writer);
+    const placeIn = (target: Target) => placedBy(this.#placementIn(target, writer), records, chosen);
     const target = this.#targetFor(topic, records, chosen);
-    return target instanceof Promise
-      ? target.then((found) => placedIn(found, records, writer))
-      : placedIn(target, records, writer);
+    return target instanceof Promise ? target.then(placeIn) : placeIn(target);
+  }
+
+  #placementIn(target: Target, { chosen, mayRead }: Writer): Placement {
+    return new Placement(this.#cluster(), target, { chosen, mayRevealKeys: target.isCompacted && mayRead() });
   }
 
   #targetFor(topic: string, records: readonly InputRecord[], chosen: PartitionerChoice | undefined) {
@@ -89,18 +90,13 @@ export class Partitioners {
     given: readonly T[],
     writer: Writer,
   ): Promise<Placed<T>> {
-    const cluster = this.#cluster();
-    const target = await this.#lookup.examine(cluster, topic);
-    if (writer.chosen !== undefined || target.count === 1) return placedIn(target, given, writer);
-    const sources = new ExportSources(cluster, topic);
-    for (const record of given) if (sources.needsLookUp(record)) await sources.lookUp(record);
-    const { records, followed } = placedIn(target, given.map((one) => sources.withKeyHash(one)), writer);
+    const target = await this.#lookup.examine(this.#cluster(), topic);
+    const placement = this.#placementIn(target, writer);
+    for (const record of given) if (placement.needsLookUp(record)) await placement.lookUp(record);
+    const { records, followed } = placedBy(placement, given, writer.chosen);
     const isUnknownTopic = target.count === Infinity;
     if (isUnknownTopic) return { records, followed };
-    // Warns about records that stay in the partition that they name, although their key hashes to another one.
-    const kept = new KeptPartitions(target, sources);
-    records.forEach((record, index) => kept.add(given[index]!, record));
-    const warning = kept.warning(OPTION_NAMES);
+    const warning = placement.kept.warning(OPTION_NAMES);
     const warned = (one: T) => warning?.appliesTo(one) ? withWarning(one, warning.text) : one;
     return { records: records.map(warned), followed };
   }
@@ -108,21 +104,18 @@ export class Partitioners {
 
 const isExported = ({ origin, keyHash }: InputRecord) => origin !== undefined || keyHash !== undefined;
 
-function placedIn<T extends InputRecord>(
-  target: Target,
+function placedBy<T extends InputRecord>(
+  placement: Placement,
   given: readonly T[],
-  { chosen, mayRead }: Writer,
+  chosen: PartitionerChoice | undefined,
 ): Placed<T> {
-  const newest = target.isCompacted ? new NewestCopies() : null;
-  // A warning may reveal that the topic has a key only if the sender may read the topic. Partitioning is unaffected.
-  const mayRevealKeys = target.isCompacted && mayRead();
   const records = given.map((one) => {
     // The producer refuses a new record that names a missing partition, so the sender learns of the mistake.
-    const namesMissingPartition = !isExported(one) && (one.partition ?? 0) >= target.count;
-    const record = target.checked(namesMissingPartition ? one : target.placed(one, chosen, mayRevealKeys));
+    if (!isExported(one) && (one.partition ?? 0) >= placement.target.count) return one;
+    const record = placement.placed(one);
     // A record is superseded if a newer one with its key came earlier, from another source partition. Nothing is sent
     // yet, so it need not be dropped: the flag makes the caller send it first, and compaction keeps the newer one.
-    return newest?.isSuperseded(record, target) ? { ...record, isSuperseded: true } : record;
+    return placement.isSuperseded(record) ? { ...record, isSuperseded: true } : record;
   });
   const followed = records.find(({ hash = "java" }) => hash !== "java" && hash !== chosen)?.hash ?? null;
   return { records, followed };
