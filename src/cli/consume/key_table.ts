@@ -3,9 +3,11 @@
  * `Map` of strings takes several times the memory.
  *
  * Within a partition, the highest offset is the newest. A key can also be in several partitions, for example after
- * partitions were added. The timestamps then decide between the newest records of those partitions.
+ * partitions were added. The timestamps then decide between the newest records of those partitions. An import keeps
+ * timestamps, so they can be equal; the partition that the key selects then has the newer record.
  */
 
+import type { KeyHasher } from "../../admin/records/key_hash.ts";
 import type { FetchedRecord } from "../../client/consumer/fetched.ts";
 import { murmur2 } from "../../client/murmur2.ts";
 import { isSameList } from "../../core/collections/lists.ts";
@@ -27,6 +29,7 @@ interface Page {
 }
 
 export class KeyTable {
+  readonly #keyHashOf: KeyHasher;
   /** The first entry of each bucket. The length is a power of two. */
   #buckets = new Int32Array(ENTRIES_PER_PAGE).fill(NONE);
   readonly #pages: Page[] = [];
@@ -34,6 +37,10 @@ export class KeyTable {
   readonly #keyChunks: Uint8Array<ArrayBuffer>[] = [];
   /** The used bytes of the last key chunk. */
   #keyBytes = 0;
+
+  constructor(keyHashOf: KeyHasher) {
+    this.#keyHashOf = keyHashOf;
+  }
 
   /** Makes `record` the newest of its key in a partition. */
   set(key: Uint8Array, partition: number, { offset, timestamp, value }: FetchedRecord): void {
@@ -44,10 +51,17 @@ export class KeyTable {
     timestamps[entry % ENTRIES_PER_PAGE] = Number(timestamp);
   }
 
-  /** Returns the ascending offsets of the newest record of each key, except tombstones, by partition. */
-  liveOffsets(): Map<number, Float64Array> {
+  /**
+   * Returns the ascending offsets of the newest record of each key, except tombstones, by partition. If several records
+   * of a key are equally new, all are included, and counted in `ties`.
+   */
+  liveOffsets(): { readonly offsets: Map<number, Float64Array>; readonly ties: number } {
+    let ties = 0;
     const counts = new Map<number, number>();
-    this.#forEachLive((partition) => counts.set(partition, (counts.get(partition) ?? 0) + 1));
+    this.#forEachLive((partition, _offset, isTied) => {
+      counts.set(partition, (counts.get(partition) ?? 0) + 1);
+      if (isTied) ties++;
+    });
     const found = new Map(Array.from(counts, ([partition, count]) => [partition, new Float64Array(count)]));
     this.#forEachLive((partition, offset) => {
       const index = counts.get(partition)! - 1;
@@ -55,7 +69,7 @@ export class KeyTable {
       found.get(partition)![index] = offset;
     });
     for (const offsets of found.values()) offsets.sort();
-    return found;
+    return { offsets: found, ties };
   }
 
   /** Frees the memory now, which the garbage collector would do much later. The table is unusable afterwards. */
@@ -64,31 +78,39 @@ export class KeyTable {
     for (const { buffer } of [this.#buckets, ...pages, ...this.#keyChunks]) buffer.transfer(0);
   }
 
-  #forEachLive(visit: (partition: number, offset: number) => void): void {
+  #forEachLive(visit: (partition: number, offset: number, isTied: boolean) => void): void {
     for (let bucket = 0; bucket < this.#buckets.length; bucket++) {
       const first = this.#buckets[bucket]!;
       for (let entry = first; entry !== NONE; entry = this.#get(entry, Field.next)) {
         const offset = this.#offsetOf(entry);
-        if (offset !== NONE && this.#isNewest(entry, first)) visit(this.#get(entry, Field.partition), offset);
+        if (offset === NONE) continue;
+        const lead = this.#leadOf(entry, first);
+        if (lead >= 0) visit(this.#get(entry, Field.partition), offset, lead === 0);
       }
     }
   }
 
-  /** Whether no other partition has a newer record with the key of `entry`. `first` begins its bucket. */
-  #isNewest(entry: number, first: number): boolean {
+  /**
+   * Compares `entry` with the newest record of its key in any other partition: positive if `entry` is newer, and 0 if
+   * that is unknown. `first` begins its bucket.
+   */
+  #leadOf(entry: number, first: number): number {
+    let lead = Infinity;
     for (let other = first; other !== NONE; other = this.#get(other, Field.next)) {
-      const isRival = this.#get(other, Field.hash) === this.#get(entry, Field.hash) &&
-        this.#compare(other, entry) > 0;
-      if (isRival && isSameList(this.#keyOf(other), this.#keyOf(entry))) return false;
+      const isRival = other !== entry && this.#get(other, Field.hash) === this.#get(entry, Field.hash) &&
+        isSameList(this.#keyOf(other), this.#keyOf(entry));
+      if (isRival) lead = Math.min(lead, this.#compare(entry, other));
     }
-    return true;
+    return lead;
   }
 
-  /** At equal timestamps, a value counts as newer than a tombstone, which may only have cleared its old partition. */
   #compare(one: number, other: number): number {
     return this.#timestampOf(one) - this.#timestampOf(other) ||
-      Number(this.#offsetOf(one) !== NONE) - Number(this.#offsetOf(other) !== NONE) ||
-      this.#get(one, Field.partition) - this.#get(other, Field.partition);
+      Number(this.#isInOwnPartition(one)) - Number(this.#isInOwnPartition(other));
+  }
+
+  #isInOwnPartition(entry: number): boolean {
+    return this.#keyHashOf(this.#keyOf(entry), this.#get(entry, Field.partition)) !== undefined;
   }
 
   #find(key: Uint8Array, hash: number, partition: number): number | null {

@@ -3,6 +3,7 @@
  * pass prints the records at those offsets, so no value has to stay in memory.
  */
 
+import type { KeyHasher } from "../../admin/records/key_hash.ts";
 import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
@@ -15,12 +16,19 @@ export class LatestOffsetFinder {
   readonly isFull = false;
   /** The number of records without a key. They are not part of the state. */
   keyless = 0;
+  /** After {@link finish}: the number of selected records that may not be the newest of their key. */
+  ties = 0;
   readonly #topics = new Map<string, KeyTable>();
+  readonly #keyHasherOf: (topic: string) => Promise<KeyHasher>;
+
+  constructor(keyHasherOf: (topic: string) => Promise<KeyHasher>) {
+    this.#keyHasherOf = keyHasherOf;
+  }
 
   /** Notes the records up to the first one that is not wanted. */
-  take(fetched: FetchedRecords, isWanted: (record: FetchedRecord) => boolean): Promise<void> {
+  async take(fetched: FetchedRecords, isWanted: (record: FetchedRecord) => boolean): Promise<void> {
     const { topic, partition } = fetched;
-    const table = this.#topics.get(topic) ?? new KeyTable();
+    const table = this.#topics.get(topic) ?? new KeyTable(await this.#keyHasherOf(topic));
     this.#topics.set(topic, table);
     fetched.forEach((record) => {
       if (!isWanted(record)) return false;
@@ -29,7 +37,6 @@ export class LatestOffsetFinder {
       else table.set(key, partition, record);
       return true;
     });
-    return Promise.resolve();
   }
 
   flush(): Promise<void> {
@@ -40,7 +47,9 @@ export class LatestOffsetFinder {
   finish(): LatestOffsets {
     const found = new Map<string, Float64Array>();
     for (const [topic, table] of this.#topics) {
-      for (const [partition, offsets] of table.liveOffsets()) found.set(keyOf({ topic, partition }), offsets);
+      const { offsets: live, ties } = table.liveOffsets();
+      this.ties += ties;
+      for (const [partition, offsets] of live) found.set(keyOf({ topic, partition }), offsets);
       table.free();
     }
     this.#topics.clear();

@@ -5,6 +5,7 @@
  */
 
 import { checkedPoints } from "../../admin/checked_points.ts";
+import { consumerKeyHasherOf } from "../../admin/records/key_hash.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { Fetcher } from "../../client/consumer/fetcher.ts";
 import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
@@ -16,7 +17,7 @@ import { type Long, nearestLong } from "../../core/bytes/long.ts";
 import { counted } from "../../core/text/amounts.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { withCluster } from "../shared/connection/connect.ts";
-import { type CliContext, ExitCode, say, warn } from "../context.ts";
+import { type CliContext, complain, ExitCode, say, warn } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { type Interrupts, withInterrupts } from "../shared/terminal/interrupt.ts";
 import { chosenPartitions, matchingTopics } from "../shared/values/partitions.ts";
@@ -41,10 +42,12 @@ export async function runConsume(options: ConsumeOptions, context: CliContext): 
       await explainWaiting(options, context);
       const read = (sink: Sink) => new Reader(cluster, sink, options, context).run(points, interrupts);
       const output = new RecordOutput(cluster, print, options, context);
+      const finder = new LatestOffsetFinder((topic) =>
+        consumerKeyHasherOf(cluster, topic, () => !interrupts.asked)
+      );
       try {
         await output.open();
         if (options.latestPerKey) {
-          const finder = new LatestOffsetFinder();
           await read(finder);
           if (interrupts.asked) return ExitCode.INTERRUPTED;
           if (finder.keyless > 0) {
@@ -52,13 +55,21 @@ export async function runConsume(options: ConsumeOptions, context: CliContext): 
           }
           output.selection = new LatestSelection(finder.finish());
         }
-        return await read(output) ? await output.finish() : ExitCode.INTERRUPTED;
+        if (!await read(output)) return ExitCode.INTERRUPTED;
+        const code = await output.finish();
+        return finder.ties === 0 ? code : await complain(context, tiesText(finder.ties));
       } finally {
         output.close();
       }
     });
   });
 }
+
+const tiesText = (count: number) =>
+  `${
+    counted(count, "value")
+  } may be outdated, because another partition has a record with the same key and ` +
+  "timestamp; set the topic config key.partitioner, or send those keys again";
 
 /** Returns each partition with its first offset to read, and with its stop offset in `endOffset`. */
 async function offsetRangesOf(

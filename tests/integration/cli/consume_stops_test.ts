@@ -47,6 +47,35 @@ Deno.test("consume --latest-per-key prints the newest value of each key that is 
   }
 });
 
+for (const [edit, expected] of [["fixed", 20], [null, 0]] as const) {
+  Deno.test(`--latest-per-key shows an imported edit to ${edit} that has the timestamp of a record in the key's former partition`, async () => {
+    const topic = `grown-${edit}`;
+    await sluice(`topic create ${topic} -p3`);
+    await sluice(`produce ${topic} -k: -n20 --template user{{n}}:old --partitioner librdkafka`);
+    const exported = sortedLines((await sluice(`consume ${topic} --exit --format json`)).stdout);
+    await sluice(`topic alter ${topic} -p4`);
+    const edited = exported.map((line) => JSON.stringify({ ...JSON.parse(line), value: edit }));
+    await sluice(`produce ${topic} --format json`, edited.join("\n"));
+    assert.deepEqual(await sluice(`consume ${topic} --latest-per-key`), {
+      code: 0,
+      stdout: "fixed\n".repeat(expected),
+      stderr: "",
+    });
+  });
+}
+
+Deno.test("--latest-per-key prints all candidates and exits with 1 if neither timestamps nor a partitioner order them", async () => {
+  await sluice("topic create tied -p3 -c key.partitioner=custom");
+  const timestamp = Date.now();
+  const records = [["a", "one"], ["a", "two"], ["b", "three"]].map(([key, value], partition) =>
+    JSON.stringify({ key, value, partition, timestamp })
+  );
+  await sluice("produce tied --format json", records.join("\n"));
+  const { code, stdout, stderr } = await sluice("consume tied --latest-per-key --format %k=%v");
+  assert.deepEqual([code, sortedLines(stdout)], [1, ["a=one", "a=two", "b=three"]]);
+  assert.match(stderr, /2 values may be outdated/);
+});
+
 Deno.test("--latest-per-key applies --filter to the newest values, ignores aborted records, and refuses --group", async () => {
   await sluice("produce users -k:", "ann:1\nbob:1\nann:2\n");
   await sluice("produce other-users -k:", "ann:7\n");
