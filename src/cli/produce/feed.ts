@@ -134,11 +134,12 @@ class Feeder {
   /** Copies the next lines straight into the batch of the previous one, up to a line that needs a check. */
   #fillOpenBatch(): void {
     const { tally, options } = this.#sending;
-    const { lines, placing: { checksJson } } = this.#input;
+    const { lines, placing: { awaitsJson, hasSchemas } } = this.#input;
+    if (hasSchemas) return;
     this.#producer.fillOpenBatch(options.topic, {
       takeWhile: (append) =>
         lines.takeWhile!((buffer, from, to) => {
-          if ((checksJson && buffer.getUint8(from) === OPEN_BRACE) || !append(buffer, from, to)) return false;
+          if ((awaitsJson && buffer.getUint8(from) === OPEN_BRACE) || !append(buffer, from, to)) return false;
           this.#lineNumber++;
           tally.underWay++;
           tally.bytes += to - from;

@@ -67,14 +67,19 @@ export class Placing {
     this.#isExamined = true;
   }
 
-  /** Whether a value that is a JSON object may need a lookup or a warning. */
-  get checksJson(): boolean {
-    return !this.#isExamined || this.#target.hasSchemas;
+  /** Whether the topic has been found to have a schema, so that each record needs a check. */
+  get hasSchemas(): boolean {
+    return this.#target.hasSchemas;
+  }
+
+  /** Whether {@link lookUp} has yet to examine the topic, which it does for the first JSON object. */
+  get awaitsJson(): boolean {
+    return !this.#isExamined;
   }
 
   /** Starts the next request that {@link placed} needs for this record. Returns undefined if there is none. */
   lookUp(record: InputRecord): Promise<void> | undefined {
-    if (!this.#isExamined && isPlainJson(record)) return this.#examine();
+    if (this.awaitsJson && isPlainJson(record)) return this.#examine();
     if (this.#placement.needsLookUp(record)) return this.#withRetries(() => this.#placement.lookUp(record));
     const { cluster, options } = this.#parts;
     if (this.#isOwnExport !== undefined || record.origin?.topic !== options.topic) return undefined;

@@ -130,11 +130,37 @@ Deno.test("an exported binary record without its base64 fields is refused on imp
 Deno.test("producing plain JSON to a topic whose values have a schema gets a warning, unless --schema is given", async () => {
   const value = { total: 1 };
   await post("typed", { value, valueSchema: { schema: schemas.AVRO } });
-  const warning = /the value is plain JSON, but other values of "typed" have a schema; .* typed-value/;
+  const warning =
+    /the value is plain JSON or text, but other values of "typed" have a schema; .* typed-value/;
   assert.match((await sluice("produce typed", value)).stderr, warning);
   assert.match((await sluice("produce typed --format json", { value: '{"total":1}' })).stderr, warning);
   assert.match((await post("typed", { value })).body.warning, warning);
   assert.equal((await sluice("produce typed --schema typed-value", value)).stderr, "");
+});
+
+Deno.test("a string that is stored as text among keys or values with a schema gets a warning for that part", async () => {
+  const schema = { schema: '"string"' };
+  await sluice("produce strings --format json", {
+    key: "ann",
+    keySchema: schema,
+    value: "hello",
+    valueSchema: schema,
+  });
+  const [exported] = await lines("consume strings --exit --format json");
+  const { key, value, decodedKey, decodedValue } = JSON.parse(exported!);
+  const cases = [
+    [{ key, value }, []],
+    [{ key, value: null }, []],
+    [{ key, value: decodedValue }, ["value"]],
+    [{ key: decodedKey, value }, ["key"]],
+    [{ key: decodedKey, value: decodedValue }, ["key", "value"]],
+  ] as const;
+  const warnedParts = (text = "") =>
+    Array.from(text.matchAll(/the (\w+) is plain JSON or text, .*? strings-\1/g), ([, part]) => part);
+  for (const [record, parts] of cases) {
+    assert.deepEqual(warnedParts((await sluice("produce strings --format json", record)).stderr), parts);
+    assert.deepEqual(warnedParts((await post("strings", record)).body.warning), parts);
+  }
 });
 
 Deno.test("produce and REST accept records in the JSON formats of kcat -J and rpk", async () => {
@@ -154,7 +180,9 @@ Deno.test("produce and REST accept records in the JSON formats of kcat -J and rp
   }
   const lost = { topic: "t", partition: 0, offset: 4, timestamp: ts, key: "k", headers: [] };
   const binaryHeader = rpk({ value: "v", headers: [{ key: "original-offset", value: "\0\uFFFD" }] });
-  for (const record of [rpk({ value: "\uFFFD" }), binaryHeader, rpk({ value_size: 3 }), lost]) {
+  const throughJq = [{ key: "\uFFFD" }, { payload: "\uFFFD" }, { headers: ["a", "\uFFFD"] }]
+    .map((fields) => ({ ...kcat, key: "k", payload: "v", ...fields }));
+  for (const record of [rpk({ value: "\uFFFD" }), binaryHeader, rpk({ value_size: 3 }), lost, ...throughJq]) {
     assert.equal((await sluice("produce others --format json", record)).code, 1);
   }
   const expected = cases.flatMap(([, line]) => Array(2).fill(`${ts}/${line}`));

@@ -663,3 +663,25 @@ Deno.test("produce and REST warn if no partitioner fits the keys of a topic that
   assert.equal((await sluice("produce unfitting -k: --partitioner java", "a:1")).stderr, "");
   assert.equal((await sluice("produce unfitting", "1")).stderr, "");
 });
+
+Deno.test("restoring values from before a topic gained partitions warns, and --partitioner makes them current", async () => {
+  await fill("regrown", (key) => home("librdkafka", key, 3), `-p 3 ${COMPACTED}`);
+  await sluice("topic alter regrown -p 4");
+  await sluice("produce regrown -k:", KEYS.map((key) => `${key}:bad`).join("\n"));
+  const records = await recordsOf("regrown");
+  const good = records.filter(({ value }) => value === "data");
+  const moved = KEYS.filter((key) => home("librdkafka", key, 3) !== home("librdkafka", key, 4));
+  assert.match(
+    (await sluice("produce regrown --format json", asLines(good))).stderr,
+    new RegExp(`^warning: in ${moved.length} records, .* was kept; pass --partitioner librdkafka `, "m"),
+  );
+  const stored = await rest().done("POST", "/topics/regrown/produce", { records: good });
+  const warned = stored.records.filter(({ warning = "" }) => warning.includes("was kept"));
+  assert.equal(warned.length, moved.length);
+  await sluice("produce regrown --format json --partitioner librdkafka", asLines(good));
+  const { stdout } = await sluice("consume regrown --latest-per-key");
+  assert.equal(stdout, "data\n".repeat(KEYS.length));
+
+  await sluice("topic create regrown-copy -p 4");
+  assert.equal((await sluice("produce regrown-copy --format json", asLines(records))).stderr, "");
+});

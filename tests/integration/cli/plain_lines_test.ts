@@ -18,7 +18,7 @@ Deno.test("produce stores lines with LF or CRLF endings intact across batches, a
   assert.equal(stdout, [...lines, "last"].map((line) => `-${line}\n`).join(""));
 });
 
-Deno.test("produce reports how many plain JSON lines it wrote to a topic whose values have a schema", async () => {
+Deno.test("produce reports how many plain lines, from the first JSON object on, it wrote to a topic whose values have a schema", async () => {
   await sluice("produce typed --format json", '{"valueBase64":"AAAAAAEC"}');
-  assert.match((await sluice("produce typed", "a\nb\nc\n{}\nd\n{}\n{}\n")).stderr, /3 records.*plain JSON/);
+  assert.match((await sluice("produce typed", "a\nb\nc\n{}\nd\n{}\n{}\n")).stderr, /4 records.*plain JSON/);
 });

@@ -40,8 +40,9 @@ export class KeptPartitions {
 
   /** The warning about all added records; null if there is none. */
   warning(names: OptionNames) {
-    // In a current export, a record lacks `keyHash` because its producer chose the partition. An exact copy keeps that.
-    if (this.#movedBy === undefined && this.#hasKeyHashes) return null;
+    // In a current export, a record lacks `keyHash` because its key did not select the partition. A copy keeps that.
+    const isCopy = this.#movedBy === undefined && !this.#target.hasKeys;
+    if (isCopy && this.#hasKeyHashes) return null;
     const countOf = (name: PartitionerName) => this.#mismatches.get(name)!;
     const name = this.#movedBy ?? this.#target.partitioners.toSorted((a, b) => countOf(a) - countOf(b))[0];
     if (name === undefined || countOf(name) === 0) return null;
@@ -60,6 +61,9 @@ export class KeptPartitions {
   #isMismatch(placed: InputRecord, name: PartitionerName): boolean {
     const { key, partition, keyHash } = placed;
     if (!key?.length || partition === undefined || keyHash !== undefined) return false;
-    return PARTITIONERS[name](key, this.#target.count) !== partition && !this.#sources.isExactCopy(placed);
+    // Among other keys, a value in such a partition does not replace the current one. A tombstone belongs there.
+    const mayStay = !this.#target.hasKeys || placed.value === null;
+    if (mayStay && this.#sources.isExactCopy(placed)) return false;
+    return PARTITIONERS[name](key, this.#target.count) !== partition;
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Chooses the partition of each record, for `sluice produce` and REST, from the target topic's config and a sample of
  * its records. No input record affects the choice for another. The sample also yields warnings about keys, and about
- * plain JSON among values with a schema.
+ * text among keys or values with a schema.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -19,8 +19,9 @@ import {
   type PartitionerName,
   PARTITIONERS,
 } from "../../../client/partitioner.ts";
+import { textOf } from "../../../core/bytes/bytes.ts";
 import { latin1Of } from "../../../core/text/text_file.ts";
-import { schemaDataOf } from "../../../schemas/wire_format.ts";
+import { RECORD_PARTS, type RecordPart, schemaDataOf } from "../../../schemas/wire_format.ts";
 import { oneOf, optional } from "../../schema.ts";
 import { type InputRecord, withWarning } from "../originals.ts";
 import type { OptionNames } from "./draft.ts";
@@ -44,11 +45,17 @@ export function isPlainJson({ value, headers = [] }: InputRecord): boolean {
   return value?.[0] === OPEN_BRACE && schemaDataOf("value", value, headers) === null;
 }
 
-function hasSchema({ value, headers }: FetchedRecord): boolean {
-  const named = schemaDataOf("value", value, headers);
+function hasSchema(record: FetchedRecord, part: RecordPart): boolean {
+  const named = schemaDataOf(part, record[part], record.headers);
   if (named === null) return false;
   return named.isInHeader ||
     (typeof named.schema === "number" && named.schema > 0 && named.schema < MAX_SCHEMA_ID);
+}
+
+/** Whether a key or value is text without a schema. */
+function isPlainText(record: InputRecord, part: RecordPart): boolean {
+  const { [part]: bytes, headers = [] } = record;
+  return bytes !== null && schemaDataOf(part, bytes, headers) === null && textOf(bytes) !== null;
 }
 
 function whyUnknown(
@@ -70,7 +77,8 @@ export class Target {
   readonly #cluster: Cluster;
   readonly #names: OptionNames;
   #partitioning: Partitioning = NO_KEYS;
-  #hasSchemas = false;
+  /** The parts that have a schema in a sampled record. */
+  readonly #encodedParts = new Set<RecordPart>();
   #isCompacted = false;
   /** For a compacted topic, the partitions of each sampled key. Empty if the partitioner finds them all. */
   readonly #keyPartitions = new Map<string, Set<number>>();
@@ -92,7 +100,9 @@ export class Target {
   ): Promise<void> {
     const topic = this.topic;
     const config = configs.get("key.partitioner") ?? undefined;
-    const onRecord = (record: FetchedRecord) => void (this.#hasSchemas ||= hasSchema(record));
+    const onRecord = (record: FetchedRecord) => {
+      for (const part of RECORD_PARTS) if (hasSchema(record, part)) this.#encodedParts.add(part);
+    };
     const newest = this.#partitioning = await partitioningOf(client, topic, {
       config,
       needsSample: true,
@@ -101,7 +111,7 @@ export class Target {
     this.#isCompacted = isCompacted(configs);
     if (this.count === 1) return;
     this.#whyUnknown = whyUnknown(newest, topic, this.#names);
-    if (!this.#isCompacted || newest.keys.length === 0) return;
+    if (!this.#isCompacted || !this.hasKeys) return;
     // The oldest keys do not select the partitioner. They may contradict the config, as after partitions were added.
     const oldest = await partitioningOf(client, topic, { config: "auto", part: "oldest", needsSample: true });
     this.#isMixed = placementOf(newest) === "other" || !oldest.hashes.includes(this.partitionerOf({}));
@@ -123,9 +133,13 @@ export class Target {
     return this.#isCompacted;
   }
 
-  /** Whether a sampled value has a schema. */
+  /** Whether a sampled key or value has a schema. */
   get hasSchemas(): boolean {
-    return this.#hasSchemas;
+    return this.#encodedParts.size > 0;
+  }
+
+  get hasKeys(): boolean {
+    return this.#partitioning.keys.length > 0;
   }
 
   /** The partitioners that the topic may use. */
@@ -140,8 +154,7 @@ export class Target {
 
   /** Whether all sampled keys begin with a zero byte, as keys with a schema do. */
   get hasBinaryKeys(): boolean {
-    const { keys } = this.#partitioning;
-    return keys.length > 0 && keys.every(({ key }) => key[0] === 0);
+    return this.hasKeys && this.#partitioning.keys.every(({ key }) => key[0] === 0);
   }
 
   /** The record's partitioner (by default Java's), unless only others fit the topic; then the first of those. */
@@ -200,13 +213,17 @@ export class Target {
     );
   }
 
-  /** Adds a warning to plain JSON that would be stored among values with a schema. */
-  checked<T extends InputRecord>(record: T): T {
-    if (!this.#hasSchemas || !isPlainJson(record)) return record;
-    return withWarning(
-      record,
-      `the value is plain JSON, but other values of "${this.topic}" have a schema; to encode it, pass ` +
-        `${this.#names.value} with a subject such as ${this.topic}-value`,
-    );
+  /** Adds a warning to text that would be stored among keys or values with a schema. */
+  checked<T extends InputRecord>(given: T): T {
+    let record = given;
+    for (const part of this.#encodedParts) {
+      if (!isPlainText(record, part)) continue;
+      record = withWarning(
+        record,
+        `the ${part} is plain JSON or text, but other ${part}s of "${this.topic}" have a schema; to encode it, ` +
+          `pass ${this.#names[part]} with a subject such as ${this.topic}-${part}`,
+      );
+    }
+    return record;
   }
 }
