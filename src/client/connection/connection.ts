@@ -140,6 +140,8 @@ export class ClientConnection {
   /** When the last request has left, on the monotonic clock. */
   #usedMs = Infinity;
   #listener: Listener | null = null;
+  /** The buffer of {@link post}. It is reused, because a follower posts an acknowledgement for each batch. */
+  #postWriter: ByteWriter | undefined;
   /** Why the connection was closed; undefined until then. */
   #closeReason: unknown;
   /**
@@ -260,7 +262,10 @@ export class ClientConnection {
   /** Sends a request of version 0 that has no response. A failure closes the connection. */
   post<A extends Api>(api: A, request: Encodable<A["request"]>): void {
     if (!this.closed && this.#renewing === null && this.#sendAuthorized === null) {
-      return this.#post(this.#encode(api, 0, request, { correlationId: 0, sizeHintBytes: 0 }));
+      const writer = this.#postWriter ?? new ByteWriter();
+      this.#encode(api, 0, request, { correlationId: 0, writer });
+      this.#postWriter = this.#post(writer) ? writer : undefined;
+      return;
     }
     this.send(api, request, { version: 0, noResponse: true }).catch((error) => this.close(error));
   }
@@ -379,19 +384,17 @@ export class ClientConnection {
     if (this.closed) throw this.#closeReason;
     if (this.#retireReason !== undefined) throw this.#retireReason;
     const correlationId = this.#correlationId = (this.#correlationId + 1) & 0x7fffffff;
-    const frame = this.#encode(api, version, request, {
-      correlationId,
-      sizeHintBytes: options.sizeHintBytes,
-    });
+    const writer = new ByteWriter(512 + (options.sizeHintBytes ?? 0));
+    this.#encode(api, version, request, { correlationId, writer });
     if (options.noResponse === true) {
-      await unlessFenced(this.#write(frame), this.address, this.#options).catch((error) => {
+      await unlessFenced(this.#write(writer.written), this.address, this.#options).catch((error) => {
         this.close(error);
         throw error;
       });
       return null as unknown as Decoded<A["response"]>;
     }
     // The request leaves first, so that the broker works while the wait for its response is prepared.
-    this.#post(frame);
+    this.#post(writer);
     const pending = this.#expect(correlationId, options);
     const timeoutMs = options.timeoutMs ?? this.#options.requestTimeoutMs;
     const timer = this.#afterTimeout(pending, timeoutMs, () => {
@@ -464,13 +467,14 @@ export class ClientConnection {
     return pending;
   }
 
+  /** Replaces the content of `writer` with the frame of a request. */
   #encode<A extends Api>(
     api: A,
     version: number,
     request: Encodable<A["request"]>,
-    { correlationId, sizeHintBytes = 0 }: { correlationId: number; sizeHintBytes: number | undefined },
-  ): Uint8Array {
-    const writer = new ByteWriter(512 + sizeHintBytes);
+    { correlationId, writer }: { readonly correlationId: number; readonly writer: ByteWriter },
+  ): void {
+    writer.position = 0;
     writer.refusesLongStrings = true;
     writer.writeInt32(0);
     const header = {
@@ -482,15 +486,17 @@ export class ClientConnection {
     codecOf(requestHeader, isFlexible(api.request, version) ? 2 : 1).encode(writer, header);
     codecOf(api.request, version).encode(writer, request as never);
     writer.setInt32(0, writer.position - 4);
-    return writer.written;
   }
 
-  /** Writes a frame without waiting. A failure closes the connection. */
-  #post(frame: Uint8Array): void {
-    const done = this.#unwritten > 0 ? 0 : this.#stream.writeNow?.(frame, frame.length) ?? 0;
-    if (done < frame.length) {
-      this.#write(done === 0 ? frame : frame.subarray(done)).catch((error) => this.close(error));
-    }
+  /**
+   * Writes a frame without waiting. Returns whether the system has taken all of it, so that `writer` may be reused. A
+   * failure closes the connection.
+   */
+  #post(writer: ByteWriter): boolean {
+    const done = this.#unwritten > 0 ? 0 : this.#stream.writeNow?.(writer.buffer, writer.position) ?? 0;
+    if (done === writer.position) return true;
+    this.#write(writer.buffer.subarray(done, writer.position)).catch((error) => this.close(error));
+    return false;
   }
 
   #write(frame: Uint8Array): Promise<void> {
