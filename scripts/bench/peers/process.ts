@@ -108,7 +108,7 @@ export function sleep(ms: number): Promise<void> {
 }
 
 /** For how long the host of this virtual machine has kept its processors from work that was there, in seconds. */
-function stolenSeconds(): number {
+export function stolenSeconds(): number {
   const all = Deno.readTextFileSync("/proc/stat").split("\n", 1)[0]!.split(/ +/);
   return Number(all[8] ?? 0) / TICKS_PER_SECOND;
 }

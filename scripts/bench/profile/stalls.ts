@@ -1,7 +1,7 @@
 /**
  * Explains tail latency. A lightweight client produces 1 KB records at a constant rate and consumes them. For each
- * stall, the script prints the CPU time of the broker's serving thread, its time in the run queue, and the client's own
- * delay. In the rest of a stall, the thread was blocked in a system call or by the garbage collector.
+ * stall, the script prints the CPU time of the broker's serving thread, its time in the run queue, the kernel functions
+ * in which it was blocked, the CPU time that the host of a virtual machine took, and the client's own delay.
  *
  *     deno run -A scripts/bench/profile/stalls.ts [--rate 10000] [--seconds 20] [--port PORT --pid PID] [--worst 10]
  *
@@ -16,7 +16,7 @@ import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
 import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
 import { startBroker } from "../../testing/start_broker.ts";
 import { fetchFrame, produceFrame, requestFrame } from "../shared/load.ts";
-import { cpuSeconds, peakBytes, resetPeak, sleep } from "../peers/process.ts";
+import { cpuSeconds, peakBytes, resetPeak, sleep, stolenSeconds } from "../peers/process.ts";
 import { numberOption } from "../shared/options.ts";
 
 const VERSION = 12;
@@ -26,6 +26,8 @@ const IN_FLIGHT = 5;
 const MOST_RECORDS = 64;
 const WARM_UP_SECONDS = 3;
 const STALL_MS = 10;
+/** The wait channels of a thread that runs, or waits for requests. */
+const NOT_BLOCKED = /^0$|e_?poll|ep_poll/;
 
 /** A span of time that ended at `atMs`. */
 interface Event {
@@ -164,6 +166,10 @@ interface ThreadTimes {
   readonly atMs: number;
   readonly cpuMs: number;
   readonly runQueueMs: number;
+  /** Of all CPUs, in steps of 10 ms. */
+  readonly stolenMs: number;
+  /** The kernel function in which the thread sleeps; "0" if it does not. */
+  readonly waitChannel: string;
 }
 
 /** Samples the main thread of `pid` from /proc. */
@@ -174,7 +180,13 @@ async function watch(pid: number, stopped: { value: boolean }): Promise<ThreadTi
     const [cpuNs, runQueueNs] = Deno.readTextFileSync(`/proc/${pid}/task/${pid}/schedstat`).split(" ").map(
       Number,
     );
-    samples.push({ atMs: performance.now(), cpuMs: cpuNs! / 1e6, runQueueMs: runQueueNs! / 1e6 });
+    samples.push({
+      atMs: performance.now(),
+      cpuMs: cpuNs! / 1e6,
+      runQueueMs: runQueueNs! / 1e6,
+      stolenMs: 1000 * stolenSeconds(),
+      waitChannel: Deno.readTextFileSync(`/proc/${pid}/task/${pid}/wchan`),
+    });
   } while (!stopped.value);
   return samples;
 }
@@ -195,8 +207,14 @@ function explain({ atMs, tookMs }: Event, samples: readonly ThreadTimes[], own: 
   const before = samples.findLast((sample) => sample.atMs <= atMs - tookMs) ?? samples[0]!;
   const after = samples.find((sample) => sample.atMs >= atMs) ?? samples.at(-1)!;
   const late = own.filter((event) => event.atMs > atMs - tookMs && event.atMs - event.tookMs < atMs);
-  return `the broker was ${(after.cpuMs - before.cpuMs).toFixed(1)} ms on a CPU and ` +
-    `${(after.runQueueMs - before.runQueueMs).toFixed(1)} ms in the run queue; ` +
+  const blocked = samples.slice(samples.indexOf(before), samples.indexOf(after))
+    .map(({ waitChannel }) => waitChannel).filter((name) => !NOT_BLOCKED.test(name));
+  const waits = [...Map.groupBy(blocked, String)].map(([name, { length }]) => `${name} (${length})`);
+  return `the broker was ${(after.cpuMs - before.cpuMs).toFixed(1)} ms on a CPU, ` +
+    `${(after.runQueueMs - before.runQueueMs).toFixed(1)} ms in the run queue, and blocked in ` +
+    `${waits.join(", ") || "no sample"}; the host took ${
+      (after.stolenMs - before.stolenMs).toFixed(0)
+    } ms; ` +
     `the longest pause of this client was ${Math.max(0, ...late.map((event) => event.tookMs)).toFixed(1)} ms`;
 }
 
