@@ -1,4 +1,4 @@
-/** Sluice as a peer: the compiled executable, or the sources run by Deno or Bun. Defaults only. */
+/** Sluice as a peer: the compiled executable, or the sources run by Deno or Bun. */
 
 import { root, runProgram } from "../../checks/check.ts";
 import { freePort } from "../../testing/free_ports.ts";
@@ -69,6 +69,8 @@ export async function sluicePeer(options: SluiceOptions): Promise<Peer> {
           ...["--node-id", `${id}`, "--controllers", list],
           "--controller-listen",
           `127.0.0.1:${port}`,
+          // Kafka runs without this delay too. A short read would otherwise count three seconds of other work.
+          ...["--set", "group.initial.rebalance.delay.ms=0"],
         ];
         await Deno.mkdir(`${directory}/${id}`, { recursive: true });
         nodes.push(spawn(`${directory}/${id}`, {}, words));

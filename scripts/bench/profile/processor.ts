@@ -118,7 +118,7 @@ async function profileManyPartitions(executable: string): Promise<void> {
   const clients = await prepareClients(tools, { nats: false });
   await using nodes = await startNodes(await sluicePeer({ form: "executable", executable }), 3);
   const pids = nodes.processes.map(({ pid }) => pid);
-  const records = 60_000;
+  const records = 240_000;
   for (let runsLeft = numberOption("runs", 6); runsLeft > 0; runsLeft--) {
     await withLoadTopic(
       nodes,

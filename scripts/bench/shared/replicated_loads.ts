@@ -71,7 +71,18 @@ async function light({ bootstrap, name, leaderPorts }: Topic, batches: number): 
   return results.reduce((sum, { requests }) => sum + requests, 0);
 }
 
+/** Pre-encoded requests for one partition, one at a time, as in `floor/main.ts`. */
+function oneInFlight(records: number): ReplicatedLoad["send"] {
+  return async ({ name, leaderPorts: [port] }, batches) => {
+    const frame = produceFrame(name, { count: records, size: 1000 }, { partitions: [0], acks: -1 });
+    const maxBytes = frame.length * batches;
+    return (await run({ port: port!, connections: 1, pipelined: 1, frame, seconds: 300, maxBytes })).requests;
+  };
+}
+
 export const replicatedLoads: readonly ReplicatedLoad[] = [
+  { name: "1 KB batches, one in flight", partitions: 1, batches: 12_000, send: oneInFlight(1) },
+  { name: "16 KB batches, one in flight", partitions: 1, batches: 8_000, send: oneInFlight(16) },
   { name: "16 KiB batches, few in flight", partitions: 12, batches: 4_000, send: kcat(true) },
   { name: "16 KiB batches, many in flight", partitions: 12, batches: 8_000, send: kcat(false) },
   { name: "single records with a reader", partitions: 3, batches: 3_000, send: light },

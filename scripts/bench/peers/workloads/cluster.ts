@@ -36,7 +36,7 @@ async function replicatedLatency(target: Target, bench: Bench): Promise<Figures>
 /** An idempotent librdkafka has at most five batches in flight to a broker; without idempotence it has no limit. */
 async function throughKcat(target: Target, bench: Bench, idempotent: boolean): Promise<Figures> {
   return await withTopic(target.bootstrap, { ...REPLICATED, partitions: 12 }, async (topic) => {
-    const records = Math.round((idempotent ? 32_000 : 96_000) * bench.scale);
+    const records = Math.round((idempotent ? 96_000 : 192_000) * bench.scale);
     const configs = { "enable.idempotence": `${idempotent}`, "batch.num.messages": 16 };
     const load = {
       bootstrap: target.bootstrap,
@@ -59,7 +59,7 @@ function throughJava(name: string, partitions: number): Workload {
   const load = {
     ...REPLICATED,
     partitions,
-    records: 60_000,
+    records: 240_000,
     recordBytes: 1000,
     acks: "all",
     consume: true,
@@ -99,7 +99,7 @@ export const clusterWorkloads: readonly Workload[] = [
   },
 ];
 
-/** The consumer of `three-brokers-200` is done in a tenth of a second. These read 17 times as much. */
+/** The consumer of `three-brokers-200` is done within a second. These read four times as much. */
 export const replicatedGroups: Workload = {
   name: "three-brokers-groups",
   title: "3 replicas, 200 partitions, 10 groups read the same 1 KB records from the start",
