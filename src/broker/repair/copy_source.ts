@@ -53,6 +53,7 @@ export async function findCopy(
 ): Promise<RepairBatches & { readonly response?: ReplicaResponse }> {
   let { to } = range;
   let haveAllResponded = true;
+  let isDeposed = false;
   let ofLeader: (RepairBatches & { readonly response: ReplicaResponse }) | undefined;
   for (const id of holdersOf(others, partition)) {
     const response = await others.ask(partition, id, { offset: range.from, maxBytes: REPAIR_BYTES });
@@ -66,6 +67,8 @@ export async function findCopy(
     if (copy.kind === "found" && (copy.batches.length > 0 || partition.log.config.cleanupCompact)) {
       return copy;
     }
+    // A node that was frozen may still think that it leads. Its successor may have trimmed or uploaded these records.
+    isDeposed ||= response.epochs.some(({ epoch }) => epoch > partition.leaderEpoch);
     if (id === partition.state.leader) ofLeader = copy;
     to = Math.min(to, copy.to);
   }
@@ -76,7 +79,7 @@ export async function findCopy(
     return await fromStore(partition, { ...range, to });
   }
   const isRemoteChecked = log.config.tier === null || tier?.isReconciled === true;
-  const isLost = haveAllResponded && isRemoteChecked || log.integrity.mayLose({ ...range, to });
+  const isLost = haveAllResponded && isRemoteChecked && !isDeposed || log.integrity.mayLose({ ...range, to });
   return { kind: isLost ? "lost" : "unknown", to };
 }
 

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { findCopy } from "../../../src/broker/repair/copy_source.ts";
 import { commonEnd, type ReplicaResponse } from "../../../src/broker/repair/other_replicas.ts";
-import { nodeId } from "../../../src/core/ids.ts";
+import { type LeaderEpoch, nodeId } from "../../../src/core/ids.ts";
 import { placeholderFor } from "../../../src/log/corruption/placeholder.ts";
 import { batchAt } from "../../harness/log_world.ts";
 import { replicaOn, stateOf } from "../../harness/replica.ts";
@@ -15,6 +15,7 @@ async function found(leader: number, answers: readonly (Partial<ReplicaResponse>
   const { partition, log } = await replicaOn(1, {
     ...stateOf({ replicas: [1, 2, 3] }),
     leader: nodeId(leader),
+    leaderEpoch: 5 as LeaderEpoch,
   });
   log.appendAsFollower(batchAt([0, 9, 5]));
   const whole = {
@@ -55,6 +56,13 @@ Deno.test("records are declared lost only by the leader, and only after every re
   assert.equal(await found(2, [corrupt, corrupt]), "unknown 4");
   assert.equal(await found(1, [corrupt, { missingTo: 3 }]), "lost 3");
   assert.equal(await found(2, [{ batches: placeholderFor(range, 5) }, null]), "lost 4");
+});
+
+Deno.test("a deposed leader declares no loss of records that its successor has trimmed or moved to tiered storage (seed 187)", async () => {
+  const trimmed = { logStartOffset: 8 };
+  const epochs = [{ epoch: 5, startOffset: 8 }, { epoch: 6, startOffset: 10 }];
+  assert.equal(await found(1, [{ ...trimmed, epochs }, trimmed]), "unknown 4");
+  assert.equal(await found(1, [trimmed, trimmed]), "lost 4");
 });
 
 Deno.test("the common prefix of two logs ends at the smaller end offset of their last shared leader epoch", () => {
