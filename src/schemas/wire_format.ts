@@ -29,6 +29,8 @@ const ID = 0;
 export const ID_BYTES = 5;
 const GUID = 1;
 const GUID_BYTES = 17;
+/** Registries count schemas from 1, so bytes that begin with a larger id are other binary data. */
+const MAX_SCHEMA_ID = 2 ** 24;
 
 /** The names of the record headers that carry the schema id of the key and of the value. */
 export const SCHEMA_HEADERS = { key: "__key_schema_id", value: "__value_schema_id" } as const;
@@ -52,6 +54,17 @@ export function schemaDataOf(
     return { schema: named.schema, data, isInHeader: true };
   }
   return splitSchemaId(bytes);
+}
+
+/** Whether a key or value names a schema in a header, or begins with a plausible schema id. */
+export function hasSchema(
+  record: Readonly<Record<RecordPart, Uint8Array | null>> & { readonly headers: Headers },
+  part: RecordPart,
+): boolean {
+  const named = schemaDataOf(part, record[part], record.headers);
+  if (named === null) return false;
+  return named.isInHeader ||
+    (typeof named.schema === "number" && named.schema > 0 && named.schema < MAX_SCHEMA_ID);
 }
 
 /** Whether a key or value with this first byte may begin with a schema's id or GUID. */

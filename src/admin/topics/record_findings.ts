@@ -11,6 +11,7 @@ import { PARTITIONER_NAMES, PARTITIONERS } from "../../client/partitioner.ts";
 import { counted, firstOf } from "../../core/text/amounts.ts";
 import { latin1Of } from "../../core/text/text_file.ts";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
+import { hasSchema } from "../../schemas/wire_format.ts";
 
 /** Internal, state and dead-letter topics have keys and values that other topics should not have. */
 const SPECIAL_TOPIC = /^_|-(changelog|repartition)$|(^|[._-])(dlq|dlt|dead)/i;
@@ -52,11 +53,11 @@ export async function recordFindings(cluster: Cluster, topics: readonly string[]
 
 async function findingsIn(cluster: Cluster, topic: string): Promise<RecordFinding[]> {
   const records: SampledRecord[] = [];
-  const onRecord = ({ offset, value, timestamp }: FetchedRecord, partition: number) =>
+  const onRecord = (record: FetchedRecord, partition: number) =>
     records.push({
-      place: `${topic}-${partition} at offset ${offset}`,
-      format: formatOf(value),
-      timestamp: Number(timestamp),
+      place: `${topic}-${partition} at offset ${record.offset}`,
+      format: formatOf(record),
+      timestamp: Number(record.timestamp),
     });
   const partitioning = await partitioningOf(cluster, topic, { needsSample: true, errorRetryMs: 0, onRecord });
   const sample = { ...partitioning, records, partitionCount: cluster.known(topic)?.partitions.length ?? 0 };
@@ -74,10 +75,10 @@ async function findingsIn(cluster: Cluster, topic: string): Promise<RecordFindin
   return findings.map(([kind, text]) => ({ topic, kind, text }));
 }
 
-function formatOf(value: FetchedRecord["value"]): Format {
+function formatOf(record: FetchedRecord): Format {
+  const { value } = record;
   if (value === null) return "null";
-  // A zero byte and a schema id, which is small.
-  if (value.length >= 5 && value[0] === 0 && value[1] === 0) return "schema";
+  if (hasSchema(record, "value")) return "schema";
   const start = latin1Of(value.subarray(0, 200));
   if (UNSERIALIZED.test(start)) return "unserialized";
   if (!/^\s*[[{]/.test(start)) return "other";

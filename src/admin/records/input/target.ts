@@ -21,7 +21,7 @@ import {
 } from "../../../client/partitioner.ts";
 import { textOf } from "../../../core/bytes/bytes.ts";
 import { latin1Of } from "../../../core/text/text_file.ts";
-import { RECORD_PARTS, type RecordPart, schemaDataOf } from "../../../schemas/wire_format.ts";
+import { hasSchema, RECORD_PARTS, type RecordPart, schemaDataOf } from "../../../schemas/wire_format.ts";
 import { oneOf, optional } from "../../schema.ts";
 import { type InputRecord, withWarning } from "../originals.ts";
 import type { OptionNames } from "./draft.ts";
@@ -33,8 +33,6 @@ export const partitionerChoice = optional(oneOf(PARTITIONER_CHOICES, {
 }));
 
 export const OPEN_BRACE = 0x7b;
-/** Registries count schemas from 1, so bytes that begin with a larger id are other binary data. */
-const MAX_SCHEMA_ID = 2 ** 24;
 
 export function isCompacted(configs: ReadonlyMap<string, string | null>): boolean {
   return configs.get("cleanup.policy")?.includes("compact") ?? false;
@@ -43,13 +41,6 @@ export function isCompacted(configs: ReadonlyMap<string, string | null>): boolea
 /** Whether a value is a JSON object without a schema. */
 export function isPlainJson({ value, headers = [] }: InputRecord): boolean {
   return value?.[0] === OPEN_BRACE && schemaDataOf("value", value, headers) === null;
-}
-
-function hasSchema(record: FetchedRecord, part: RecordPart): boolean {
-  const named = schemaDataOf(part, record[part], record.headers);
-  if (named === null) return false;
-  return named.isInHeader ||
-    (typeof named.schema === "number" && named.schema > 0 && named.schema < MAX_SCHEMA_ID);
 }
 
 /** Whether a key or value is text without a schema. */
