@@ -3,11 +3,10 @@
  * `Map` of strings takes several times the memory.
  *
  * Within a partition, the highest offset is the newest. A key can also be in several partitions, for example after
- * partitions were added. The timestamps then decide between the newest records of those partitions. An import keeps
- * timestamps, so they can be equal; the partition that the key selects then has the newer record.
+ * partitions were added, and partitions have no common order. The key's own partition then counts, if the topic states
+ * its partitioner. Timestamps decide only otherwise, because an import keeps the timestamps of old records.
  */
 
-import type { KeyHasher } from "../../admin/records/key_hash.ts";
 import type { FetchedRecord } from "../../client/consumer/fetched.ts";
 import { murmur2 } from "../../client/murmur2.ts";
 import { isSameList } from "../../core/collections/lists.ts";
@@ -28,8 +27,20 @@ interface Page {
   readonly timestamps: Float64Array<ArrayBuffer>;
 }
 
+/** Returns the partition to which a key belongs; undefined if the topic does not state its partitioner. */
+export type OwnPartition = (key: Uint8Array) => number | undefined;
+
+/** The reasons to doubt that the selected records are the newest ones. {@link KeyTable.liveOffsets} sets them. */
+export interface Doubts {
+  /** Timestamps have decided between partitions, or contradict the partitioner. */
+  isUncertain: boolean;
+  /** Nothing has decided, so several records of a key are selected. */
+  isTied: boolean;
+}
+
 export class KeyTable {
-  readonly #keyHashOf: KeyHasher;
+  readonly doubts: Doubts = { isUncertain: false, isTied: false };
+  readonly #ownPartitionOf: OwnPartition;
   /** The first entry of each bucket. The length is a power of two. */
   #buckets = new Int32Array(ENTRIES_PER_PAGE).fill(NONE);
   readonly #pages: Page[] = [];
@@ -38,8 +49,8 @@ export class KeyTable {
   /** The used bytes of the last key chunk. */
   #keyBytes = 0;
 
-  constructor(keyHashOf: KeyHasher) {
-    this.#keyHashOf = keyHashOf;
+  constructor(ownPartitionOf: OwnPartition) {
+    this.#ownPartitionOf = ownPartitionOf;
   }
 
   /** Makes `record` the newest of its key in a partition. */
@@ -51,17 +62,10 @@ export class KeyTable {
     timestamps[entry % ENTRIES_PER_PAGE] = Number(timestamp);
   }
 
-  /**
-   * Returns the ascending offsets of the newest record of each key, except tombstones, by partition. If several records
-   * of a key are equally new, all are included, and counted in `ties`.
-   */
-  liveOffsets(): { readonly offsets: Map<number, Float64Array>; readonly ties: number } {
-    let ties = 0;
+  /** Returns the ascending offsets of the newest record of each key, except tombstones, by partition. */
+  liveOffsets(): Map<number, Float64Array> {
     const counts = new Map<number, number>();
-    this.#forEachLive((partition, _offset, isTied) => {
-      counts.set(partition, (counts.get(partition) ?? 0) + 1);
-      if (isTied) ties++;
-    });
+    this.#forEachLive((partition) => counts.set(partition, (counts.get(partition) ?? 0) + 1));
     const found = new Map(Array.from(counts, ([partition, count]) => [partition, new Float64Array(count)]));
     this.#forEachLive((partition, offset) => {
       const index = counts.get(partition)! - 1;
@@ -69,7 +73,7 @@ export class KeyTable {
       found.get(partition)![index] = offset;
     });
     for (const offsets of found.values()) offsets.sort();
-    return { offsets: found, ties };
+    return found;
   }
 
   /** Frees the memory now, which the garbage collector would do much later. The table is unusable afterwards. */
@@ -78,39 +82,38 @@ export class KeyTable {
     for (const { buffer } of [this.#buckets, ...pages, ...this.#keyChunks]) buffer.transfer(0);
   }
 
-  #forEachLive(visit: (partition: number, offset: number, isTied: boolean) => void): void {
+  #forEachLive(visit: (partition: number, offset: number) => void): void {
     for (let bucket = 0; bucket < this.#buckets.length; bucket++) {
       const first = this.#buckets[bucket]!;
       for (let entry = first; entry !== NONE; entry = this.#get(entry, Field.next)) {
         const offset = this.#offsetOf(entry);
-        if (offset === NONE) continue;
-        const lead = this.#leadOf(entry, first);
-        if (lead >= 0) visit(this.#get(entry, Field.partition), offset, lead === 0);
+        if (offset !== NONE && this.#isNewest(entry, first)) visit(this.#get(entry, Field.partition), offset);
       }
     }
   }
 
-  /**
-   * Compares `entry` with the newest record of its key in any other partition: positive if `entry` is newer, and 0 if
-   * that is unknown. `first` begins its bucket.
-   */
-  #leadOf(entry: number, first: number): number {
-    let lead = Infinity;
+  /** Whether no other partition has a newer record with the key of `entry`. `first` begins its bucket. */
+  #isNewest(entry: number, first: number): boolean {
     for (let other = first; other !== NONE; other = this.#get(other, Field.next)) {
       const isRival = other !== entry && this.#get(other, Field.hash) === this.#get(entry, Field.hash) &&
         isSameList(this.#keyOf(other), this.#keyOf(entry));
-      if (isRival) lead = Math.min(lead, this.#compare(entry, other));
+      if (isRival && this.#isReplacedBy(entry, other)) return false;
     }
-    return lead;
+    return true;
   }
 
-  #compare(one: number, other: number): number {
-    return this.#timestampOf(one) - this.#timestampOf(other) ||
-      Number(this.#isInOwnPartition(one)) - Number(this.#isInOwnPartition(other));
-  }
-
-  #isInOwnPartition(entry: number): boolean {
-    return this.#keyHashOf(this.#keyOf(entry), this.#get(entry, Field.partition)) !== undefined;
+  /** Compares a value with a record of the same key in another partition, and notes any doubt. */
+  #isReplacedBy(entry: number, other: number): boolean {
+    const own = this.#ownPartitionOf(this.#keyOf(entry));
+    if (own === this.#get(entry, Field.partition)) return false;
+    const leadMs = this.#timestampOf(entry) - this.#timestampOf(other);
+    if (own === this.#get(other, Field.partition)) {
+      this.doubts.isUncertain ||= leadMs > 0;
+      return true;
+    }
+    this.doubts.isUncertain = true;
+    this.doubts.isTied ||= leadMs === 0;
+    return leadMs < 0;
   }
 
   #find(key: Uint8Array, hash: number, partition: number): number | null {

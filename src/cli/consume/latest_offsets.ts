@@ -3,11 +3,13 @@
  * pass prints the records at those offsets, so no value has to stay in memory.
  */
 
-import type { KeyHasher } from "../../admin/records/key_hash.ts";
+import { readableTopicConfigs } from "../../admin/configs/operations.ts";
+import type { Cluster } from "../../client/cluster.ts";
 import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
-import { KeyTable } from "./key_table.ts";
+import { PARTITIONER_NAMES, PARTITIONERS } from "../../client/partitioner.ts";
+import { type Doubts, KeyTable, type OwnPartition } from "./key_table.ts";
 
 /** The offsets to print, in ascending order, by `keyOf` their partition. */
 export type LatestOffsets = ReadonlyMap<string, Float64Array>;
@@ -16,19 +18,19 @@ export class LatestOffsetFinder {
   readonly isFull = false;
   /** The number of records without a key. They are not part of the state. */
   keyless = 0;
-  /** After {@link finish}: the number of selected records that may not be the newest of their key. */
-  ties = 0;
+  /** By topic; complete after {@link finish}. */
+  readonly doubts = new Map<string, Doubts>();
   readonly #topics = new Map<string, KeyTable>();
-  readonly #keyHasherOf: (topic: string) => Promise<KeyHasher>;
+  readonly #cluster: Cluster;
 
-  constructor(keyHasherOf: (topic: string) => Promise<KeyHasher>) {
-    this.#keyHasherOf = keyHasherOf;
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
   }
 
   /** Notes the records up to the first one that is not wanted. */
   async take(fetched: FetchedRecords, isWanted: (record: FetchedRecord) => boolean): Promise<void> {
     const { topic, partition } = fetched;
-    const table = this.#topics.get(topic) ?? new KeyTable(await this.#keyHasherOf(topic));
+    const table = this.#topics.get(topic) ?? new KeyTable(await ownPartitionIn(this.#cluster, topic));
     this.#topics.set(topic, table);
     fetched.forEach((record) => {
       if (!isWanted(record)) return false;
@@ -47,14 +49,21 @@ export class LatestOffsetFinder {
   finish(): LatestOffsets {
     const found = new Map<string, Float64Array>();
     for (const [topic, table] of this.#topics) {
-      const { offsets: live, ties } = table.liveOffsets();
-      this.ties += ties;
-      for (const [partition, offsets] of live) found.set(keyOf({ topic, partition }), offsets);
+      for (const [partition, offsets] of table.liveOffsets()) found.set(keyOf({ topic, partition }), offsets);
+      this.doubts.set(topic, table.doubts);
       table.free();
     }
     this.#topics.clear();
     return found;
   }
+}
+
+async function ownPartitionIn(cluster: Cluster, topic: string): Promise<OwnPartition> {
+  // The other connections are busy with fetches.
+  const config = (await readableTopicConfigs(cluster.forSlowRequests, topic)).get("key.partitioner");
+  const name = PARTITIONER_NAMES.find((one) => one === config);
+  const count = cluster.known(topic)!.partitions.length;
+  return (key) => name && PARTITIONERS[name](key, count);
 }
 
 /** Selects the records of the second pass. Each partition must be read in order. */

@@ -5,7 +5,6 @@
  */
 
 import { checkedPoints } from "../../admin/checked_points.ts";
-import { consumerKeyHasherOf } from "../../admin/records/key_hash.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { Fetcher } from "../../client/consumer/fetcher.ts";
 import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
@@ -42,9 +41,7 @@ export async function runConsume(options: ConsumeOptions, context: CliContext): 
       await explainWaiting(options, context);
       const read = (sink: Sink) => new Reader(cluster, sink, options, context).run(points, interrupts);
       const output = new RecordOutput(cluster, print, options, context);
-      const finder = new LatestOffsetFinder((topic) =>
-        consumerKeyHasherOf(cluster, topic, () => !interrupts.asked)
-      );
+      const finder = new LatestOffsetFinder(cluster);
       try {
         await output.open();
         if (options.latestPerKey) {
@@ -56,8 +53,7 @@ export async function runConsume(options: ConsumeOptions, context: CliContext): 
           output.selection = new LatestSelection(finder.finish());
         }
         if (!await read(output)) return ExitCode.INTERRUPTED;
-        const code = await output.finish();
-        return finder.ties === 0 ? code : await complain(context, tiesText(finder.ties));
+        return Math.max(await output.finish(), await reportDoubts(finder, context));
       } finally {
         output.close();
       }
@@ -65,11 +61,17 @@ export async function runConsume(options: ConsumeOptions, context: CliContext): 
   });
 }
 
-const tiesText = (count: number) =>
-  `${
-    counted(count, "value")
-  } may be outdated, because another partition has a record with the same key and ` +
-  "timestamp; set the topic config key.partitioner, or send those keys again";
+/** Reports the topics whose newest records could not be told for certain, and resolves with the exit code. */
+async function reportDoubts({ doubts }: LatestOffsetFinder, context: CliContext): Promise<number> {
+  let code: number = ExitCode.DONE;
+  for (const [topic, { isUncertain, isTied }] of doubts) {
+    const text = (effect: string) =>
+      `"${topic}" has keys in several partitions, so ${effect}; see "sluice help scripting"`;
+    if (isTied) code = await complain(context, text("values with equal timestamps were all printed"));
+    else if (isUncertain) await warn(context, [text("a value may be outdated")]);
+  }
+  return code;
+}
 
 /** Returns each partition with its first offset to read, and with its stop offset in `endOffset`. */
 async function offsetRangesOf(

@@ -43,6 +43,12 @@ Deno.test("consume --latest-per-key prints the newest value of each key that is 
     const expected = state.flatMap(([key, value]) => key === null || value === null ? [] : `${key}=${value}`);
     const { code, stdout, stderr } = await sluice(`consume state-${index} --latest-per-key --format %k=%v`);
     assert.deepEqual([code, sortedLines(stdout)], [0, expected.sort()]);
+    const places = new Map(records.map((one) => [`${one.partition} ${one.key}`, one]));
+    const last = [...places.values()].filter(({ key }) => key !== null);
+    const isSplit = last.some((one) =>
+      one.value !== null && last.some((other) => other !== one && other.key === one.key)
+    );
+    assert.equal(/in several partitions/.test(stderr), isSplit);
     assert.equal(/without a key/.test(stderr), records.some(({ key }) => key === null));
   }
 });
@@ -64,6 +70,26 @@ for (const [edit, expected] of [["fixed", 20], [null, 0]] as const) {
   });
 }
 
+Deno.test("--latest-per-key follows a restore into a topic that gained partitions, and warns while a newer value remains elsewhere", async () => {
+  const keys = Array.from({ length: 20 }, (_, n) => `user${n}`);
+  const lines = (suffix: string) => keys.map((key) => key + suffix).join("\n");
+  await sluice("topic create undone -p3 -c cleanup.policy=compact");
+  const good = keys.map((key) => JSON.stringify({ key, value: "good", timestamp: Date.now() - 1000 })).join(
+    "\n",
+  );
+  await sluice("produce undone -k:", lines(":bad"));
+  await sluice("topic alter undone -p5");
+  const restore = async () => {
+    await sluice("produce undone --format json", good);
+    const { code, stdout, stderr } = await sluice("consume undone --latest-per-key");
+    assert.deepEqual([code, stdout], [0, "good\n".repeat(keys.length)]);
+    return stderr;
+  };
+  assert.match(await restore(), /^warning: "undone" has keys in several partitions/);
+  await sluice("produce undone --tombstone", lines(""));
+  assert.equal(await restore(), "");
+});
+
 Deno.test("--latest-per-key prints all candidates and exits with 1 if neither timestamps nor a partitioner order them", async () => {
   await sluice("topic create tied -p3 -c key.partitioner=custom");
   const timestamp = Date.now();
@@ -73,7 +99,7 @@ Deno.test("--latest-per-key prints all candidates and exits with 1 if neither ti
   await sluice("produce tied --format json", records.join("\n"));
   const { code, stdout, stderr } = await sluice("consume tied --latest-per-key --format %k=%v");
   assert.deepEqual([code, sortedLines(stdout)], [1, ["a=one", "a=two", "b=three"]]);
-  assert.match(stderr, /2 values may be outdated/);
+  assert.match(stderr, /values with equal timestamps were all printed/);
 });
 
 Deno.test("--latest-per-key applies --filter to the newest values, ignores aborted records, and refuses --group", async () => {

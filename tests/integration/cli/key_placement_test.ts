@@ -363,7 +363,7 @@ for (const [way, send] of Object.entries(senders)) {
           `produce ${topic} -k :`,
           strays.map((key) => `${key}:new`).join("\n"),
         );
-        assert.match(stderr, /the key has an older record in another partition/);
+        assert.match(stderr, /the key already has a record in another partition/);
       }
       await send(topic, [...strays.map((key) => ({ key, value: null })), { key: "guest", value: "back" }]);
       assert.deepEqual(await ofStrays(), ["guest=back"]);

@@ -191,7 +191,7 @@ export class Target {
       if (!mayRead || known === undefined || known.has(own)) return record;
       return withWarning(
         record,
-        "the key has an older record in another partition, which this one does not replace; to delete it, send a " +
+        "the key already has a record in another partition, which this one does not replace; to delete it, send a " +
           "tombstone and then the value again",
       );
     }
