@@ -64,8 +64,6 @@ export interface DiskFile {
    * information.
    */
   isCached?(position: number, length: number): boolean;
-  /** Whether the byte at `position` is known to be missing from the page cache. */
-  isEvicted?(position: number): boolean;
   /** Truncates the file to `size` bytes, or extends it with zeros. */
   truncate(size: number): void;
   /** Like {@link truncate} without blocking the event loop: freeing the space of a large file takes long. */

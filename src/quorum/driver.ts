@@ -229,14 +229,9 @@ export class Driver {
     this.#work().catch((error) => this.#fail(error));
   }
 
-  /** Handles the queued events. Runs synchronously unless it has to wait for the disk. */
+  /** Handles the queued events. Runs synchronously unless an effect is asynchronous. */
   async #work(): Promise<void> {
-    while (this.#queue.size > 0) {
-      // The work stays in the queue meanwhile, so that `close` can refuse a proposal.
-      const loading = this.#loadLogFor(this.#queue.first()!);
-      if (loading !== undefined) await loading;
-      const work = this.#queue.takeFirst();
-      if (work === undefined) break;
+    for (let work = this.#queue.takeFirst(); work !== undefined; work = this.#queue.takeFirst()) {
       let event = "type" in work
         ? work
         : inOneTurn(this.#options.platform, "metadata log", () => this.#prepare(work));
@@ -259,15 +254,6 @@ export class Driver {
       this.#sync();
     }
     this.#isBusy = false;
-  }
-
-  /**
-   * Prepares the log for work that appends metadata records. The log is synced after every append, so the system may
-   * evict its last page at any time.
-   */
-  #loadLogFor(work: RaftEvent | Proposal): Promise<void> | undefined {
-    const appends = !("type" in work) || (work.type === "response" && this.#fetched.has(work.requestId));
-    return appends ? this.#log.loadEnd() : undefined;
   }
 
   /**

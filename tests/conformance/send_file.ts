@@ -75,7 +75,6 @@ export const sendFileCases: readonly Case[] = [
       assert.equal(file.isCached?.(4097, 1), true);
       assert.equal(file.isCached?.(FILE_BYTES - 1, 100_000), false);
       assert.equal(file.isCached?.(0, 0), false);
-      assert.deepEqual([file.isEvicted?.(4097), file.isEvicted?.(FILE_BYTES + 100_000)], [false, true]);
       return Promise.resolve();
     }),
   },

@@ -251,19 +251,6 @@ export class Segment implements Poolable, GrowingFile {
     this.#writeBack?.onWritten(this, position);
   }
 
-  /**
-   * Reads the last page of the open file if it was evicted from the page cache, and otherwise returns undefined. An
-   * append to such a page blocks until the disk has read it, behind all queued writes.
-   */
-  loadEnd(): Promise<void> | undefined {
-    const last = this.sizeBytes - 1;
-    if (last < 0 || this.#file?.isEvicted?.(last) !== true) return undefined;
-    return this.withFile(async (file) => void await file.read(new Uint8Array(1), last)).catch((error) => {
-      // The append reads the same page, and reports the failure.
-      if (!(error instanceof DiskError)) throw error;
-    });
-  }
-
   /** Returns how long a writer must wait for the disk before it writes more to this segment. */
   diskDelayMs(writer: Writer): number {
     return this.#writeBack?.delayMs(this, writer) ?? 0;

@@ -4,8 +4,8 @@
  *
  * The calls never block: sockets are non-blocking, and file data is sent only if it is in the page cache.
  *
- * If {@link loadLibc} or the kernel does not support the calls, this module cannot tell which file data is in the
- * page cache. Callers then never use sendfile. The check assumes pages of 4 KiB.
+ * If {@link loadLibc} or the kernel does not support the calls, this module reports that no file data is in the page
+ * cache. Callers then never use sendfile. The check assumes pages of 4 KiB.
  */
 
 import process from "node:process";
@@ -56,13 +56,13 @@ const cacheRange = new BigUint64Array(2);
  */
 const cacheCounts = new BigUint64Array(5);
 
-/** Whether a whole range of a file is in the page cache; null if the system does not report that. */
-export function isCached(descriptor: number, from: number, length: number): boolean | null {
+/** Whether a whole range of a file is in the page cache; false if the system does not report that. */
+export function isCached(descriptor: number, from: number, length: number): boolean {
   const calls = available();
-  if (calls === null || length <= 0) return null;
+  if (calls === null || length <= 0) return false;
   cacheRange[0] = BigInt(from);
   cacheRange[1] = BigInt(length);
-  if (calls.syscall(SYS_CACHESTAT, descriptor, cacheRange, cacheCounts, 0) !== 0) return null;
+  if (calls.syscall(SYS_CACHESTAT, descriptor, cacheRange, cacheCounts, 0) !== 0) return false;
   const pages = Math.floor((from + length - 1) / PAGE_BYTES) - Math.floor(from / PAGE_BYTES) + 1;
   return Number(cacheCounts[0]!) >= pages;
 }

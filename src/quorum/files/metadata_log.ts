@@ -165,11 +165,6 @@ export class MetadataLog {
     };
   }
 
-  /** Returns a promise if the next append would block the event loop on a disk read. It will not afterwards. */
-  loadEnd(): Promise<void> | undefined {
-    return this.#log.active.loadEnd();
-  }
-
   /** Appends one batch as the leader of `epoch`. Returns false if the write failed; the log is then unchanged. */
   append(batch: Uint8Array, epoch: LeaderEpoch): boolean {
     return this.#log.append(batch, { leaderEpoch: epoch, origin: "raft" }).error === null;

@@ -13,7 +13,6 @@ export class SimFile implements DiskFile {
   /** A sync has failed: data written before are lost permanently, and no later sync may report otherwise. */
   #syncFailed = false;
   readonly isCached?: (position: number, length: number) => boolean;
-  readonly isEvicted?: (position: number) => boolean;
 
   /** The file itself until it is closed, and each operation that runs. The system closes it after the last of them. */
   #uses = 1;
@@ -31,7 +30,6 @@ export class SimFile implements DiskFile {
     if (!makesCalls) return;
     this.isCached = (position, length) =>
       length > 0 && position + length <= content.size && !content.isEvicted && faults.caches();
-    this.isEvicted = (position) => !this.isCached!(position, 1);
   }
 
   get size(): number {

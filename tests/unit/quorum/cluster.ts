@@ -47,12 +47,8 @@ export class Cluster {
   }
 
   /** Three controllers that were told of each other (`controller.quorum.voters`). */
-  static async start(
-    settings: Parameters<typeof BrokerConfig.of>[0] = {},
-    disks: readonly CrashDisk[] = [],
-  ): Promise<Cluster> {
+  static async start(settings: Parameters<typeof BrokerConfig.of>[0] = {}): Promise<Cluster> {
     const cluster = new Cluster({ "controller.quorum.voters": STATIC_VOTERS, ...settings });
-    disks.forEach((disk, index) => cluster.#disks.set(index + 1, disk));
     for (const id of [1, 2, 3]) await cluster.startNode(id);
     await cluster.until(() => cluster.active !== null);
     return cluster;

@@ -18,8 +18,8 @@ import { settled, writtenTo } from "./fs_calls.ts";
 import type { RangeWriter } from "./range_writer.ts";
 import { SharedFlush } from "./shared_flush.ts";
 
-/** Whether a range of an open file is in the page cache; null if that is unknown. */
-export type IsCached = (descriptor: number, position: number, length: number) => boolean | null;
+/** Whether a range of an open file is in the page cache. */
+export type IsCached = (descriptor: number, position: number, length: number) => boolean;
 
 /** Flushes the write cache of the drive that holds an open file. */
 export type FlushDrive = (descriptor: number) => Promise<void>;
@@ -168,11 +168,6 @@ export class FsFile implements DiskFile {
   isCached(position: number, length: number): boolean {
     this.#mustBeOpen("check the page cache for");
     return this.#tools.isCached?.(this.#descriptor, position, length) ?? false;
-  }
-
-  isEvicted(position: number): boolean {
-    this.#mustBeOpen("check the page cache for");
-    return this.#tools.isCached?.(this.#descriptor, position, 1) === false;
   }
 
   /** Runs `task` with the descriptor, which stays open until the task ends. */
