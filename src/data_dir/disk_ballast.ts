@@ -70,18 +70,24 @@ export class DiskBallast {
         this.#resize(size, Math.min(wanted, size + GROWTH_STEP_BYTES));
       }
     } catch (error) {
-      // Ignores disk errors, because other components already report a full or failing disk.
-      if (!(error instanceof DiskError)) throw error;
+      ignoreDiskError(error);
     }
   }
 
   #resize(from: number, to: number): void {
     const file = this.#parts.disk.open(this.#path, { create: true });
     try {
-      if (to < from) file.truncate(to);
-      else file.write(new Uint8Array(to - from), from);
+      if (to < from) return file.truncate(to);
+      file.write(new Uint8Array(to - from), from);
+      // The kernel would write all steps at once, much later. Appends would then wait behind them on a slow disk.
+      file.sync().catch(ignoreDiskError);
     } finally {
       file.close();
     }
   }
+}
+
+/** Other components already report a full or failing disk. */
+function ignoreDiskError(error: unknown): void {
+  if (!(error instanceof DiskError)) throw error;
 }
