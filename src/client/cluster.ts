@@ -430,21 +430,24 @@ export class Cluster {
     }
     for (const topic of response.topics) {
       if (topic.name === null) continue;
-      const partitions = topic.partitions
-        .map((one): PartitionMetadata => ({
-          index: one.partitionIndex,
-          leaderId: one.leaderId,
-          leaderEpoch: one.leaderEpoch ?? -1,
-          replicas: one.replicaNodes,
-          isr: one.isrNodes,
-          offlineReplicas: one.offlineReplicas ?? [],
-        }))
-        .sort((a, b) => a.index - b.index);
       if (topic.errorCode !== ErrorCode.NONE) this.#topics.delete(topic.name);
-      else {
-        const { name, topicId = "", isInternal = false } = topic;
-        this.#topics.set(name, { name, topicId, isInternal, partitions });
-      }
+      else this.#topics.set(topic.name, topicMetadataOf(topic.name, topic));
     }
   }
+}
+
+/** Converts a topic of a Metadata response. */
+export function topicMetadataOf(name: string, topic: MetadataResponse["topics"][number]): TopicMetadata {
+  const partitions = topic.partitions
+    .map((one): PartitionMetadata => ({
+      index: one.partitionIndex,
+      leaderId: one.leaderId,
+      leaderEpoch: one.leaderEpoch ?? -1,
+      replicas: one.replicaNodes,
+      isr: one.isrNodes,
+      offlineReplicas: one.offlineReplicas ?? [],
+    }))
+    .sort((a, b) => a.index - b.index);
+  const { topicId = "", isInternal = false } = topic;
+  return { name, topicId, isInternal, partitions };
 }

@@ -6,7 +6,7 @@ import { createTopics as createTopicsApi } from "../../protocol/messages/19_crea
 import { deleteTopics as deleteTopicsApi } from "../../protocol/messages/20_delete_topics.ts";
 import { deleteRecords as deleteRecordsApi } from "../../protocol/messages/21_delete_records.ts";
 import { createPartitions as createPartitionsApi } from "../../protocol/messages/37_create_partitions.ts";
-import type { Cluster, PartitionMetadata, TopicMetadata } from "../cluster.ts";
+import { type Cluster, type PartitionMetadata, type TopicMetadata, topicMetadataOf } from "../cluster.ts";
 import { BrokerError, mustSucceed } from "../errors.ts";
 import { askLeaders, partitionFinder, requestTopics, type TopicPartition } from "../leaders.ts";
 import { callController, type Outcome } from "./call.ts";
@@ -108,10 +108,11 @@ export async function listTopics(
 ): Promise<TopicMetadata[]> {
   const response = await cluster.refresh(names);
   const found: TopicMetadata[] = [];
-  for (const { name, errorCode } of response.topics) {
+  // The cache is not used, because another caller may have removed a topic from it by now.
+  for (const topic of response.topics) {
+    const { name, errorCode } = topic;
     if (name === null) continue;
-    const known = cluster.known(name);
-    if (known !== undefined) found.push(known);
+    if (errorCode === ErrorCode.NONE) found.push(topicMetadataOf(name, topic));
     else {
       const isMissing = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
       throw new BrokerError(`topic "${name}"`, errorCode, isMissing ? "there is no such topic" : null);

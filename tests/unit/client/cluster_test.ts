@@ -7,7 +7,7 @@ import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
 import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
 import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { createTopics as create } from "../../../src/client/admin/topics.ts";
+import { createTopics as create, listTopics } from "../../../src/client/admin/topics.ts";
 import { systemRandom } from "../../../src/platform/adapters/system_random.ts";
 import { until } from "../../harness/eventually.ts";
 import { runningTime } from "../../harness/running_time.ts";
@@ -223,6 +223,20 @@ Deno.test("an offset lookup succeeds if the partition's leader becomes reachable
   });
   fake.onRequest = (_api, brokerId) => brokerId === 1 && nowMs < 2_600 ? "close" : undefined;
   assert.deepEqual(await findOffsets(cluster, [{ topic: "t", partition: 0 }], { timestamp: LATEST }), [0]);
+  cluster.close();
+  fake.close();
+});
+
+Deno.test("listTopics returns a topic that another caller removes from the cache when the response arrives", async () => {
+  const fake = new FakeCluster();
+  fake.createTopic("t", [0, 0]);
+  const cluster = fake.client();
+  const refresh = cluster.refresh.bind(cluster);
+  cluster.refresh = (...request) => refresh(...request).finally(() => cluster.forget("t"));
+  assert.deepEqual((await listTopics(cluster)).map(({ name, partitions }) => [name, partitions.length]), [[
+    "t",
+    2,
+  ]]);
   cluster.close();
   fake.close();
 });
