@@ -62,7 +62,7 @@ async function ownPartitionIn(cluster: Cluster, topic: string): Promise<OwnParti
   // The other connections are busy with fetches.
   const config = (await readableTopicConfigs(cluster.forSlowRequests, topic)).get("key.partitioner");
   const name = PARTITIONER_NAMES.find((one) => one === config);
-  const count = cluster.known(topic)!.partitions.length;
+  const count = (await cluster.forSlowRequests.topic(topic)).partitions.length;
   return (key) => name && PARTITIONERS[name](key, count);
 }
 
