@@ -1,10 +1,11 @@
 /** Committed offsets survive their coordinator: __consumer_offsets is replicated like everything else. */
 
 import assert from "node:assert/strict";
-import { createTopics } from "../../../src/client/admin/topics.ts";
+import { createTopics, listTopics } from "../../../src/client/admin/topics.ts";
 import { CoordinatorClient } from "../../../src/client/group/coordinator_client.ts";
 import { commitOffsets, fetchOffsets } from "../../../src/client/group/group_offsets.ts";
 import { startCluster } from "../../harness/cluster.ts";
+import { until } from "../../harness/eventually.ts";
 
 const committer = { groupId: "g", memberId: "", generationId: -1, groupInstanceId: null };
 const place = { topic: "t", partition: 0 };
@@ -27,6 +28,11 @@ Deno.test({
         }], timeout);
         assert.equal(result!.errorCode, 0);
       }
+      // A restarted node is ready before it is in sync, and the last in-sync replica has no successor.
+      await until(async () => {
+        const [offsets] = await listTopics(client, ["__consumer_offsets"]);
+        return offsets!.partitions.every(({ isr }) => isr.length === 3);
+      }, "three in-sync replicas");
       const killed = coordinator.nodeId;
       await nodes.kill(killed);
       const [found] = await fetchOffsets(client, coordinator, "g", [place], timeout);
