@@ -79,7 +79,7 @@ async function restCases({ admin }: SecuredNodes, user: Rest): Promise<Cases> {
         await admin.done("POST", `${path}/produce`, { ...record, partition });
         return await send("POST", `${path}/produce`, record);
       },
-      shows: "an older record",
+      shows: "a record in another partition",
     },
   };
 }

@@ -520,7 +520,7 @@ Deno.test("REST produce warns which field was used when a record's decodedValue 
   for (const record of [typed, { ...typed, valueBase64: "AAAAAAEO" }]) {
     assert.match((await node.rest.done("POST", path, record)).warning, /"decodedValue" was stored instead/);
   }
-  const plain = { value: "v", keyBase64: "AAAAAAAAAAc=" };
+  const plain = { valueBase64: "AAAAAAEO", keyBase64: "AAAAAAAAAAc=" };
   assert.equal((await node.rest.done("POST", path, { ...plain, decodedKey: 7 })).warning, undefined);
   const { topics } = await node.rest.done("POST", "/transactions", {
     topics: { copied: [{ ...plain, decodedKey: 8 }] },
