@@ -13,6 +13,7 @@ import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
+import { fileURLToPath } from "node:url";
 import type { MutantRun, SeedReport } from "./mutations/mutant.ts";
 import { updateTable } from "./mutations/mutation_table.ts";
 import { type Mutation, mutations } from "./mutations/mutations.ts";
@@ -20,7 +21,7 @@ import { PlantedCode } from "./mutations/planted_code.ts";
 import { currentCommit } from "./simulation/simulation_host.ts";
 import { RUNTIME_ENV, runtimeArgs } from "./simulation/simulation_process.ts";
 
-const root = new URL("..", import.meta.url).pathname;
+const root = fileURLToPath(new URL("..", import.meta.url));
 
 /** What is the same for all bugs of a run. */
 interface Settings {

@@ -95,6 +95,12 @@ export function isLooseAssertion(node: ts.Node): boolean {
   return ts.isStringLiteral(moduleSpecifier) && moduleSpecifier.text === "node:assert/strict";
 }
 
+/** Whether a node reads the `pathname` of a module-relative URL, which has `%20` for a space and `/C:` on Windows. */
+export function isFileUrlPathname(node: ts.Node): boolean {
+  return ts.isPropertyAccessExpression(node) && node.name.text === "pathname" &&
+    ts.isNewExpression(node.expression) && node.expression.getText().includes("import.meta.");
+}
+
 function run(): Outcome {
   const checker = nameChecker();
   const problems: Problem[] = [];
@@ -102,6 +108,10 @@ function run(): Outcome {
     walk(file, (node) => {
       if (isLooseAssertion(node)) {
         const message = "compares loosely in Deno: import assert, and use assert.equal";
+        problems.push({ at: placeOf(path, file, node), message });
+      }
+      if (isFileUrlPathname(node)) {
+        const message = "the pathname of a URL is not a file path: use fileURLToPath of node:url";
         problems.push({ at: placeOf(path, file, node), message });
       }
       if (isSeam(path)) return;

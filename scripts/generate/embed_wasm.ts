@@ -6,6 +6,7 @@
 import { Buffer } from "node:buffer";
 import { readFile, writeFile } from "node:fs/promises";
 import process from "node:process";
+import { fileURLToPath } from "node:url";
 import loadWabt from "wabt";
 
 /** What to generate. */
@@ -54,7 +55,7 @@ export async function embed(embedding: Embedding): Promise<void> {
   }
   const current = await readFile(target, "utf8").catch(() => "");
   if (current !== text) {
-    console.error(`${target.pathname} is stale: run deno run -A ${script}`);
+    console.error(`${fileURLToPath(target)} is stale: run deno run -A ${script}`);
     process.exitCode = 1;
   }
 }

@@ -2,6 +2,7 @@
 //
 //   deno run -A scripts/golden/capture.ts [configs] [data] [messages] [wire] [cluster] [rights] [odd] [records] [streams] [groups] [segments]     (no argument: all of them)
 
+import { fileURLToPath } from "node:url";
 import { captureCluster } from "./capture_cluster.ts";
 import { captureConfigs } from "./capture_configs.ts";
 import { captureData } from "./capture_data.ts";
@@ -34,7 +35,7 @@ async function main(names: string[]): Promise<void> {
   if (unknown.length > 0) {
     throw new Error(`unknown capture ${unknown.join(", ")}: ${Object.keys(steps).join(", ")}`);
   }
-  const goldenDir = new URL("../../tests/golden", import.meta.url).pathname;
+  const goldenDir = fileURLToPath(new URL("../../tests/golden", import.meta.url));
   const workDir = await Deno.makeTempDir({ prefix: "golden-" });
   try {
     const tools = await prepareJava(workDir);

@@ -1,3 +1,4 @@
+import { fileURLToPath } from "node:url";
 import { Kafka, logLevel } from "kafkajs";
 import { type JavaTools, run, runMain } from "./java.ts";
 import { startRecordingProxy } from "./proxy.ts";
@@ -16,7 +17,7 @@ export async function captureWire(tools: JavaTools, goldenDir: string): Promise<
   try {
     await runMain(tools, "WireClients", [`127.0.0.1:${broker.port}`]);
     await runOtherClients(tools, broker.port);
-    const script = new URL("wire_requests.jsonl", import.meta.url).pathname;
+    const script = fileURLToPath(new URL("wire_requests.jsonl", import.meta.url));
     const ports = [String(broker.port), String(controller.port)];
     console.error(await runMain(tools, "WireDriver", [...ports, script]));
   } finally {
@@ -42,7 +43,7 @@ async function runOtherClients(tools: JavaTools, port: number): Promise<void> {
   await run("kcat", [...kcat, "-P", "-t", "wire", "-X", "acks=0", "-l", lines]);
   await run("kcat", [...kcat, "-C", "-t", "wire", "-o", "beginning", "-e", "-q"]);
   await run("kcat", [...kcat, "-G", "kcat-group", "-e", "-q", "-X", "auto.offset.reset=earliest", "fetched"]);
-  await run("/usr/bin/python3", [new URL("kafka_python.py", import.meta.url).pathname, bootstrap]);
+  await run("/usr/bin/python3", [fileURLToPath(new URL("kafka_python.py", import.meta.url)), bootstrap]);
   await runKafkajs(bootstrap);
 }
 

@@ -1,8 +1,9 @@
 // Compiles the capture programs against the Kafka jars that Maven resolves, and runs their main classes.
 
+import { fileURLToPath } from "node:url";
 import { mavenClassPath, smallJvm } from "../testing/java.ts";
 
-const here = new URL(".", import.meta.url).pathname;
+const here = fileURLToPath(new URL(".", import.meta.url));
 
 /** The Kafka class path and the directory our own classes are compiled into. */
 export interface JavaTools {

@@ -6,6 +6,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import process from "node:process";
 import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
 import { RUNTIME_ENV, runtimeArgs } from "./simulation_process.ts";
 
 /** What became of a seed. */
@@ -71,7 +72,7 @@ class Worker {
   #onOutcome: (outcome: SeedOutcome | string) => void = () => {};
 
   constructor(args: readonly string[]) {
-    const script = new URL("../simulate.ts", import.meta.url).pathname;
+    const script = fileURLToPath(new URL("../simulate.ts", import.meta.url));
     this.#child = spawn(process.execPath, [...runtimeArgs({ isShort: false }), script, ...args, WORKER], {
       stdio: ["pipe", "pipe", "inherit"],
       env: RUNTIME_ENV,

@@ -1,5 +1,6 @@
 /** Producers and consumers that keep a cluster busy and write down what they are told. */
 
+import { fileURLToPath } from "node:url";
 import { type Consumer, Kafka, logLevel, type Producer } from "kafkajs";
 import { javaProgram } from "../../scripts/testing/java.ts";
 import { javaAccess, kafkaJsAccess, librdkafkaAccess } from "../harness/client_access.ts";
@@ -12,7 +13,7 @@ import { javaClassPath } from "../interop/clients/java.ts";
 import type { History } from "./history.ts";
 
 const PYTHON = "/usr/bin/python3";
-const here = new URL(".", import.meta.url).pathname;
+const here = fileURLToPath(new URL(".", import.meta.url));
 
 /** So much of what a client has said is told when it fails. */
 const MOST_LINES = 40;

@@ -1,6 +1,7 @@
 /** The conformance suite against the adapter of Bun: the one installed, or else the one that npx gets. */
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import type { Verdict } from "./bun_run.ts";
 import { suite } from "./cases.ts";
 import { bun, mountSmallDirectory, silentListener } from "./surroundings.ts";
@@ -8,7 +9,7 @@ import { bun, mountSmallDirectory, silentListener } from "./surroundings.ts";
 Deno.test("the Bun adapter passes the platform conformance suite", async (test) => {
   const surroundings = { ...await silentListener(), ...mountSmallDirectory() };
   const [command, ...before] = bun.command;
-  const runner = new URL("bun_run.ts", import.meta.url).pathname;
+  const runner = fileURLToPath(new URL("bun_run.ts", import.meta.url));
   const args = [...before, runner, JSON.stringify(surroundings)];
   const { stdout, stderr } = await new Deno.Command(command, { args }).output();
   const lines = new TextDecoder().decode(stdout).split("\n").filter((line) => line.startsWith("{"));

@@ -1,5 +1,6 @@
 /** What the suite needs of the machine and no interface gives: a peer that never answers, a disk that is full. */
 
+import { fileURLToPath } from "node:url";
 import { bunPath } from "../../scripts/runtimes.ts";
 import type { Address } from "../../src/platform/network/network.ts";
 
@@ -66,7 +67,7 @@ export function startChild(
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
 ): Deno.ChildProcess {
-  const script = new URL("child.ts", import.meta.url).pathname;
+  const script = fileURLToPath(new URL("child.ts", import.meta.url));
   return new Deno.Command(command, {
     args: [...before, script, ...args],
     env,

@@ -3,6 +3,7 @@
  * second round depends on the state that the first has left. scripts/golden/capture_first_streams.ts records both.
  */
 
+import { fileURLToPath } from "node:url";
 import { listTopics } from "../../src/client/admin/topics.ts";
 import type { Cluster } from "../../src/client/cluster.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
@@ -10,8 +11,8 @@ import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
 import { committedRecords } from "./stream_world.ts";
 
 export const APPLICATION = "first";
-export const PROGRAM = new URL("./first_streams_application.ts", import.meta.url).pathname;
-export const ARCHIVE = new URL("../golden/sluice_first_streams.tar.gz", import.meta.url).pathname;
+export const PROGRAM = fileURLToPath(new URL("./first_streams_application.ts", import.meta.url));
+export const ARCHIVE = fileURLToPath(new URL("../golden/sluice_first_streams.tar.gz", import.meta.url));
 
 /** The records and offsets of the archive must not expire, however old it is. */
 export const BROKER_WORDS = [

@@ -1,10 +1,11 @@
 /** Apache Kafka's own broker and tools, where there are a JDK and Maven that can resolve them. They may be missing. */
 
+import { fileURLToPath } from "node:url";
 import { mavenClassPath, smallJvm } from "../../scripts/testing/java.ts";
 import type { JavaTools } from "../../scripts/golden/java.ts";
 import { temporaryDirectory } from "./broker.ts";
 
-const pom = new URL("../../scripts/golden/pom.xml", import.meta.url).pathname;
+const pom = fileURLToPath(new URL("../../scripts/golden/pom.xml", import.meta.url));
 
 let known: Promise<JavaTools | null> | undefined;
 

@@ -1,8 +1,9 @@
 /** Commands as people run them: processes of their own, from the sources or the executable of SLUICE_BINARY. */
 
+import { fileURLToPath } from "node:url";
 import { denoPath } from "../../scripts/runtimes.ts";
 
-const main = new URL("../../main.ts", import.meta.url).pathname;
+const main = fileURLToPath(new URL("../../main.ts", import.meta.url));
 
 export interface SluiceOptions {
   /** What standard input holds; nothing unless told. */

@@ -1,6 +1,7 @@
 /** The metrics that clients report (KIP-714) from librdkafka, and in the dashboard. Java's are in streams_groups_test.ts. */
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
 import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
 import { runCommand } from "../harness/command.ts";
@@ -40,7 +41,7 @@ for (const release of [null, "2.5.0", "2.6.1", "2.8.0"]) {
       using client = await WireClient.connect(shared.address);
       const topic = `reported-${release}`;
       await createTopic(client, topic);
-      const script = new URL("./clients/reporting_client.py", import.meta.url).pathname;
+      const script = fileURLToPath(new URL("./clients/reporting_client.py", import.meta.url));
       const child = new Deno.Command(python!, {
         args: ["-B", script, bootstrapOf(shared.address), topic],
         env: release === null ? {} : { PYTHONPATH: `${oldReleases}/${release}` },

@@ -2,6 +2,7 @@
 // Maven that can resolve Kafka's jars; without them Kafka's part is skipped.
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { javaProgram } from "../../scripts/testing/java.ts";
 import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
 import { runCommand } from "../harness/command.ts";
@@ -17,7 +18,7 @@ const tools = await kafkaTools();
 const broker = sharedBroker({ configs: { "transaction.partition.verification.enable": false } });
 
 const HOUR_MS = 3_600_000;
-const driver = new URL("../../scripts/bench/peers/java/Driver.java", import.meta.url).pathname;
+const driver = fileURLToPath(new URL("../../scripts/bench/peers/java/Driver.java", import.meta.url));
 
 /** Runs kafka-transactions once for each command, all in one JVM; gives the rows of what it printed, as cells. */
 async function kafkaTransactions(classPath: string, commands: readonly string[]): Promise<string[][][]> {

@@ -4,6 +4,7 @@
  */
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { startBroker } from "../harness/broker.ts";
 import { NEWEST_LIBRDKAFKA } from "../harness/requirements.ts";
 import { requires } from "../harness/requires.ts";
@@ -17,7 +18,7 @@ requires(NEWEST_LIBRDKAFKA).test({
     assert.ok(python !== undefined, "SLUICE_PYTHON names no interpreter");
     await using broker = await startBroker();
     const { host, port } = broker.address;
-    const script = new URL("./clients/newest_python.py", import.meta.url).pathname;
+    const script = fileURLToPath(new URL("./clients/newest_python.py", import.meta.url));
     const { success, stdout, stderr } = await new Deno.Command(python, {
       args: ["-B", script, `${host}:${port}`],
     }).output();

@@ -4,6 +4,7 @@
  */
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { freePort } from "../../scripts/testing/free_ports.ts";
 import { monitoringFiles } from "../../scripts/monitoring/files.ts";
 import { batch } from "../harness/batches.ts";
@@ -64,7 +65,7 @@ prometheus("promtool accepts the metrics page", async () => {
 });
 
 prometheus("promtool accepts the Prometheus config for the Compose nodes", async () => {
-  const path = new URL("../../scripts/deploy/prometheus/prometheus.yml", import.meta.url).pathname;
+  const path = fileURLToPath(new URL("../../scripts/deploy/prometheus/prometheus.yml", import.meta.url));
   assert.match(await run("promtool", ["check", "config", path]), /is valid prometheus config file syntax/);
 });
 

@@ -1,6 +1,7 @@
 /** A seed gives the same run, byte for byte, on Deno and on Bun: a failure can be replayed on either. */
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import { type RunOptions, simulate } from "../simulator/simulation.ts";
 import { bun } from "../conformance/surroundings.ts";
@@ -26,7 +27,7 @@ Deno.test("a simulation with the same seed gives the same trace hash on Deno and
   };
   const { hash } = await simulate(realHost, options);
   const [command, ...before] = bun.command;
-  const script = new URL("../../scripts/simulate.ts", import.meta.url).pathname;
+  const script = fileURLToPath(new URL("../../scripts/simulate.ts", import.meta.url));
   const { seed, seconds, exactly } = options;
   const args = [
     script,

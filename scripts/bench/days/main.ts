@@ -6,6 +6,7 @@
  *     main.ts busy EXECUTABLE|kafka [--seconds S]
  */
 
+import { fileURLToPath } from "node:url";
 import { Kafka, logLevel } from "kafkajs";
 import { until } from "../../../tests/harness/eventually.ts";
 import { kafkaTools } from "../../../tests/harness/kafka_tools.ts";
@@ -63,7 +64,7 @@ async function writeBulk(
   nodes: readonly PeerProcess[],
   load: { partitions: number; rate: number; seconds: number },
 ) {
-  const writer = new URL("bulk_writer.ts", import.meta.url).pathname;
+  const writer = fileURLToPath(new URL("bulk_writer.ts", import.meta.url));
   const words = [
     addressesOf(nodes).join(","),
     "bulk",

@@ -1,5 +1,6 @@
 /** A rented volume on this machine: a real file system on a slow device. It needs Linux, root and a free loop device. */
 
+import { fileURLToPath } from "node:url";
 import { runClient } from "../peers/process.ts";
 
 /** A fifth of a common volume, so that two cores can fill three of them. */
@@ -24,7 +25,7 @@ export async function attachVolume(path: string, fileSystem: FileSystem): Promis
   await Deno.truncate(image, SIZE_BYTES);
   await run(`mkfs.${fileSystem}`, "-q", ...MAKE_OPTIONS[fileSystem], image);
   const server = new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", new URL("slow_device.ts", import.meta.url).pathname, image, file],
+    args: ["run", "-A", fileURLToPath(new URL("slow_device.ts", import.meta.url)), image, file],
     stdout: "piped",
   }).spawn();
   if ((await server.stdout.getReader().read()).done) throw new Error(`failed to mount ${file} with FUSE`);

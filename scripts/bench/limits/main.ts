@@ -8,6 +8,7 @@
  * counts: the p99.9 of the same waits without the time in which a thread stood ready and had no processor.
  */
 
+import { fileURLToPath } from "node:url";
 import { startBroker } from "../../testing/start_broker.ts";
 import { fetchFrame, produceFrame, run } from "../shared/load.ts";
 import { offenders, prepare } from "./offenders.ts";
@@ -91,7 +92,7 @@ async function measure(name: string, target: Target, pid: number) {
   const startedMs = performance.now();
   const words = [name, target.port, target.httpPort, target.topics].map(String);
   const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", "--no-check", new URL("offenders.ts", import.meta.url).pathname, ...words],
+    args: ["run", "-A", "--no-check", fileURLToPath(new URL("offenders.ts", import.meta.url)), ...words],
   }).output();
   const tookMs = performance.now() - startedMs;
   await sleep(500);

@@ -1,9 +1,10 @@
 /** The yardsticks as peers: a server that only appends and reads, and one that only acknowledges. */
 
+import { fileURLToPath } from "node:url";
 import { freePort, untilListening } from "../../testing/free_ports.ts";
 import { type Peer, spawnPeer } from "./peer.ts";
 
-const script = (name: string) => new URL(name, import.meta.url).pathname;
+const script = (name: string) => fileURLToPath(new URL(name, import.meta.url));
 
 /** The bare server, which Deno runs. */
 export const barePeer: Peer = {

@@ -1,5 +1,6 @@
 /** Runs the unmodified clients, and reads what they report. All rates are of values only, in 10^6 bytes. */
 
+import { fileURLToPath } from "node:url";
 import type { JavaTools } from "../../golden/java.ts";
 import { mavenClassPath } from "../../testing/java.ts";
 import { JavaProcess } from "./java_process.ts";
@@ -36,7 +37,7 @@ export interface Clients {
 
 const TIMEOUT_MS = 180_000;
 
-const source = (file: string) => new URL(`./java/${file}`, import.meta.url).pathname;
+const source = (file: string) => fileURLToPath(new URL(`./java/${file}`, import.meta.url));
 
 /** Compiles the Java programs. */
 export async function prepareClients(tools: JavaTools, wanted: { readonly nats: boolean }): Promise<Clients> {

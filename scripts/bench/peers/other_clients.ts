@@ -1,5 +1,6 @@
 /** Clients that are not Java's: librdkafka through confluent-kafka and kcat, and kafkajs. */
 
+import { fileURLToPath } from "node:url";
 import { root } from "../../checks/check.ts";
 import type { ConsumeLoad, ProduceLoad } from "./clients.ts";
 import { runClient } from "./process.ts";
@@ -12,7 +13,7 @@ export type OtherClient = "librdkafka" | "kafkajs" | "kcat";
 const PYTHON = Deno.env.get("SLUICE_BENCH_PYTHON") ?? "/usr/bin/python3";
 
 function otherCommand(client: OtherClient): string[] {
-  const at = (file: string) => new URL(`./clients/${file}`, import.meta.url).pathname;
+  const at = (file: string) => fileURLToPath(new URL(`./clients/${file}`, import.meta.url));
   if (client === "librdkafka") return [PYTHON, "-B", at("librdkafka.py")];
   return [Deno.execPath(), "run", "-A", "--config", `${root}deno.json`, at("kafkajs.ts")];
 }

@@ -9,6 +9,7 @@
  * SLUICE_BINARY names the executable; dist/sluice unless set. Needs Linux and, for Kafka Streams, a JDK and Maven.
  */
 
+import { fileURLToPath } from "node:url";
 import { createTopics } from "../../../src/client/admin/topics.ts";
 import type { Cluster } from "../../../src/client/cluster.ts";
 import { Fetcher } from "../../../src/client/consumer/fetcher.ts";
@@ -30,7 +31,7 @@ const TIMEOUT_MS = 1_800_000;
 /** What Kafka's own scripts start an application with, unless they are told otherwise (kafka-run-class.sh). */
 const JVM = ["-Xmx256M", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20"];
 
-const here = new URL(".", import.meta.url).pathname;
+const here = fileURLToPath(new URL(".", import.meta.url));
 const executable = Deno.env.get("SLUICE_BINARY") ?? `${root}dist/sluice`;
 const scale = numberOption("scale", 1);
 

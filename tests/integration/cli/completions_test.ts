@@ -1,10 +1,11 @@
 /** The completions in the shells that they are for; shells that are not installed are left out. */
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { debianPackage } from "../../harness/requirements.ts";
 import { requires } from "../../harness/requires.ts";
 
-const completions = new URL("../../../completions/", import.meta.url).pathname;
+const completions = fileURLToPath(new URL("../../../completions/", import.meta.url));
 
 /** Names that others chose for their groups: a shell would take most of them for something else. */
 const groups = [

@@ -1,6 +1,7 @@
 /** A mirror that an earlier release has stored. */
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { BrokerConfig } from "../../../src/config/broker_config.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { eventually } from "../../harness/eventually.ts";
@@ -9,7 +10,7 @@ import { startNode, startNodeOf } from "../../harness/node.ts";
 
 Deno.test("a mirror in a data directory written by the first release keeps copying, and can be promoted", async () => {
   const unpacked = temporaryDirectory();
-  const archive = new URL("../../golden/sluice_first_mirror.tar.gz", import.meta.url).pathname;
+  const archive = fileURLToPath(new URL("../../golden/sluice_first_mirror.tar.gz", import.meta.url));
   assert((await new Deno.Command("tar", { args: ["-xzf", archive, "-C", unpacked] }).output()).success);
   const storedPort = Number(Deno.readTextFileSync(`${unpacked}/source_port`));
   await using source = await startNode({ ...CONFIGS, "log.dirs": `${unpacked}/source` });

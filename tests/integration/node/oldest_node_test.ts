@@ -1,6 +1,7 @@
 /** The package on the oldest Node that it is for: a newer language hides in code that only some requests reach. */
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import kafkajs from "kafkajs";
 import { bundle } from "../../../scripts/build/bundle.ts";
 import { entryOf } from "../../../scripts/build/package.ts";
@@ -10,7 +11,7 @@ import npm from "../../../package.json" with { type: "json" };
 import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { patientKafkaJs } from "../../harness/patient_clients.ts";
 
-const sluice = new URL(`../../../${npm.bin["npm/sluice"]}`, import.meta.url).pathname;
+const sluice = fileURLToPath(new URL(`../../../${npm.bin["npm/sluice"]}`, import.meta.url));
 
 Deno.test("a broker on the oldest supported Node.js version serves SASL, a transaction and a consumer group without warnings", async () => {
   await using broker = await startBroker({

@@ -4,6 +4,7 @@
 import type { Long } from "../../../src/core/bytes/long.ts";
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import { fileURLToPath } from "node:url";
 import { LATEST_METADATA_VERSION, METADATA_VERSION } from "../../../src/metadata/features.ts";
 import { encodeMetadataRecord } from "../../../src/metadata/record_codec.ts";
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
@@ -21,7 +22,7 @@ import { goldenFiles, type GoldenRecord, offsetsAsCommitted } from "../../harnes
 import { type FetchedPartition, offsetOf, produceTo, readAll, tryFetch } from "../../harness/requests.ts";
 import { WireClient } from "../../harness/wire.ts";
 
-const golden = new URL("../../golden/kafka_data_dir", import.meta.url).pathname;
+const golden = fileURLToPath(new URL("../../golden/kafka_data_dir", import.meta.url));
 const files = goldenFiles();
 
 /** The directory belongs to node 1. Its offsets were committed long ago and must not expire in the test. */
@@ -185,7 +186,7 @@ Deno.test("adoption: a broker on a Kafka data directory serves its topics, recor
 
 Deno.test("adoption: a broker started on a Kafka 4.3 data directory serves all its topics and records", async () => {
   const dataDir = temporaryDirectory();
-  const archive = new URL("../../golden/kafka_4.3_data_dir.tar.gz", import.meta.url).pathname;
+  const archive = fileURLToPath(new URL("../../golden/kafka_4.3_data_dir.tar.gz", import.meta.url));
   assert.ok((await new Deno.Command("tar", { args: ["-xzf", archive, "-C", dataDir] }).output()).success);
   await using broker = new BrokerProcess({ ...adopted, dataDir });
   await broker.start();

@@ -7,6 +7,7 @@
 
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { Prng } from "../../../src/core/prng.ts";
 import { startBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
@@ -17,7 +18,7 @@ import { TEST_SEED } from "../../harness/sample.ts";
 
 const rounds = Number(Deno.env.get("SLUICE_CRASH_ROUNDS") ?? 3);
 const seed = Number(Deno.env.get("SLUICE_CRASH_SEED") ?? TEST_SEED);
-const application = new URL("count_words.ts", import.meta.url).pathname;
+const application = fileURLToPath(new URL("count_words.ts", import.meta.url));
 
 const SESSION_TIMEOUT_MS = 2_000;
 /** Every other seed has copies of stores, which must neither lack a record nor have one twice. */

@@ -1,6 +1,7 @@
 /** Stores have copies in other instances, which go on without reading their whole changelogs. */
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { type LogFields, type Logger, silentLogger } from "../../../src/core/logger.ts";
 import { stream, table } from "../../../src/stream/index.ts";
 import { sharedBroker } from "../../harness/broker.ts";
@@ -9,7 +10,7 @@ import { eventually, until } from "../../harness/eventually.ts";
 import { spawnCommand } from "../../harness/sluice_command.ts";
 import { committedRecords, createStreamTopics, startInstance, store } from "../../harness/stream_world.ts";
 
-const application = new URL("count_words.ts", import.meta.url).pathname;
+const application = fileURLToPath(new URL("count_words.ts", import.meta.url));
 
 const shared = sharedBroker({
   args: ["--set", "group.initial.rebalance.delay.ms=0", "--set", "group.min.session.timeout.ms=500"],

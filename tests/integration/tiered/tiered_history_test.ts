@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { isTerm } from "../../../src/core/store_terms.ts";
 import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
 import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
@@ -258,7 +259,7 @@ Deno.test("history: tiered records stay readable when only the metadata log is r
 
 Deno.test("history: remote objects, a data directory and backups written by the first release are fully readable", async () => {
   const unpacked = temporaryDirectory();
-  const archive = new URL("../../golden/sluice_first_store.tar.gz", import.meta.url).pathname;
+  const archive = fileURLToPath(new URL("../../golden/sluice_first_store.tar.gz", import.meta.url));
   assert.ok((await new Deno.Command("tar", { args: ["-xzf", archive, "-C", unpacked] }).output()).success);
   const folder = `${unpacked}/store`;
   const objects = storedFiles(folder, ".log");

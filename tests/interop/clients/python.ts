@@ -1,5 +1,6 @@
 /** The two Python clients of Debian. The system's interpreter has them; another one on the PATH may not. */
 
+import { fileURLToPath } from "node:url";
 import { pythonModule } from "../../harness/requirements.ts";
 import type { ClientKind, InteropClient } from "./client.ts";
 import { startJsonLinesClient } from "./json_lines_client.ts";
@@ -11,7 +12,7 @@ function pythonClient(name: string, module: string, changes: Partial<InteropClie
     name,
     requirements: [pythonModule(module)],
     start: async (bootstrap) => {
-      const path = new URL(`${name.replace("-", "_")}_client.py`, import.meta.url).pathname;
+      const path = fileURLToPath(new URL(`${name.replace("-", "_")}_client.py`, import.meta.url));
       return { ...await startJsonLinesClient(name, PYTHON, ["-B", path, bootstrap]), ...changes };
     },
   };

@@ -1,5 +1,6 @@
 /** Clients of many libraries that come in where a listener asks for certificates or logins. */
 
+import { fileURLToPath } from "node:url";
 import { Admin, type SASLMechanismValue } from "@platformatic/kafka";
 import { Kafka, logLevel } from "kafkajs";
 import { javaProgram } from "../../../scripts/testing/java.ts";
@@ -93,7 +94,7 @@ async function startProcess(
   };
 }
 
-const here = new URL(".", import.meta.url).pathname;
+const here = fileURLToPath(new URL(".", import.meta.url));
 
 function librdkafka(python: string): Promise<SecureClient> {
   return startProcess(python, ["-B", `${here}secure_confluent.py`], (access) => ({

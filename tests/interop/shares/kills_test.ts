@@ -5,6 +5,7 @@
  */
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { runClient } from "../../../scripts/bench/peers/process.ts";
 import type { Cluster } from "../../../src/client/cluster.ts";
 import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
@@ -18,7 +19,7 @@ import { type Requirement, requires } from "../../harness/requires.ts";
 import { SHARE_CONFIGS } from "../../harness/share_member.ts";
 import { JAVA_CLIENT, javaClassPath } from "../clients/java.ts";
 
-const here = new URL(".", import.meta.url).pathname;
+const here = fileURLToPath(new URL(".", import.meta.url));
 const python = Deno.env.get("SLUICE_PYTHON");
 /** `deno task chaos` sets it. */
 const isLongRun = Deno.env.has("SLUICE_CHAOS_SECONDS");

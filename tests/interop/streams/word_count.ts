@@ -1,6 +1,7 @@
 /** Runs WordCount.java, writes its input, and checks its counts. */
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { compileJava, mavenClassPath, smallJvm } from "../../../scripts/testing/java.ts";
 import type { Cluster } from "../../../src/client/cluster.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
@@ -9,7 +10,7 @@ import { until } from "../../harness/eventually.ts";
 import { javaLibraries } from "../../harness/requirements.ts";
 import { runSluice } from "../../harness/sluice_command.ts";
 
-const here = new URL(".", import.meta.url).pathname;
+const here = fileURLToPath(new URL(".", import.meta.url));
 const WORDS = ["ant", "bee", "cat", "dog", "eel", "fox", "gnu", "hen"];
 /** How long the counts may take to be complete once nothing fails any more. */
 const TIMEOUT_MS = 180_000;

@@ -2,6 +2,7 @@
 // (KIP-405). Needs a JDK and Maven that can resolve Kafka's jars; skipped without them.
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { compileJava } from "../../../scripts/testing/java.ts";
 import { startRealKafka } from "../../../scripts/golden/real_kafka.ts";
 import { BrokerProcess, temporaryDirectory } from "../../harness/broker.ts";
@@ -43,7 +44,7 @@ async function fillAndMove(client: WireClient, from: number): Promise<void> {
 }
 
 async function startKafka(name: string, folder: string) {
-  const source = new URL("FolderStorage.java", import.meta.url).pathname;
+  const source = fileURLToPath(new URL("FolderStorage.java", import.meta.url));
   return await startRealKafka({ ...tools!, classPath: await compileJava(source, tools!.classPath) }, {
     name,
     properties: {

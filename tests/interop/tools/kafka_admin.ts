@@ -1,11 +1,12 @@
 /** Apache Kafka's command line tools and AdminClient against a cluster, in one JVM; they may be missing. */
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { javaProgram } from "../../../scripts/testing/java.ts";
 import { kafkaTools } from "../../harness/kafka_tools.ts";
 import { startJsonLinesClient } from "../clients/json_lines_client.ts";
 
-const here = new URL(".", import.meta.url).pathname;
+const here = fileURLToPath(new URL(".", import.meta.url));
 
 /** The tools as their scripts in Kafka's bin directory are named. */
 const mains = {

@@ -2,6 +2,7 @@
 
 import type { Long } from "../../../src/core/bytes/long.ts";
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { decodeProducerSnapshot } from "../../../src/log/producers/producer_snapshot.ts";
 import { LogManager } from "../../../src/log/log_manager.ts";
 import { OffsetIndex } from "../../../src/log/segments/offset_index.ts";
@@ -14,7 +15,7 @@ import { CrashDisk } from "../../harness/crash_disk.ts";
 import { manualPlatform, readAll, tinyConfig } from "../../harness/log_world.ts";
 import type { LogEvent } from "../../../src/log/log_context.ts";
 
-const golden = new URL("../../golden/", import.meta.url).pathname;
+const golden = fileURLToPath(new URL("../../golden/", import.meta.url));
 /** The `log.index.interval.bytes` with which the directory was written. */
 const config = { ...tinyConfig, segmentBytes: 1 << 20, indexIntervalBytes: 150 };
 

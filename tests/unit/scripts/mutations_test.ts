@@ -4,11 +4,12 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { type Mutation, mutations } from "../../../scripts/mutations/mutations.ts";
 import { PlantedCode } from "../../../scripts/mutations/planted_code.ts";
 
 Deno.test("each mutation-testing entry still applies to the current source code", () => {
-  const code = new PlantedCode(new URL("../../../", import.meta.url).pathname);
+  const code = new PlantedCode(fileURLToPath(new URL("../../../", import.meta.url)));
   for (const mutation of mutations) assert.notEqual(code.change(mutation).size, 0, mutation.name);
 });
 

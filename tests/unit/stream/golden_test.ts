@@ -1,6 +1,7 @@
 /** What Kafka Streams made of the same records, as scripts/golden/java/CaptureStreams.java recorded it. */
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { decodeUtf8, encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
 import { isSameList } from "../../../src/core/collections/lists.ts";
 import { LocalRun } from "../../../src/stream/local_run.ts";
@@ -15,7 +16,7 @@ import { MovingRun } from "./moving_run.ts";
 type Line = [string, string | null, string | null, number];
 
 const folder = Deno.env.get("SLUICE_GOLDEN_STREAMS") ??
-  new URL("../../golden/streams", import.meta.url).pathname;
+  fileURLToPath(new URL("../../golden/streams", import.meta.url));
 
 const bytesOf = (text: string | null) => text === null ? null : encodeUtf8(text);
 

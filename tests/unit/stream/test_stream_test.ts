@@ -2,11 +2,12 @@
 
 import assert from "node:assert/strict";
 import process from "node:process";
+import { fileURLToPath } from "node:url";
 import { Decimal, stream, table, testStream } from "../../../src/package/stream_library.ts";
 import type { TestOutput } from "../../../src/stream/test_stream.ts";
 import { runCommand } from "../../harness/command.ts";
 
-const application = new URL("spent_application.ts", import.meta.url).pathname;
+const application = fileURLToPath(new URL("spent_application.ts", import.meta.url));
 
 Deno.test("testStream can load the same application file repeatedly, each time with empty stores", async () => {
   for (let round = 0; round < 2; round++) {

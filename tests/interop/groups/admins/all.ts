@@ -1,5 +1,6 @@
 /** The administrators of all clients. */
 
+import { fileURLToPath } from "node:url";
 import { javaProgram } from "../../../../scripts/testing/java.ts";
 import { pythonModule } from "../../../harness/requirements.ts";
 import type { Requirement } from "../../../harness/requires.ts";
@@ -9,7 +10,7 @@ import type { GroupAdminClient, GroupOperations } from "./admin.ts";
 import { kafkaJsAdmin } from "./kafkajs_admin.ts";
 import { platformaticAdmin } from "./platformatic_admin.ts";
 
-const here = new URL(".", import.meta.url).pathname;
+const here = fileURLToPath(new URL(".", import.meta.url));
 const PYTHON = "/usr/bin/python3";
 
 /** An admin client, and how to start it. */

@@ -1,5 +1,6 @@
 /** The members: every client that the tests know, and our own command line. */
 
+import { fileURLToPath } from "node:url";
 import { javaProgram } from "../../../../scripts/testing/java.ts";
 import { denoPath } from "../../../../scripts/runtimes.ts";
 import { KCAT, NEWEST_LIBRDKAFKA, pythonModule } from "../../../harness/requirements.ts";
@@ -7,8 +8,8 @@ import { JAVA_CLIENT, javaClassPath } from "../../clients/java.ts";
 import type { MemberProgram } from "./member.ts";
 import type { MemberSettings } from "./settings.ts";
 
-const here = new URL(".", import.meta.url).pathname;
-const main = new URL("../../../../main.ts", import.meta.url).pathname;
+const here = fileURLToPath(new URL(".", import.meta.url));
+const main = fileURLToPath(new URL("../../../../main.ts", import.meta.url));
 const PYTHON = "/usr/bin/python3";
 const newestPython = Deno.env.get("SLUICE_PYTHON");
 

@@ -3,10 +3,11 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import { fileURLToPath } from "node:url";
 import { runCommand } from "../../../harness/command.ts";
 import { type GoldenBatch, goldenFiles, type GoldenRecord } from "../../../harness/kafka_data_dir.ts";
 
-const directory = new URL("../../../golden/kafka_data_dir", import.meta.url).pathname;
+const directory = fileURLToPath(new URL("../../../golden/kafka_data_dir", import.meta.url));
 
 type Line = Readonly<Record<string, unknown>> & { readonly type: string };
 

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { batch } from "../../../harness/batches.ts";
 import { runCommand } from "../../../harness/command.ts";
 import { oldRecordsOf } from "../../records/old_records.ts";
@@ -6,7 +7,7 @@ import { MetadataVersion } from "../../../../src/metadata/features.ts";
 import { mirrorRecord } from "../../../../src/metadata/mirrors.ts";
 import { encodeMetadataRecord, type MetadataRecordDraft } from "../../../../src/metadata/record_codec.ts";
 
-const golden = new URL("../../../golden/kafka_data_dir", import.meta.url).pathname;
+const golden = fileURLToPath(new URL("../../../golden/kafka_data_dir", import.meta.url));
 
 async function inDirectory(run: (directory: string) => Promise<void>): Promise<void> {
   const directory = Deno.makeTempDirSync({ prefix: "sluice-dump-" });

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { copyTree } from "../../../harness/copy_tree.ts";
 import { type CommandResult, runCommand } from "../../../harness/command.ts";
 import { goldenFiles } from "../../../harness/kafka_data_dir.ts";
@@ -6,7 +7,7 @@ import { batches as batchesIn, setBaseOffset } from "../../../../src/records/bat
 import { batchAt, type BatchPlace } from "../../../harness/log_world.ts";
 import { oldFormats, oldRecordsOf } from "../../records/old_records.ts";
 
-const golden = new URL("../../../golden/kafka_data_dir", import.meta.url).pathname;
+const golden = fileURLToPath(new URL("../../../golden/kafka_data_dir", import.meta.url));
 
 /** What is in the segments of the directory, as Kafka reads it. */
 const segments = goldenFiles().filter(({ file }) => file.endsWith(".log"));
@@ -283,7 +284,7 @@ Deno.test("verify: a missing index file is reported as informational, with exit 
 });
 
 Deno.test("verify: refuses a directory that is not a data directory", async () => {
-  const { code, stderr } = await runCommand(["log", "verify", new URL(".", import.meta.url).pathname]);
+  const { code, stderr } = await runCommand(["log", "verify", fileURLToPath(new URL(".", import.meta.url))]);
   assert.equal(code, 2);
   assert.match(stderr, /is not a data directory: it has neither partitions nor meta\.properties/);
   const missing = await runCommand(["log", "verify", "/nowhere"]);

@@ -1,9 +1,10 @@
 /** A file goes to a reader on the same machine without the pacing that the system's congestion control may have. */
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { bun } from "../../../conformance/surroundings.ts";
 
-const adapters = new URL("../../../../src/platform/adapters/", import.meta.url).pathname;
+const adapters = fileURLToPath(new URL("../../../../src/platform/adapters/", import.meta.url));
 
 /** Sends a file over a connection to itself and prints the congestion controls of all TCP sockets of the process. */
 const script = `
