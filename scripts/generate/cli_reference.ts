@@ -44,8 +44,10 @@ async function commandBlocks(name: string, leaf: Leaf, commonRows: readonly stri
   const blocks = [`\`${usageWords(name, docs).join(" ")}\``, escaped(plainText(command.description))];
   if (ownRows.length > 0) blocks.push(optionTable(ownRows));
   if (hasCommon) blocks.push("This command also accepts the [common options](#common-options).");
-  const examples = command.examples.map(([line, effect]) => `# ${effect}\n${line}`);
-  return [...blocks, ["```sh", ...examples, "```"].join("\n")];
+  const examples = command.examples.flatMap((
+    [line, effect],
+  ) => [`${escaped(effect)}:`, ["```sh", line, "```"].join("\n")]);
+  return [...blocks, ...examples];
 }
 
 /** Returns the page as Markdown. Options that most commands share are listed once. */

@@ -108,7 +108,7 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   },
   sizing: { replace: [[/--cores all/g, "--cores 2"]] },
   clustering: {
-    skip: [[/# on [abc]$/, OTHER_MACHINE]],
+    skip: [[/--controllers 1@a:/, OTHER_MACHINE]],
     replace: [[/NODE/g, "4"]],
     before: [[
       /drain NODE/,
@@ -126,8 +126,7 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
     env: { SLUICE_PASSWORD: "secret", SLUICE_NEW_PASSWORD: "other" },
     replace: [
       [/,10\.0\.0\.1/g, ""],
-      [/0\.0\.0\.0(.*# on node-(\d))/g, "127.0.0.1$2$1"],
-      [/# on node-(\d)/g, "--data-dir data/$1 --http off"],
+      [/0\.0\.0\.0(.*--advertise node-(\d).*)/g, "127.0.0.1$2$1 --data-dir data/$2 --http off"],
       [/node-(\d)/g, "127.0.0.1$1"],
     ],
     before: [

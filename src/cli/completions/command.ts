@@ -13,8 +13,8 @@ export function completionsCommand(root: Group): Command {
     description:
       message`Prints completions of commands, options, their values and topics for bash, zsh, fish or PowerShell.`,
     examples: [
-      ["source <(sluice completions bash)", "In ~/.bashrc"],
-      ["source <(sluice completions zsh)", "In ~/.zshrc, after compinit"],
+      ['eval "$(sluice completions bash)"', "In ~/.bashrc"],
+      ['eval "$(sluice completions zsh)"', "In ~/.zshrc, after compinit"],
       [
         "sluice completions fish > ~/.config/fish/completions/sluice.fish",
         "Run once; fish loads it from there",

@@ -67,7 +67,7 @@ Deno.test("the sluice command lines shown in the manual are accepted by the CLI 
       );
     });
     for (const line of texts.join("\n").replaceAll("\\\n", " ").split("\n")) {
-      for (const words of sluiceCommandsIn(line.replace(/ #.*/, "").replace("NODE", "1"))) {
+      for (const words of sluiceCommandsIn(line.replace("NODE", "1"))) {
         const { target, rest } = route(words, catalog);
         assert("load" in target, `${name}: ${line}`);
         parseOptions(await target.load(), rest);
