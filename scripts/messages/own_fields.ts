@@ -258,6 +258,10 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
   ApiVersionsRequest: [
     "/** Sluice extension: the client understands `unavailableReason`. */",
     'acceptsReason: bool("3+", { tag: OWN_TAGS }),',
+    "/** Sluice extension: a node proves that the connection is its own. Its incarnation id is the hash. */",
+    'nodeSecret: string("3+", { default: "", tag: OWN_TAGS + 1 }),',
+    "/** Sluice extension: a test control asks for exemption from fault rules, which needs ALTER on the cluster. */",
+    'skipsFaults: bool("3+", { tag: OWN_TAGS + 2 }),',
   ],
   ApiVersionsResponse: [
     "/** Sluice extension: why the node does not serve clients yet; empty if it does. */",

@@ -86,6 +86,8 @@ export interface BrokerOptions {
   /** Whether this node has contact with the quorum. Default: always true. */
   readonly isInTouch?: () => boolean;
   readonly softwareVersion: string;
+  /** Proves to brokers that a connection belongs to this node. */
+  readonly nodeSecret?: string | undefined;
   readonly features: readonly SupportedFeature[];
   readonly advertised: BrokerContext["advertised"];
   /**
@@ -416,7 +418,7 @@ export class Broker {
     { config, logger, metadata, channel, replicas, diskGuard }: BrokerContext,
     others: OtherReplicas,
   ): Replication {
-    const { networks, platform, softwareVersion, logins } = this.#options;
+    const { networks, platform, softwareVersion, nodeSecret, logins } = this.#options;
     return new Replication({
       config,
       logger,
@@ -424,6 +426,7 @@ export class Broker {
       channel,
       replicas,
       softwareVersion,
+      nodeSecret,
       others,
       self: () => this.#self,
       network: networks.brokers,
@@ -443,7 +446,7 @@ export class Broker {
 
   /** The connection to a fenced broker stays open if `isAwaited` is true for it. */
   #newPeers(purpose: string, metadata: MetadataCache, isAwaited = (_: NodeId) => false): Peers {
-    const { nodeId, networks, platform, config, softwareVersion } = this.#options;
+    const { nodeId, networks, platform, config, softwareVersion, nodeSecret } = this.#options;
     return new Peers({
       address: (id) => peerAddress({ metadata, config }, id),
       epoch: (id) => metadata.image.brokers.get(id)?.epoch ?? -1,
@@ -456,6 +459,7 @@ export class Broker {
         timers: platform.timers,
         clientId: `broker-${nodeId}-${purpose}`,
         softwareVersion,
+        nodeSecret,
         requestTimeoutMs: config.get("request.timeout.ms"),
         // Connecting has its own timeout, because a broker that is starting or stopping may accept a connection and
         // never respond.

@@ -18,15 +18,15 @@ import { findCoordinator } from "../protocol/messages/10_find_coordinator.ts";
 import { apiVersions } from "../protocol/messages/18_api_versions.ts";
 import { initProducerId } from "../protocol/messages/22_init_producer_id.ts";
 import type { Api, Decoded, Encodable } from "../protocol/schema.ts";
-import type { ClientLogin } from "../security/sasl/client_login.ts";
+import { type ClientLogin, isScram, withScramOnly } from "../security/sasl/client_login.ts";
 import { Retries } from "../platform/time/retries.ts";
 import { within } from "../platform/time/within.ts";
 import { addressKey, BrokerWatch } from "./connection/broker_watch.ts";
-import type {
+import {
   ClientConnection,
-  ClientConnectionOptions,
-  Impersonation,
-  SendOptions,
+  type ClientConnectionOptions,
+  type Impersonation,
+  type SendOptions,
 } from "./connection/connection.ts";
 import { Connections } from "./connection/connections.ts";
 import { BrokerError, isConnectionError, UnreachableError } from "./errors.ts";
@@ -40,7 +40,8 @@ export interface MetBrokers {
 }
 
 /** The services and timeouts of a client. */
-export interface ClusterOptions extends Pick<ClientConnectionOptions, "verify" | "fallbackVersions"> {
+export interface ClusterOptions
+  extends Pick<ClientConnectionOptions, "verify" | "fallbackVersions" | "nodeSecret" | "skipsFaults"> {
   readonly network: Network;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -112,7 +113,8 @@ const LOOKUPS: ReadonlySet<Api> = new Set<Api>([metadata, findCoordinator, apiVe
 const LOOKUP_PATIENCE_MS = 1_000;
 /** Older versions of ApiVersions do not name the client software, so a Sluice broker would not offer its own APIs. */
 const FALLBACK_VERSIONS = [3];
-export const CONTROL_CLIENT_ID = "sluice-control";
+/** The options of a client that controls tests. Earlier releases recognize it by its client id. */
+export const TEST_CONTROL_OPTIONS = { clientId: "sluice-control", skipsFaults: true };
 
 export class Cluster {
   readonly options: ClusterOptions;
@@ -164,21 +166,23 @@ export class Cluster {
    * client.
    */
   get forSlowRequests(): Cluster {
-    return this.#sibling("slow", this.options.clientId);
+    return this.#sibling("slow");
   }
 
   /**
-   * A second client for the operations that control tests. Fault rules never match its client id, and a delayed response
+   * A second client for the operations that control tests. Fault rules never apply to it, and a delayed response
    * to this client does not hold it up.
    */
   get forTestControls(): Cluster {
-    return this.options.clientId === CONTROL_CLIENT_ID ? this : this.#sibling("control", CONTROL_CLIENT_ID);
+    return this.options.clientId === TEST_CONTROL_OPTIONS.clientId && this.options.skipsFaults
+      ? this
+      : this.#sibling("control", TEST_CONTROL_OPTIONS);
   }
 
-  #sibling(purpose: string, clientId: string): Cluster {
+  #sibling(purpose: string, options: Partial<ClusterOptions> = {}): Cluster {
     if (this.#closed) return this;
     const bootstrap = [...this.options.bootstrap, ...this.#brokers.values()];
-    const sibling = this.#siblings.get(purpose) ?? new Cluster({ ...this.options, bootstrap, clientId });
+    const sibling = this.#siblings.get(purpose) ?? new Cluster({ ...this.options, ...options, bootstrap });
     this.#siblings.set(purpose, sibling);
     return sibling;
   }
@@ -373,13 +377,18 @@ export class Cluster {
   /**
    * Tries to reach the cluster through the cached broker addresses in the option `met`. Returns false if there are
    * none, or if none of them works.
+   *
+   * A cached address may belong to another server by now, which the client learns only after it has authenticated. So
+   * it uses only SCRAM there, which reveals no secret.
    */
   async #tryCachedBrokers(): Promise<boolean> {
-    const { met, timers, logger } = this.options;
-    if (!met) return false;
+    const { met, login, timers, logger } = this.options;
+    if (!met || (login && !isScram(login.mechanism))) return false;
+    const options = { ...this.connectionOptions, login: login ? withScramOnly(login) : null };
     const ask = async (address: Address) => {
-      const connection = await this.#connect(address);
-      const response = await connection.send(metadata, { topics: [], allowAutoTopicCreation: false });
+      const connection = await ClientConnection.open(address, options);
+      const response = await connection.send(metadata, { topics: [], allowAutoTopicCreation: false })
+        .finally(() => connection.close());
       if (response.clusterId === met.clusterId) return response;
       throw new NetworkError("io", `${addressKey(address)} belongs to another cluster now`);
     };

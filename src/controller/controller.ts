@@ -7,7 +7,7 @@
  * On the first activation in a new cluster, it writes the initial feature levels and users.
  */
 
-import type { NodeId, Uuid } from "../core/ids.ts";
+import type { NodeId } from "../core/ids.ts";
 import { uuidFromRandom } from "../core/bytes/uuid.ts";
 import { ignoresCase } from "../log/files/letter_case.ts";
 import { METADATA_VERSION } from "../metadata/features.ts";
@@ -50,7 +50,8 @@ export class Controller {
     this.#sessions = new SessionWatch(this.#context);
     this.#vanished = new VanishedBrokers(this.#context);
     this.#upkeep = new Upkeep(this.#context);
-    const incarnationId: Uuid = uuidFromRandom((length) => options.platform.random.bytes(length));
+    const incarnationId = options.incarnationId ??
+      uuidFromRandom((length) => options.platform.random.bytes(length));
     this.#registrar = new ControllerRegistrar(options, this.#context, incarnationId);
     this.handlers = controllerHandlers(this.#context);
     let wasActive = false;

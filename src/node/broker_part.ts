@@ -131,6 +131,7 @@ export class BrokerPart {
       isInTouch: () => quorum.member.quorum.isInTouch,
       logins: context.logins,
       softwareVersion: VERSION,
+      nodeSecret: context.nodeSecret,
       features: supportedFeatures,
       checkConfigs: (settings) => listeners.check(config, settings),
       advertised: listeners.advertised,

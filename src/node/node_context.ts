@@ -6,6 +6,7 @@
 import type { Broker, NodeLogins } from "../broker/broker.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { ownListenerSetting } from "../config/listeners/listener_settings.ts";
+import { uuidFromRandom } from "../core/bytes/uuid.ts";
 import type { MetadataQuorum } from "../quorum/metadata_quorum.ts";
 import type { Logger } from "../core/logger.ts";
 import type { DemoControl } from "../http/demo.ts";
@@ -14,6 +15,7 @@ import { emptyImage, type MetadataImage } from "../metadata/image.ts";
 import { composeNetworks, MEMORY_HOST } from "../platform/network/compose_networks.ts";
 import { MemoryNetwork } from "../platform/network/memory_network.ts";
 import type { Network } from "../platform/network/network.ts";
+import { incarnationIdOf } from "../security/node_secret.ts";
 import type { NodeTls } from "./listeners/node_tls.ts";
 import type { Platform } from "../platform/platform.ts";
 import type { Process } from "../platform/process.ts";
@@ -23,6 +25,7 @@ import { acceptRate } from "./listeners/accept_limits.ts";
 import { Accounts } from "./login/accounts.ts";
 import type { GossipPart } from "./gossip_part.ts";
 import { IpLimits } from "./listeners/ip_limits.ts";
+import { nodeClaimVerifier } from "./login/node_claims.ts";
 import { connectionsWithin } from "./open_files.ts";
 import type { Neighbours } from "./http/neighbours.ts";
 import { nodeLogins } from "./login/peer_login.ts";
@@ -107,6 +110,9 @@ export class NodeContext {
   image: () => MetadataImage = () => emptyImage("");
   /** The credentials with which this node authenticates to other nodes. */
   readonly logins: NodeLogins;
+  /** Proves to other nodes that a connection belongs to this process. */
+  readonly nodeSecret: string;
+  readonly incarnationId: Uuid;
   /** The users, credentials and tokens for logins. */
   readonly accounts: Accounts;
   readonly clients = new OwnClients(this);
@@ -131,6 +137,8 @@ export class NodeContext {
     this.network = network;
     this.towards = { brokers: towards("brokers"), controllers: towards("controllers") };
     this.logins = nodeLogins(options.config, options.platform);
+    this.nodeSecret = uuidFromRandom((length) => options.platform.random.bytes(length));
+    this.incarnationId = incarnationIdOf(this.nodeSecret);
     this.accounts = new Accounts(
       () => this.image(),
       options.platform.random,
@@ -169,7 +177,17 @@ export class NodeContext {
       isOnlyBroker: () => this.image().brokers.size === 1,
       partitionCountOf: (topic: string) => this.image().topics.byName.get(topic)?.partitions.length ?? 0,
     };
-    const server = new Server({ network, clock, timers, logger, limits, topicNameOf, cluster });
+    const verifyNodeClaim = nodeClaimVerifier(this);
+    const server = new Server({
+      network,
+      clock,
+      timers,
+      logger,
+      limits,
+      topicNameOf,
+      cluster,
+      verifyNodeClaim,
+    });
     this.onFailure(() => server.stop(0));
     return server;
   }

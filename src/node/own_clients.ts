@@ -42,7 +42,7 @@ export class OwnClients {
 
   /** The options of a client with the permissions of this node. */
   options(clientId: string): ClusterOptions {
-    const { platform: { clock, timers, random }, logger, towards, logins } = this.#context;
+    const { platform: { clock, timers, random }, logger, towards, logins, nodeSecret } = this.#context;
     return {
       network: towards.brokers,
       clock,
@@ -52,6 +52,7 @@ export class OwnClients {
       bootstrap: this.#bootstrap(),
       clientId,
       softwareVersion: VERSION,
+      nodeSecret,
       login: logins.brokers,
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
       connectTimeoutMs: CONNECT_TIMEOUT_MS,

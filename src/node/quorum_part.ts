@@ -128,6 +128,7 @@ export class QuorumPart {
       endpoints: listener.endpoints,
       transport,
       network: context.network,
+      incarnationId: context.incarnationId,
       ...(gossipKeys !== null && { gossipKeys }),
       ...(onFailure === undefined ? {} : { onFailure }),
     }, listener.ownAddress);

@@ -1,6 +1,7 @@
 /** The options and services of a node in the metadata quorum, as a voter or as an observer. */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
+import type { Uuid } from "../core/ids.ts";
 import type { Logger } from "../core/logger.ts";
 import type { GossipKeys } from "../gossip/keys.ts";
 import type { Network } from "../platform/network/network.ts";
@@ -49,6 +50,8 @@ export interface QuorumOptions {
    * keys from them.
    */
   readonly gossipKeys?: GossipKeys;
+  /** Identifies this process in the registration of a controller; random by default. */
+  readonly incarnationId?: Uuid;
   /** Called when the metadata log is unusable (disk failure): the node should stop. */
   readonly onFailure?: (error: unknown) => void;
 }

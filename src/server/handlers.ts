@@ -36,6 +36,11 @@ export interface ConnectionInfo {
   readonly remote: Address;
   /** The authenticated identity of the client. */
   readonly principal: Principal;
+  /**
+   * Whether a node of this cluster has opened the connection, for its own work or for a user whom it impersonates. Only
+   * socket connections have it.
+   */
+  readonly isInternal?: boolean;
   /** The SASL state of the connection; null on a listener without SASL. */
   readonly gate: LoginGate | null;
   /** Whether a response may reference file ranges instead of holding their bytes. Some runtimes still copy them. */
@@ -83,6 +88,11 @@ export interface ConnectionInfo {
    * the connection closes.
    */
   onClose(task: () => void): () => void;
+}
+
+/** Whether the requests of a connection are a node's own work, and not that of a user. */
+export function isFromNode({ isInternal = false, principal }: ConnectionInfo): boolean {
+  return isInternal && principal.via === undefined;
 }
 
 /** The context of a request. */

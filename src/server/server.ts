@@ -5,7 +5,6 @@
  */
 
 import { assert } from "../core/assert.ts";
-import type { ByteReader } from "../core/bytes/bytes.ts";
 import { messageOf } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
 import { perSecond, WarningLimiter } from "../core/warning_limiter.ts";
@@ -13,13 +12,9 @@ import { TurnGate } from "../core/work/turn_gate.ts";
 import type { Address, Connection, Listener, ListenOptions, Network } from "../platform/network/network.ts";
 import type { Clock, Timer, Timers } from "../platform/platform.ts";
 import type { Principal } from "../security/principal.ts";
+import type { VerifyNodeClaim } from "./access/node_claim.ts";
 import type { AcceptRate } from "./limits/accept_rate.ts";
-import {
-  type AdmissionLimits,
-  admissionOf,
-  FIRST_REQUEST_TIMEOUT_MS,
-  isFromBroker,
-} from "./limits/admission.ts";
+import { type AdmissionLimits, admissionOf, FIRST_REQUEST_TIMEOUT_MS } from "./limits/admission.ts";
 import { BufferPool } from "./connection/buffer_pool.ts";
 import type { ConnectionQuota } from "./limits/connection_quota.ts";
 import { type ConnectionShared, ServerConnection } from "./connection/connection.ts";
@@ -59,6 +54,8 @@ export interface ServerOptions extends SubjectOptions {
   readonly timers: Timers;
   readonly logger: Logger;
   readonly limits: ServerLimits;
+  /** Without it, only the connections of `unlimited` listeners are internal. */
+  readonly verifyNodeClaim?: VerifyNodeClaim;
   /** Without it, the server logs nothing about how clients use their connections. */
   readonly cluster?: Pick<DisconnectLogParts, "isOnlyBroker" | "partitionCountOf">;
 }
@@ -66,7 +63,8 @@ export interface ServerOptions extends SubjectOptions {
 /** How one listener is served. */
 export interface ServeOptions {
   /**
-   * Set for a listener that only the cluster's nodes use. It has two effects:
+   * Set for a listener that only the cluster's nodes use. It has three effects:
+   * - Its connections are internal.
    * - The connection limits, the request memory limit and fair scheduling do not apply.
    * - The requests of one connection run concurrently, because a node sends them on behalf of many clients.
    */
@@ -222,6 +220,7 @@ export class Server {
       fairTurns: options.unlimited === true ? null : this.#fairTurns,
       maxRequestBytes: limits.maxRequestBytes,
       maxInFlight: limits.maxInFlight,
+      verifyNodeClaim: this.#options.verifyNodeClaim,
       isShared: options.unlimited === true,
       ...(options.principal === undefined ? {} : { principal: options.principal }),
     };
@@ -372,8 +371,8 @@ export class Server {
     { shared, refuse }: { readonly shared: ConnectionShared; readonly refuse: () => void },
   ): ServerConnection {
     let isBroker = false;
-    const mayStay = (frame: ByteReader) => {
-      isBroker = isFromBroker(frame);
+    const mayStay = (): boolean => {
+      isBroker = connection.isInternal;
       return isBroker;
     };
     const connection = new ServerConnection(stream, { ...identity, mayStay }, shared);

@@ -64,11 +64,11 @@ class FaultInjector {
     const { api, handle } = handler;
     const [name, faultApi] = [...FAULT_APIS].find(([, { key }]) => key === api.key) ?? [];
     if (name === undefined || faultApi === undefined) return handler;
-    const { faults } = this.#broker;
+    const { faults, access } = this.#broker;
     return {
       ...handler,
       handle: (request, context) => {
-        if (faults.size === 0 || isExempt(context)) return handle(request, context);
+        if (faults.size === 0 || isExempt(access, context)) return handle(request, context);
         const call = { api, faultApi, request, context, handle };
         const matches = this.#matchesOf(call, faults.activeFor(name));
         return matches.length === 0 ? handle(request, context) : this.#handleMatched(call, matches);

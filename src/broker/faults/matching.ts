@@ -9,10 +9,9 @@ import { metadata, type MetadataRequest } from "../../protocol/messages/03_metad
 import { shareFetch, type ShareFetchRequest } from "../../protocol/messages/78_share_fetch.ts";
 import type { FaultRule } from "../../protocol/own/test_controls.ts";
 import type { Api } from "../../protocol/schema.ts";
-import { NODE } from "../../security/principal.ts";
-import { isSluiceClient } from "../../server/connection/connection_activity.ts";
+import { ClusterPermission } from "../../security/acl/permissions.ts";
+import type { Access } from "../../server/access/access.ts";
 import type { RequestContext } from "../../server/handlers.ts";
-import { isBrokerClientId } from "../../server/limits/admission.ts";
 import type { FetchSessions } from "../fetch/session.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { ShareSessions } from "../shares/sessions.ts";
@@ -32,14 +31,11 @@ export interface FaultedRequest {
   readonly context: RequestContext;
 }
 
-/** The client ids of a node's own components, of the dashboard, and of the commands that control tests. */
-const EXEMPT_CLIENT_IDS =
-  /^(node(-\d+)?|sluice-(apply|broker|control|dashboard|http|image|rest|schema-registry|stream-programs))$/;
-
-/** Whether a request is Sluice's own work, which no rule may disturb. */
-export function isExempt({ clientId, connection }: RequestContext): boolean {
-  return connection.principal === NODE || isBrokerClientId(clientId) ||
-    (isSluiceClient(connection) && EXEMPT_CLIENT_IDS.test(clientId ?? ""));
+/** No rule disturbs the nodes, or a test control whose user may remove the rules anyway. */
+export function isExempt(access: Access, context: RequestContext): boolean {
+  const { isInternal, activity } = context.connection;
+  return isInternal === true ||
+    (activity?.skipsFaults === true && access.has(context, ClusterPermission.ALTER));
 }
 
 /** Whether a rule selects the client and the broker of a request. */

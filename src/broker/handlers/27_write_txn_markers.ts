@@ -14,20 +14,18 @@ import {
 } from "../../protocol/messages/27_write_txn_markers.ts";
 import { txnMarkerBatch } from "../../records/txn_marker.ts";
 import { ClusterPermission } from "../../security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
+import { type Handler, handler, isFromNode } from "../../server/handlers.ts";
 import { appendErrorCode } from "../produce/append_errors.ts";
 import type { BrokerContext } from "../context.ts";
 import { within } from "../../platform/time/within.ts";
 import type { Partition } from "../replica/partition.ts";
-import { isBrokerClientId } from "../../server/limits/admission.ts";
 
 type Marker = WriteTxnMarkersRequest["markers"][number];
 
 export function writeTxnMarkersHandler(broker: BrokerContext): Handler {
   return handler(
     api,
-    (request, { clientId }) =>
-      writeTxnMarkers(broker, request, { isCoordinator: isBrokerClientId(clientId) }),
+    (request, { connection }) => writeTxnMarkers(broker, request, { isCoordinator: isFromNode(connection) }),
     {
       overlap: "same",
       needs: broker.access.onCluster(ClusterPermission.CLUSTER_ACTION, ClusterPermission.ALTER),

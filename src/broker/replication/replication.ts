@@ -30,6 +30,8 @@ export interface ReplicationParts extends Pick<Platform, "clock" | "timers"> {
   readonly self: () => { readonly id: NodeId; readonly epoch: number };
   readonly network: Network;
   readonly softwareVersion: string;
+  /** Proves to brokers that a connection belongs to this node. */
+  readonly nodeSecret?: string | undefined;
   /** Whether the disk of a partition has room for more records. */
   readonly hasRoom: (partition: Partition) => boolean;
   readonly others: OtherReplicas;
@@ -92,6 +94,7 @@ export class Replication {
         timers,
         clientId: `broker-${self().id}-fetcher-${leaderId}`,
         softwareVersion,
+        nodeSecret: this.#parts.nodeSecret,
         requestTimeoutMs: settings.requestTimeoutMs,
         login,
       },

@@ -45,6 +45,7 @@ const SELF: ConnectionInfo = {
   local: NOWHERE,
   remote: NOWHERE,
   principal: NODE,
+  isInternal: true,
   gate: null,
   sendsFiles: false,
   closed: false,

@@ -105,7 +105,7 @@ async function accessOf(
       throw error;
     });
   return {
-    options: { ...client, clientId: "sluice-dashboard" },
+    options: { ...client, clientId: "sluice-dashboard", skipsFaults: true },
     registry: {
       exists: () => registry().then(() => true, () => false),
       ask: (method, path, body) => registry().then((one) => one.ask(method, path, body)).catch(asProblem),

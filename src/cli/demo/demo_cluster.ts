@@ -3,7 +3,7 @@
  * `sluice demo` and `startBroker({ brokers })` both run it.
  */
 
-import { type Cluster, CONTROL_CLIENT_ID } from "../../client/cluster.ts";
+import { type Cluster, TEST_CONTROL_OPTIONS } from "../../client/cluster.ts";
 import { messageOf } from "../../core/errors.ts";
 import { withContext } from "../../http/router.ts";
 import { makeEphemeralDirectory } from "../../platform/adapters/disk/ephemeral_directory.ts";
@@ -83,7 +83,7 @@ export class DemoCluster {
 
   /** Returns a new client of the cluster, which its caller closes. Fault rules do not apply to it. */
   connect(): Cluster {
-    return connectToNodes(this.#parts.platform, this.nodes.map(({ client }) => client), CONTROL_CLIENT_ID);
+    return connectToNodes(this.#parts.platform, this.nodes.map(({ client }) => client), TEST_CONTROL_OPTIONS);
   }
 
   /** Resolves with the id of the new leader. */

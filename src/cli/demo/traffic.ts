@@ -84,7 +84,7 @@ export class Traffic {
   }
 
   #connect(clientId: string): Cluster {
-    const cluster = connectToNodes(this.#platform, this.#bootstrap, clientId);
+    const cluster = connectToNodes(this.#platform, this.#bootstrap, { clientId });
     this.#clusters.push(cluster);
     return cluster;
   }

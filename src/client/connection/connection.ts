@@ -38,6 +38,10 @@ export interface ClientConnectionOptions {
   readonly watch?: BrokerWatch;
   readonly clientId: string;
   readonly softwareVersion: string;
+  /** Proves to brokers that a connection belongs to this node. */
+  readonly nodeSecret?: string | undefined;
+  /** Asks test brokers to apply no fault rules to the connection. */
+  readonly skipsFaults?: boolean;
   /**
    * The timeout for each response, in milliseconds. It also applies to connecting, unless `connectTimeoutMs` is set.
    */
@@ -333,6 +337,8 @@ export class ClientConnection {
       clientSoftwareName: "sluice",
       clientSoftwareVersion: this.#options.softwareVersion,
       acceptsReason: true,
+      nodeSecret: this.#options.nodeSecret ?? "",
+      skipsFaults: this.#options.skipsFaults ?? false,
     };
     let response = await this.#send(apiVersions, version, request, { timeoutMs });
     if (response.errorCode === ErrorCode.UNSUPPORTED_VERSION) {

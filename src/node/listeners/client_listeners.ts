@@ -10,7 +10,6 @@ import { mappedProtocol } from "../../config/listeners/security_protocol.ts";
 import type { BrokerConfigName } from "../../config/table.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { Uuid } from "../../core/ids.ts";
-import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import type { EndpointImage } from "../../metadata/image.ts";
 import { formatAddress } from "../../platform/network/address.ts";
 import { type Address, NetworkError } from "../../platform/network/network.ts";
@@ -71,7 +70,7 @@ export class ClientListeners {
     // Validates the login configs now, so that errors are reported before the node joins its cluster.
     for (const { name } of listeners) context.loginOf(config, name);
     for (const listener of listeners) this.#bind(listener);
-    this.incarnationId = uuidFromRandom((length) => context.platform.random.bytes(length));
+    this.incarnationId = context.incarnationId;
     this.rack = config.get("broker.rack");
     this.machine = context.platform.disk.bootId;
   }

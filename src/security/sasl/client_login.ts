@@ -61,6 +61,25 @@ export interface PasswordLogin {
   readonly isToken?: boolean;
 }
 
+export function isScram(mechanism: string): boolean {
+  return scramMechanism(mechanism) !== undefined;
+}
+
+/** Restricts a login to SCRAM, even if the server asks for PLAIN or another connection switches to it. */
+export function withScramOnly(login: ClientLogin): ClientLogin {
+  return {
+    get mechanism() {
+      return login.mechanism;
+    },
+    begin(server) {
+      if (isScram(login.mechanism)) return login.begin(server);
+      throw new Error(`${login.mechanism} would reveal the credentials to an unverified server`);
+    },
+    choose: (refused, address) =>
+      login.choose?.({ ...refused, offered: refused.offered.filter(isScram) }, address) ?? false,
+  };
+}
+
 export function plainLogin(who: PasswordLogin): ClientLogin {
   const { user, password } = who;
   return {

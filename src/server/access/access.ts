@@ -47,10 +47,11 @@ const CLUSTER_REFUSAL: RequestError = {
  */
 function rulesOf(config: BrokerConfig): AuthorizerRules | null {
   if (config.get("authorizer.class.name") === "") return null;
-  const superUsers = config.get("super.users").split(";").map((one) => one.trim()).filter((one) =>
-    one !== ""
-  );
-  return { superUsers: new Set(superUsers), allowsUnruled: config.get("allow.everyone.if.no.acl.found") };
+  return { superUsers: superUsersOf(config), allowsUnruled: config.get("allow.everyone.if.no.acl.found") };
+}
+
+export function superUsersOf(config: BrokerConfig): Set<string> {
+  return new Set(config.get("super.users").split(";").map((one) => one.trim()).filter((one) => one !== ""));
 }
 
 /**

@@ -14,9 +14,8 @@ import { writeTxnMarkers } from "../../protocol/messages/27_write_txn_markers.ts
 import type { Api } from "../../protocol/schema.ts";
 import { ClusterPermission } from "../../security/acl/permissions.ts";
 import { ANONYMOUS, impersonatorOf, NODE, type Principal, principalText } from "../../security/principal.ts";
-import type { ConnectionInfo, Handler, RequestContext } from "../handlers.ts";
+import { type ConnectionInfo, type Handler, isFromNode, type RequestContext } from "../handlers.ts";
 import { isSluiceClient } from "../connection/connection_activity.ts";
-import { isBrokerClientId } from "../limits/admission.ts";
 import type { Access, Asker } from "./access.ts";
 import { type AuditMetadata, CHANGED_RESOURCES, changedValues, IS_CHANGE } from "./audited_changes.ts";
 import { alterShareGroupOffsets } from "../../protocol/messages/91_alter_share_group_offsets.ts";
@@ -118,10 +117,10 @@ export class AuditLog {
   #isRoutine(
     api: Api,
     request: { readonly groupId?: string },
-    { connection, clientId }: RequestContext,
+    { connection }: RequestContext,
   ): boolean {
     if (
-      BROKER_APIS.has(api) && isBrokerClientId(clientId) &&
+      BROKER_APIS.has(api) && isFromNode(connection) &&
       this.#access.has({ connection }, ClusterPermission.CLUSTER_ACTION)
     ) return true;
     // Some stream processors start a new transactional producer for each checkpoint.

@@ -12,6 +12,7 @@ import type { Address, Connection } from "../../platform/network/network.ts";
 import type { Timer } from "../../platform/platform.ts";
 import type { Api } from "../../protocol/schema.ts";
 import { ANONYMOUS, type Principal } from "../../security/principal.ts";
+import { type NodeClaim, nodeClaimOf, type VerifyNodeClaim } from "../access/node_claim.ts";
 import { ConnectionActivity, PREPARING_APIS } from "./connection_activity.ts";
 import { type FailureTools, reportFailure, reportFault } from "./connection_failure.ts";
 import type { ConnectionTimes } from "./connection_times.ts";
@@ -69,6 +70,7 @@ export interface ConnectionShared extends ReaderTools, ResponseTools, FailureToo
   readonly isShared: boolean;
   /** The principal of unauthenticated clients; ANONYMOUS unless set. */
   readonly principal?: Principal;
+  readonly verifyNodeClaim?: VerifyNodeClaim | undefined;
 }
 
 export interface ConnectionIdentity {
@@ -128,11 +130,15 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   /** The throttle that a quota imposes; undefined when there is none. */
   #muted: { readonly untilMs: number; readonly timer: Timer } | undefined;
   readonly #closeTasks = new Set<() => void>();
+  /** Undefined until the first request has arrived. */
+  #nodeClaim: NodeClaim | null | undefined;
+  #isInternal: boolean;
   #mayStay: ((frame: ByteReader) => boolean) | undefined;
 
   constructor(stream: Connection, identity: ConnectionIdentity, shared: ConnectionShared) {
     this.id = identity.id;
     this.#mayStay = identity.mayStay;
+    this.#isInternal = shared.isShared;
     this.listener = identity.listener;
     this.local = stream.local;
     this.remote = stream.remote;
@@ -288,6 +294,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   #handleFrame(frame: ByteReader): void {
+    if (this.#nodeClaim === undefined) this.#nodeClaim = nodeClaimOf(frame);
     if (this.#mayStay !== undefined) {
       if (!this.#mayStay(frame)) return this.close();
       this.#mayStay = undefined;
@@ -481,6 +488,14 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   /** Whether the client has authenticated at least once. Always true on a listener that requires no authentication. */
   get isLoggedIn(): boolean {
     return this.gate === null || this.principal !== ANONYMOUS;
+  }
+
+  /** A claim is checked until it holds, because the registration of a new node may arrive after its first request. */
+  get isInternal(): boolean {
+    if (this.#isInternal || !this.#nodeClaim) return this.#isInternal;
+    const holds = this.#shared.verifyNodeClaim?.(this.#nodeClaim, this) ?? false;
+    this.#isInternal = holds && this.isLoggedIn;
+    return holds;
   }
 
   get pushes(): Pushes {

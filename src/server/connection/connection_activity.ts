@@ -25,6 +25,8 @@ export class ConnectionActivity {
   clientId: string | null = null;
   /** The name and version that the client gave in ApiVersions (KIP-511). */
   software: string | null = null;
+  /** Whether the client has asked for exemption from fault rules. */
+  skipsFaults = false;
   lastApi: string | null = null;
   requests = 0;
   /** Whether all requests so far have only prepared the client for producing or consuming. */

@@ -3,10 +3,9 @@
  *
  * Other brokers must still be able to connect, or their replicas would fall out of sync. But only the first request
  * shows whether a connection comes from a broker. So the server accepts a few extra connections, and closes those that
- * turn out to be from clients. A broker is recognized only by its client id, which is not authenticated.
+ * turn out to be from clients.
  */
 
-import type { ByteReader } from "../../core/bytes/bytes.ts";
 import { canonicalHost } from "../../security/acl/hosts.ts";
 
 /** The number of extra connections, beyond the limits, that are reserved for brokers. */
@@ -57,18 +56,4 @@ export function admissionOf(limits: AdmissionLimits, one: NewConnection): Admiss
   if (beyond <= 0) return { kind: "any" };
   const limit = Object.keys(excess).find((name) => excess[name]! > 0)!;
   return { kind: beyond <= RESERVED_FOR_BROKERS ? "broker" : "none", limit };
-}
-
-/** Whether the client id of a request is that of a broker. The position of `frame` does not change. */
-export function isFromBroker(frame: ByteReader): boolean {
-  const { position } = frame;
-  // The client id follows the API key, the version and the correlation id.
-  frame.position = position + 8;
-  const clientId = frame.readNullableString();
-  frame.position = position;
-  return isBrokerClientId(clientId);
-}
-
-export function isBrokerClientId(clientId: string | null): boolean {
-  return /^broker-\d+/.test(clientId ?? "");
 }

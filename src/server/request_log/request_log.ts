@@ -18,11 +18,9 @@ import { metadata } from "../../protocol/messages/03_metadata.ts";
 import { findSchema } from "../../protocol/own/find_schema.ts";
 import { errorVisitorOf } from "../../protocol/response_errors.ts";
 import type { Message } from "../../protocol/schema.ts";
-import { NODE } from "../../security/principal.ts";
 import { isSluiceClient } from "../connection/connection_activity.ts";
 import type { HandlerCall } from "../dispatcher.ts";
-import type { RequestContext } from "../handlers.ts";
-import { isBrokerClientId } from "../limits/admission.ts";
+import { isFromNode } from "../handlers.ts";
 import { clientFields, offsetOf, settingsOf } from "./fields.ts";
 import { causeOf, isLoggedRefusal } from "./refusals.ts";
 
@@ -58,8 +56,9 @@ export class RequestLog {
   /** Logs one line for each error code, with the first topic or group that has it. */
   #logRefusals(call: HandlerCall, response: unknown): void {
     const { handler: { api }, context } = call;
-    // FindSchema has the error codes of the schema registry. An injected error has a line of its own.
-    if (isFromNode(context) || api.key === findSchema.key || context.hasInjectedError) return;
+    // Nodes log their own failures. FindSchema has the error codes of the schema registry. An injected error has
+    // a line of its own.
+    if (isFromNode(context.connection) || api.key === findSchema.key || context.hasInjectedError) return;
     const counts = new Map<number, number>();
     errorVisitorOf(api.response)(response, (code) => counts.set(code, (counts.get(code) ?? 0) + 1));
     // Sluice's tools routinely look up or create optional topics, and report these errors where they matter.
@@ -106,7 +105,7 @@ export class RequestLog {
   #trace(call: HandlerCall, response: unknown): void {
     const { handler: { api }, context, request } = call;
     const { clientId, topic, group } = this.#threshold?.requestFilter ?? {};
-    if (clientId === undefined ? isFromNode(context) : clientId !== context.clientId) return;
+    if (clientId === undefined ? isFromNode(context.connection) : clientId !== context.clientId) return;
     // The response counts too, because the requests of a fetch session do not repeat their topics.
     const entries = [...this.#entries(api.request, request), ...this.#entries(api.response, response ?? {})];
     const { topics, groups, transactionalIds, errorCodes } = subjectsOf(entries);
@@ -145,12 +144,6 @@ function findEntry(
 ): MessageEntry | undefined {
   for (const entry of entries) if (matches(entry)) return entry;
   return undefined;
-}
-
-/** Nodes send requests all the time, and log their own failures. */
-function isFromNode({ clientId, connection }: RequestContext): boolean {
-  return connection.principal === NODE || isBrokerClientId(clientId) ||
-    (isSluiceClient(connection) && /^node(-\d+)?$/.test(clientId ?? ""));
 }
 
 function offsetText(entry: MessageEntry): string[] {

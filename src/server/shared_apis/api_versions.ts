@@ -75,6 +75,7 @@ export function handlerTable(
     const { activity } = context.connection;
     if (activity !== undefined && context.apiVersion >= 3) {
       activity.software = `${request.clientSoftwareName} ${request.clientSoftwareVersion}`;
+      activity.skipsFaults ||= request.skipsFaults;
     }
     const { supported, finalized, finalizedEpoch } = features();
     // Before ApiVersions v4, omits features whose minimum version is 0, because they break old Java clients

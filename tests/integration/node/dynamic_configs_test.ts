@@ -26,12 +26,12 @@ async function isServed({ address }: TestNode, clientId: string): Promise<boolea
   }
 }
 
-Deno.test("a dynamic change of max.connections applies immediately to clients, but not to other brokers", async () => {
+Deno.test("a dynamic change of max.connections applies immediately to clients, whatever their client id", async () => {
   await using node = await startNode();
   using client = await WireClient.connect(node.address);
   assert.equal(await setConfigs(client, allBrokers, { "max.connections": "1" }), null);
   await becomes(() => isServed(node, "app"), false);
-  assert.equal(await isServed(node, "broker-2-fetcher-1"), true);
+  assert.equal(await isServed(node, "broker-1-fetcher-2"), false);
   assert.match(node.log.join("\n"), /refused a connection .*"max\.connections"/);
   assert.equal(await setConfigs(client, allBrokers, { "max.connections": "100" }), null);
   await becomes(() => isServed(node, "app"), true);

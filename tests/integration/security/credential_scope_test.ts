@@ -104,6 +104,23 @@ Deno.test("the CLI falls back to a context's cached broker address with SCRAM, b
   assert.deepEqual(codes, [0, 3]);
 });
 
+Deno.test("a context without sasl.mechanism does not switch to PLAIN at a cached broker address", async () => {
+  await using node = await startNode({
+    "listeners": "SASL_PLAINTEXT://127.0.0.1:0",
+    "sasl.enabled.mechanisms": "PLAIN",
+    "cluster.first.users": "ann:secret",
+  });
+  const env = saveContexts({ moved: asUser("ann", "secret") });
+  const address = bootstrapOf(node.address);
+  Deno.writeTextFileSync(
+    `${env.XDG_CONFIG_HOME}/sluice/moved.brokers`,
+    `${node.node.clusterId} ${address}\n`,
+  );
+  const list = ["topic", "list", "--context", "moved"];
+  assert.equal((await runCommand([...list, "--timeout", "2s"], { env })).code, 3);
+  assert.equal((await runCommand([...list, "--bootstrap", address], { env })).code, 0);
+});
+
 Deno.test("with --set bootstrap.servers, a context's credentials are used only if --context is given explicitly", async () => {
   await using node = await startNode({
     "listeners": "SASL_PLAINTEXT://127.0.0.1:0",

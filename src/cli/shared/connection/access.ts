@@ -22,8 +22,6 @@ export interface Access {
   readonly network: Network;
   /** The SASL authentication; null if the security protocol has none. */
   readonly login: ClientLogin | null;
-  /** Whether any server at a broker's address would receive the password or token: with neither TLS nor SCRAM. */
-  readonly exposesSecret?: boolean;
   /** Whether this client presents a TLS certificate to brokers. */
   readonly hasCertificate: boolean;
   /** The value of `bootstrap.servers`; null when it is not set. */
@@ -50,8 +48,7 @@ export async function accessOf(
   if (unused.length > 0) {
     await warn(`sasl.jaas.config: authentication ignores these options: ${unused.join(", ")}`);
   }
-  const exposesSecret = login !== null && !isEncrypted && !login.mechanism.startsWith("SCRAM-");
-  return { ...await clientNetwork(config, platform), login, bootstrap, exposesSecret };
+  return { ...await clientNetwork(config, platform), login, bootstrap };
 }
 
 async function clientConfig(options: AccessOptions, context: CliContext): Promise<ClientConfig> {

@@ -137,8 +137,7 @@ export async function clientOf(given: ConnectionOptions, context: CliContext) {
     login: access.login,
     logger: stderrLogger(context),
     bootstrap,
-    // A cached address may belong to another cluster by now, which the client learns only after it has authenticated.
-    met: access.exposesSecret ? null : inUse?.met ?? null,
+    met: inUse?.met ?? null,
     clientId: "sluice-cli",
     softwareVersion: VERSION,
     requestTimeoutMs: REQUEST_TIMEOUT_MS,
