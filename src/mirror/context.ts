@@ -12,7 +12,12 @@ import { mustSucceed } from "../client/errors.ts";
 import { ZERO_UUID } from "../core/bytes/uuid.ts";
 import type { Logger } from "../core/logger.ts";
 import type { MetadataImage } from "../metadata/image.ts";
-import { type MirroredTopicImage, type MirrorImage, topicsOfMirror } from "../metadata/mirrors.ts";
+import {
+  mirroredTopic,
+  type MirroredTopicImage,
+  type MirrorImage,
+  topicsOfMirror,
+} from "../metadata/mirrors.ts";
 import { updateMirror } from "../protocol/own/mirrors.ts";
 import type { Encodable } from "../protocol/schema.ts";
 import { openSource, type SourceSettings } from "./source_client.ts";
@@ -55,6 +60,12 @@ export class MirrorContext {
   mirroringTopics(): Map<string, MirroredTopicImage> {
     const topics = [...topicsOfMirror(this.image, this.settings.name)];
     return new Map(topics.filter(([, { state }]) => state === "mirroring"));
+  }
+
+  /** Whether a topic is one of {@link mirroringTopics}. */
+  isMirroring(topic: string): boolean {
+    const entry = mirroredTopic(this.image, topic);
+    return entry?.mirror === this.settings.name && entry.state === "mirroring";
   }
 
   /**

@@ -37,7 +37,8 @@ export function comparedText({ topics, groups, schemas }: Compared): string {
 
 /** The part of a mirror that concerns `topics`; null selects all. */
 export function partOf(mirror: MirrorDescription, topics: readonly string[] | null): MirrorDescription {
-  const isChosen = (topic: string | null) => topic === null || (topics?.includes(topic) ?? true);
+  const chosen = topics && new Set(topics);
+  const isChosen = (topic: string | null) => topic === null || (chosen?.has(topic) ?? true);
   return {
     ...mirror,
     topics: mirror.topics.filter(({ name }) => isChosen(name)),

@@ -84,8 +84,9 @@ export class Promotion {
       ? await this.query({ sourceTimeoutMs: FORCED_SOURCE_TIMEOUT_MS, synchronize: true })
       : await this.#untilQuiet();
     const topics = before.topics.map((topic) => topic.name);
+    const names = new Set(topics);
     const failoverOffsets = before.partitions.filter(({ topic, endOffset }) =>
-      force && endOffset >= 0 && topics.includes(topic)
+      force && endOffset >= 0 && names.has(topic)
     ).map(({ topic, partition, endOffset: offset }) => ({ topic, partition, offset }));
     await sendChange(this.#cluster, {
       name,

@@ -147,11 +147,13 @@ export async function queryMirror(
 
 /** Returns the given topics, or all of the mirror if none are given. Throws if the mirror lacks one. */
 export function chosenTopics({ name, topics }: MirrorDescription, given: readonly string[] = []) {
-  const unknown = given.find((topic) => !topics.some((one) => one.name === topic));
+  const names = new Set(topics.map((one) => one.name));
+  const unknown = given.find((topic) => !names.has(topic));
   if (unknown !== undefined) {
     throw new OperationError("missing", `mirror "${name}" has no topic "${unknown}"`);
   }
-  return topics.filter((topic) => given.length === 0 || given.includes(topic.name));
+  const chosen = new Set(given);
+  return topics.filter((topic) => chosen.size === 0 || chosen.has(topic.name));
 }
 
 export function noticeText({ kind, name, topic, reason, blocksPromotion }: MirrorNotice): string {

@@ -3,6 +3,7 @@
  * With a session, the request first updates the session, and then reads the session's partitions.
  */
 
+import { FINAL_EPOCH, INITIAL_EPOCH } from "../../protocol/fetch_session.ts";
 import type { FetchRequest } from "../../protocol/messages/01_fetch.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { Platform } from "../../platform/platform.ts";
@@ -10,14 +11,7 @@ import type { BrokerConfig } from "../../config/broker_config.ts";
 import type { Access } from "../../server/access/access.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import { isFollower } from "./readers.ts";
-import {
-  type FetchedPartition,
-  type FetchSession,
-  type FetchSessions,
-  FINAL_EPOCH,
-  INITIAL_EPOCH,
-  sessionKey,
-} from "./session.ts";
+import { type FetchedPartition, type FetchSession, type FetchSessions, sessionKey } from "./session.ts";
 
 interface PlanParts {
   readonly platform: Platform;

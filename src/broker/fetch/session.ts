@@ -8,6 +8,7 @@ import type { Uuid } from "../../core/ids.ts";
 import type { Steps } from "../../core/work/steps.ts";
 import type { Random } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
+import { epochAfter } from "../../protocol/fetch_session.ts";
 import { SessionLinks } from "./session_links.ts";
 
 /** One partition of a fetch: the values that the client last requested, and the values that the broker last sent. */
@@ -33,11 +34,6 @@ export interface FetchedPartition {
   /** The position of this partition in its session. Partitions with lower numbers are read first. */
   order: number;
 }
-
-/** The epoch of a full fetch that has no session or closes its session. */
-export const FINAL_EPOCH = -1;
-/** The epoch that starts a new session. */
-export const INITIAL_EPOCH = 0;
 
 /** Sessions that are unused for this long may be evicted for new ones. */
 const EVICTABLE_AFTER_MS = 120_000;
@@ -163,7 +159,7 @@ export class FetchSessions {
     if (session === undefined) return ErrorCode.FETCH_SESSION_ID_NOT_FOUND;
     if (session.usesTopicIds !== options.usesTopicIds) return ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR;
     if (epoch !== session.nextEpoch) return ErrorCode.INVALID_FETCH_SESSION_EPOCH;
-    session.nextEpoch = epoch === 0x7fffffff ? 1 : epoch + 1;
+    session.nextEpoch = epochAfter(epoch);
     session.lastUsedMs = options.nowMs;
     this.#sessions.delete(id);
     this.#sessions.set(id, session);

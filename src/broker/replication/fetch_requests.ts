@@ -6,12 +6,10 @@
 
 import { addTo } from "../../core/collections/lists.ts";
 import type { Uuid } from "../../core/ids.ts";
+import { INITIAL_EPOCH, SessionSequence } from "../../protocol/fetch_session.ts";
 import type { fetch } from "../../protocol/messages/01_fetch.ts";
 import type { Encodable } from "../../protocol/schema.ts";
 import type { FollowedPartition } from "./followed_partition.ts";
-
-/** The epoch of a request that starts a new session, or that has no session. */
-const INITIAL_EPOCH = 0;
 
 type FetchRequest = Encodable<typeof fetch["request"]>;
 type RequestTopics = FetchRequest["topics"];
@@ -28,8 +26,7 @@ export interface SessionRequest {
 
 export class FetchRequests {
   readonly #maxBytes: number;
-  #sessionId = 0;
-  #epoch = INITIAL_EPOCH;
+  readonly #sequence = new SessionSequence();
   /**
    * The partitions that are new or have changed since they were last sent to the leader. The next request includes
    * them.
@@ -50,7 +47,7 @@ export class FetchRequests {
 
   /** The id of the session on the leader; 0 until the leader has responded to its first request. */
   get sessionId(): number {
-    return this.#epoch === INITIAL_EPOCH ? 0 : this.#sessionId;
+    return this.#sequence.id;
   }
 
   /** Includes a partition in the next request, because it is new or its log has changed. */
@@ -68,7 +65,7 @@ export class FetchRequests {
 
   /** Makes the next request start a new fetch session, with all partitions in `ready`. */
   restart(ready: Iterable<FollowedPartition>): void {
-    this.#epoch = INITIAL_EPOCH;
+    this.#sequence.restart();
     this.#changed.clear();
     this.#forgotten.clear();
     for (const one of ready) {
@@ -82,20 +79,17 @@ export class FetchRequests {
    * request is a full fetch.
    */
   onResponse(sessionId: number, ready: () => Iterable<FollowedPartition>): void {
-    const isNew = sessionId !== this.#sessionId;
-    this.#sessionId = sessionId;
+    this.#sequence.onResponse(sessionId);
     if (sessionId === 0) this.restart(ready());
-    else if (isNew) this.#epoch = 1;
   }
 
   /** Builds the session fields and partition lists of the next Fetch request. */
   next(): SessionRequest {
-    const sessionEpoch = this.#epoch;
+    const { sessionId, sessionEpoch } = this.#sequence.next();
     const topics = this.#takeChanged();
     const forgottenTopicsData = sessionEpoch === INITIAL_EPOCH ? [] : this.#takeForgotten();
     this.#forgotten.clear();
-    if (sessionEpoch !== INITIAL_EPOCH) this.#epoch = sessionEpoch === 0x7fffffff ? 1 : sessionEpoch + 1;
-    return { sessionId: this.#sessionId, sessionEpoch, topics, forgottenTopicsData };
+    return { sessionId, sessionEpoch, topics, forgottenTopicsData };
   }
 
   #takeChanged(): RequestTopics {

@@ -9,13 +9,21 @@ import { type FetchPlace, type PartitionResponse, responseFor } from "./fetch_re
 import { type FetchedOptions, FetchedRecords } from "./fetched.ts";
 
 /** A "postponed" fetch says nothing about the partition, and must be repeated after the response's throttle time. */
-type FetchOutcome =
+export type FetchOutcome =
   | { readonly kind: "data"; readonly data: PartitionResponse }
   | { readonly kind: "error" } & PartitionError
   | { readonly kind: "postponed" };
 
+/** The outcome of a request for a single partition. */
 export function outcomeFor(place: FetchPlace, response: Decoded<typeof fetch.response>): FetchOutcome {
-  const data = responseFor(place, response);
+  return outcomeOf(responseFor(place, response), response);
+}
+
+/** `data` is a partition's part of `response`, if it has one. */
+export function outcomeOf(
+  data: PartitionResponse | undefined,
+  response: Decoded<typeof fetch.response>,
+): FetchOutcome {
   const errorCode = response.errorCode || data?.errorCode;
   if (errorCode === ErrorCode.NONE) return { kind: "data", data: data! };
   // A throttled response has no partitions (KIP-219).

@@ -3,14 +3,14 @@
  * into a bounded buffer. Each partition has its own retries, so trouble in one holds up no other. The fetcher knows
  * nothing about groups: its caller adds and removes partitions.
  *
- * A `Reading` is the state of one partition. `ReadTroubles` decides which errors are fatal, and throws them. A fatal
- * error stops all partitions; `poll` throws it once the buffered records have been returned.
+ * A `Reading` is the state of one partition. A `LeaderSession` keeps the idle ones out of each request.
+ * `ReadTroubles` decides which errors are fatal, and throws them. A fatal error stops all partitions; `poll` throws it
+ * once the buffered records have been returned.
  */
 
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { asError, DecodeError } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import { fetch } from "../../protocol/messages/01_fetch.ts";
 import { Retries } from "../../platform/time/retries.ts";
 import type { Cluster } from "../cluster.ts";
 import { isConnectionError, type PartitionError, UnreachableError } from "../errors.ts";
@@ -19,9 +19,10 @@ import { keyOf } from "../group/topic_partitions.ts";
 import type { TopicPartition } from "../leaders.ts";
 import { SILENT_MS, warnOfThrottle } from "../warnings.ts";
 import { FetchBuffer } from "./fetch_buffer.ts";
-import { fetchRequestOf, type PartitionResponse } from "./fetch_request.ts";
-import { outcomeFor, recordsIn } from "./fetch_response.ts";
+import type { PartitionResponse } from "./fetch_request.ts";
+import { recordsIn } from "./fetch_response.ts";
 import { FetchedRecords } from "./fetched.ts";
+import { LeaderSession } from "./leader_session.ts";
 import { defaultFetcherOptions, type FetcherOptions } from "./options.ts";
 import { askPosition, type Position } from "./positions.ts";
 import { ReadTroubles } from "./read_troubles.ts";
@@ -41,8 +42,8 @@ export class Fetcher {
   readonly #options: FetcherOptions;
   readonly #readings = new Map<string, Reading>();
   readonly #paused = new Set<string>();
-  /** The brokers with a running fetch loop. */
-  readonly #fetchingBrokers = new Set<number>();
+  /** By broker id. Each change of a partition must be reported with `#onChanged`. */
+  readonly #sessions = new Map<number, LeaderSession>();
   readonly #buffer: FetchBuffer;
   readonly #troubles: ReadTroubles;
   /** Wakes a caller that waits in {@link next}. */
@@ -104,7 +105,9 @@ export class Fetcher {
 
   #forget(place: TopicPartition): void {
     const reading = this.#readings.get(keyOf(place));
-    if (reading !== undefined) this.#buffer.remove(reading);
+    if (reading === undefined) return;
+    this.#buffer.remove(reading);
+    this.#sessions.get(reading.leaderId)?.remove(reading);
     this.#readings.delete(keyOf(place));
   }
 
@@ -112,7 +115,9 @@ export class Fetcher {
   pause(place: TopicPartition): void {
     this.#paused.add(keyOf(place));
     const reading = this.#readings.get(keyOf(place));
-    if (reading !== undefined) this.#buffer.pause(reading);
+    if (reading === undefined) return;
+    this.#buffer.pause(reading);
+    this.#onChanged(reading);
   }
 
   resume(place: TopicPartition): void {
@@ -128,6 +133,7 @@ export class Fetcher {
     const reading = this.#readings.get(keyOf(records))!;
     records.skipTo(offset);
     this.#buffer.putBack(reading, records);
+    this.#onChanged(reading);
     if (this.#paused.has(keyOf(records))) this.#buffer.pause(reading);
   }
 
@@ -164,6 +170,7 @@ export class Fetcher {
   close(): void {
     this.#closed = true;
     for (const reading of this.#readings.values()) reading.results.clear();
+    for (const session of this.#sessions.values()) session.close();
     this.#notifyCaller();
     this.#fetchSignal.open();
   }
@@ -191,32 +198,44 @@ export class Fetcher {
     this.#fetchSignal.open();
   }
 
+  /** Makes the fetch loop of a partition's leader look at the partition before its next request. */
+  #onChanged(reading: Reading): void {
+    this.#sessions.get(reading.leaderId)?.pending.add(reading);
+  }
+
   /** Makes sure that the leader of a partition is looked up, or has a fetch loop. */
-  #ensureFetching({ leaderId, isStale }: Reading): void {
+  #ensureFetching(reading: Reading): void {
     if (this.#ended) return;
+    const { leaderId, isStale } = reading;
     this.#fetchSignal.open();
     if (isStale && !this.#lookingUp) this.#lookUpLeaders().catch((error) => this.#fail(error));
-    if (leaderId >= 0 && !this.#fetchingBrokers.has(leaderId)) {
-      this.#runFetchLoop(leaderId).catch((error) => this.#fail(error));
-    }
+    if (leaderId < 0) return;
+    const session = this.#sessions.get(leaderId) ?? new LeaderSession(this.#cluster, leaderId);
+    this.#sessions.set(leaderId, session);
+    session.pending.add(reading);
+    if (!session.isFetching) this.#runFetchLoop(session).catch((error) => this.#fail(error));
   }
 
   /** Fetches from one broker in a loop, as long as that broker leads any partition that is read. */
-  async #runFetchLoop(brokerId: number): Promise<void> {
-    this.#fetchingBrokers.add(brokerId);
+  async #runFetchLoop(session: LeaderSession): Promise<void> {
+    session.isFetching = true;
     try {
       // Lets the caller add its other partitions, which would otherwise wait for the end of the first long poll.
       await Promise.resolve();
       while (!this.#ended) {
-        const led = [...this.#readings.values()].filter((one) =>
-          one.leaderId === brokerId && this.#isWanted(one)
-        );
-        if (led.length === 0) return;
-        await this.#askOnce(brokerId, led);
+        const pending = session.collectPending((one) => this.#isReadFrom(session, one));
+        if (pending.length === 0 && session.size === 0) return;
+        await this.#askOnce(session, pending);
       }
     } finally {
-      this.#fetchingBrokers.delete(brokerId);
+      session.isFetching = false;
+      // The last response may have opened a session.
+      if (this.#closed) session.close();
     }
+  }
+
+  #isReadFrom({ brokerId }: LeaderSession, reading: Reading): boolean {
+    return reading.leaderId === brokerId && this.#isCurrent(reading) && this.#isWanted(reading);
   }
 
   /** Whether a partition needs requests. Its first position is looked up even while it is paused. */
@@ -225,32 +244,39 @@ export class Fetcher {
   }
 
   /** Sends the next request for the partitions of one leader, or waits until one of them may be due. */
-  async #askOnce(brokerId: number, led: readonly Reading[]): Promise<void> {
+  async #askOnce(session: LeaderSession, pending: readonly Reading[]): Promise<void> {
     const nowMs = this.#nowMs();
-    const pastBackoff = led.filter(({ retries }) => retries.notBeforeMs <= nowMs);
+    if (nowMs < session.throttledUntilMs) {
+      return await this.#wait(Math.min(session.throttledUntilMs - nowMs, STARVED_MS));
+    }
+    const pastBackoff = pending.filter(({ retries }) => retries.notBeforeMs <= nowMs);
     const position = pastBackoff.find(({ wanted }) => wanted !== null)?.wanted;
     if (position) {
-      return await this.#locate(
-        brokerId,
-        pastBackoff.filter(({ wanted }) => wanted === position),
-      );
+      return await this.#locate(session.brokerId, pastBackoff.filter(({ wanted }) => wanted === position));
     }
     const due = pastBackoff.filter((one) => this.#hasRoom(one, nowMs));
     const full = due.length === pastBackoff.length
       ? []
       : pastBackoff.filter((one) => !this.#hasRoom(one, nowMs));
+    const isDue = due.length > 0 ||
+      (session.size > 0 && this.#hasRoom({ bufferedBytes: 0, askedMs: session.askedMs }, nowMs));
     // A long poll would delay the full partitions, which may have room again at any moment.
-    if (due.length > 0) await this.#fetch(brokerId, due, full.length > 0 ? 0 : this.#options.maxWaitMs);
-    if (due.length > 0 && (full.length === 0 || full.some((one) => this.#hasRoom(one, nowMs)))) return;
+    if (isDue) await this.#fetch(session, due, full.length > 0 ? 0 : this.#options.maxWaitMs);
+    if (isDue && (full.length === 0 || full.some((one) => this.#hasRoom(one, nowMs)))) return;
     if (this.#ended) return;
-    const backoffsMs = led.map(({ retries }) => retries.notBeforeMs - nowMs).filter((ms) => ms > 0);
-    const pauseMs = backoffsMs.reduce((least, ms) => Math.min(least, ms), STARVED_MS / 2);
+    const backoffsMs = Array.from(session.pending, ({ retries }) => retries.notBeforeMs - nowMs).filter((
+      ms,
+    ) => ms > 0);
+    await this.#wait(backoffsMs.reduce((least, ms) => Math.min(least, ms), STARVED_MS / 2));
+  }
+
+  async #wait(pauseMs: number): Promise<void> {
     const timer = this.#cluster.options.timers.after(pauseMs, () => this.#fetchSignal.open());
     await this.#fetchSignal.wait();
     timer.cancel();
   }
 
-  #hasRoom({ bufferedBytes, askedMs }: Reading, nowMs: number): boolean {
+  #hasRoom({ bufferedBytes, askedMs }: Pick<Reading, "bufferedBytes" | "askedMs">, nowMs: number): boolean {
     const { maxBufferedBytes, partitionMaxBytes } = this.#options;
     const { sizeBytes } = this.#buffer;
     if (sizeBytes < maxBufferedBytes) return bufferedBytes < partitionMaxBytes;
@@ -260,12 +286,12 @@ export class Fetcher {
   /** Runs a request about `readings`. Resolves with null if the broker does not respond. */
   async #request<R>(
     brokerId: number,
-    readings: readonly Reading[],
+    readings: () => readonly Reading[],
     send: () => Promise<R>,
   ): Promise<R | null> {
     const { timers } = this.#cluster.options;
     const timer = timers.after(this.#options.maxWaitMs + SILENT_MS, () => {
-      for (const reading of readings.filter((one) => !this.#ended && this.#isCurrent(one))) {
+      for (const reading of readings().filter((one) => !this.#ended && this.#isCurrent(one))) {
         this.#troubles.warn(reading, `${keyOf(reading)}: broker ${brokerId} has not responded`);
       }
     });
@@ -276,10 +302,9 @@ export class Fetcher {
     } catch (error) {
       if (this.#ended) return null;
       if (!isConnectionError(error)) throw error;
-      this.#troubles.onNoResponse(error, readings);
+      this.#troubles.onNoResponse(error, readings());
       const lost = [...this.#readings.values()].filter(({ leaderId }) => leaderId === brokerId);
-      for (const reading of lost) reading.loseLeader();
-      for (const reading of lost) this.#ensureFetching(reading);
+      for (const reading of lost) this.#loseLeader(reading);
       return null;
     } finally {
       timer.cancel();
@@ -296,7 +321,7 @@ export class Fetcher {
     const query = { position, isolation: this.#options.isolation };
     const responses = await this.#request(
       brokerId,
-      readings,
+      () => readings,
       () => askPosition(this.#cluster, brokerId, readings, query),
     );
     responses?.forEach((response, index) => {
@@ -308,39 +333,26 @@ export class Fetcher {
     });
   }
 
-  async #fetch(brokerId: number, readings: readonly Reading[], maxWaitMs: number): Promise<void> {
-    const { maxBufferedBytes, partitionMaxBytes } = this.#options;
-    const { request, maxVersion } = fetchRequestOf(readings, {
-      ...this.#options,
-      maxWaitMs,
-      partitionMaxBytes: Math.min(
-        partitionMaxBytes,
-        this.#buffer.sizeBytes < maxBufferedBytes ? Infinity : STARVED_BYTES,
-      ),
-    });
-    const nowMs = this.#nowMs();
-    const offsets = readings.map((reading) => (reading.askedMs = nowMs, reading.offset));
-    const options = { version: maxVersion, timeoutMs: maxWaitMs + this.#cluster.options.requestTimeoutMs };
+  async #fetch(session: LeaderSession, due: readonly Reading[], maxWaitMs: number): Promise<void> {
+    const { brokerId } = session;
+    const limitBytes = this.#buffer.sizeBytes < this.#options.maxBufferedBytes ? Infinity : STARVED_BYTES;
+    const partitionMaxBytes = Math.min(this.#options.partitionMaxBytes, limitBytes);
     const response = await this.#request(
       brokerId,
-      readings,
-      () => this.#cluster.send(brokerId, fetch, request, options),
+      () => session.readings(),
+      () => session.fetch(due, { ...this.#options, maxWaitMs, partitionMaxBytes }),
     );
     if (response === null || this.#ended) return;
-    const { throttleTimeMs } = response;
-    warnOfThrottle(this.#troubles.warnings, { brokerId, throttleTimeMs });
-    readings.forEach((reading, index) => {
-      // The broker reads no request until the throttle time is over (KIP-219).
-      if (throttleTimeMs > 0) reading.retries.notBeforeMs = this.#nowMs() + throttleTimeMs;
-      const isAsAsked = reading.offset === offsets[index] && reading.wanted === null &&
-        reading.leaderId === brokerId;
-      if (!isAsAsked || !this.#isCurrent(reading) || !this.#isWanted(reading)) return;
-      const outcome = outcomeFor(reading, response);
-      if (outcome.kind === "postponed") return;
-      if (outcome.kind === "data") this.#onPartitionData(reading, outcome.data);
+    warnOfThrottle(this.#troubles.warnings, { brokerId, throttleTimeMs: response.throttleTimeMs });
+    for (const { reading, offset, outcome } of response.results) {
+      const isAsAsked = reading.offset === offset && reading.wanted === null;
+      if (!isAsAsked || !this.#isReadFrom(session, reading) || outcome.kind === "postponed") continue;
+      if (outcome.kind === "unchanged") {
+        if (offset >= reading.lastStableOffset) reading.onSuccess();
+      } else if (outcome.kind === "data") this.#onPartitionData(reading, outcome.data);
       else if (outcome.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.#onOutOfRange(reading);
       else this.#onRefusal(reading, outcome);
-    });
+    }
   }
 
   #onPartitionData(reading: Reading, response: PartitionResponse): void {
@@ -351,16 +363,13 @@ export class Fetcher {
     // The new leader lacks some records of the former leader. Reading continues at the offset where the two logs
     // diverge.
     if (endOffset >= 0 && endOffset < reading.offset) this.#continueAt(reading, endOffset);
+    if (hasRecords || reading.lastFetchedEpoch !== epoch) this.#onChanged(reading);
     reading.lastFetchedEpoch = epoch;
     if (!hasRecords) return;
     const records = this.#validRecords(reading, response);
     if (records === null) return;
     reading.offset = records.nextOffset;
     reading.fetchedEpoch = records.leaderEpoch;
-    // Moves this partition to the end of the fetch order, so that other partitions do not starve. When a response is
-    // full, the broker omits the partitions that are listed last.
-    this.#readings.delete(keyOf(reading));
-    this.#readings.set(keyOf(reading), reading);
     this.#buffer.add(reading, records);
     this.#notifyCaller();
   }
@@ -382,6 +391,7 @@ export class Fetcher {
 
   #onOutOfRange(reading: Reading): void {
     reading.wanted = this.#options.resetTo;
+    this.#onChanged(reading);
     // Backs off from the second time on, in case the new offset is out of range too.
     if (reading.failingSinceMs !== null) reading.retries.postpone();
     this.#troubles.onFailure(reading, `${keyOf(reading)}: the offset ${reading.offset} is out of range`);
@@ -389,6 +399,11 @@ export class Fetcher {
 
   #onRefusal(reading: Reading, response: PartitionError | undefined): void {
     this.#troubles.onRefusal(reading, response, this.#readings.values());
+    this.#loseLeader(reading);
+  }
+
+  #loseLeader(reading: Reading): void {
+    this.#onChanged(reading);
     reading.loseLeader();
     this.#ensureFetching(reading);
   }
@@ -397,6 +412,7 @@ export class Fetcher {
   #continueAt(reading: Reading, to: number): void {
     const from = reading.offset;
     reading.offset = to;
+    this.#onChanged(reading);
     reading.lastFetchedEpoch = reading.fetchedEpoch = -1;
     if (from === UNKNOWN_OFFSET) {
       reading.takenTopicId = reading.topicId;

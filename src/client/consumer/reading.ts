@@ -45,7 +45,9 @@ export class Reading implements FetchPlace {
   lastFetchedEpoch = -1;
   /** The epoch of the last fetched batch. */
   fetchedEpoch = -1;
-  /** When the partition was last in a request, on the monotonic clock. */
+  /** The last stable offset in the last response that listed the partition; -1 if it is unknown. */
+  lastStableOffset = -1;
+  /** When a pending partition was last fetched, on the monotonic clock. */
   askedMs = -Infinity;
   /** Since when every attempt has failed, on the monotonic clock; null after a success. */
   failingSinceMs: number | null = null;

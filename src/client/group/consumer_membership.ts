@@ -211,11 +211,13 @@ export class ConsumerMembership implements GroupMembership {
    */
   async #take(assigned: readonly AssignedTopic[], losses: number): Promise<boolean> {
     const { cluster, onAttention } = this.#parts;
-    const nameOf = (id: string) =>
-      this.#target.names.get(id) ?? this.#topics().find((topic) => cluster.known(topic)?.topicId === id);
+    const cachedNames = () => new Map(this.#topics().map((topic) => [cluster.known(topic)?.topicId, topic]));
+    let names = cachedNames();
+    const nameOf = (id: string) => this.#target.names.get(id) ?? names.get(id);
     if (!assigned.every(({ topicId }) => nameOf(topicId) !== undefined)) {
       cluster.askAnother();
       await cluster.refresh(this.#topics());
+      names = cachedNames();
     }
     if (losses !== this.losses) return false;
     const known = assigned.filter(({ topicId, partitions }) => partitions.length > 0 && nameOf(topicId));

@@ -2,7 +2,7 @@
 
 import type { Long } from "../../core/bytes/long.ts";
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
-import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
 import { offsetCommit } from "../../protocol/messages/08_offset_commit.ts";
 import { offsetFetch } from "../../protocol/messages/09_offset_fetch.ts";
 import type { Decoded } from "../../protocol/schema.ts";
@@ -186,11 +186,13 @@ export async function fetchOffsetsOnce(
   return offsetsIn(group.topics);
 }
 
+/** Keeps each response small enough to be built and decoded without delaying other work. */
+const GROUPS_PER_REQUEST = 100;
+
 /**
- * Fetches the committed offsets of several groups with the same coordinator, in one request (KIP-709). A group with a
- * permanent error gets an empty list.
+ * Fetches the committed offsets of several groups with the same coordinator, in few requests (KIP-709).
  *
- * The result omits a group with a temporary error. It omits all groups if the broker is too old for this request. Call
+ * The result omits a group with an error. It omits all groups if the broker is too old for this request. Call
  * {@link fetchOffsets} for each omitted group.
  */
 export async function fetchOffsetsOfGroups(
@@ -198,18 +200,18 @@ export async function fetchOffsetsOfGroups(
   coordinator: number,
   groupIds: readonly string[],
 ): Promise<Map<string, CommittedOffset[]>> {
-  const request = {
-    groupId: "",
-    topics: null,
-    groups: groupIds.map((groupId) => ({ groupId, topics: null })),
-  };
-  const { groups = [] } = await cluster.send(coordinator, offsetFetch, request, { version: FETCH_VERSION });
-  return new Map(
-    groups.filter(({ errorCode }) => !errorInfo(errorCode).retriable).map(({ groupId, topics }) => [
-      groupId,
-      offsetsIn(topics).filter(({ errorCode, offset }) => errorCode === ErrorCode.NONE && offset >= 0),
-    ]),
-  );
+  const found = new Map<string, CommittedOffset[]>();
+  for (let at = 0; at < groupIds.length; at += GROUPS_PER_REQUEST) {
+    const asked = groupIds.slice(at, at + GROUPS_PER_REQUEST).map((groupId) => ({ groupId, topics: null }));
+    const request = { groupId: "", topics: null, groups: asked };
+    const { groups = [] } = await cluster.send(coordinator, offsetFetch, request, { version: FETCH_VERSION });
+    for (const group of groups) {
+      const offsets = offsetsIn(group.topics);
+      if ([group, ...offsets].some(({ errorCode }) => errorCode !== ErrorCode.NONE)) continue;
+      found.set(group.groupId, offsets.filter(({ offset }) => offset >= 0));
+    }
+  }
+  return found;
 }
 
 function offsetsIn(

@@ -98,12 +98,13 @@ export function responsesIn(
   response: Decoded<typeof produce.response> | null,
   parts: readonly Part[],
 ): (BatchResponse | null)[] {
+  if (response === null) return parts.map(() => noResponse);
+  const byTopic = new Map(response.responses.map(({ name, topicId, partitionResponses }) => [
+    topicId === ZERO_UUID ? name : topicId,
+    new Map(partitionResponses.map((one) => [one.index, one])),
+  ]));
   return parts.map(({ queue: { topicId }, batch }) => {
-    if (response === null) return noResponse;
-    const topic = response.responses.find((one) =>
-      one.name === batch.topic || (one.topicId === topicId && one.topicId !== ZERO_UUID)
-    );
-    const result = topic?.partitionResponses.find((one) => one.index === batch.partition);
+    const result = (byTopic.get(topicId) ?? byTopic.get(batch.topic))?.get(batch.partition);
     if (result === undefined) return null;
     const { errorCode, errorMessage, baseOffset, logAppendTimeMs, recordErrors } = result;
     return {

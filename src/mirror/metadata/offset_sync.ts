@@ -25,6 +25,7 @@ import { isRecreated, type MirrorContext } from "../context.ts";
 import { lazily } from "../../core/work/lazily.ts";
 import { noticeOf, type Severity, type SyncResult } from "./notices.ts";
 import { StartOffsetSync } from "./start_offsets.ts";
+import { unchangedGroups } from "./unchanged_groups.ts";
 
 const GROUPS_AT_ONCE = 16;
 const HAS_MEMBERS: readonly number[] = [ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.NON_EMPTY_GROUP];
@@ -87,15 +88,22 @@ export class OffsetSync {
       raised: [],
       notify,
     };
+    // A promotion also checks each group's members and open transactions.
+    const unchanged = await unchangedGroups(isFinal ? [] : groups, { ...pass, local: this.#local });
+    for (const offsets of unchanged.values()) {
+      for (const one of offsets) onLocalCommit(pass, keyOf(one), Number(one.offset));
+    }
     const runs = new LimitedRuns(GROUPS_AT_ONCE);
     const haveOffsets = await Promise.all(
       groups.map((group) =>
-        runs.run(() => this.#copyGroup(group, pass)).catch((error) => {
-          const isDenied = error instanceof BrokerError && error.code === GROUP_NOT_AUTHORIZED;
-          const reason = isDenied ? NOT_AUTHORIZED : withCause("its offsets are not copied", error);
-          notify(isDenied ? "skipped" : "pending", { name: group.groupId, topic: null, reason });
-          return false;
-        })
+        unchanged.has(group.groupId)
+          ? unchanged.get(group.groupId)!.length > 0
+          : runs.run(() => this.#copyGroup(group, pass)).catch((error) => {
+            const isDenied = error instanceof BrokerError && error.code === GROUP_NOT_AUTHORIZED;
+            const reason = isDenied ? NOT_AUTHORIZED : withCause("its offsets are not copied", error);
+            notify(isDenied ? "skipped" : "pending", { name: group.groupId, topic: null, reason });
+            return false;
+          })
       ),
     );
     await reportOffsetsBeyondEnd(pass);
@@ -160,7 +168,6 @@ export class OffsetSync {
     const local = new Map((await committedOrNone(admin, protocolType)).map((one) => [keyOf(one), one]));
     // Commits alone give a consumer group no protocol type; its first member does.
     const hasHadMembers = lazily(async () => (await admin.describe()).protocolType !== "");
-    const mirroring = this.#mirror.mirroringTopics();
     const commits = [];
     for (const committed of offsets) {
       const { topic, partition, metadata, lag } = committed;
@@ -179,13 +186,12 @@ export class OffsetSync {
       }
       const current = local.get(key);
       // The commit below may be refused, so a higher offset counts only in the next pass.
-      const lowest = Math.min(offset, Number(current?.offset ?? range.from));
-      pass.lowestCommits.set(key, Math.min(lowest, pass.lowestCommits.get(key) ?? Infinity));
+      onLocalCommit(pass, key, Math.min(offset, Number(current?.offset ?? range.from)));
       if (current?.offset === offset && current.metadata === metadata) continue;
       if (current !== undefined && current.offset > offset && await hasHadMembers()) {
         const reason = "its offsets in this cluster are ahead of the source's, and are kept";
         pass.notify("note", { name, topic, reason });
-      } else if (mirroring.has(topic)) commits.push({ topic, partition, offset, metadata });
+      } else if (this.#mirror.isMirroring(topic)) commits.push({ topic, partition, offset, metadata });
     }
     if (commits.length === 0 || !this.#mirror.isRunning) return;
     const results = await admin.commit(commits, protocolType);
@@ -200,6 +206,10 @@ export class OffsetSync {
       mustSucceed("cannot commit its offsets in this cluster", result);
     }
   }
+}
+
+function onLocalCommit({ lowestCommits }: Pass, key: string, offset: number): void {
+  lowestCommits.set(key, Math.min(offset, lowestCommits.get(key) ?? Infinity));
 }
 
 /** The stored start offset of a share group trails its progress, but a lag of 0 shows that all records are finished. */

@@ -64,9 +64,10 @@ export async function findTopics(
   { names, broker }: { readonly names: readonly string[]; readonly broker: MirrorBroker },
 ): Promise<{ readonly topics: SourceTopic[]; readonly notices: MirrorNotice[] }> {
   const { image } = broker.metadata;
+  const listed = new Set(names);
   const notices = await unlistedTopics(
     source,
-    patterns.filter((one) => !one.includes("*") && !names.includes(one) && !mirrorsOf(image).topic.has(one)),
+    patterns.filter((one) => !one.includes("*") && !listed.has(one) && !mirrorsOf(image).topic.has(one)),
   );
   const wanted: TopicMetadata[] = [];
   for (const name of names.toSorted()) {
@@ -98,8 +99,9 @@ export async function findTopics(
 async function unlistedTopics(source: Cluster, names: readonly string[]): Promise<MirrorNotice[]> {
   if (names.length === 0) return [];
   const { topics } = await source.refresh(names);
+  const errorCodes = new Map(topics.map(({ name, errorCode }) => [name, errorCode]));
   return names.map((name) => {
-    switch (topics.find((topic) => topic.name === name)?.errorCode) {
+    switch (errorCodes.get(name)) {
       case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
         return topicNotice("note", { name, reason: "the source has no such topic" });
       case ErrorCode.TOPIC_AUTHORIZATION_FAILED:
@@ -124,8 +126,9 @@ async function withConfigs(
     resources: topics.map(({ name }) => ({ resourceType, resourceName: name, configurationKeys: null })),
   });
   const defaults = new Map(describeTopic(broker.config, new Map()).map(({ name, value }) => [name, value]));
+  const byName = new Map(results.map((one) => [one.resourceName, one]));
   return topics.flatMap((topic) => {
-    const result = results.find(({ resourceName }) => resourceName === topic.name);
+    const result = byName.get(topic.name);
     if (result?.errorCode !== ErrorCode.NONE) {
       const action = "cannot read its configs at the source, which needs the permission DESCRIBE_CONFIGS";
       const { message } = new BrokerError(action, result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
@@ -136,7 +139,7 @@ async function withConfigs(
     for (const { name, value: given, configSource } of result.configs) {
       const value = name === "delete.retention.ms" && given === "-1" ? THOUSAND_YEARS_MS : given;
       const differs = INHERITED_CONFIGS.has(name) && value !== defaults.get(name);
-      if (value === null || LOCAL_CONFIG.test(name) || !(configSource === ConfigSource.topic || differs)) {
+      if (value === null || !(configSource === ConfigSource.topic || differs) || LOCAL_CONFIG.test(name)) {
         continue;
       }
       const problem = validateTopicSettings(new Map([[name, value]]));

@@ -415,7 +415,8 @@ export class GroupConsumer implements RecordSource {
     if (losses !== this.#lossesSeen) await this.#lose();
     this.#lossesSeen = losses;
     // The group leader may be any client, and may assign topics that this member does not subscribe to.
-    const assigned = new Map([...joined.assigned].filter(([topic]) => this.#topics.includes(topic)));
+    const subscribed = new Set(this.#topics);
+    const assigned = new Map([...joined.assigned].filter(([topic]) => subscribed.has(topic)));
     const added = minus(assigned, this.#owned);
     if (isFirst || added.size > 0) await this.#refreshTopics();
     this.#failingSinceMs = null;
