@@ -270,13 +270,15 @@ function stepRequest(state: GroupShardState, event: GroupRequest): void {
     case "describeGroups":
       return stepDescribeGroups(state, event);
     case "consumerHeartbeat":
-      return state.defer(event.request.groupId, event) ? undefined : stepConsumerHeartbeat(state, event);
+      if (state.defer(event.request.groupId, event)) return;
+      return state.runInSlices(event.request.groupId, event, () => stepConsumerHeartbeat(state, event));
     case "describeConsumerGroups":
       return stepDescribeConsumerGroups(state, event);
     case "describeShareGroup":
       return stepDescribeShareGroup(state, event);
     case "shareHeartbeat":
-      return state.defer(event.groupId, event) ? undefined : stepShareHeartbeat(state, event);
+      if (state.defer(event.groupId, event)) return;
+      return state.runInSlices(event.groupId, event, () => stepShareHeartbeat(state, event));
     case "streamsHeartbeat":
       if (state.defer(event.request.groupId, event)) return;
       return state.runInSlices(event.request.groupId, event, () => stepStreamsHeartbeat(state, event));

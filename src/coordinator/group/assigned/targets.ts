@@ -37,8 +37,9 @@ export function hashOf(names: ReadonlySet<string>, topics: TopicsImage): Long {
     const topic = topics.byName.get(name);
     if (topic === undefined) continue;
     count++;
-    for (const char of `${name} ${topic.id} ${topic.partitions.length} `) {
-      low = (low ^ char.charCodeAt(0)) >>> 0;
+    const text = `${name} ${topic.id} ${topic.partitions.length} `;
+    for (let at = 0; at < text.length; at++) {
+      low = (low ^ text.charCodeAt(at)) >>> 0;
       // Multiplies the 64-bit hash by the FNV prime 0x100000001b3. The hash is kept as two 32-bit numbers, `high` and
       // `low`.
       const product = low * 0x1b3;

@@ -10,7 +10,7 @@ import type { MemberTimer } from "../assigned/assigned_group.ts";
 import { type Commit, type Group, type RetentionStart, sinceCommit } from "../group.ts";
 import { groupTombstone } from "../records.ts";
 import type { ShareGroup } from "../share/share_group.ts";
-import { subscribedTopicsOf } from "./subscription.ts";
+import { hasSameTopics, subscribedTopicsOf } from "./subscription.ts";
 import type { ClassicGroupState, GroupRecord, Token } from "../types.ts";
 import { validateClassicCommit } from "./validate.ts";
 
@@ -118,6 +118,8 @@ export class ClassicGroup implements Group {
   readonly protocolSupport = new Map<string, number>();
   /** The sum of {@link leastBytesOf} for all members: the minimum size of their metadata, in bytes. */
   leastMetadataBytes = 0;
+  /** The {@link leastMetadataBytes} that have left no room for the assignments, and the size limit at that time. */
+  overflow: { readonly metadataBytes: number; readonly maxRecordBytes: number } | null = null;
   /** The topics that the members subscribe to; null if the broker cannot read the subscriptions. */
   subscribedTopics: ReadonlySet<string> | null = null;
   /** Set while a previously empty group prepares its first generation. */
@@ -270,8 +272,12 @@ export class ClassicGroup implements Group {
     this.subscribedTopics = null;
     if (!this.usesConsumerProtocol) return;
     const topics = new Set<string>();
+    let previous: Uint8Array | null = null;
     for (const member of this.members.values()) {
-      const subscribed = subscribedTopicsOf(this.metadataOf(member));
+      const metadata = this.metadataOf(member);
+      if (previous !== null && hasSameTopics(metadata, previous)) continue;
+      previous = metadata;
+      const subscribed = subscribedTopicsOf(metadata);
       if (subscribed === null) return;
       for (const topic of subscribed) topics.add(topic);
     }

@@ -32,6 +32,7 @@ import {
   rebalanceOrCompleteJoin,
 } from "./rebalance.ts";
 import type { GroupShardState } from "../shard_state.ts";
+import { overflowsAgain } from "./record_size.ts";
 import { replaceStaticMember } from "./static_member.ts";
 import type { GroupRequestContext, RequestOf } from "../types.ts";
 import { validateMember } from "./validate.ts";
@@ -152,6 +153,7 @@ function makeRoomInRecord(
   group: ClassicGroup,
   { existing, bytes }: { readonly existing: Member | undefined; readonly bytes: number },
 ): boolean {
+  if (existing === undefined && overflowsAgain(shard, group, bytes)) return false;
   const { maxRecordBytes } = shard.config;
   const ofExisting = leastBytesOf(existing?.protocols ?? []);
   if (group.leastMetadataBytes - ofExisting + bytes <= maxRecordBytes) return true;

@@ -5,6 +5,7 @@
  */
 
 import { ByteReader } from "../../../core/bytes/bytes.ts";
+import { isSameList } from "../../../core/collections/lists.ts";
 import { DecodeError } from "../../../core/errors.ts";
 
 /** Returns the topics in a member's metadata, or null if the bytes are not a valid subscription. */
@@ -21,4 +22,12 @@ export function subscribedTopicsOf(metadata: Uint8Array): string[] | null {
     if (error instanceof DecodeError) return null;
     throw error;
   }
+}
+
+/** Whether `metadata` begins with the same topics as the valid subscription `known`. It decodes no names. */
+export function hasSameTopics(metadata: Uint8Array, known: Uint8Array): boolean {
+  const view = new DataView(known.buffer, known.byteOffset, known.byteLength);
+  let end = 6;
+  for (let count = view.getInt32(2); count > 0; count--) end += 2 + view.getInt16(end);
+  return isSameList(metadata.subarray(0, end), known.subarray(0, end));
 }

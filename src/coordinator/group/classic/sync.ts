@@ -20,6 +20,7 @@ import {
 import { groupMetadataRecord } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { RequestOf } from "../types.ts";
+import { dropSurplusMembers } from "./record_size.ts";
 import { validateGeneration } from "./validate.ts";
 
 /**
@@ -111,6 +112,11 @@ function onAssignmentsSettled(
   if (errorCode === ErrorCode.NONE) {
     shard.transition(group, "Stable", "assignments stored");
     return setAssignments(shard, group, assignments, errorCode);
+  }
+  const mayBeTooLarge =
+    appendErrorToResponse(errorCode) === appendErrorToResponse(ErrorCode.MESSAGE_TOO_LARGE);
+  if (mayBeTooLarge && dropSurplusMembers(shard, group, assignments)) {
+    return prepareRebalance(shard, group, "the assignments of all members do not fit into one record");
   }
   setAssignments(shard, group, NO_ASSIGNMENTS, appendErrorToResponse(errorCode));
   prepareRebalance(shard, group, "assignments could not be stored");

@@ -5,9 +5,9 @@
  */
 
 import type { Uuid } from "../../../core/ids.ts";
-import { isSameList } from "../../../core/collections/lists.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { sharedNames, SubscribedTopics } from "../assigned/subscriptions.ts";
 import type { MemberProtocol } from "../classic/classic_group.ts";
 import { type Commit, type Group, type RetentionStart, sinceCommit } from "../group.ts";
 import type { GroupRecord, OffsetFetchGroup } from "../types.ts";
@@ -44,16 +44,6 @@ export interface MatchedPattern {
   topicsVersion: number | null;
 }
 
-/** The topics that members subscribe to, by name or by pattern. */
-export function subscribedTopics(
-  { members, patterns }: Pick<ConsumerGroup, "members" | "patterns">,
-): ReadonlySet<string> {
-  // Members with the same subscription share one list object, so the set removes the duplicates.
-  const lists = new Set(Array.from(members.values(), ({ topicNames }) => topicNames));
-  for (const { topics } of patterns.values()) lists.add(topics);
-  return new Set([...lists].flat());
-}
-
 export class ConsumerGroup extends AssignedGroup<Uuid, ConsumerMember> implements Group {
   readonly type = "consumer";
   readonly protocolType = "consumer";
@@ -63,6 +53,7 @@ export class ConsumerGroup extends AssignedGroup<Uuid, ConsumerMember> implement
   hasPartitionMetadata = false;
   /** The topic metadata against which {@link metadataHash} was last checked. */
   seenTopics: TopicsImage | null = null;
+  readonly subscribed = new SubscribedTopics();
   readonly #owners = new Map<Uuid, Map<number, string>>();
 
   blankMember(memberId: string): ConsumerMember {
@@ -82,7 +73,9 @@ export class ConsumerGroup extends AssignedGroup<Uuid, ConsumerMember> implement
     const { memberId } = member;
     const before = this.members.get(memberId);
     if (before !== undefined) this.#disown(before);
-    const topicNames = this.sharedNames(member.topicNames);
+    const topicNames = member.topicNames === before?.topicNames
+      ? member.topicNames
+      : sharedNames(member.topicNames, this.members);
     super.setMember(topicNames === member.topicNames ? member : { ...member, topicNames });
     for (const owned of [member.revoking, member.assigned]) {
       for (const [topicId, partitions] of owned) {
@@ -91,17 +84,6 @@ export class ConsumerGroup extends AssignedGroup<Uuid, ConsumerMember> implement
         for (const partition of partitions.keys()) owners.set(partition, memberId);
       }
     }
-  }
-
-  /**
-   * Returns one shared list for all members with the same subscription, so that the subscription is processed only
-   * once.
-   */
-  sharedNames(topicNames: readonly string[]): readonly string[] {
-    for (const other of this.members.values()) {
-      if (isSameList(other.topicNames, topicNames)) return other.topicNames;
-    }
-    return topicNames;
   }
 
   override removeMember(memberId: string): void {
@@ -117,7 +99,7 @@ export class ConsumerGroup extends AssignedGroup<Uuid, ConsumerMember> implement
 
   /** Returns a predicate that says whether any member currently subscribes to a topic. */
   subscription(): (topic: string) => boolean {
-    const subscribed = subscribedTopics(this);
+    const subscribed = this.subscribed.of(this.members, this.patterns.values());
     return (topic) => subscribed.has(topic);
   }
 

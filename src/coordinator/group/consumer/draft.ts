@@ -5,20 +5,17 @@
 
 import type { Uuid } from "../../../core/ids.ts";
 import { isSameList } from "../../../core/collections/lists.ts";
+import type { PlainSteps } from "../../../core/work/steps.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
+import { joinedNames, metadataHashOf, topicIdsOf } from "../assigned/subscriptions.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { Assignment, GroupRecord } from "../types.ts";
 import { type Assignor, assignors } from "./assignment/assignors.ts";
-import {
-  type ConsumerGroup,
-  type ConsumerMember,
-  type MatchedPattern,
-  subscribedTopics,
-} from "./consumer_group.ts";
+import type { ConsumerGroup, ConsumerMember, MatchedPattern } from "./consumer_group.ts";
 import { groupRecord, patternRecord, targetRecord, targetsRecord } from "./records/records.ts";
 import { patternTombstone } from "./records/tombstones.ts";
 import { NO_PARTITIONS } from "../assigned/member.ts";
-import { hashOf, isAssignmentDue, sameAssignment } from "../assigned/targets.ts";
+import { isAssignmentDue, sameAssignment } from "../assigned/targets.ts";
 
 export class Draft {
   readonly group: ConsumerGroup;
@@ -32,8 +29,6 @@ export class Draft {
   readonly #topics: TopicsImage;
   /** The new target assignments by member id. They override the group's committed ones. */
   readonly #targets = new Map<string, Assignment>();
-  /** Caches the results of {@link topicIdsOf}, keyed by topic names and pattern. */
-  readonly #topicIds = new Map<readonly string[], Map<string, ReadonlySet<Uuid>>>();
 
   constructor(
     shard: GroupShardState,
@@ -73,9 +68,9 @@ export class Draft {
     for (const [pattern, topics] of matches) {
       if (pattern === "" || !used.has(pattern)) continue;
       const before = this.patterns.get(pattern)?.topics;
+      if (before !== undefined && isSameList(before, topics)) continue;
       const matched = { topics, timestampMs: this.#shard.now.wallMs, topicsVersion: null };
       this.patterns.set(pattern, matched);
-      if (before !== undefined && isSameList(before, topics)) continue;
       isNew = true;
       this.records.push(patternRecord(groupId, pattern, matched));
     }
@@ -93,7 +88,7 @@ export class Draft {
    */
   advance(isChanged: boolean): void {
     const { group } = this;
-    const hash = hashOf(subscribedTopics(this), this.#topics);
+    const hash = metadataHashOf(this.#topics, group.subscribed.of(this.members, this.patterns.values()));
     if (!isChanged && hash === group.metadataHash) return;
     this.epoch++;
     this.records.push(groupRecord(group.groupId, this.epoch, hash));
@@ -102,7 +97,7 @@ export class Draft {
   }
 
   /** Computes a new target assignment if the group epoch has advanced and the assignment interval has passed. */
-  assign(): void {
+  *assign(): PlainSteps<void> {
     const { group, epoch, members } = this;
     const { groupId } = group;
     if (this.assignmentEpoch >= epoch) return;
@@ -114,7 +109,10 @@ export class Draft {
       topicIds: this.topicIdsOf(member),
       before: this.targetOf(member.memberId),
     }));
-    const targets = this.#assignor()(subscribers, (id) => this.#topics.byId.get(id)?.partitions.length ?? 0);
+    const targets = yield* this.#assignor()(
+      subscribers,
+      (id) => this.#topics.byId.get(id)?.partitions.length ?? 0,
+    );
     for (const [memberId, target] of targets) {
       const before = this.group.targets.get(memberId);
       this.#targets.set(memberId, target);
@@ -130,19 +128,7 @@ export class Draft {
    * patterns must be matched before this call.
    */
   topicIdsOf({ topicNames, pattern }: ConsumerMember): ReadonlySet<Uuid> {
-    const byPattern = this.#topicIds.get(topicNames) ?? new Map<string, ReadonlySet<Uuid>>();
-    this.#topicIds.set(topicNames, byPattern);
-    const known = byPattern.get(pattern);
-    if (known !== undefined) return known;
-    const ids = new Set<Uuid>();
-    byPattern.set(pattern, ids);
-    for (const names of [topicNames, this.patterns.get(pattern)?.topics ?? []]) {
-      for (const name of names) {
-        const topic = this.#topics.byName.get(name);
-        if (topic !== undefined) ids.add(topic.id);
-      }
-    }
-    return ids;
+    return topicIdsOf(this.#topics, joinedNames(topicNames, this.patterns.get(pattern)?.topics ?? []));
   }
 
   /**

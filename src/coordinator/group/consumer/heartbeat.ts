@@ -4,9 +4,11 @@
  * group's next step wait until these records are committed.
  */
 
+import type { PlainSteps } from "../../../core/work/steps.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { ConsumerGroupHeartbeatResponse } from "../../../protocol/messages/68_consumer_group_heartbeat.ts";
 import { appendErrorToResponse } from "../../append_error.ts";
+import { subscriptionOf } from "../assigned/subscriptions.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { ConsumerHeartbeat } from "../types.ts";
 import { AWAY_EPOCH, awayMember, type Owned, sameOwned, withHeartbeat } from "../assigned/member.ts";
@@ -16,10 +18,10 @@ import { currentRecord } from "./records/records.ts";
 import { isRefusal, type Refusal } from "../../refusal.ts";
 import { keepAlive } from "../assigned/timers.ts";
 import { removeMembers } from "./removal.ts";
-import { planStep, subscriptionOf } from "./step.ts";
+import { planStep } from "./step.ts";
 import { leftBy } from "../activity/departures.ts";
 
-export function stepConsumerHeartbeat(shard: GroupShardState, event: ConsumerHeartbeat): void {
+export function* stepConsumerHeartbeat(shard: GroupShardState, event: ConsumerHeartbeat): PlainSteps<void> {
   const { token, request } = event;
   const { topics } = shard;
   if (topics === null) return shard.reply(token, heartbeatError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS));
@@ -28,7 +30,12 @@ export function stepConsumerHeartbeat(shard: GroupShardState, event: ConsumerHea
   if (isRefusal(admitted)) return shard.reply(token, refused(admitted));
   const updated = updatedFrom(admitted, event);
   const { topicPartitions: held } = request;
-  const { records, member } = planStep(shard, admitted, { updated, held, topics, matches: event.matches });
+  const { records, member } = yield* planStep(shard, admitted, {
+    updated,
+    held,
+    topics,
+    matches: event.matches,
+  });
   const { groupId } = request;
   const isFullRequest = request.rebalanceTimeoutMs !== -1 && request.topicPartitions !== null &&
     (request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null);

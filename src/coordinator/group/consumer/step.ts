@@ -4,8 +4,7 @@
  * changed: the caller writes the returned records.
  */
 
-import { finish } from "../../../core/work/steps.ts";
-import { isSameList } from "../../../core/collections/lists.ts";
+import type { PlainSteps } from "../../../core/work/steps.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { GroupRecord } from "../types.ts";
@@ -29,11 +28,11 @@ export interface MemberUpdate {
 }
 
 /** Computes a member's next state after a heartbeat, and the records that store it. */
-export function planStep(
+export function* planStep(
   shard: GroupShardState,
   { group, member: before, isNew, replaces, begins }: Admitted,
   { updated, held, topics, matches }: MemberUpdate,
-): { readonly records: readonly GroupRecord[]; readonly member: ConsumerMember } {
+): PlainSteps<{ readonly records: readonly GroupRecord[]; readonly member: ConsumerMember }> {
   const { groupId } = group;
   const isUnchanged = updated === before && !isNew && matches.size === 0 && group.seenTopics === topics &&
     group.assignmentEpoch >= group.epoch;
@@ -57,27 +56,15 @@ export function planStep(
   const isNewAssignor =
     preferredAssignor(group.members.values()) !== preferredAssignor(draft.members.values());
   draft.advance(isNewSubscription || hasNewMatches || isNewAssignor);
-  draft.assign();
-  const member = finish(reconcile(updated, {
+  yield* draft.assign();
+  const member = yield* reconcile(updated, {
     epoch: draft.assignmentEpoch,
     target: draft.targetOf(updated.memberId),
     keys: draft.topicIdsOf(updated),
     isNewSubscription,
     held: held && heldOf(held),
     isOwned: (topicId, partition) => group.ownerOf(topicId, partition) !== undefined,
-  }));
+  });
   if (member !== updated || isNew) records.push(currentRecord(groupId, member));
   return { records, member };
-}
-
-/**
- * Returns a member's subscribed topic names, sorted and without duplicates. If any member already has an equal list,
- * that list is reused.
- */
-export function subscriptionOf(
-  names: readonly string[],
-  { group, member }: Pick<Admitted, "group" | "member">,
-): readonly string[] {
-  const wanted = [...new Set(names)].sort();
-  return isSameList(wanted, member.topicNames) ? member.topicNames : group.sharedNames(wanted);
 }

@@ -4,11 +4,13 @@
  * - The members' partition counts differ by at most one.
  * - Members keep their partitions where the first two rules allow it.
  *
- * If subscriptions differ, each topic is assigned separately.
+ * If subscriptions differ, the rules apply to each set of topics that have the same subscribers.
  */
 
 import type { Uuid } from "../../../core/ids.ts";
 import { addTo } from "../../../core/collections/lists.ts";
+import type { PlainSteps } from "../../../core/work/steps.ts";
+import { subscribersByTopic } from "../assigned/subscriptions.ts";
 import type { Assignment } from "../types.ts";
 
 export interface Subscriber {
@@ -30,27 +32,28 @@ interface MemberAssignment {
 }
 
 /** Assigns the `assignable` partitions to `members`. Returns the assignments by member id. */
-export function assignShares(
+export function* assignShares(
   members: readonly Subscriber[],
   assignable: Assignment,
-): Map<string, Assignment> {
+): PlainSteps<Map<string, Assignment>> {
   const result = new Map(members.map(({ memberId }) => [memberId, new Map<Uuid, number[]>()]));
-  const topics = [...assignable].filter(([topicId]) => members.some(({ topicIds }) => topicIds.has(topicId)));
-  const isUniform = members.every(({ topicIds }) => topics.every(([topicId]) => topicIds.has(topicId)));
-  const shares = isUniform
-    ? spread(members, topics)
-    : topics.flatMap((topic) => spread(members.filter(({ topicIds }) => topicIds.has(topic[0])), [topic]));
-  for (const { member, slots } of shares) {
-    const sorted = [...slots].sort((one, other) => one.partition - other.partition);
-    for (const { topicId, partition } of sorted) addTo(result.get(member.memberId)!, topicId, partition);
+  const byTopic = yield* subscribersByTopic(members, ({ topicIds }) => topicIds);
+  for (const [subscribers, topics] of Map.groupBy(assignable, ([topicId]) => byTopic.get(topicId))) {
+    if (subscribers === undefined) continue;
+    for (const { member, slots } of yield* spread(subscribers, topics)) {
+      const sorted = [...slots].sort((one, other) => one.partition - other.partition);
+      for (const { topicId, partition } of sorted) {
+        yield addTo(result.get(member.memberId)!, topicId, partition);
+      }
+    }
   }
   return result;
 }
 
-function spread(
+function* spread(
   members: readonly Subscriber[],
   topics: readonly (readonly [Uuid, readonly number[]])[],
-): MemberAssignment[] {
+): PlainSteps<MemberAssignment[]> {
   const byTopic = new Map(topics.map(([topicId, partitions]) => [
     topicId,
     new Map(partitions.map((partition): [number, Slot] => [partition, { topicId, partition, holders: 0 }])),
@@ -59,12 +62,18 @@ function spread(
   if (slots.length === 0) return [];
   const membersPerPartition = Math.ceil(members.length / slots.length);
   const total = membersPerPartition * slots.length;
-  const owned = members.map((member) => ({
-    member,
-    had: [...member.before].flatMap(([topicId, partitions]) =>
-      partitions.flatMap((partition) => byTopic.get(topicId)?.get(partition) ?? [])
-    ),
-  }));
+  const owned: { member: Subscriber; had: Slot[] }[] = [];
+  for (const member of members) {
+    const had: Slot[] = [];
+    for (const topicId of (member.before.size <= byTopic.size ? member.before : byTopic).keys()) {
+      yield;
+      for (const partition of member.before.get(topicId) ?? []) {
+        const slot = byTopic.get(topicId)?.get(partition);
+        if (slot !== undefined) had.push(slot);
+      }
+    }
+    owned.push({ member, had });
+  }
   // If the partitions cannot be divided evenly, some members get one extra partition. These are the members that had
   // the most partitions in the previous assignment.
   const shares = owned.sort((one, other) => other.had.length - one.had.length).map(
@@ -80,6 +89,7 @@ function spread(
   let open = shares.filter(hasRoom);
   for (const slot of slots) {
     while (slot.holders < membersPerPartition) {
+      yield;
       const taker = open.find((share) => !share.slots.has(slot));
       if (taker === undefined) swap(shares, open[0]!, slot);
       else give(taker, slot);

@@ -8,13 +8,14 @@
  */
 
 import type { Uuid } from "../../../core/ids.ts";
-import { isSameList } from "../../../core/collections/lists.ts";
+import type { PlainSteps } from "../../../core/work/steps.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { ShareGroupHeartbeatRequest } from "../../../protocol/messages/76_share_group_heartbeat.ts";
+import { metadataHashOf, subscriptionOf, topicIdsOf } from "../assigned/subscriptions.ts";
 import type { GroupTimer } from "../classic/classic_group.ts";
 import { NO_PARTITIONS } from "../assigned/member.ts";
-import { hashOf, isAssignmentDue, sameAssignment } from "../assigned/targets.ts";
+import { isAssignmentDue, sameAssignment } from "../assigned/targets.ts";
 import { heartbeatError } from "../consumer/heartbeat.ts";
 import { isRefusal, type Refusal, refuse } from "../../refusal.ts";
 import { RETRY_MS } from "../assigned/timers.ts";
@@ -24,14 +25,14 @@ import type { GroupShardState } from "../shard_state.ts";
 import type { Assignment, RequestOf } from "../types.ts";
 import { assignShares } from "./assignor.ts";
 import { listOf, memberTombstones, type ShareGroupRecord } from "./records.ts";
-import { blankMember, type ShareGroup, type ShareMember, topicNamesOf } from "./share_group.ts";
+import { blankMember, type ShareGroup, type ShareMember } from "./share_group.ts";
 import { findShareGroup, missingPartitions, startInitializing, writeChange } from "./state_changes.ts";
 import type { ShareHeartbeatResponse, StateWork } from "./types.ts";
 import { leftBy, sessionExpired } from "../activity/departures.ts";
 
 type Heartbeat = RequestOf<"shareHeartbeat">;
 
-export function stepShareHeartbeat(shard: GroupShardState, event: Heartbeat): void {
+export function* stepShareHeartbeat(shard: GroupShardState, event: Heartbeat): PlainSteps<void> {
   const { token, request, groupId } = event;
   const { memberId, memberEpoch } = request;
   const missing = memberEpoch < 0
@@ -40,7 +41,7 @@ export function stepShareHeartbeat(shard: GroupShardState, event: Heartbeat): vo
   const group = findShareGroup(shard, groupId, { creates: memberEpoch === 0, missing });
   const member = isRefusal(group) ? group : admit(shard, group, request);
   if (isRefusal(member)) return shard.reply(token, heartbeatError(member.errorCode, member.errorMessage));
-  if (memberEpoch >= 0) return stay(shard, group as ShareGroup, member, event);
+  if (memberEpoch >= 0) return yield* stay(shard, group as ShareGroup, member, event);
   const left = { errorCode: ErrorCode.NONE, memberId, memberEpoch, heartbeatIntervalMs: 0 };
   shard.activity.departures.set(member, leftBy(member, event.context));
   removeShareMembers(
@@ -92,20 +93,25 @@ interface Plan {
   readonly initialize?: StateWork;
 }
 
-function stay(shard: GroupShardState, group: ShareGroup, before: ShareMember, event: Heartbeat): void {
+function* stay(
+  shard: GroupShardState,
+  group: ShareGroup,
+  before: ShareMember,
+  event: Heartbeat,
+): PlainSteps<void> {
   const { token, groupId, request } = event;
   const { memberId } = before;
   const key = { groupId, memberId };
   const records: ShareGroupRecord[] = [];
-  const member = updatedFrom(before, event);
+  const member = updatedFrom(group, before, event);
   if (member !== before) {
     const { rackId, clientId, clientHost, topicNames } = member;
     const value = { rackId, clientId, clientHost, subscribedTopicNames: [...topicNames] };
     records.push({ type: "shareMember", key, value });
   }
   const isUnchanged = member === before && group.settledTopics === shard.topics;
-  const plan: Plan = isUnchanged ? group : planGroup(shard, group, member, records);
-  const topicIds = topicIdsOf(member, shard.topics!);
+  const plan: Plan = isUnchanged ? group : yield* planGroup(shard, group, member, records);
+  const topicIds = topicIdsOf(shard.topics!, member.topicNames);
   const assigned = new Map(
     [...plan.targets.get(memberId) ?? []].filter(([topicId]) => topicIds.has(topicId)),
   );
@@ -136,13 +142,12 @@ function stay(shard: GroupShardState, group: ShareGroup, before: ShareMember, ev
 
 /** Returns the member updated from its heartbeat, or the same object if nothing has changed. */
 function updatedFrom(
+  group: ShareGroup,
   member: ShareMember,
   { request, context: { clientId, clientHost } }: Heartbeat,
 ): ShareMember {
-  const names = request.subscribedTopicNames === null
-    ? null
-    : [...new Set(request.subscribedTopicNames)].sort();
-  const topicNames = names === null || isSameList(names, member.topicNames) ? member.topicNames : names;
+  const names = request.subscribedTopicNames;
+  const topicNames = names === null ? member.topicNames : subscriptionOf(names, { group, member });
   const fields = { rackId: request.rackId ?? member.rackId, clientId, clientHost, topicNames };
   const keys = Object.keys(fields) as (keyof typeof fields)[];
   return keys.every((key) => fields[key] === member[key]) ? member : { ...member, ...fields };
@@ -152,18 +157,18 @@ function updatedFrom(
  * Brings a share group up to date after a heartbeat. As needed, it bumps the group epoch, computes a new assignment and
  * starts initializing partitions. Adds the resulting records to `records`.
  */
-function planGroup(
+function* planGroup(
   shard: GroupShardState,
   group: ShareGroup,
   member: ShareMember,
   records: ShareGroupRecord[],
-): Plan {
+): PlainSteps<Plan> {
   const { groupId } = group;
   const topics = shard.topics!;
   const { wallMs } = shard.now;
   const members = new Map(group.members).set(member.memberId, member);
-  const names = topicNamesOf(members);
-  const metadataHash = hashOf(names, topics);
+  const names = group.subscribed.of(members);
+  const metadataHash = metadataHashOf(topics, names);
   const initialized = group.partitions?.initialized ?? NO_PARTITIONS;
   const isChanged = member.topicNames !== group.members.get(member.memberId)?.topicNames ||
     metadataHash !== group.metadataHash ||
@@ -174,10 +179,10 @@ function planGroup(
   if (group.assignmentEpoch < epoch && isAssignmentDue(group, wallMs, shard.config.share)) {
     const subscribers = Array.from(members.values(), (one) => ({
       memberId: one.memberId,
-      topicIds: topicIdsOf(one, topics),
+      topicIds: topicIdsOf(topics, one.topicNames),
       before: group.targets.get(one.memberId) ?? NO_PARTITIONS,
     }));
-    plan = { assignmentEpoch: epoch, targets: assignShares(subscribers, initialized) };
+    plan = { assignmentEpoch: epoch, targets: yield* assignShares(subscribers, initialized) };
     for (const [memberId, target] of plan.targets) {
       const before = group.targets.get(memberId);
       if (before !== undefined && sameAssignment(before, target)) continue;
@@ -207,15 +212,18 @@ function hasUnassigned(
   names: ReadonlySet<string>,
   topics: TopicsImage,
 ): boolean {
-  return [...partitions?.initialized ?? []].some(([topicId, initialized]) => {
-    if (!names.has(topics.byId.get(topicId)?.name ?? "")) return false;
-    const assigned = new Set([...targets.values()].flatMap((target) => target.get(topicId) ?? []));
-    return initialized.some((partition) => !assigned.has(partition));
-  });
-}
-
-function topicIdsOf({ topicNames }: ShareMember, topics: TopicsImage): Set<Uuid> {
-  return new Set(topicNames.flatMap((name) => topics.byName.get(name)?.id ?? []));
+  const assigned = new Map<Uuid, Set<number>>();
+  for (const target of targets.values()) {
+    for (const [topicId, indexes] of target) {
+      const ofTopic = assigned.get(topicId) ?? new Set();
+      assigned.set(topicId, ofTopic);
+      for (const index of indexes) ofTopic.add(index);
+    }
+  }
+  return [...partitions?.initialized ?? []].some(([topicId, initialized]) =>
+    initialized.some((partition) => !assigned.get(topicId)?.has(partition)) &&
+    names.has(topics.byId.get(topicId)?.name ?? "")
+  );
 }
 
 /** Removes members. Their partitions are reassigned at the next heartbeat of a remaining member. */
@@ -230,7 +238,7 @@ export function removeShareMembers(
   for (const memberId of memberIds) members.delete(memberId);
   const epoch = group.epoch + 1;
   const records = memberIds.flatMap((memberId) => memberTombstones(groupId, memberId));
-  const metadataHash = hashOf(topicNamesOf(members), shard.topics!);
+  const metadataHash = metadataHashOf(shard.topics!, group.subscribed.of(members));
   records.push({ type: "shareGroup", key: { groupId }, value: { epoch, metadataHash } });
   if (members.size === 0) {
     records.push({

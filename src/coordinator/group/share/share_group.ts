@@ -8,6 +8,7 @@ import type { Uuid } from "../../../core/ids.ts";
 import type { Long } from "../../../core/bytes/long.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { sharedNames, SubscribedTopics } from "../assigned/subscriptions.ts";
 import type { GroupTimer } from "../classic/classic_group.ts";
 import { NO_PARTITIONS } from "../assigned/member.ts";
 import type { Deadline } from "../deadlines.ts";
@@ -66,12 +67,14 @@ export class ShareGroup implements Group {
    */
   assignmentTimestampMs = 0;
   readonly members = new Map<string, ShareMember>();
+  readonly subscribed = new SubscribedTopics();
   readonly targets = new Map<string, Assignment>();
   /** The partitions that have state in the share coordinator; null if the group has never had a topic. */
   partitions: StatePartitions | null = null;
   /**
    * The topic metadata at the last heartbeat that found no partitions to assign or initialize. Later heartbeats skip
-   * that search while the metadata stays the same. Any change of the group resets this field to null.
+   * that search while the metadata stays the same. Any change of the group resets this field to null, except
+   * that a member takes over its target assignment.
    */
   settledTopics: TopicsImage | null = null;
   /** The topics with a share coordinator request in progress, each with its deadline on the monotonic clock. */
@@ -112,7 +115,7 @@ export class ShareGroup implements Group {
   }
 
   subscription(): (topic: string) => boolean {
-    const names = topicNamesOf(this.members);
+    const names = this.subscribed.of(this.members);
     return (topic) => names.has(topic);
   }
 
@@ -133,7 +136,7 @@ export class ShareGroup implements Group {
 
   /** Applies a committed record. After log compaction, the records of a member may arrive in any order. */
   apply({ type, key, value }: ShareGroupRecord): void {
-    this.settledTopics = null;
+    if (type !== "shareCurrent") this.settledTopics = null;
     switch (type) {
       case "shareGroup":
         this.epoch = value?.epoch ?? 1;
@@ -153,7 +156,7 @@ export class ShareGroup implements Group {
           rackId,
           clientId,
           clientHost,
-          topicNames: subscribedTopicNames.toSorted(),
+          topicNames: sharedNames(subscribedTopicNames.toSorted(), this.members),
         });
       }
       case "shareCurrent":
@@ -175,11 +178,4 @@ export class ShareGroup implements Group {
   #update(memberId: string, fields: Partial<ShareMember>): void {
     this.members.set(memberId, { ...this.members.get(memberId) ?? blankMember(memberId), ...fields });
   }
-}
-
-/** The topics that members subscribe to. */
-export function topicNamesOf(members: ReadonlyMap<string, ShareMember>): Set<string> {
-  const names = new Set<string>();
-  for (const { topicNames } of members.values()) for (const name of topicNames) names.add(name);
-  return names;
 }

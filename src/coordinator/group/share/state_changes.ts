@@ -8,10 +8,11 @@
 
 import type { Uuid } from "../../../core/ids.ts";
 import { addTo } from "../../../core/collections/lists.ts";
-import type { TopicsImage } from "../../../metadata/image.ts";
+import type { TopicImage, TopicsImage } from "../../../metadata/image.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { NO_PARTITIONS } from "../assigned/member.ts";
 import { isRefusal, type Refusal, refuse } from "../../refusal.ts";
+import { cachedByPair } from "../assigned/subscriptions.ts";
 import type { OnSettled } from "../in_flight.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { Assignment, RequestOf } from "../types.ts";
@@ -111,8 +112,9 @@ function plan(
   }
   if (group.members.size > 0) return refuse(ErrorCode.NON_EMPTY_GROUP, "The group is not empty.");
   const known = group.stateTopics(topics);
+  const chosen = new Set(change.type === "delete" ? change.topicIds ?? known : []);
   const busy = change.type === "alter" ? change.partitions : known
-    .filter((topicId) => change.topicIds?.includes(topicId) !== false)
+    .filter((topicId) => chosen.has(topicId))
     .flatMap((topicId) => partitionsOf([[topicId, topics.byId.get(topicId)!.partitions.keys()]]));
   if (busy.some(({ topicId }) => (group.busyUntilMs.get(topicId) ?? 0) > shard.now.monotonicMs)) {
     return refuse(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "Another change of these offsets is in progress.");
@@ -139,17 +141,23 @@ function plan(
  */
 export function missingPartitions(
   { partitions }: ShareGroup,
-  names: Iterable<string>,
+  names: ReadonlySet<string>,
   topics: TopicsImage,
-): StartingPartition[] {
-  return [...names].flatMap((name) => {
-    const topic = topics.byName.get(name);
-    if (topic === undefined) return [];
-    const known = new Set(partitions?.initialized.get(topic.id));
+): readonly StartingPartition[] {
+  return uninitialized(partitions ?? NO_STATE, existingTopics(topics, names));
+}
+
+const existingTopics = cachedByPair((topics: TopicsImage, names: ReadonlySet<string>) =>
+  [...names].flatMap((name) => topics.byName.get(name) ?? [])
+);
+
+const uninitialized = cachedByPair(({ initialized }: StatePartitions, topics: readonly TopicImage[]) =>
+  topics.flatMap((topic) => {
+    const known = new Set(initialized.get(topic.id));
     return [...topic.partitions.keys()].filter((partition) => !known.has(partition))
       .map((partition) => ({ topicId: topic.id, partition, startOffset: known.size > 0 ? 0 : -1 }));
-  });
-}
+  })
+);
 
 export function startInitializing(
   group: ShareGroup,
@@ -232,7 +240,12 @@ function joined(assignment: Assignment, added: readonly StatePartition[]): Assig
 }
 
 function without(assignment: Assignment, removed: readonly StatePartition[]): Assignment {
-  const nameOf = ({ topicId, partition }: StatePartition) => `${topicId}:${partition}`;
-  const names = new Set(removed.map(nameOf));
-  return byTopic(partitionsOf(assignment).filter((one) => !names.has(nameOf(one))));
+  const rest = new Map(assignment);
+  for (const [topicId, partitions] of byTopic(removed)) {
+    const gone = new Set(partitions);
+    const kept = rest.get(topicId)?.filter((partition) => !gone.has(partition)) ?? [];
+    if (kept.length > 0) rest.set(topicId, kept);
+    else rest.delete(topicId);
+  }
+  return rest;
 }

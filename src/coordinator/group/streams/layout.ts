@@ -11,6 +11,7 @@ import { sum } from "../../../core/collections/lists.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { type Refusal, refuse } from "../../refusal.ts";
+import { cachedByPair } from "../assigned/subscriptions.ts";
 import { hashOf } from "../assigned/targets.ts";
 import {
   inOrder,
@@ -48,17 +49,9 @@ export interface Layout {
 }
 
 /** Every heartbeat needs the layout, and it changes only with the topics. */
-const cache = new WeakMap<TopicsImage, WeakMap<Topology, Layout | Refusal>>();
-
-export function layoutOf(topology: Topology, topics: TopicsImage): Layout | Refusal {
-  let layouts = cache.get(topics);
-  if (layouts === undefined) cache.set(topics, layouts = new WeakMap());
-  let layout = layouts.get(topology);
-  if (layout === undefined) {
-    layouts.set(topology, layout = computeLayout(inOrder(topology.subtopologies), topics));
-  }
-  return layout;
-}
+export const layoutOf = cachedByPair((topology: Topology, topics: TopicsImage): Layout | Refusal =>
+  computeLayout(inOrder(topology.subtopologies), topics)
+);
 
 /** The partitions that these tasks read. A task has none of an input topic with fewer partitions than the others. */
 export function inputPartitions(
@@ -66,8 +59,9 @@ export function inputPartitions(
   subtopologies: readonly Subtopology[],
   topics: TopicsImage,
 ): { topic: string; partitions: number[] }[] {
+  const byId = new Map(subtopologies.map((one) => [one.subtopologyId, one]));
   return tasks.flatMap(({ subtopologyId, partitions }) => {
-    const subtopology = subtopologies.find((one) => one.subtopologyId === subtopologyId);
+    const subtopology = byId.get(subtopologyId);
     return (subtopology === undefined ? [] : inputsOf(subtopology)).map((topic) => {
       const count = topics.byName.get(topic)?.partitions.length ?? 0;
       return { topic, partitions: partitions.filter((partition) => partition < count) };

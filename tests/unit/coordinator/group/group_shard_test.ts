@@ -85,6 +85,25 @@ Deno.test("a JoinGroup gets GROUP_MAX_SIZE_REACHED if the classic group's metada
   assert.equal((join("c-2") as JoinGroupResponse).generationId, 2);
 });
 
+Deno.test("a classic group whose assignments do not fit into its record refuses the newest member, and becomes stable", () => {
+  const { driver, replies, run } = setUp({ maxRecordBytes: 10_000, initialRebalanceDelayMs: 10 });
+  const join = (member = "") =>
+    run("join", { v: "3", member, protocols: `range:${"x".repeat(3_000)}` }) as JoinGroupResponse;
+  const sync = (generation: string) =>
+    run("sync", { member: "c-1", generation, assign: `c-1:${"y".repeat(2_000)}` }) as SyncGroupResponse;
+  for (let count = 0; count < 3; count++) join();
+  driver.advance(20);
+  run("sync", { member: "c-3", generation: "1" });
+  assert.equal(sync("1").errorCode, ErrorCode.REBALANCE_IN_PROGRESS);
+  assert.equal((replies.get(4) as SyncGroupResponse).errorCode, ErrorCode.GROUP_MAX_SIZE_REACHED);
+  assert.equal(join().errorCode, ErrorCode.GROUP_MAX_SIZE_REACHED);
+  for (const member of ["c-1", "c-2"]) join(member);
+  assert.equal(sync("2").assignment.length, 2_000);
+  assert.equal(join().errorCode, ErrorCode.GROUP_MAX_SIZE_REACHED);
+  assert.deepEqual([...driver.shard.countByState()], [["Stable", 1]]);
+  driver.shard.verify();
+});
+
 /** A stable group whose only member, c-1, takes more than half of the record; then c-2 comes and takes as much. */
 function halfFullGroup() {
   const set = setUp({ maxRecordBytes: 100 });

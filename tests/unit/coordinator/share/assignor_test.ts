@@ -5,6 +5,7 @@ import { assignShares } from "../../../../src/coordinator/group/share/assignor.t
 import type { Assignment } from "../../../../src/coordinator/group/types.ts";
 import type { Uuid } from "../../../../src/core/ids.ts";
 import { Prng } from "../../../../src/core/prng.ts";
+import { finish } from "../../../../src/core/work/steps.ts";
 
 const [A, B] = ["a", "b"] as Uuid[] as [Uuid, Uuid];
 const upTo = (count: number) => Array.from({ length: count }, (_, index) => index);
@@ -18,10 +19,10 @@ Deno.test("the share assignor gives each partition equally many members, balance
     const topics = new Map([[A, upTo(1 + prng.below(6))], [B, upTo(prng.below(4))]]);
     const ids = upTo(14).filter((index) => index === 0 || prng.chance(0.5)).map(String);
     const assign = () =>
-      assignShares(
+      finish(assignShares(
         ids.map((id) => ({ memberId: id, topicIds: new Set([A, B]), before: before.get(id) ?? new Map() })),
         topics,
-      );
+      ));
     before = assign();
     const shares = [...before.values()].map(namesOf);
     const sharing = Math.ceil(ids.length / namesOf(topics).length);
@@ -40,6 +41,6 @@ Deno.test("members with different subscriptions get only their own topics", () =
     topicIds: new Set(ids),
     before: new Map(),
   }));
-  const result = assignShares(members, new Map([[A, [0, 1]], [B, [0, 1]]]));
+  const result = finish(assignShares(members, new Map([[A, [0, 1]], [B, [0, 1]]])));
   assert.deepEqual([...result.values()].map(namesOf), [["a-0"], ["a-1", "b-0", "b-1"], []]);
 });

@@ -2,6 +2,8 @@
 
 import { addTo, compareTexts } from "../../../../core/collections/lists.ts";
 import type { Uuid } from "../../../../core/ids.ts";
+import type { PlainSteps } from "../../../../core/work/steps.ts";
+import { subscribersByTopic } from "../../assigned/subscriptions.ts";
 import type { Assignment } from "../../types.ts";
 import { Sharing } from "./sharing.ts";
 
@@ -18,19 +20,12 @@ export interface Subscriber {
 export type Assignor = (
   subscribers: readonly Subscriber[],
   countOf: (topicId: Uuid) => number,
-) => Map<string, Assignment>;
+) => PlainSteps<Map<string, Assignment>>;
 
 /** Balances the number of partitions, and moves as few of them as possible. */
-const uniform: Assignor = (subscribers, countOf) => {
+const uniform: Assignor = function* (subscribers, countOf) {
   const shares = subscribers.map((subscriber) => new MemberAssignment(subscriber));
-  const sharesOf = new Map<Uuid, readonly MemberAssignment[]>();
-  // Subscribers to the same topics share one `topicIds` object, so it can serve as the grouping key.
-  for (const [topicIds, alike] of Map.groupBy(shares, ({ subscriber }) => subscriber.topicIds)) {
-    for (const topicId of topicIds) {
-      const others = sharesOf.get(topicId);
-      sharesOf.set(topicId, others === undefined ? alike : [...others, ...alike]);
-    }
-  }
+  const sharesOf = yield* subscribersByTopic(shares, ({ subscriber }) => subscriber.topicIds);
   const sharings = new Map<readonly MemberAssignment[], Sharing<MemberAssignment>>();
   const byTopic = new Map<Uuid, Sharing<MemberAssignment>>();
   for (const [topicId, sharing] of sharesOf) {
@@ -38,14 +33,17 @@ const uniform: Assignor = (subscribers, countOf) => {
     sharings.set(sharing, known);
     byTopic.set(topicId, known);
   }
-  const taken = new Set<string>();
-  for (const share of shares) share.keep(taken, countOf);
+  const taken = new Map(
+    Array.from(byTopic.keys(), (topicId) => [topicId, new Array<boolean>(countOf(topicId)).fill(false)]),
+  );
+  for (const share of shares) yield* share.keep(taken);
   for (const [topicId, sharing] of byTopic) {
-    for (let partition = 0; partition < countOf(topicId); partition++) {
-      if (!taken.has(`${topicId}${partition}`)) sharing.smallest().add({ topicId, partition });
+    const isTaken = taken.get(topicId)!;
+    for (let partition = 0; partition < isTaken.length; partition++) {
+      if (!isTaken[partition]) yield sharing.smallest().add({ topicId, partition });
     }
   }
-  balance(shares, byTopic);
+  yield* balance(shares, byTopic);
   return new Map(shares.map((share) => [share.subscriber.memberId, share.assignment()]));
 };
 
@@ -58,6 +56,8 @@ interface TopicIdPartition {
 class MemberAssignment {
   readonly subscriber: Subscriber;
   readonly #places: TopicIdPartition[] = [];
+  /** How many partitions {@link giveOne} has not offered yet in this pass of the balancing. */
+  unoffered = 0;
 
   constructor(subscriber: Subscriber) {
     this.subscriber = subscriber;
@@ -72,14 +72,15 @@ class MemberAssignment {
   }
 
   /** Keeps the partitions of the subscriber's previous assignment that are still valid, and marks them in `taken`. */
-  keep(taken: Set<string>, countOf: (topicId: Uuid) => number): void {
+  *keep(taken: ReadonlyMap<Uuid, boolean[]>): PlainSteps<void> {
     const { topicIds, before } = this.subscriber;
     for (const [topicId, partitions] of before) {
+      yield;
       if (!topicIds.has(topicId)) continue;
+      const isTaken = taken.get(topicId)!;
       for (const partition of partitions) {
-        const name = `${topicId}${partition}`;
-        if (partition >= countOf(topicId) || taken.has(name)) continue;
-        taken.add(name);
+        if (partition >= isTaken.length || isTaken[partition]) continue;
+        isTaken[partition] = true;
         this.add({ topicId, partition });
       }
     }
@@ -90,11 +91,9 @@ class MemberAssignment {
    * partitions than the giver. Returns false if no such move exists.
    */
   giveOne(byTopic: ReadonlyMap<Uuid, Sharing<MemberAssignment>>): boolean {
-    const asked = new Set<Uuid>();
-    for (let index = this.#places.length - 1; index >= 0; index--) {
+    while (this.unoffered > 0) {
+      const index = --this.unoffered;
       const place = this.#places[index]!;
-      if (asked.has(place.topicId)) continue;
-      asked.add(place.topicId);
       const smallest = byTopic.get(place.topicId)!.smallest();
       if (smallest.size + 2 > this.size) continue;
       this.#places.splice(index, 1);
@@ -116,22 +115,28 @@ class MemberAssignment {
  * Moves partitions until the assignment is balanced. It is balanced when no member can give a partition to another
  * member that has at least two fewer partitions.
  */
-function balance(
+function* balance(
   shares: readonly MemberAssignment[],
   byTopic: ReadonlyMap<Uuid, Sharing<MemberAssignment>>,
-): void {
+): PlainSteps<void> {
   const sharings = new Set(byTopic.values());
   for (let isBalanced = false; !isBalanced;) {
     isBalanced = true;
     // The partition count of the least loaded member. It need not be recomputed after each move, because a move never
     // leaves a member with fewer partitions than this.
     const least = shares.reduce((size, share) => Math.min(size, share.size), Infinity);
-    for (const share of shares.toSorted((one, other) => other.size - one.size)) {
-      while (share.size >= least + 2 && share.giveOne(byTopic)) {
-        isBalanced = false;
-        // Each topic caches which of its subscribers have the fewest partitions. These caches are cleared, because the
-        // member that gave up a partition may now be the least loaded subscriber of another topic.
-        if (sharings.size > 1) { for (const sharing of sharings) sharing.forget(); }
+    // A member that has given up partitions may now be the least loaded subscriber of another topic.
+    for (const sharing of sharings) sharing.forget();
+    for (const share of shares) share.unoffered = share.size;
+    const waiting = shares.toSorted((one, other) => other.size - one.size).reverse();
+    const givers = new Set<MemberAssignment>();
+    // The most loaded members take turns, so that none gives away partitions that others would have to replace.
+    for (let size = waiting.at(-1)?.size ?? 0; size >= least + 2; size--) {
+      while ((waiting.at(-1)?.size ?? 0) >= size) givers.add(waiting.pop()!);
+      for (const giver of givers) {
+        yield;
+        if (giver.giveOne(byTopic)) isBalanced = false;
+        else givers.delete(giver);
       }
     }
   }
@@ -141,23 +146,25 @@ function balance(
  * Splits each topic into consecutive ranges, one per subscriber. Topics with the same partition count and subscribers
  * are split alike. The previous assignment is ignored.
  */
-const range: Assignor = (subscribers, countOf) => {
-  const result = new Map<string, Map<Uuid, number[]>>();
-  const byTopic = new Map<Uuid, string[]>();
-  for (const { memberId, topicIds } of subscribers.toSorted(byInstanceThenId)) {
-    result.set(memberId, new Map());
-    for (const topicId of topicIds) addTo(byTopic, topicId, memberId);
-  }
-  for (const [topicId, memberIds] of byTopic) {
+const range: Assignor = function* (subscribers, countOf) {
+  const result = new Map(
+    subscribers.toSorted(byInstanceThenId).map(({ memberId }) => [memberId, new Map<Uuid, number[]>()]),
+  );
+  const sortedIds = new Map<readonly Subscriber[], string[]>();
+  for (const [topicId, ofTopic] of yield* subscribersByTopic(subscribers, ({ topicIds }) => topicIds)) {
+    const memberIds = sortedIds.get(ofTopic) ??
+      ofTopic.toSorted(byInstanceThenId).map(({ memberId }) => memberId);
+    sortedIds.set(ofTopic, memberIds);
     const count = countOf(topicId);
     const least = Math.floor(count / memberIds.length);
     const withOneMore = count % memberIds.length;
     let next = 0;
-    for (const [index, memberId] of memberIds.entries()) {
+    for (const [index, memberId] of memberIds.slice(0, count).entries()) {
+      yield;
       const size = least + (index < withOneMore ? 1 : 0);
       const start = next;
       next += size;
-      if (size > 0) result.get(memberId)!.set(topicId, Array.from({ length: size }, (_, at) => start + at));
+      result.get(memberId)!.set(topicId, Array.from({ length: size }, (_, at) => start + at));
     }
   }
   return result;

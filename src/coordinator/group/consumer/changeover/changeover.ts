@@ -11,8 +11,9 @@
 
 import { sum } from "../../../../core/collections/lists.ts";
 import { ErrorCode } from "../../../../protocol/error_codes.ts";
-import { ClassicGroup, CONSUMER_PROTOCOL_TYPE, type Member, newMember } from "../../classic/classic_group.ts";
+import { ClassicGroup, CONSUMER_PROTOCOL_TYPE, newMember } from "../../classic/classic_group.ts";
 import { prepareRebalance } from "../../classic/rebalance.ts";
+import { maxBytesOf } from "../../classic/record_size.ts";
 import { groupMetadataRecord, groupTombstone } from "../../records.ts";
 import type { GroupShardState } from "../../shard_state.ts";
 import type { GroupRecord } from "../../types.ts";
@@ -171,19 +172,6 @@ export function downgrade(
   });
   return true;
 }
-
-/** Returns the maximum number of bytes that a member can take in the group's metadata record. */
-function maxBytesOf(member: Member): number {
-  const { memberId, clientId, clientHost, groupInstanceId, protocols, assignment } = member;
-  const texts = `${memberId}${clientId}${clientHost}${groupInstanceId ?? ""}`;
-  const metadataBytes = Math.max(...protocols.map(({ metadata }) => metadata.length));
-  return assignment.length + metadataBytes + MAX_UTF8_BYTES * texts.length + OTHER_BYTES;
-}
-
-/** The maximum number of UTF-8 bytes per UTF-16 code unit. */
-const MAX_UTF8_BYTES = 3;
-/** An upper bound for the numeric fields and length prefixes of one member in the group's record. */
-const OTHER_BYTES = 64;
 
 function classicOf(
   shard: GroupShardState,

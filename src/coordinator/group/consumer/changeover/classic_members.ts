@@ -4,9 +4,11 @@
  * change.
  */
 
+import { finish } from "../../../../core/work/steps.ts";
 import { ErrorCode } from "../../../../protocol/error_codes.ts";
 import type { HeartbeatRequest } from "../../../../protocol/messages/12_heartbeat.ts";
 import { appendErrorToResponse } from "../../../append_error.ts";
+import { subscriptionOf } from "../../assigned/subscriptions.ts";
 import { CONSUMER_PROTOCOL_TYPE, type MemberProtocol, NO_BYTES } from "../../classic/classic_group.ts";
 import { joinError } from "../../classic/rebalance.ts";
 import type { GroupShardState } from "../../shard_state.ts";
@@ -18,7 +20,7 @@ import { MemberState } from "../../assigned/member.ts";
 import { findJoining, type FoundMember } from "../../assigned/membership.ts";
 import { isRefusal } from "../../../refusal.ts";
 import { awaitRejoin, keepAlive } from "../../assigned/timers.ts";
-import { planStep, subscriptionOf } from "../step.ts";
+import { planStep } from "../step.ts";
 import { recordRefusedJoin } from "../../activity/refusals.ts";
 
 /**
@@ -75,12 +77,12 @@ export function joinConsumerGroup(
     rebalanceTimeoutMs: context.apiVersion < 1 ? request.sessionTimeoutMs : request.rebalanceTimeoutMs,
     classic: { sessionTimeoutMs: request.sessionTimeoutMs, protocols },
   };
-  const { records, member } = planStep(shard, { ...admitted, group, begins: [] }, {
+  const { records, member } = finish(planStep(shard, { ...admitted, group, begins: [] }, {
     updated,
     held,
     topics,
     matches: new Map(),
-  });
+  }));
   const onSettled = (errorCode: number) => {
     if (errorCode !== ErrorCode.NONE) return respond(appendErrorToResponse(errorCode));
     keepAlive(shard, group, member);
