@@ -54,7 +54,7 @@ async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions): A
         const isEmpty = cells.every((cell) => cell.trim() === "") && !raw.includes('"');
         if (!isEmpty && recordOf !== null) lines.push(recordOf(cells));
         else {
-          if (!isEmpty) recordOf = converterFor(headerOf(cells, options), options);
+          if (!isEmpty) recordOf = converterFor(headerOf(cells), options);
           else if (cells.join() !== "") options.onEmptyRow?.();
           lines.push(NO_RECORD);
         }
@@ -67,7 +67,7 @@ async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions): A
   }
 }
 
-function headerOf(cells: readonly string[], { keyColumn, jsonColumns }: CsvOptions): string[] {
+function headerOf(cells: readonly string[]): string[] {
   const names = cells.map((cell) => cell.trim());
   // Drops trailing empty columns, which spreadsheets write.
   while (names.at(-1) === "") names.pop();
@@ -77,17 +77,24 @@ function headerOf(cells: readonly string[], { keyColumn, jsonColumns }: CsvOptio
     if (seen.has(name)) throw new UsageError(`the header line has the column "${name}" twice`);
     seen.add(name);
   }
-  const unknown = [...jsonColumns, ...keyColumn === undefined ? [] : [keyColumn]].find((name) =>
-    !seen.has(name)
-  );
-  if (unknown === undefined) return names;
-  throw new UsageError(`unknown column "${unknown}"; the header line has ${names.join(", ")}`);
+  return names;
+}
+
+/** Returns the column that an option names. Its letter case may differ if that leaves only one column. */
+function columnNamed(given: string, names: readonly string[]): string {
+  if (names.includes(given)) return given;
+  const similar = names.filter((name) => name.toLowerCase() === given.toLowerCase());
+  if (similar.length === 1) return similar[0]!;
+  const problem = similar.length === 0 ? "unknown" : "ambiguous";
+  throw new UsageError(`${problem} column "${given}"; the header line has ${names.join(", ")}`);
 }
 
 /** Returns the function that converts the cells of a row to a JSON record. */
-function converterFor(names: readonly string[], { topic, keyColumn, jsonColumns, types }: CsvOptions) {
+function converterFor(names: readonly string[], options: CsvOptions) {
+  const { topic, keyColumn, types } = options;
+  const jsonColumns = options.jsonColumns.map((given) => columnNamed(given, names));
   const fieldTypes = new Map(types?.value?.fields);
-  const keyIndex = keyColumn === undefined ? null : names.indexOf(keyColumn);
+  const keyIndex = keyColumn === undefined ? null : names.indexOf(columnNamed(keyColumn, names));
   return (cells: readonly string[]): Line => {
     if (cells.length < names.length || cells.slice(names.length).some((cell) => cell.trim() !== "")) {
       return new UsageError(`the header line has ${names.length} columns, and this row has ${cells.length}`);

@@ -8,6 +8,8 @@ import { UsageError } from "../../core/errors.ts";
 import { type ByteSource, chunksOf } from "../shared/records/lines.ts";
 
 const DELIMITERS = [",", ";", "\t"];
+/** Excel takes the delimiter from a first line such as `sep=;`, and does not count that line as a row. */
+const DELIMITER_LINE = /^("?)sep=([^"\r\n])\1(?=[\r\n]|$)/i;
 const QUOTE_ADVICE = 'put the whole cell in quotes, and write each quote in it as ""';
 const TOO_LONG = "the row is too long, or a cell has no closing quote";
 /** Maps the CSV parser's error codes to messages for the user. */
@@ -34,9 +36,11 @@ interface Dialect {
 export async function* rowsOf(source: ByteSource, { delimiter, maxBytes }: Dialect): AsyncGenerator<Row[]> {
   let cutter: RowCutter | undefined;
   for await (const text of textsOf(source, maxBytes)) {
-    delimiter ??= delimiterOf(text);
+    const declared = cutter === undefined ? DELIMITER_LINE.exec(text)?.[2] : undefined;
+    delimiter ??= declared ?? delimiterOf(text);
     cutter ??= new RowCutter(delimiter);
-    yield* parsed(cutter.completeRows(text), { delimiter, maxBytes });
+    const rows = cutter.completeRows(text);
+    yield* parsed(declared === undefined ? rows : rows.replace(/^.*\r?\n?/, ""), { delimiter, maxBytes });
     if (cutter.rest.length > maxBytes) throw new UsageError(TOO_LONG);
   }
   if (cutter !== undefined) yield* parsed(cutter.rest, { delimiter, maxBytes });

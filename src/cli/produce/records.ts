@@ -25,6 +25,9 @@ export interface LineFormat {
   readonly tombstone: boolean;
   readonly headers: readonly (readonly [key: string, value: string])[];
   readonly partition?: number | undefined;
+  readonly values?: readonly string[];
+  readonly template?: string | undefined;
+  readonly whole?: boolean;
 }
 
 const TAB = 9;
@@ -33,7 +36,7 @@ const SPACE = 32;
 type Headers = NonNullable<ProducerRecord["headers"]>;
 
 /**
- * Converts a line to a record. Returns null for an exported record of an aborted transaction, and for a blank line
+ * Converts a line to a record. Returns null for an exported record of an aborted transaction, and for a blank input line
  * where JSON or a key separator is expected; other blank lines are records. Throws {@link UsageError} for an invalid
  * line. The record's bytes may be views of the line.
  */
@@ -57,6 +60,9 @@ export function recordMaker(
   const orNull = nullFor(format.nullMarker);
   const keyOf = bytesMaker(orNull, schemas.key);
   const valueOf = bytesMaker(orNull, schemas.value);
+  // Files often have stray blank lines. Text from an option, or a whole file, is always meant as a record.
+  const skipsBlank = !format.values?.length && format.template === undefined && !format.whole;
+  const isSkipped = (line: Uint8Array) => skipsBlank && isBlank(line);
   // CSV is handled as JSON here, because its rows have already been converted to JSON.
   if (format.format !== "line") {
     const reading = { hasRegistry: true };
@@ -64,7 +70,7 @@ export function recordMaker(
     const parse = (line: Uint8Array) => {
       const text = textOf(line);
       if (text === null) throw new UsageError("invalid UTF-8; expected JSON in UTF-8");
-      if (text.trim() === "") return null;
+      if (skipsBlank && text.trim() === "") return null;
       const record = jsonRecord(text, schemas, reading);
       const { transaction } = record;
       if (transaction === "aborted" || transaction === "pending") warningCounts[transaction]++;
@@ -80,11 +86,11 @@ export function recordMaker(
   if (format.tombstone) return (line) => ({ ...common, key: keyOf(line), value: null });
   if (format.key !== undefined) {
     const key = keyOf(encodeUtf8(format.key));
-    return (line) => schemas.value && isBlank(line) ? null : { ...common, key, value: valueOf(line) };
+    return (line) => schemas.value && isSkipped(line) ? null : { ...common, key, value: valueOf(line) };
   }
   if (format.keySeparator === undefined) {
     if (schemas.value) {
-      return (line) => isBlank(line) ? null : { ...common, key: null, value: valueOf(line) };
+      return (line) => isSkipped(line) ? null : { ...common, key: null, value: valueOf(line) };
     }
     if (!hasCommon && format.nullMarker === undefined) return bareValue;
     return (line) => ({ ...common, key: null, value: orNull(line) });
@@ -95,7 +101,7 @@ export function recordMaker(
     if (at < 0) {
       // Skips an empty line: it has no key, so it is not a record. Editors and people often leave empty lines at the
       // end.
-      if (isBlank(line)) return null;
+      if (isSkipped(line)) return null;
       throw new UsageError(`missing separator ${JSON.stringify(format.keySeparator)} between key and value`);
     }
     const value = line.subarray(at + separator.length);

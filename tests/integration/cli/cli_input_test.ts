@@ -248,3 +248,38 @@ Deno.test("produce --acks 0 keeps its batches under a small max.message.bytes, s
   await run(["produce", "small", "--acks", "0"], { input: "line\n".repeat(2000) });
   await done("consume", "small", "--count", "4000", "--idle-timeout", "10s");
 });
+
+Deno.test("a CSV column option matches a header in another letter case, unless that is ambiguous", async () => {
+  assert.deepEqual((await produced(CSV, "ID,N\na,1\n")).records, ['a={"ID":"a","N":1}']);
+  assert.deepEqual((await produced(CSV, "ID,id,n\na,b,1\n", "%k")).records, ["b"]);
+  assert.match(
+    (await produced(CSV, "ID,Id,n\na,b,1\n")).stderr,
+    /ambiguous column "id"; the header line has ID, Id, n/,
+  );
+});
+
+Deno.test("produce takes the delimiter of a CSV file from Excel's sep= line", async () => {
+  for (const first of ["sep=|\n", "\ufeffSEP=|\r\n", '"sep=|"\r']) {
+    const { records, stderr } = await produced(CSV, `${first}id|n\nsep=,|1\nshort\n`);
+    assert.deepEqual(records, ['sep=,={"id":"sep=,","n":1}']);
+    assert.match(stderr, /row 3/);
+  }
+});
+
+Deno.test("produce reports an empty --value that cannot become a record", async () => {
+  await using broker = await startBroker({ args: ["--http", "127.0.0.1:0"] });
+  const schema = ["--schema", saved("number.avsc", '"int"')];
+  for (const flags of [schema, [...schema, "--key", "a"], ["-k", ":"], ["--format", "json"]]) {
+    const { code, stderr } = await runCommand([
+      "produce",
+      "empty",
+      "--value",
+      "",
+      ...flags,
+      "-b",
+      bootstrapOf(broker.address),
+    ]);
+    assert.equal(code, 1, stderr);
+    assert.match(stderr, /value 1/);
+  }
+});
