@@ -64,6 +64,7 @@ export async function listenHttp(
     logger.info("the HTTP port is in use; using another port", {
       taken: address.port,
       port: server.address.port,
+      reason: error.message,
     });
     return server;
   }

@@ -18,7 +18,7 @@ import type { SocketData } from "./bun_connection.ts";
 import type { BunSocketHandler, BunSockets, BunTcpListener } from "./bun_sockets.ts";
 import { BunTcpConnection } from "./bun_tcp_connection.ts";
 import { upgrade } from "./bun_tls_connection.ts";
-import { connectTimeoutError, networkError, systemError } from "../network/network_errors.ts";
+import { connectTimeoutError, listenError, networkError, systemError } from "../network/network_errors.ts";
 import type { SystemTlsContext } from "../network/tls_context.ts";
 
 /**
@@ -101,8 +101,7 @@ export function bunNetwork(bun: BunSockets): Network {
       } catch (error) {
         // Bun reports a failed name resolution as an error without a code. All its other errors have a code.
         const unresolved = (error as { code?: unknown }).code === undefined && net().isIP(hostname) === 0;
-        throw networkError(
-          "listen on",
+        throw listenError(
           { host: hostname, port },
           unresolved ? systemError("ENOTFOUND") : error,
         );

@@ -2,6 +2,7 @@
 
 import type { Platform } from "../../platform.ts";
 import { awsProviders } from "../aws_providers.ts";
+import { withExclusivePorts } from "../network/exclusive_ports.ts";
 import { startDenoHelper } from "./deno_child.ts";
 import { denoHttp } from "./deno_http.ts";
 import { denoLockDirectory } from "./deno_lock.ts";
@@ -29,7 +30,7 @@ export function denoPlatform(): Platform {
     timers: { ...systemTimers, yield: (isShort) => turnQueue.next(isShort) },
     random: systemRandom,
     disk: new FsDisk(denoLockDirectory, isCached),
-    network: denoNetwork,
+    network: withExclusivePorts(denoNetwork),
     lookUp: systemLookUp,
     datagrams: nodeDatagrams,
     tls: systemTls,

@@ -7,10 +7,11 @@
 
 import type { Http, HttpHandler, HttpRequestInfo, HttpServer, HttpTls } from "../../http.ts";
 import type { Address } from "../../network/network.ts";
+import { refuseOverlap } from "../network/exclusive_ports.ts";
 import { denoNetwork } from "./deno_network.ts";
 import { http1 } from "../http/http1_server.ts";
 import { fetchDirect, fetchResponse, receiveResponse } from "../http/http_client.ts";
-import { networkError, plainHost } from "../network/network_errors.ts";
+import { listenError, plainHost } from "../network/network_errors.ts";
 import { systemTimers } from "../system_time.ts";
 
 class DenoHttpServer implements HttpServer {
@@ -59,6 +60,7 @@ class DenoRequestInfo implements HttpRequestInfo {
 /** The HTTP implementation for Deno. */
 export const denoHttp: Http = {
   async serve(address: Address, handler: HttpHandler, tls?: HttpTls): Promise<HttpServer> {
+    refuseOverlap(denoNetwork, address);
     // Deno.serve supports neither client certificates nor reloading certificates, so TLS uses our own server.
     if (tls !== undefined) return await http1(denoNetwork).serve(address, handler, tls);
     try {
@@ -73,7 +75,7 @@ export const denoHttp: Http = {
       );
       return new DenoHttpServer(server);
     } catch (error) {
-      throw networkError("listen on", address, error);
+      throw listenError(address, error);
     }
   },
   fetch: fetchResponse,

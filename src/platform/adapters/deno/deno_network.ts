@@ -14,7 +14,13 @@ import {
 } from "../../network/network.ts";
 import type { TlsServerSide } from "../../network/tls.ts";
 import { sendThrough } from "../network/file_sender.ts";
-import { closedError, connectTimeoutError, networkError, plainHost } from "../network/network_errors.ts";
+import {
+  closedError,
+  connectTimeoutError,
+  listenError,
+  networkError,
+  plainHost,
+} from "../network/network_errors.ts";
 import { acceptSecurely, connectSecurely } from "../node/node_tls_connection.ts";
 
 function addressOf({ hostname, port }: Deno.NetAddr): Address {
@@ -129,7 +135,7 @@ export const denoNetwork: Network = {
     try {
       return new DenoListener(Deno.listen({ hostname: address.host, port: address.port }), tls);
     } catch (error) {
-      throw networkError("listen on", address, error);
+      throw listenError(address, error);
     }
   },
 

@@ -20,10 +20,12 @@ import { childProcess } from "../builtins.ts";
 import { WritesInTurn } from "../../writes_in_turn.ts";
 import { loadLibc } from "../libc.ts";
 import { diskError, onDisk } from "./disk_errors.ts";
+import { diskSpace } from "./disk_space.ts";
 import { opened, settled, writtenTo } from "./fs_calls.ts";
 import { FsMount } from "./fs_mount.ts";
 import { type FileTools, type FlushDrive, FsFile, type IsCached } from "./fs_file.ts";
 import { RangeWriter } from "./range_writer.ts";
+import { rename, renameSync } from "./rename.ts";
 import { ScarceFiles } from "./scarce_files.ts";
 import { SharedFlush } from "./shared_flush.ts";
 import { SpareFiles } from "./spare_files.ts";
@@ -186,7 +188,7 @@ export class FsDisk implements Disk, FileTools {
     const temporary = `${path}.tmp`;
     try {
       await this.#writeDurably(temporary, bytes);
-      await settled((done) => fs.rename(temporary, path, done));
+      await rename(temporary, path);
     } catch (error) {
       this.#discard(temporary);
       throw diskError("replace", path, error);
@@ -280,7 +282,7 @@ export class FsDisk implements Disk, FileTools {
   }
 
   rename(from: string, to: string): void {
-    onDisk(`rename to ${to}`, from, () => fs.renameSync(from, to));
+    onDisk(`rename to ${to}`, from, () => renameSync(from, to));
   }
 
   remove(path: string): void {
@@ -340,9 +342,6 @@ export class FsDisk implements Disk, FileTools {
   }
 
   space(path: string): DiskSpace {
-    return onDisk("get the free space of", path, () => {
-      const { bsize, blocks, bavail } = fs.statfsSync(path);
-      return { totalBytes: bsize * blocks, freeBytes: bsize * bavail };
-    });
+    return onDisk("get the free space of", path, () => diskSpace(path));
   }
 }

@@ -14,6 +14,7 @@ import type { Mount, MountedFile, MountEntry } from "../../mount.ts";
 import { diskError } from "./disk_errors.ts";
 import { opened, resultOf, settled, writtenTo } from "./fs_calls.ts";
 import { systemTimers } from "../system_time.ts";
+import { rename } from "./rename.ts";
 
 const MAX_CONCURRENT = availableParallelism() < 4 ? 1 : 2;
 const TIMEOUT_MS = 30_000;
@@ -120,7 +121,7 @@ export class FsMount implements Mount {
   }
 
   rename(from: string, to: string): Promise<void> {
-    return this.#run(`rename to ${to}`, from, () => settled((done) => fs.rename(from, to, done)));
+    return this.#run(`rename to ${to}`, from, () => rename(from, to));
   }
 
   remove(path: string): Promise<void> {

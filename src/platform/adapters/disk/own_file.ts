@@ -2,11 +2,12 @@
 
 import * as fs from "node:fs";
 import { dirname } from "node:path";
+import { renameSync } from "./rename.ts";
 
 export function writeOwnFile(path: string, content: string): void {
   fs.mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   const replacement = `${path}.tmp`;
   fs.rmSync(replacement, { force: true });
   fs.writeFileSync(replacement, content, { mode: 0o600 });
-  fs.renameSync(replacement, path);
+  renameSync(replacement, path);
 }

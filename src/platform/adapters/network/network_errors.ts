@@ -1,5 +1,6 @@
 /** Converts the errors of runtimes to {@link NetworkError}, with the same messages on every runtime. */
 
+import process from "node:process";
 import { messageOf } from "../../../core/errors.ts";
 import { NotSentError } from "../../http.ts";
 import { formatAddress } from "../../network/address.ts";
@@ -69,6 +70,18 @@ export function networkError(action: string, address: Address, cause: unknown): 
     (text.startsWith("failed to lookup address") ? unresolved : undefined);
   const [ourCode, reason] = known ?? ["io", text];
   return new NetworkError(ourCode, `${action} ${formatAddress(address)}: ${reason}`);
+}
+
+/** The error of a failed attempt to listen. Windows has no privileged ports, so a denied port is an unavailable one. */
+export function listenError(address: Address, cause: unknown, system = process.platform): NetworkError {
+  const error = networkError("listen on", address, cause);
+  const lacksDenoPermission = cause instanceof Error && cause.name === "NotCapable";
+  if (system !== "win32" || error.code !== "denied" || lacksDenoPermission) return error;
+  return new NetworkError(
+    "address-in-use",
+    `listen on ${formatAddress(address)}: the port is reserved by Hyper-V, WSL or another program ` +
+      '(see "netsh interface ipv4 show excludedportrange protocol=tcp")',
+  );
 }
 
 /**

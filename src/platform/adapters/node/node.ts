@@ -4,6 +4,7 @@ import type { Platform } from "../../platform.ts";
 import { awsProviders } from "../aws_providers.ts";
 import { FsDisk } from "../disk/fs_disk.ts";
 import { http1 } from "../http/http1_server.ts";
+import { withExclusivePorts } from "../network/exclusive_ports.ts";
 import { startNodeHelper } from "./node_child.ts";
 import { nodeDatagrams } from "./node_datagrams.ts";
 import { nodeLockDirectory } from "./node_lock.ts";
@@ -15,17 +16,18 @@ import { systemTls } from "../network/system_tls.ts";
 
 /** The platform implementation for Node. */
 export function nodePlatform(): Platform {
+  const network = withExclusivePorts(nodeNetwork);
   return {
     clock: systemClock,
     timers: systemTimers,
     random: systemRandom,
     disk: new FsDisk(nodeLockDirectory),
-    network: nodeNetwork,
+    network,
     lookUp: systemLookUp,
     datagrams: nodeDatagrams,
     tls: systemTls,
     startHelper: startNodeHelper,
-    http: http1(nodeNetwork),
+    http: http1(network),
     aws: awsProviders,
     databases: async () => await (await import("../sqlite.ts")).sqliteDatabases(),
   };

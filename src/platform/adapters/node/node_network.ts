@@ -13,7 +13,7 @@ import type {
   Network,
 } from "../../network/network.ts";
 import type { TlsServerSide } from "../../network/tls.ts";
-import { connectTimeoutError, networkError, systemError } from "../network/network_errors.ts";
+import { connectTimeoutError, listenError, networkError, systemError } from "../network/network_errors.ts";
 import { NodeConnection } from "./node_connection.ts";
 import { acceptSecurely, connectSecurely } from "./node_tls_connection.ts";
 
@@ -81,7 +81,7 @@ function listen(address: Address, { tls }: ListenOptions = {}): Listener {
     if (server.address() === null) throw systemError("EADDRINUSE");
     return new NodeListener(server, tls);
   } catch (error) {
-    throw networkError("listen on", address, error);
+    throw listenError(address, error);
   }
 }
 
