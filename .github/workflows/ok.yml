@@ -8,16 +8,16 @@ jobs:
       fail-fast: false
       matrix:
         job: [1, 2, 3]
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with:
           node-version: 22
       # For SeaweedFS, whose test fails without it.
-      - uses: mamba-org/setup-micromamba@v2
-      - uses: actions/cache@v4
+      - uses: mamba-org/setup-micromamba@v3
+      - uses: actions/cache@v5
         with:
           key: installs-${{ matrix.job }}-${{ hashFiles('.ci/run', 'deno.lock', '**/pom.xml', 'tests/interop/secure/franz/*') }}
           path: |
@@ -26,7 +26,31 @@ jobs:
             ~/.m2/repository
             ~/.npm
             ~/go/pkg/mod
+      - name: Allow the user namespaces in which the manual's commands run
+        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run ok --job=${{ matrix.job }}/3
+  # The README's test command, in each system's default shell and in a directory whose name needs care.
+  verify:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { runner: macos-latest, shell: "zsh -e {0}" }
+          - { runner: windows-latest, shell: pwsh }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    defaults:
+      run:
+        shell: ${{ matrix.shell }}
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          path: my café
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 22
+      - run: npx -y deno@2.9.6 task verify
+        working-directory: my café
   # The gate runs Deno's bundle without compiling it. A compiled one is kept only when it passes the trial.
   deno-compile:
     strategy:
@@ -36,8 +60,8 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with:
           node-version: 22
       - run: npx -y deno@2.9.6 task compile --with deno

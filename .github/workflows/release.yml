@@ -13,14 +13,14 @@ jobs:
   build:
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with:
           node-version: 22
       - run: >-
           npx -y deno@2.9.6 task release "$GITHUB_REF_NAME"
           "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: dist/release
@@ -42,21 +42,24 @@ jobs:
     env:
       FILE: dist/release/${{ matrix.file }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with:
           node-version: 20
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: release
           path: dist/release
       - name: The executable
         run: chmod +x "$FILE" && npx -y deno@2.9.6 task trial "$FILE"
+      - name: The code signature
+        if: matrix.file == 'sluice-darwin-arm64'
+        run: codesign --verify --strict "$FILE"
       - name: The package for npm
         run: |
           npm install --global ./dist/release/sluice-[0-9]*.tgz
           npx -y deno@2.9.6 task trial node "$(npm root --global)/sluice/src/package/sluice.js"
-      - uses: actions/setup-python@v5
+      - uses: actions/setup-python@v6
         with:
           python-version: "3.13"
       - name: The wheel
@@ -84,7 +87,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: release
           path: dist/release
@@ -102,13 +105,13 @@ jobs:
     permissions:
       id-token: write
     steps:
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
           node-version: 24
           check-latest: true
       # Trusted publishing needs npm 11.5.1 or later.
       - run: npm install --global npm@12.0.2
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: release
           path: dist/release
@@ -127,9 +130,9 @@ jobs:
     env:
       IMAGE: ${{ vars.IMAGE }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: docker/setup-qemu-action@v3
-      - uses: docker/setup-buildx-action@v3
+      - uses: actions/checkout@v6
+      - uses: docker/setup-qemu-action@v4
+      - uses: docker/setup-buildx-action@v4
       - run: |
           for processor in amd64 arm64; do
             docker buildx build -f scripts/deploy/Dockerfile --platform "linux/$processor" -t "sluice:${GITHUB_REF_NAME#v}" --load .

@@ -13,17 +13,17 @@ jobs:
     timeout-minutes: 15
     environment: github-pages
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with:
           node-version: 22
       - id: pages
-        uses: actions/configure-pages@v5
+        uses: actions/configure-pages@v6
       - run: npx -y deno@2.9.6 task site
         env:
           SITE_BASE: ${{ steps.pages.outputs.base_path }}/
           SITE_SOURCES: ${{ github.server_url }}/${{ github.repository }}/blob/main
-      - uses: actions/upload-pages-artifact@v3
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: dist/site
-      - uses: actions/deploy-pages@v4
+      - uses: actions/deploy-pages@v5
