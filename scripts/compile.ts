@@ -6,8 +6,11 @@
  */
 
 import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { messageOf } from "../src/core/errors.ts";
+import { FLAG, taskArguments, TEXT } from "./arguments.ts";
+import { withoutInvalidSignature } from "./build/code_signature.ts";
 import { buildDashboard } from "./build/dashboard.ts";
 import { BUNDLE_ADDON, BUNDLE_ENTRY, bundleForDeno } from "./build/deno_bundle.ts";
 import { buildConstants } from "./build/sources.ts";
@@ -109,7 +112,12 @@ async function bunCompile(build: Build): Promise<Ran> {
       if (problem !== null) return { success: false, output: problem };
       bytecodeOrder = Deno.readFileSync(order);
     } else Deno.writeFileSync(order, bytecodeOrder);
-    return await bunBuild(build, [`--bytecode-order=${order}`]);
+    const built = await bunBuild(build, [`--bytecode-order=${order}`]);
+    if (built.success && (build.target ?? OWN_TARGET) === "darwin-x64") {
+      // For x64, Bun leaves the signature of its own runtime in the file. macOS accepts x64 code without a signature.
+      Deno.writeFileSync(build.output, withoutInvalidSignature(readFileSync(build.output)));
+    }
+    return built;
   } finally {
     Deno.removeSync(folder, { recursive: true });
   }
@@ -135,16 +143,11 @@ function reason(output: string): string {
   return lines.at(-1) ?? "it printed nothing";
 }
 
-function option(name: string): string | undefined {
-  const at = Deno.args.indexOf(name);
-  return at < 0 ? undefined : Deno.args[at + 1];
-}
-
 /** Builds with the first compiler whose result works; whether one did. */
 export async function compile(
   chosen: readonly Compiler[],
   build: Build,
-  { isTrialWanted = !Deno.args.includes("--no-trial") } = {},
+  { isTrialWanted = true } = {},
 ): Promise<boolean> {
   for (const compiler of chosen) {
     const start = performance.now();
@@ -172,12 +175,18 @@ export function writeChecksums(folder: string, names: readonly string[]): void {
   Deno.writeTextFileSync(`${folder}/SHA256SUMS`, names.map((name) => `${sumOf(name)}  ${name}\n`).join(""));
 }
 
-async function compileAll(chosen: readonly Compiler[], folder: string): Promise<boolean> {
+async function compileAll(
+  chosen: readonly Compiler[],
+  folder: string,
+  options: { readonly isTrialWanted: boolean },
+): Promise<boolean> {
   const targets = ALL_TARGETS.filter((target) =>
     chosen.some((compiler) => TARGETS[target][compiler] !== null)
   );
   for (const target of targets) {
-    if (!await compile(chosen, { output: `${folder}/${executableName(target)}`, target })) return false;
+    if (!await compile(chosen, { output: `${folder}/${executableName(target)}`, target }, options)) {
+      return false;
+    }
   }
   writeChecksums(folder, targets.map(executableName));
   return true;
@@ -188,8 +197,9 @@ function isTarget(name: string): name is Target {
 }
 
 if (import.meta.main) {
-  const wanted = option("--with");
-  const target = option("--target");
+  const { values } = taskArguments(import.meta, { with: TEXT, target: TEXT, output: TEXT, "no-trial": FLAG });
+  const { with: wanted, target } = values;
+  const options = { isTrialWanted: !values["no-trial"] };
   if (wanted !== undefined && wanted !== "deno" && wanted !== "bun") {
     console.error(`--with ${wanted}: wanted deno or bun`);
     Deno.exit(2);
@@ -198,11 +208,11 @@ if (import.meta.main) {
     console.error(`--target ${target}: wanted all, ${Object.keys(TARGETS).join(", ")}`);
     Deno.exit(2);
   }
-  const output = resolve(option("--output") ?? OWN_EXECUTABLE);
+  const output = resolve(values.output ?? OWN_EXECUTABLE);
   Deno.mkdirSync(dirname(output), { recursive: true });
   const chosen: readonly Compiler[] = wanted === undefined ? ["deno", "bun"] : [wanted];
   const isBuilt = target === "all"
-    ? await compileAll(chosen, dirname(output))
-    : await compile(chosen, { output, target: target ?? null });
+    ? await compileAll(chosen, dirname(output), options)
+    : await compile(chosen, { output, target: target ?? null }, options);
   Deno.exit(isBuilt ? 0 : 1);
 }

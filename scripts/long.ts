@@ -3,6 +3,7 @@
  * tasks can select some of them. Ends with the line "N passed, N failed", which counts the runs.
  */
 
+import { taskArguments } from "./arguments.ts";
 import { root } from "./checks/check.ts";
 import { summaryLine } from "./testing/deno_test_process.ts";
 
@@ -43,12 +44,13 @@ const RUNS: readonly (readonly string[])[] = [
 ];
 
 const tasks = new Set(RUNS.map(([task]) => task));
-const unknown = Deno.args.find((task) => !tasks.has(task));
+const named = taskArguments(import.meta, {}, { maxPositionals: Infinity }).positionals;
+const unknown = named.find((task) => !tasks.has(task));
 if (unknown !== undefined) {
   console.error(`unknown task "${unknown}"; expected one of ${[...tasks].join(", ")}`);
   Deno.exit(2);
 }
-const selected = RUNS.filter(([task]) => Deno.args.length === 0 || Deno.args.includes(task!));
+const selected = RUNS.filter(([task]) => named.length === 0 || named.includes(task!));
 
 const failed: string[] = [];
 for (const words of selected) {

@@ -14,6 +14,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
+import { countArgument, numberArgument, refuse, taskArguments, TEXT } from "./arguments.ts";
 import type { MutantRun, SeedReport } from "./mutations/mutant.ts";
 import { updateTable } from "./mutations/mutation_table.ts";
 import { type Mutation, mutations } from "./mutations/mutations.ts";
@@ -213,24 +214,25 @@ function note(mutation: Mutation, outcome: Outcome, commit: string, settings: Se
   });
 }
 
-function option(args: string[], name: string, fallback: string): string {
-  const at = args.indexOf(name);
-  return at < 0 ? fallback : args.splice(at, 2)[1] ?? fallback;
-}
-
 async function main(): Promise<void> {
-  const args = process.argv.slice(2);
+  const { values, positionals: args } = taskArguments(import.meta, {
+    seeds: TEXT,
+    seconds: TEXT,
+    timeout: TEXT,
+    out: TEXT,
+    from: TEXT,
+    jobs: TEXT,
+  }, { maxPositionals: Infinity });
   const settings: Settings = {
-    seeds: Number(option(args, "--seeds", "60")),
-    seconds: Number(option(args, "--seconds", "10")),
-    timeoutMs: 1000 * Number(option(args, "--timeout", "180")),
-    out: option(args, "--out", join(root, "tests/simulator/MUTATIONS.md")),
+    seeds: countArgument("seeds", values.seeds, 60),
+    seconds: numberArgument("seconds", values.seconds, 10),
+    timeoutMs: 1000 * numberArgument("timeout", values.timeout, 180),
+    out: values.out ?? join(root, "tests/simulator/MUTATIONS.md"),
   };
-  const from = Number(option(args, "--from", "1"));
-  const jobs = Number(option(args, "--jobs", "1"));
-  const unknown = args.find((word) => word.startsWith("--"));
-  if (unknown !== undefined) throw new Error(`"${unknown}" is not an option`);
+  const from = countArgument("from", values.from, 1);
+  const jobs = countArgument("jobs", values.jobs, 1);
   const chosen = mutations.filter(({ name }) => args.every((word) => name.includes(word))).slice(from - 1);
+  if (chosen.length === 0) refuse("these arguments select no planted bug");
   const commit = currentCommit().replace("+changes", "");
   const clean = copySources();
   // A list that does not fit the sources any more should not be found out in the middle of the night.

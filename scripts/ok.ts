@@ -6,6 +6,7 @@
  * - `--job=2/3` runs the second of three parts of the tests. The static checks belong to the first part.
  */
 
+import { FLAG, refuse, taskArguments, TEXT } from "./arguments.ts";
 import { buildPackage } from "./build/package.ts";
 import { type Check, type Outcome, runProgram } from "./checks/check.ts";
 import { runChecks } from "./checks/run_checks.ts";
@@ -13,7 +14,7 @@ import { sourceChecks } from "./checks/source_checks.ts";
 import { formatCheck, lintCheck } from "./checks/style.ts";
 import { typeCheck } from "./checks/types.ts";
 import { changedTests } from "./testing/changed_tests.ts";
-import { NO_TESTS, summaryLine, type TestCounts } from "./testing/deno_test_process.ts";
+import { failedIfEmpty, NO_TESTS, summaryLine, type TestCounts } from "./testing/deno_test_process.ts";
 import { printFindings } from "./testing/findings.ts";
 import { allTests, compileForTests, runTestFiles, sumOf } from "./testing/run_tests.ts";
 import { type Job, parseJob } from "./testing/shards.ts";
@@ -63,35 +64,48 @@ const programChecks: readonly Check[] = [
   ]),
 ];
 
-async function runTests(suites: readonly Suite[], job: Job): Promise<TestCounts> {
+async function runTests(
+  suites: readonly Suite[],
+  { job, changed }: { readonly job: Job; readonly changed: boolean },
+): Promise<TestCounts> {
   const isChosen = (path: string) => suites.includes(suiteOf(path));
-  if (Deno.args.includes("--changed")) return await runTestFiles((await changedTests()).filter(isChosen));
-  return await runTestFiles(allTests().filter(isChosen), {
+  if (changed) return await runTestFiles((await changedTests()).filter(isChosen));
+  const counts = await runTestFiles(allTests().filter(isChosen), {
     job,
     savesTimes: true,
     // The tests that need no executable run while it is built.
     ...suites.includes("extended") && { binary: compileForTests() },
   });
-}
-
-function optionValue(name: string): string | undefined {
-  return Deno.args.find((arg) => arg.startsWith(name))?.slice(`${name}=`.length);
+  return failedIfEmpty(counts);
 }
 
 if (import.meta.main) {
-  const names = Deno.args.filter((arg) => !arg.startsWith("-"));
-  const job = parseJob(optionValue("--job") ?? "1/1");
-  const suites = parseSuites(optionValue("--suite"));
+  const { values, positionals: names } = taskArguments(import.meta, {
+    changed: FLAG,
+    "no-tests": FLAG,
+    suite: TEXT,
+    job: TEXT,
+  }, { maxPositionals: Infinity });
+  const job = parseJob(values.job ?? "1/1");
+  const suites = parseSuites(values.suite);
+  const available = [...programChecks, ...sourceChecks].filter((check) =>
+    suites.includes(check === messageCheck ? "extended" : "basic")
+  );
+  const unknown = names.find((prefix) => !available.some(({ name }) => name.startsWith(prefix)));
+  if (unknown !== undefined) {
+    refuse(`unknown check "${unknown}"; expected one of ${available.map(({ name }) => name).join(", ")}`);
+  }
   const isChosen = (check: Check) =>
-    suites.includes(check === messageCheck ? "extended" : "basic") &&
+    available.includes(check) &&
     (names.length === 0 ? job.number === 1 : names.some((prefix) => check.name.startsWith(prefix)));
-  const hasTests = names.length === 0 && !Deno.args.includes("--no-tests");
+  const hasTests = names.length === 0 && !values["no-tests"];
+  if (!hasTests && !available.some(isChosen)) refuse("these options select no check and no test");
   // The type checks read the declarations.
   await buildPackage();
   // The tests start beside the checks, which alone would leave a CPU idle.
   const counts = sumOf(
     await Promise.all([
-      hasTests ? runTests(suites, job) : NO_TESTS,
+      hasTests ? runTests(suites, { job, changed: values.changed }) : NO_TESTS,
       runChecks(programChecks.filter(isChosen), sourceChecks.filter(isChosen)),
     ]),
   );

@@ -5,6 +5,7 @@
 
 import { VERSION } from "../src/core/version.ts";
 import { manualPages } from "../src/manual/pages.ts";
+import { taskArguments } from "./arguments.ts";
 import { root, runProgram } from "./checks/check.ts";
 
 const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: "amd64", aarch64: "arm64" };
@@ -93,6 +94,7 @@ export async function buildDeb(
 }
 
 if (import.meta.main) {
+  taskArguments(import.meta, {});
   const executable = `${root}dist/sluice`;
   const { output: version } = await runProgram(executable, ["--version", "--verbose"]);
   const runtime = /^runtime: (\S+ \S+)/m.exec(version)?.[1];

@@ -3,6 +3,7 @@
  * their format and lint rules, checks all types, and runs the unit tests that import them most directly.
  */
 
+import { taskArguments } from "./arguments.ts";
 import { buildPackage } from "./build/package.ts";
 import { DECLARATIONS } from "./build/sources.ts";
 import { exists } from "./checks/check.ts";
@@ -19,7 +20,7 @@ async function runUnitTests(changed: readonly string[]): Promise<TestCounts> {
   return await runTestFiles(tests);
 }
 
-const [commit = "HEAD"] = Deno.args;
+const [commit = "HEAD"] = taskArguments(import.meta, {}, { maxPositionals: 1 }).positionals;
 const changed = (await changedFiles(commit)).filter(exists);
 console.log(`${changed.length} files differ from ${commit}`);
 // The type check needs the generated declarations. `deno task build` updates them after a change of the public API.

@@ -4,13 +4,15 @@
  * page of the repository in package.json. Needs Linux, dpkg-deb and Python 3.
  */
 
-import { rmSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import deno from "../deno.json" with { type: "json" };
 import npm from "../package.json" with { type: "json" };
 import { VERSION } from "../src/core/version.ts";
+import { taskArguments } from "./arguments.ts";
+import { signatureState } from "./build/code_signature.ts";
 import { buildWheel, wheelName } from "./build/wheel.ts";
 import { root, runProgram } from "./checks/check.ts";
-import { ALL_TARGETS, compile, executableName, writeChecksums } from "./compile.ts";
+import { ALL_TARGETS, compile, executableName, type Target, writeChecksums } from "./compile.ts";
 import { buildDeb } from "./package_deb.ts";
 import { repositoryUrl } from "./repository.ts";
 import { BUN_VERSION } from "./runtimes.ts";
@@ -23,7 +25,7 @@ const CHART = `sluice-chart-${VERSION}.tgz`;
 /** The files of a release, without their checksums. */
 export const RELEASE_FILES: readonly string[] = [
   ...ALL_TARGETS.map(executableName),
-  ...ALL_TARGETS.map(wheelName),
+  ...ALL_TARGETS.map((target) => wheelName(target)),
   ...Object.keys(DEBIAN).map((architecture) => `sluice_${VERSION}_${architecture}.deb`),
   ...FOR_NPM,
   CHART,
@@ -41,6 +43,13 @@ export function tagProblem(tag: string | undefined): string | null {
   return other === undefined ? null : `${other[0]} has version ${other[1].version}; expected ${VERSION}`;
 }
 
+/** Throws if macOS would refuse an executable. Only Apple silicon requires a signature. */
+function checkSignature(path: string, target: Target): void {
+  const state = signatureState(readFileSync(path));
+  if (state === "valid" || (state === "missing" && target === "darwin-x64")) return;
+  throw new Error(`the code signature of ${path} is ${state}`);
+}
+
 /** Makes `folder` anew, with the files of the release and SHA256SUMS. */
 export async function buildRelease(folder: string, url = ""): Promise<void> {
   rmSync(folder, { recursive: true, force: true });
@@ -50,6 +59,7 @@ export async function buildRelease(folder: string, url = ""): Promise<void> {
     if (!await compile(["bun"], build, { isTrialWanted: false })) {
       throw new Error(`cannot compile for ${target}`);
     }
+    if (target.startsWith("darwin")) checkSignature(build.output, target);
     await buildWheel(build.output, folder, target);
   }
   for (const [architecture, target] of Object.entries(DEBIAN)) {
@@ -82,7 +92,7 @@ export async function buildRelease(folder: string, url = ""): Promise<void> {
 }
 
 if (import.meta.main) {
-  const [tag, url] = Deno.args;
+  const [tag, url] = taskArguments(import.meta, {}, { maxPositionals: 2 }).positionals;
   const problem = tagProblem(tag);
   if (problem !== null) {
     console.error(problem);

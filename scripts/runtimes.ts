@@ -23,15 +23,20 @@ export function runs(command: string, args: readonly string[]): boolean {
   }
 }
 
-/** Prints the path of the Bun that runs it, if that has the pinned version. */
-const PRINT_BUN = ["--print", `Bun.version === "${BUN_VERSION}" ? process.execPath : ""`];
+const PRINT_PATH = ["--print", "process.execPath"];
+/** On Windows, npx is a batch file, which only the shell can start. */
+const NPX: readonly [string, ...string[]] = Deno.build.os === "windows"
+  ? ["cmd", "/d", "/c", "npx"]
+  : ["npx"];
 
 function findBun(): string {
-  const printed = (command: string, args: string[]) =>
+  const printed = (command: string, ...args: string[]) =>
     new TextDecoder().decode(new Deno.Command(command, { args, stderr: "inherit" }).outputSync().stdout)
       .trim();
-  const path = (runs("bun", ["--version"]) && printed("bun", PRINT_BUN)) ||
-    printed("npx", ["-y", `bun@${BUN_VERSION}`, ...PRINT_BUN]);
+  const isOnPath = runs("bun", ["--version"]) && printed("bun", "--version") === BUN_VERSION;
+  const path = isOnPath
+    ? printed("bun", ...PRINT_PATH)
+    : printed(...NPX, "-y", `bun@${BUN_VERSION}`, ...PRINT_PATH);
   if (path === "") throw new Error(`cannot get Bun ${BUN_VERSION} from the PATH or from npm`);
   return path;
 }
@@ -51,5 +56,5 @@ export function bunPath(): string {
 export function oldestNodeCommand(): readonly [string, ...string[]] {
   const [oldest, major] = /(\d+)\.\d+/.exec(npm.engines.node)!;
   const test = `process.exit(parseInt(process.versions.node) === ${major} ? 0 : 1)`;
-  return runs("node", ["-e", test]) ? ["node"] : ["npx", "-y", `node@${oldest}`];
+  return runs("node", ["-e", test]) ? ["node"] : [...NPX, "-y", `node@${oldest}`];
 }

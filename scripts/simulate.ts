@@ -18,8 +18,9 @@ import { shrink } from "../tests/simulator/shrink.ts";
 import { simulate } from "../tests/simulator/simulation.ts";
 import type { RunOptions, RunResult } from "../tests/simulator/simulation.ts";
 import { type ClientChoice, clientChoices } from "../tests/simulator/workload.ts";
+import { countArgument, FLAG, numberArgument, refuse, taskArguments, TEXT } from "./arguments.ts";
 import { currentCommit, realHost } from "./simulation/simulation_host.ts";
-import { runHandedSeeds, type SeedOutcome, shareSeeds, WORKER } from "./simulation/simulation_jobs.ts";
+import { runHandedSeeds, type SeedOutcome, shareSeeds } from "./simulation/simulation_jobs.ts";
 
 /** How often whoever waits is told how far it is. */
 const PROGRESS_SEEDS = 50;
@@ -51,56 +52,60 @@ interface Settings {
   readonly isWorker: boolean;
 }
 
-function usage(problem: string): never {
-  console.error(`simulate: ${problem}`);
-  process.exit(2);
-}
-
-function parseArgs(args: readonly string[]): Settings {
-  const values = new Map<string, string>();
-  for (let index = 0; index < args.length; index++) {
-    const name = args[index]!;
-    if (!name.startsWith("--")) usage(`"${name}" is not an option`);
-    const isSwitch = ["--no-shrink", "--stop", "--tiered", "--rules", "--calm", WORKER].includes(name);
-    values.set(name.slice(2), isSwitch ? "true" : args[++index] ?? usage(`${name} needs a value`));
-  }
-  const number = (name: string, fallback: number): number => {
-    const text = values.get(name);
-    const value = Number(text ?? fallback);
-    return Number.isFinite(value) && value >= 0 ? value : usage(`--${name} "${text}" is not a number`);
-  };
-  const kinds = (name: string): FaultKind[] | null =>
-    values.get(name)?.split(",").filter((word) => word !== "").map((word) =>
-      isFaultKind(word) ? word : usage(`--${name}: "${word}" is none of ${faultKinds.join(", ")}`)
+function parseSettings(): Settings {
+  const { values } = taskArguments(import.meta, {
+    seeds: TEXT,
+    from: TEXT,
+    minutes: TEXT,
+    seconds: TEXT,
+    lines: TEXT,
+    replay: TEXT,
+    nodes: TEXT,
+    kinds: TEXT,
+    exactly: TEXT,
+    clients: TEXT,
+    jobs: TEXT,
+    tiered: FLAG,
+    rules: FLAG,
+    calm: FLAG,
+    "no-shrink": FLAG,
+    stop: FLAG,
+    worker: FLAG,
+  });
+  const kinds = (name: "kinds" | "exactly"): FaultKind[] | null =>
+    values[name]?.split(",").filter((word) => word !== "").map((word) =>
+      isFaultKind(word) ? word : refuse(`--${name}: "${word}" is none of ${faultKinds.join(", ")}`)
     ) ?? null;
   return {
-    seeds: number("seeds", 10),
-    from: number("from", 1),
-    seconds: values.has("minutes") ? number("minutes", 1) * 60 : number("seconds", 20),
-    lines: number("lines", 300),
-    replay: values.has("replay") ? number("replay", 0) : null,
-    nodes: parseRange(values.get("nodes") ?? "3..7"),
+    seeds: countArgument("seeds", values.seeds, 10),
+    from: numberArgument("from", values.from, 1),
+    seconds: values.minutes !== undefined
+      ? numberArgument("minutes", values.minutes, 1) * 60
+      : numberArgument("seconds", values.seconds, 20),
+    lines: numberArgument("lines", values.lines, 300),
+    replay: values.replay !== undefined ? numberArgument("replay", values.replay, 0) : null,
+    nodes: parseRange(values.nodes ?? "3..7"),
     kinds: kinds("kinds"),
     exactly: kinds("exactly"),
-    clients: clientsOf(values.get("clients") ?? "all"),
-    tiered: values.has("tiered"),
-    rules: values.has("rules"),
-    calm: values.has("calm"),
-    shrink: !values.has("no-shrink") && !values.has("calm"),
-    stop: values.has("stop"),
-    jobs: number("jobs", 1) || availableParallelism(),
-    isWorker: values.has(WORKER.slice(2)),
+    clients: clientsOf(values.clients ?? "all"),
+    tiered: values.tiered,
+    rules: values.rules,
+    calm: values.calm,
+    shrink: !values["no-shrink"] && !values.calm,
+    stop: values.stop,
+    jobs: numberArgument("jobs", values.jobs, 1) || availableParallelism(),
+    isWorker: values.worker,
   };
 }
 
 function clientsOf(text: string): ClientChoice {
   return clientChoices.find((each) => each === text) ??
-    usage(`--clients "${text}" is none of ${clientChoices.join(", ")}`);
+    refuse(`--clients "${text}" is none of ${clientChoices.join(", ")}`);
 }
 
 function parseRange(text: string): [number, number] {
   const match = /^(\d)(?:\.\.(\d))?$/.exec(text);
-  if (match === null) usage(`--nodes "${text}" is neither a number nor a range such as 3..7`);
+  if (match === null) refuse(`--nodes "${text}" is neither a number nor a range such as 3..7`);
   return [Number(match[1]), Number(match[2] ?? match[1])];
 }
 
@@ -216,7 +221,7 @@ async function runAll(settings: Settings, tally: Tally): Promise<void> {
 }
 
 async function main(): Promise<void> {
-  const settings = parseArgs(process.argv.slice(2));
+  const settings = parseSettings();
   if (settings.replay !== null) return await replay(settings, settings.replay);
   // Nodes that find each other gone make many errors, and their stacks take a tenth of the time; a replay has them.
   Error.stackTraceLimit = 0;

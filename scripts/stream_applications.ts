@@ -7,22 +7,17 @@
  */
 
 import process from "node:process";
-import { parseArgs } from "node:util";
 import { judgeInCluster } from "../tests/simulator/streams/cluster_trial.ts";
 import { generateDisorder, judgeDisorder } from "../tests/simulator/streams/disorder_trial.ts";
 import { judgeLocally } from "../tests/simulator/streams/local_trial.ts";
 import { generateTrial, type Judge, shrunk, type Trial } from "../tests/simulator/streams/trial.ts";
+import { countArgument, FLAG, numberArgument, taskArguments, TEXT } from "./arguments.ts";
 import { realHost } from "./simulation/simulation_host.ts";
 
-const { values } = parseArgs({
-  options: {
-    programs: { type: "string", default: "2000" },
-    from: { type: "string", default: "1" },
-    shrink: { type: "string", default: "150" },
-    local: { type: "boolean", default: false },
-  },
-});
-const [from, count] = [Number(values.from), Number(values.programs)];
+const { values } = taskArguments(import.meta, { programs: TEXT, from: TEXT, shrink: TEXT, local: FLAG });
+const from = numberArgument("from", values.from, 1);
+const count = countArgument("programs", values.programs, 2000);
+const shrinkRuns = numberArgument("shrink", values.shrink, 150);
 
 let failures = 0;
 for (let seed = from; seed < from + count; seed++) {
@@ -36,7 +31,7 @@ for (let seed = from; seed < from + count; seed++) {
     const problem = await judge(trial);
     if (problem === null) continue;
     failures++;
-    console.log(await shrunk(trial, problem, judge, Number(values.shrink)));
+    console.log(await shrunk(trial, problem, judge, shrinkRuns));
     break;
   }
 }

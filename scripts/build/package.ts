@@ -4,6 +4,7 @@
  */
 
 import { createRequire } from "node:module";
+import { taskArguments } from "../arguments.ts";
 import { exists, root } from "../checks/check.ts";
 import { formatted } from "../generate/generated_files.ts";
 import { rareParts } from "./rare_parts.ts";
@@ -45,15 +46,19 @@ async function writeDeclarations(): Promise<void> {
 /** Builds the package's code and declarations, unless the sources are those of the last build. */
 export async function buildPackage(): Promise<void> {
   Deno.mkdirSync(`${root}dist`, { recursive: true });
-  using stamp = Deno.openSync(root + STAMP, { create: true, write: true });
-  await stamp.lock(true);
+  // The lock has a file of its own, because Windows does not let a locked file be read.
+  using lock = Deno.openSync(`${root}dist/package.lock`, { create: true, write: true });
+  await lock.lock(true);
   const sources = await fingerprint();
-  const isWhole = [FOLDER, ...Object.values(DECLARATIONS)].every(exists);
+  const isWhole = [FOLDER, STAMP, ...Object.values(DECLARATIONS)].every(exists);
   if (isWhole && Deno.readTextFileSync(root + STAMP) === sources) return;
-  stamp.truncateSync();
+  Deno.writeTextFileSync(root + STAMP, "");
   await writeCode();
   await writeDeclarations();
-  stamp.writeSync(new TextEncoder().encode(sources));
+  Deno.writeTextFileSync(root + STAMP, sources);
 }
 
-if (import.meta.main) await buildPackage();
+if (import.meta.main) {
+  taskArguments(import.meta, {});
+  await buildPackage();
+}

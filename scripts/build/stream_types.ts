@@ -3,7 +3,7 @@
  * those that src/stream/index.ts exports and all that these name, without the internal members of classes.
  */
 
-import { dirname, join } from "node:path";
+import { dirname, join } from "node:path/posix";
 import ts from "typescript";
 import { root } from "../checks/check.ts";
 

@@ -5,6 +5,7 @@
 
 import { cpSync } from "node:fs";
 import npm from "../../package.json" with { type: "json" };
+import { taskArguments } from "../arguments.ts";
 import { root, runProgram } from "../checks/check.ts";
 import { buildPackage } from "./package.ts";
 import { DECLARATIONS } from "./sources.ts";
@@ -57,6 +58,7 @@ export async function packClient(destination: string): Promise<string> {
 }
 
 if (import.meta.main) {
+  taskArguments(import.meta, {});
   console.log(await packClient(`${root}dist`));
   console.log(await pack(root, `${root}dist`));
 }

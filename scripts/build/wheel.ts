@@ -1,13 +1,17 @@
 /**
- * `deno task wheel`: packs dist/sluice and the pytest plugin of scripts/python into a wheel for this system, in dist.
- * Needs Python 3.
+ * `deno task wheel`: compiles dist/sluice, and packs it with the pytest plugin of scripts/python into a wheel for this
+ * system, in dist. Needs Python 3.
  */
 
+import type { Buffer } from "node:buffer";
+import { readFileSync } from "node:fs";
 import { VERSION } from "../../src/core/version.ts";
+import { taskArguments } from "../arguments.ts";
 import { root, runProgram } from "../checks/check.ts";
-import { OWN_EXECUTABLE, OWN_TARGET, type Target } from "../compile.ts";
+import { compile, OWN_EXECUTABLE, OWN_TARGET, type Target } from "../compile.ts";
+import { runs } from "../runtimes.ts";
 
-/** The platform tags name the oldest systems on which the executables run. */
+/** The platform tags name the oldest systems on which the executables of a release run. */
 const PLATFORM_TAGS: Readonly<Record<Target, string>> = {
   "linux-x64": "manylinux_2_17_x86_64",
   "linux-arm64": "manylinux_2_17_aarch64",
@@ -19,14 +23,34 @@ const PLATFORM_TAGS: Readonly<Record<Target, string>> = {
   "windows-arm64": "win_arm64",
 };
 
-export function wheelName(target: Target): string {
-  return `sluice_broker-${VERSION}-py3-none-${PLATFORM_TAGS[target]}.whl`;
+/** Returns the platform tag of an executable. The one that Deno compiles needs a newer glibc than the Bun build. */
+export function platformTag(executable: Buffer, target: Target): string {
+  const tag = PLATFORM_TAGS[target];
+  if (!tag.startsWith("manylinux")) return tag;
+  // The string table of an ELF file names each symbol version that the file needs.
+  const versions = executable.toString("latin1").matchAll(/\0GLIBC_2\.(\d+)[.\d]*(?=\0)/g);
+  const minors = Array.from(versions, ([, minor]) => Number(minor));
+  if (minors.length === 0) throw new Error(`the executable for ${target} names no version of glibc`);
+  return tag.replace(/(?<=manylinux_2_)\d+/, (oldest) => String(Math.max(Number(oldest), ...minors)));
+}
+
+export function wheelName(target: Target, tag = PLATFORM_TAGS[target]): string {
+  return `sluice_broker-${VERSION}-py3-none-${tag}.whl`;
+}
+
+function findPython(): string {
+  const names = ["python3", "python", "py"];
+  const found = names.find((name) => runs(name, ["-c", "import sys; sys.exit(sys.version_info < (3,))"]));
+  if (found === undefined) {
+    throw new Error(`cannot find Python 3; expected one of ${names.join(", ")} on the PATH`);
+  }
+  return found;
 }
 
 /** Writes the wheel of an executable into `folder`, and returns its path. */
 export async function buildWheel(executable: string, folder: string, target = OWN_TARGET): Promise<string> {
-  const wheel = `${folder}/${wheelName(target)}`;
-  const { success, output } = await runProgram("python3", [
+  const wheel = `${folder}/${wheelName(target, platformTag(readFileSync(executable), target))}`;
+  const { success, output } = await runProgram(findPython(), [
     `${root}scripts/python/build_wheel.py`,
     executable,
     wheel,
@@ -35,4 +59,9 @@ export async function buildWheel(executable: string, folder: string, target = OW
   return wheel;
 }
 
-if (import.meta.main) console.log(await buildWheel(OWN_EXECUTABLE, `${root}dist`));
+if (import.meta.main) {
+  taskArguments(import.meta, {});
+  Deno.mkdirSync(`${root}dist`, { recursive: true });
+  if (!await compile(["deno", "bun"], { output: OWN_EXECUTABLE, target: null })) Deno.exit(1);
+  console.log(await buildWheel(OWN_EXECUTABLE, `${root}dist`));
+}

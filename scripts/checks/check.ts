@@ -1,6 +1,6 @@
 /** What the gate runs: a check finds problems; each problem says where, and the check says how to fix them. */
 
-import { relative } from "node:path";
+import { relative, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 
 /** Something that the gate refuses. */
@@ -24,8 +24,13 @@ export interface Check {
   run(): Promise<Outcome> | Outcome;
 }
 
-/** The root of the repository, with a slash at the end. */
-export const root = fileURLToPath(new URL("../../", import.meta.url));
+/** The root of the repository, with a slash at the end. It has forward slashes on Windows too. */
+export const root = fileURLToPath(new URL("../../", import.meta.url)).replaceAll(sep, "/");
+
+/** Converts an absolute path to one from the root of the repository, with forward slashes. */
+export function pathFromRoot(path: string): string {
+  return relative(root, path).replaceAll(sep, "/");
+}
 
 /** What a program printed, both streams together, and whether it ended well. */
 export interface Ran {
@@ -86,5 +91,5 @@ function* typeScriptFiles(directory: string): Generator<string> {
 /** The paths of all TypeScript files of the repository, from its root. */
 export function sourcePaths(): string[] {
   const paths = folders.flatMap((folder) => [...typeScriptFiles(root + folder)]);
-  return ["main.ts", ...paths.map((path) => relative(root, path))].toSorted();
+  return ["main.ts", ...paths.map(pathFromRoot)].toSorted();
 }

@@ -1,6 +1,6 @@
 /** What a file exports is imported somewhere: else it is dead, or nobody else's business. */
 
-import { dirname, join } from "node:path";
+import { dirname, join } from "node:path/posix";
 import ts from "typescript";
 import type { Check, Outcome, Problem } from "./check.ts";
 import { type OwnFile, ownFiles, placeOf, walk } from "./program.ts";

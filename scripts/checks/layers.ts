@@ -1,6 +1,6 @@
 /** What files import: the layer table, no cycle, only small circles of types, and the rules for handlers. */
 
-import { dirname, join } from "node:path";
+import { dirname, join } from "node:path/posix";
 import ts from "typescript";
 import type { Check, Outcome, Problem } from "./check.ts";
 import { adminRequests, frontEnds, layerOf, layers, recordRequests, recordWork } from "./layer_table.ts";

@@ -6,7 +6,7 @@
  *     deno run -A scripts/generate/messages.ts --from ../kafka
  */
 
-import { dirname, relative, resolve } from "node:path";
+import { dirname, posix, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { javaLibraries } from "../../tests/harness/requirements.ts";
 import { missingNote } from "../../tests/harness/requires.ts";
@@ -43,7 +43,7 @@ function sourceFile(path: string, about: string, declarations: string): string {
   const code = declarations.replace(/\/\*\*.*?\*\//g, "");
   const used = NOTATION.filter((name) => new RegExp(`\\b${name}[(,<} ]`).test(code));
   const names = used.map((name) => /^[A-Z][a-z]/.test(name) ? `type ${name}` : name).join(", ");
-  const from = (file: string) => relative(dirname(path), file).replace(/^(?!\.)/, "./");
+  const from = (file: string) => posix.relative(dirname(path), file).replace(/^(?!\.)/, "./");
   const imports = [`import { ${names} } from "${from("src/protocol/schema.ts")}";`];
   if (code.includes("ZERO_UUID")) {
     imports.unshift(`import { ZERO_UUID } from "${from("src/core/bytes/uuid.ts")}";`);
@@ -79,7 +79,7 @@ function listFile(about: string, list: string, files: ReadonlyMap<string, string
   const names = [...files.values()].map(lowerFirst);
   const imports = Array.from(
     files,
-    ([path, name]) => `import { ${lowerFirst(name)} } from "./${relative(MESSAGES, path)}";`,
+    ([path, name]) => `import { ${lowerFirst(name)} } from "./${posix.relative(MESSAGES, path)}";`,
   );
   return `/** ${about} */
 

@@ -6,6 +6,7 @@
 
 import { rmSync } from "node:fs";
 import { messageOf } from "../../src/core/errors.ts";
+import { countArgument, FLAG, taskArguments, TEXT } from "../arguments.ts";
 import { buildRelease } from "../release.ts";
 import { summaryLine } from "../testing/deno_test_process.ts";
 import { caseInsensitiveDisk, fewOpenFiles } from "./disks.ts";
@@ -35,12 +36,13 @@ const CHECKS: Readonly<Record<string, (folder: string) => Promise<void>>> = {
   installs,
 };
 
-/** With this word, the program runs one check in its own process. */
-const INSIDE = "--inside";
-const JOBS = /^--jobs=[1-9]\d*$/;
+const { values, positionals: named } = taskArguments(import.meta, { keep: FLAG, jobs: TEXT, inside: TEXT }, {
+  maxPositionals: Infinity,
+});
 
-if (Deno.args[0] === INSIDE) {
-  const name = Deno.args[1]!;
+// With this option, the program runs one check in its own process.
+if (values.inside !== undefined) {
+  const name = values.inside;
   await shell("ip link set lo up");
   try {
     await CHECKS[name]!(`${WORK}/runs/${name}`);
@@ -63,17 +65,14 @@ if (Deno.uid() !== 0) {
   ];
   Deno.exit((await new Deno.Command("sudo", { args }).spawn().status).code);
 }
-const jobs = Number(
-  Deno.args.find((word) => JOBS.test(word))?.split("=")[1] ?? navigator.hardwareConcurrency,
-);
-const named = Deno.args.filter((word) => word !== "--keep" && !JOBS.test(word));
+const jobs = countArgument("jobs", values.jobs, navigator.hardwareConcurrency);
 const unknown = named.find((name) => !Object.hasOwn(CHECKS, name));
 if (unknown !== undefined) {
   console.error(`unknown platform "${unknown}"; expected ${Object.keys(CHECKS).join(", ")}`);
   Deno.exit(2);
 }
 const names = named.length > 0 ? named : Object.keys(CHECKS);
-if (!Deno.args.includes("--keep")) await buildRelease(RELEASE, `file://${RELEASE}`);
+if (!values.keep) await buildRelease(RELEASE, `file://${RELEASE}`);
 await (await import("./downloads.ts")).download(names);
 
 let failed = 0;
@@ -100,7 +99,7 @@ async function check(name: string): Promise<void> {
     "run",
     "-A",
     import.meta.filename!,
-    INSIDE,
+    "--inside",
     name,
   ];
   const start = performance.now();

@@ -34,7 +34,7 @@ export interface Sharing {
 }
 
 /** The switch that makes a process one of those that are handed seeds. */
-export const WORKER = "--worker";
+const WORKER = "--worker";
 
 /** After so many seeds a process is replaced: its memory is in pieces by then, and takes ever more room. */
 const SEEDS_EACH = 100;

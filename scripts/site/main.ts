@@ -12,6 +12,7 @@ import { join, posix } from "node:path";
 import process from "node:process";
 import { catalog } from "../../src/cli/catalog.ts";
 import { manualPages, manualSections } from "../../src/manual/pages.ts";
+import { taskArguments } from "../arguments.ts";
 import { buildPackage } from "../build/package.ts";
 import { root } from "../checks/check.ts";
 import { repositoryUrl } from "../repository.ts";
@@ -213,6 +214,7 @@ function siteConfig() {
   };
 }
 
+taskArguments(import.meta, {});
 await buildPackage();
 rmSync(PAGES, { recursive: true, force: true });
 mkdirSync(join(PAGES, ".vitepress"), { recursive: true });

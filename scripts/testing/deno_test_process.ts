@@ -30,6 +30,13 @@ export function summaryLine({ passed, failed, skipped }: TestCounts): string {
   return `${passed} passed, ${failed} failed` + (skipped > 0 ? `, ${skipped} skipped` : "");
 }
 
+/** Counts a run that selected no test as a failure, because it has verified nothing. */
+export function failedIfEmpty(counts: TestCounts): TestCounts {
+  if (counts.passed + counts.failed + counts.skipped > 0) return counts;
+  noteFailure("no test was selected");
+  return { ...counts, failed: 1 };
+}
+
 const FAILURE_CHARACTERS = 2_500;
 
 function print(chunk: Uint8Array): void {

@@ -1,6 +1,6 @@
 /**
- * Divides the tests into two suites. The basic suite needs only Node.js, skips nothing, and takes at most five minutes
- * on two cores together with the static checks. The extended suite has all other tests.
+ * Divides the tests into two suites. The basic suite needs only Node.js, skips nothing on Linux, and takes at most five
+ * minutes on two cores together with the static checks. The extended suite has all other tests.
  */
 
 import { root } from "../checks/check.ts";

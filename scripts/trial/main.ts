@@ -5,6 +5,7 @@
 
 import { resolve } from "node:path";
 import { messageOf } from "../../src/core/errors.ts";
+import { taskArguments } from "../arguments.ts";
 import { type Bench, benchFlags, FEATURES } from "./features.ts";
 import { type Program, Session, type TrialOptions } from "./session.ts";
 
@@ -47,6 +48,8 @@ export async function tryOneRecord(program: Program, options: TrialOptions): Pro
 }
 
 if (import.meta.main) {
+  // The words after the first belong to the program.
+  taskArguments(import.meta, {}, { maxPositionals: 1, args: Deno.args.slice(0, 1) });
   if (Deno.args.length === 0) {
     console.error("missing program; expected its path and perhaps more words, such as dist/sluice");
     Deno.exit(2);

@@ -9,12 +9,12 @@
  */
 
 import { fileURLToPath } from "node:url";
+import { numberArgument, taskArguments, TEXT } from "../../arguments.ts";
 import { startBroker } from "../../testing/start_broker.ts";
 import { fetchFrame, produceFrame, run } from "../shared/load.ts";
 import { offenders, prepare } from "./offenders.ts";
 import type { Target } from "./offending_client.ts";
 import { peakBytes, resetPeak, residentBytes, sleep, withChildren } from "../peers/process.ts";
-import { numberOption, option } from "../shared/options.ts";
 import { quantile } from "../shared/statistics.ts";
 
 const STEADY_TOPIC = "steady";
@@ -114,19 +114,25 @@ async function measure(name: string, target: Target, pid: number) {
   };
 }
 
-const config = Deno.args.flatMap((word, index) => Deno.args[index - 1] === "--config" ? ["--set", word] : []);
+const { values } = taskArguments(import.meta, {
+  topics: TEXT,
+  only: TEXT,
+  config: { ...TEXT, multiple: true },
+});
+const topicCount = numberArgument("topics", values.topics, 1000);
+const config = (values.config ?? []).flatMap((setting) => ["--set", setting]);
 // Whoever writes thousands of transactions here has no coordinator that knows of them.
 const unverified = ["--set", "transaction.partition.verification.enable=false"];
 const broker = await startBroker(["--ephemeral", "--http", "127.0.0.1:0", ...unverified, ...config]);
 try {
-  const target = { port: broker.port, httpPort: broker.httpPort!, topics: numberOption("topics", 1000) };
+  const target = { port: broker.port, httpPort: broker.httpPort!, topics: topicCount };
   await prepare(target);
   const frame = produceFrame(STEADY_TOPIC, RECORDS);
   await run({ port: broker.port, connections: 1, pipelined: 1, frame, seconds: 1 }).catch(() => {});
   let aloneMs = 0;
   console.log("p99.9 ms   ratio   max ms  at work   memory MB   took ms   offender: answer");
   for (const name of Object.keys(offenders)) {
-    if (name !== "nothing" && !name.includes(option("only") ?? "")) continue;
+    if (name !== "nothing" && !name.includes(values.only ?? "")) continue;
     const { p999Ms, maxMs, workMs, tookMs, answer, peak, turns } = await measure(name, target, broker.pid);
     if (name === "nothing") aloneMs = p999Ms;
     const cells = [p999Ms.toFixed(1), (p999Ms / aloneMs).toFixed(1), maxMs.toFixed(1), workMs.toFixed(1)];

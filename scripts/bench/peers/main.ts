@@ -5,6 +5,7 @@
  */
 
 import { kafkaTools } from "../../../tests/harness/kafka_tools.ts";
+import { FLAG, numberArgument, taskArguments, TEXT } from "../../arguments.ts";
 import { root, runProgram } from "../../checks/check.ts";
 import { barePeer, sinkPeer } from "./bare_peer.ts";
 import { prepareClients } from "./clients.ts";
@@ -24,20 +25,36 @@ import { tansuPeer } from "./tansu_peer.ts";
 import { runSweep } from "./sweep.ts";
 import { type Bench, ONE_BROKER, TENTH, type Workload } from "./workload.ts";
 import { allWorkloads, HEADLINE, SWEEP } from "./workloads/all.ts";
-import { option } from "../shared/options.ts";
 
-const flag = (name: string): boolean => Deno.args.includes(`--${name}`);
+// warm_up.ts reads --warm-ups.
+const { values: given } = taskArguments(import.meta, {
+  short: FLAG,
+  headline: FLAG,
+  merge: FLAG,
+  list: FLAG,
+  report: FLAG,
+  only: TEXT,
+  pairs: TEXT,
+  scale: TEXT,
+  minutes: TEXT,
+  "recovery-gb": TEXT,
+  out: TEXT,
+  form: TEXT,
+  executable: TEXT,
+  dir: TEXT,
+  "warm-ups": TEXT,
+});
 
-const isShort = flag("short");
-const isHeadline = flag("headline");
-const only = isHeadline ? HEADLINE : option("only")?.split(",");
-const pairs = Number(option("pairs") ?? (isShort ? 2 : isHeadline ? 3 : 5));
-const scale = Number(option("scale") ?? (isShort ? 0.4 : 1));
-const minutes = Number(option("minutes") ?? (isShort ? 15 : 90));
+const isShort = given.short;
+const isHeadline = given.headline;
+const only = isHeadline ? HEADLINE : given.only?.split(",");
+const pairs = numberArgument("pairs", given.pairs, isShort ? 2 : isHeadline ? 3 : 5);
+const scale = numberArgument("scale", given.scale, isShort ? 0.4 : 1);
+const minutes = numberArgument("minutes", given.minutes, isShort ? 15 : 90);
 /** What a workload may take of what is left, in even shares: most need less than theirs. */
 const GENEROSITY = 2;
-const recoveryBytes = Number(option("recovery-gb") ?? (isShort ? 1 : 10)) * 1e9;
-const out = option("out") ?? `${root}scripts/bench/peers`;
+const recoveryBytes = numberArgument("recovery-gb", given["recovery-gb"], isShort ? 1 : 10) * 1e9;
+const out = given.out ?? `${root}scripts/bench/peers`;
 
 /** In the order of the list, whatever the order of the names. */
 function chosen(): readonly Workload[] {
@@ -69,8 +86,8 @@ interface OurPeers {
 }
 
 async function ourPeers(): Promise<OurPeers> {
-  const form = (option("form") ?? "executable") as SluiceForm;
-  const executable = option("executable");
+  const form = (given.form ?? "executable") as SluiceForm;
+  const executable = given.executable;
   if (form === "executable" && executable === undefined) {
     console.log("compiling dist/sluice");
     const { success, output } = await runProgram(Deno.execPath(), [
@@ -116,7 +133,7 @@ function conditionsNow(versions: readonly string[]): Conditions {
 /** What is there already stays, but for what is measured now; a run of everything begins anew. */
 async function earlier(): Promise<BenchResult> {
   const nothing: BenchResult = { workloads: [], sweep: null };
-  if (only === undefined && !flag("merge")) return nothing;
+  if (only === undefined && !given.merge) return nothing;
   const text = await Deno.readTextFile(`${out}/results.json`).catch(() => null);
   if (text === null) return nothing;
   const found = JSON.parse(text) as BenchResult;
@@ -212,7 +229,7 @@ async function write(result: BenchResult): Promise<void> {
   await Deno.writeTextFile(`${out}/results.json`, `${JSON.stringify(result, null, 1)}\n`);
   await Deno.writeTextFile(`${out}/RESULTS.md`, markdown(result, plots));
   await runProgram(Deno.execPath(), ["fmt", "-q", `${out}/RESULTS.md`]);
-  if (option("out") === undefined) await writeReadme(result);
+  if (given.out === undefined) await writeReadme(result);
 }
 
 async function writeReadme({ workloads }: BenchResult): Promise<void> {
@@ -237,7 +254,7 @@ async function main(): Promise<void> {
   if (nats !== null && clients.hasNats) others.set(nats.name, nats);
   const tansu = await tansuPeer();
   if (tansu !== null) others.set(tansu.name, tansu);
-  const dir = option("dir");
+  const dir = given.dir;
   const bench: Bench = {
     clients,
     directory: await Deno.makeTempDir({ prefix: "sluice-bench-", ...(dir === undefined ? {} : { dir }) }),
@@ -264,11 +281,11 @@ async function main(): Promise<void> {
   console.log(`wrote ${out}/RESULTS.md`);
 }
 
-if (flag("list")) {
+if (given.list) {
   for (const { name, title, against = "Kafka" } of allWorkloads) {
     console.log(`${name.padEnd(24)} ${against.padEnd(12)} ${title}`);
   }
-} else if (flag("report")) {
+} else if (given.report) {
   const result = JSON.parse(await Deno.readTextFile(`${out}/results.json`)) as BenchResult;
   await write(result);
 } else {

@@ -1,8 +1,9 @@
 /**
  * `deno task pairs`: builds this commit and the last release, and fails if the broker or a command takes more than 1.2
- * times the processor time now. Further arguments go to `pairs.ts`.
+ * times the processor time now. `--pairs N`, `--seconds S` and `--only WORD` go to `pairs.ts`.
  */
 
+import { taskArguments, TEXT } from "../../arguments.ts";
 import { root, runProgram } from "../../checks/check.ts";
 
 /** Stands for the last release until one is tagged. */
@@ -13,6 +14,7 @@ async function run(cwd: string, command: string, ...args: string[]): Promise<voi
   if (!success) throw new Error(`${command} ${args.join(" ")} failed`);
 }
 
+taskArguments(import.meta, { pairs: TEXT, seconds: TEXT, only: TEXT });
 const tag = await runProgram("git", ["describe", "--tags", "--abbrev=0", "--match", "v*", "HEAD^"]);
 const older = await Deno.makeTempDir({ prefix: "sluice-release-" });
 try {

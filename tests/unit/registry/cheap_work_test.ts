@@ -10,6 +10,7 @@ import { SandboxedSchema } from "../../../src/registry/sandbox/sandboxed_schema.
 import { outcomesOf } from "../../../src/registry/sandbox/record_jobs.ts";
 import { parserOf } from "../../../src/schemas/parse.ts";
 import type { SchemaType } from "../../../src/schemas/schema.ts";
+import { unixTest } from "../../harness/systems.ts";
 import { sandboxInProcess } from "./sandbox_in_process.ts";
 
 const cheapBytes = async (type: SchemaType, text: string) =>
@@ -54,34 +55,38 @@ Deno.test("Avro, Protobuf or JSON schemas that can make small records costly to 
   }
 });
 
-Deno.test("a frozen schema helper process is replaced at its deadline, and the replacement completes the job", async () => {
-  const platform = await currentPlatform();
-  const children: ChildProcess[] = [];
-  let deadline = Promise.withResolvers<() => void>();
-  const after = (delayMs: number, task: () => void) => {
-    if (delayMs === 4 * 100_000 + 8_000) deadline.resolve(task);
-    return delayMs > 100_000 ? { cancel() {} } : platform.timers.after(delayMs, task);
-  };
-  const startHelper = (args: readonly string[]) => children[children.push(platform.startHelper!(args)) - 1]!;
-  const sandbox = new Sandbox({
-    platform: { ...platform, timers: { after, yield: () => platform.timers.yield() }, startHelper },
-    limits: { maxMs: 100_000, maxMemoryBytes: 2 ** 30 },
-  });
-  const parse = () =>
-    new SandboxedSchema({ type: "AVRO", text: '"int"', references: [] }, sandbox).whyUnusable();
-  try {
-    await parse();
-    Deno.kill(children[0]!.pid, "SIGSTOP");
-    deadline = Promise.withResolvers();
-    const parsing = parse();
-    (await deadline.promise)();
-    assert.equal(await parsing, null);
-    assert.deepEqual([children.length, sandbox.sample.atDeadline], [2, 1]);
-  } finally {
-    sandbox.close();
-    await Promise.all(children.map(({ ended }) => ended));
-  }
-});
+unixTest(
+  "a frozen schema helper process is replaced at its deadline, and the replacement completes the job",
+  async () => {
+    const platform = await currentPlatform();
+    const children: ChildProcess[] = [];
+    let deadline = Promise.withResolvers<() => void>();
+    const after = (delayMs: number, task: () => void) => {
+      if (delayMs === 4 * 100_000 + 8_000) deadline.resolve(task);
+      return delayMs > 100_000 ? { cancel() {} } : platform.timers.after(delayMs, task);
+    };
+    const startHelper = (args: readonly string[]) =>
+      children[children.push(platform.startHelper!(args)) - 1]!;
+    const sandbox = new Sandbox({
+      platform: { ...platform, timers: { after, yield: () => platform.timers.yield() }, startHelper },
+      limits: { maxMs: 100_000, maxMemoryBytes: 2 ** 30 },
+    });
+    const parse = () =>
+      new SandboxedSchema({ type: "AVRO", text: '"int"', references: [] }, sandbox).whyUnusable();
+    try {
+      await parse();
+      Deno.kill(children[0]!.pid, "SIGSTOP");
+      deadline = Promise.withResolvers();
+      const parsing = parse();
+      (await deadline.promise)();
+      assert.equal(await parsing, null);
+      assert.deepEqual([children.length, sandbox.sample.atDeadline], [2, 1]);
+    } finally {
+      sandbox.close();
+      await Promise.all(children.map(({ ended }) => ended));
+    }
+  },
+);
 
 Deno.test("a helper process that is still using CPU at its deadline gets a new deadline instead of being killed", async () => {
   const platform = await currentPlatform();

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { currentPlatform } from "../../../../src/platform/adapters/current.ts";
+import { unixTest } from "../../../harness/systems.ts";
 
-Deno.test("a named pipe is read as data arrives, as for a shell's <(...)", async () => {
+unixTest("a named pipe is read as data arrives, as for a shell's <(...)", async () => {
   const { disk } = await currentPlatform();
   const directory = Deno.makeTempDirSync();
   const path = `${directory}/pipe`;

@@ -7,6 +7,7 @@ import { CommandError, exitCodeOf } from "../../../../../src/cli/exit.ts";
 import { printJson, printTable } from "../../../../../src/cli/shared/terminal/output.ts";
 import { shellWord } from "../../../../../src/cli/shared/values/shell_word.ts";
 import { styleFor } from "../../../../../src/cli/shared/terminal/style.ts";
+import { unixTest } from "../../../../harness/systems.ts";
 import { FakeProcess, platformWith } from "../../fake_process.ts";
 import { ErrorCode } from "../../../../../src/protocol/error_codes.ts";
 import { StoreError } from "../../../../../src/tier/store/object_store.ts";
@@ -92,23 +93,26 @@ Deno.test("JSON output escapes control characters in names, and parses back to t
   assert.doesNotMatch(process.stdout.text, /[\x1b\x9b\u202e]/);
 });
 
-Deno.test("an argument quoted for a suggested shell command reaches the program unchanged, without command substitution", async () => {
-  const words = [
-    "orders-1",
-    "a b",
-    "$(id)`id`",
-    "it's",
-    "a\\b",
-    "-n",
-    "~",
-    "",
-    "x\ny\x1b'\\$(id)",
-    "a=b",
-    "é*",
-  ];
-  const { stdout } = await new Deno.Command("bash", {
-    args: ["-c", `printf '%s\\0' ${words.map(shellWord).join(" ")}`],
-  }).output();
-  assert.deepEqual(new TextDecoder().decode(stdout).split("\0").slice(0, -1), words);
-  assert.equal(shellWord("certificates/node-1.pem"), "certificates/node-1.pem");
-});
+unixTest(
+  "an argument quoted for a suggested shell command reaches the program unchanged, without command substitution",
+  async () => {
+    const words = [
+      "orders-1",
+      "a b",
+      "$(id)`id`",
+      "it's",
+      "a\\b",
+      "-n",
+      "~",
+      "",
+      "x\ny\x1b'\\$(id)",
+      "a=b",
+      "é*",
+    ];
+    const { stdout } = await new Deno.Command("bash", {
+      args: ["-c", `printf '%s\\0' ${words.map(shellWord).join(" ")}`],
+    }).output();
+    assert.deepEqual(new TextDecoder().decode(stdout).split("\0").slice(0, -1), words);
+    assert.equal(shellWord("certificates/node-1.pem"), "certificates/node-1.pem");
+  },
+);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { denoPlatform } from "../../../../../src/platform/adapters/deno/deno.ts";
 import { makeEphemeralDirectory } from "../../../../../src/platform/adapters/disk/ephemeral_directory.ts";
+import { linuxTest } from "../../../../harness/systems.ts";
 
 const { disk } = denoPlatform();
 
@@ -20,19 +21,22 @@ Deno.test("ephemeral directory: creating one deletes directories abandoned by ki
   }
 });
 
-Deno.test("ephemeral directory: sync() skips the fsync for a file inside the directory, but not for a file elsewhere", async () => {
-  const path = makeEphemeralDirectory(disk);
-  const kept = Deno.makeTempDirSync();
-  // The system refuses to sync this device.
-  for (const directory of [path, kept]) Deno.symlinkSync("/dev/null", `${directory}/file`);
-  const sync = async (directory: string) => {
-    const file = disk.open(`${directory}/file`);
-    await file.sync().finally(() => file.close());
-  };
-  try {
-    await sync(path);
-    await assert.rejects(sync(kept), /sync/);
-  } finally {
-    for (const directory of [path, kept]) disk.remove(directory);
-  }
-});
+linuxTest(
+  "ephemeral directory: sync() skips the fsync for a file inside the directory, but not for a file elsewhere",
+  async () => {
+    const path = makeEphemeralDirectory(disk);
+    const kept = Deno.makeTempDirSync();
+    // The system refuses to sync this device.
+    for (const directory of [path, kept]) Deno.symlinkSync("/dev/null", `${directory}/file`);
+    const sync = async (directory: string) => {
+      const file = disk.open(`${directory}/file`);
+      await file.sync().finally(() => file.close());
+    };
+    try {
+      await sync(path);
+      await assert.rejects(sync(kept), /sync/);
+    } finally {
+      for (const directory of [path, kept]) disk.remove(directory);
+    }
+  },
+);
