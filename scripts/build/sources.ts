@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
 import { exists, root, runProgram } from "../checks/check.ts";
+import { runs } from "../runtimes.ts";
 
 /** The declarations that the build writes between the sources. */
 export const DECLARATIONS = {
@@ -10,9 +11,9 @@ export const DECLARATIONS = {
   stream: "src/package/stream.d.cts",
 } as const;
 
-/** The short name of the commit, with `.changed` if sources differ from it; `unknown` outside of a clone. */
+/** The short name of the commit, with `.changed` if sources differ from it; `unknown` without a clone or git. */
 async function commit(): Promise<string> {
-  if (!exists(".git")) return "unknown";
+  if (!exists(".git") || !runs("git", ["--version"])) return "unknown";
   const { success, output } = await runProgram("git", ["rev-parse", "--short=8", "HEAD"]);
   if (!success) throw new Error(`cannot read the commit: ${output}`);
   const changes = await runProgram("git", ["--no-optional-locks", "status", "--porcelain", "main.ts", "src"]);

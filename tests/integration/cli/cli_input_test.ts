@@ -267,7 +267,7 @@ Deno.test("produce takes the delimiter of a CSV file from Excel's sep= line", as
 });
 
 Deno.test("produce reports an empty --value that cannot become a record", async () => {
-  await using broker = await startBroker({ args: ["--http", "127.0.0.1:0"] });
+  await using broker = await startBroker({ http: "127.0.0.1:0" });
   const schema = ["--schema", saved("number.avsc", '"int"')];
   for (const flags of [schema, [...schema, "--key", "a"], ["-k", ":"], ["--format", "json"]]) {
     const { code, stderr } = await runCommand([
