@@ -96,7 +96,7 @@ export function isLooseAssertion(node: ts.Node): boolean {
 }
 
 /** Whether a node reads the `pathname` of a module-relative URL, which has `%20` for a space and `/C:` on Windows. */
-export function isFileUrlPathname(node: ts.Node): boolean {
+function isFileUrlPathname(node: ts.Node): boolean {
   return ts.isPropertyAccessExpression(node) && node.name.text === "pathname" &&
     ts.isNewExpression(node.expression) && node.expression.getText().includes("import.meta.");
 }
