@@ -496,6 +496,7 @@ __sluice_words() {
       case $prev in
         --members) : ;;
         --lag) : ;;
+        --topic) names=$(__sluice_names topic) ;;
         --timeout) : ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
@@ -508,7 +509,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--members --lag --timeout --context -b --bootstrap --connect-timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--members --lag --topic --timeout --context -b --bootstrap --connect-timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names group) ;;
         esac ;;
       esac ;;

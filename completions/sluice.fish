@@ -506,6 +506,7 @@ complete -c sluice -n '__sluice_in group describe' -s h -l help -d 'Show help fo
 complete -c sluice -n '__sluice_in group describe' -a '(__sluice_names group)'
 complete -c sluice -n '__sluice_in group wait' -l members -x -d 'Wait until the group is stable with exactly this many members'
 complete -c sluice -n '__sluice_in group wait' -l lag -x -d 'Wait until the committed offsets are at most this far behind in total'
+complete -c sluice -n '__sluice_in group wait' -l topic -x -a '(__sluice_names topic)' -d 'A topic that the group must have consumed'
 complete -c sluice -n '__sluice_in group wait' -l timeout -x -d 'Fail after this time'
 complete -c sluice -n '__sluice_in group wait' -l context -x -a '(__sluice_names context)' -d 'Use a saved context for this command'
 complete -c sluice -n '__sluice_in group wait' -s b -l bootstrap -x -d 'Bootstrap brokers'

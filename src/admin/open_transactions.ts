@@ -7,6 +7,7 @@ import type { Cluster } from "../client/cluster.ts";
 import { keyOf } from "../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../client/leaders.ts";
 import { LATEST, reachableOffsets } from "../client/offsets.ts";
+import { LimitedRuns } from "../core/work/limited_runs.ts";
 import { offlineCoordinators } from "./cluster/brokers.ts";
 import { TRANSACTIONS_TOPIC } from "../core/topic_names.ts";
 
@@ -19,8 +20,7 @@ const MIN_OPEN_MS = 2_000;
  * A transaction counts as hanging if no coordinator knows it and its last write is older than this many milliseconds.
  */
 const HANGING_MS = 15_000;
-/** The maximum number of transactions to describe. The same limit applies to blocked partitions. */
-const MAX_DESCRIBED = 100;
+const DESCRIBED_AT_ONCE = 16;
 
 /** A partition in which consumers with read_committed wait for a transaction. */
 export interface BlockedPartition extends TopicPartition {
@@ -57,8 +57,11 @@ export async function openTransactions(
   const nowMs = cluster.options.clock.wallMs();
   const blocked = Map.groupBy(await blockedPartitions(cluster, places), ({ producerId }) => producerId);
   const holdsOf = (producerId: number) => blocked.get(producerId)?.map(({ place }) => place) ?? [];
-  const listed = (await listTransactions(cluster, { openForMs: MIN_OPEN_MS })).slice(0, MAX_DESCRIBED);
-  const described = await Promise.all(listed.map((one) => describeTransaction(cluster, one.transactionalId)));
+  const listed = await listTransactions(cluster, { openForMs: MIN_OPEN_MS });
+  const runs = new LimitedRuns(DESCRIBED_AT_ONCE);
+  const described = await Promise.all(
+    listed.map((one) => runs.run(() => describeTransaction(cluster, one.transactionalId))),
+  );
   const found = described.flatMap((one): OpenTransaction[] => {
     if (one === null || !isOpen(one)) return [];
     const { transactionalId, producerId, startMs, timeoutMs } = one;
@@ -70,17 +73,17 @@ export async function openTransactions(
       holds: holdsOf(producerId),
     }];
   });
+  const openIds = new Set(found.map(({ producerId }) => producerId));
   const silent = [...blocked].map(([producerId, all]) => ({
     producerId,
     startMs: Math.max(...all.map((one) => one.lastWriteMs)),
   }))
-    .filter(({ producerId, startMs }) =>
-      nowMs - startMs > HANGING_MS && !found.some((one) => one.producerId === producerId)
-    );
+    .filter(({ producerId, startMs }) => nowMs - startMs > HANGING_MS && !openIds.has(producerId));
   // Before a transaction is reported as hanging, asks the coordinators whether they know it. An old timestamp alone
   // proves nothing, because a producer can put any timestamp on its records.
   const known = silent.length === 0 ? [] : await listTransactions(cluster, { openForMs: -1 });
-  const unclaimed = silent.filter(({ producerId }) => !known.some((one) => one.producerId === producerId));
+  const knownIds = new Set(known.map(({ producerId }) => producerId));
+  const unclaimed = silent.filter(({ producerId }) => !knownIds.has(producerId));
   const isUnknown = unclaimed.length > 0 &&
     (await offlineCoordinators(cluster, TRANSACTIONS_TOPIC)).length > 0;
   for (const { producerId, startMs } of unclaimed) {
@@ -108,7 +111,6 @@ async function blockedPartitions(cluster: Cluster, places: readonly TopicPartiti
   const ends = await reachableOffsets(cluster, places, LATEST);
   const stable = await reachableOffsets(cluster, places, LATEST, "read_committed");
   const held = places.filter((one) => (stable.get(keyOf(one)) ?? Infinity) < (ends.get(keyOf(one)) ?? 0))
-    .slice(0, MAX_DESCRIBED)
     .map((one) => ({
       ...one,
       leaderId: cluster.known(one.topic)?.partitions[one.partition]?.leaderId ?? -1,

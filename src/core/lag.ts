@@ -1,4 +1,26 @@
-/** The lag of a consumer group, as commands, REST, the dashboard and metrics show it. */
+/**
+ * The one definition of a group's lag, for commands, REST, metrics, the dashboard, `doctor` and `group wait`.
+ *
+ * The lag in a partition is unknown if the partition is unavailable, or if it has records but no committed offset:
+ * only the client's `auto.offset.reset` says whether those will be read. A total with unknown parts is incomplete.
+ */
+
+interface TopicPartition {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+/** A partition in which a group has a committed offset or a member. `lag` is null if it is unavailable. */
+interface GroupPartition extends TopicPartition {
+  readonly committedOffset: number | bigint | null;
+  readonly lag: number | null;
+}
+
+export interface GroupPartitions {
+  readonly protocolType: string;
+  readonly state: string;
+  readonly partitions: readonly GroupPartition[];
+}
 
 /**
  * The number of offsets that a group still has to read in a partition. Deleted records do not count, because nobody can
@@ -9,15 +31,74 @@ export function lagAt(committedOffset: number | null, startOffset: number, endOf
   return Math.max(0, endOffset - Math.max(committedOffset ?? 0, startOffset));
 }
 
-/** The sum of the known lags; null when none is known. */
-export function totalLag(lags: readonly (number | null)[]): number | null {
-  const known = lags.filter((lag) => lag !== null);
-  return known.length === 0 ? null : known.reduce((sum, lag) => sum + lag, 0);
+/** The other partitions of a group's topics: those with neither a committed offset nor a member. */
+export function unlistedPartitions(
+  { protocolType, partitions }: GroupPartitions,
+  countOf: (topic: string) => number,
+): TopicPartition[] {
+  // A share group's config says where it starts, so its list is complete.
+  if (protocolType === "share") return [];
+  const unlisted: TopicPartition[] = [];
+  for (const [topic, ofTopic] of Map.groupBy(partitions, (one) => one.topic)) {
+    const listed = new Set(ofTopic.map((one) => one.partition));
+    for (let partition = 0, count = countOf(topic); partition < count; partition++) {
+      if (!listed.has(partition)) unlisted.push({ topic, partition });
+    }
+  }
+  return unlisted;
 }
 
-/** Whether {@link totalLag} covers all partitions. `lags` is undefined if the group's offsets are unavailable. */
-export function isLagComplete(lags: readonly (number | null)[] | undefined): boolean {
-  return lags !== undefined && !lags.includes(null);
+/**
+ * The partitions that have records, or may have, but no committed offset. `unlisted` are the group's
+ * {@link unlistedPartitions}, each with its number of offsets as `lag`.
+ */
+export function uncommittedAmong(
+  { partitions }: GroupPartitions,
+  unlisted: readonly Omit<GroupPartition, "committedOffset">[],
+): TopicPartition[] {
+  return [
+    ...partitions.filter(({ committedOffset, lag }) => committedOffset === null && (lag ?? 0) > 0),
+    ...unlisted.filter(({ lag }) => lag !== 0),
+  ];
+}
+
+/** Whether a group's lag is unknown because offsets are missing. A stopped group without any names no topics. */
+export function lacksOffsets(
+  { protocolType, state, partitions }: GroupPartitions,
+  uncommitted: readonly TopicPartition[],
+): boolean {
+  const commitsOffsets = protocolType === "consumer" || protocolType === "streams";
+  return uncommitted.length > 0 || (commitsOffsets && state === "Empty" && partitions.length === 0);
+}
+
+export interface LagFacts {
+  /** The lag in each partition that has a committed offset or a member; null where it is unavailable. */
+  readonly lags: readonly (number | null)[];
+  /** The result of {@link lacksOffsets}. */
+  readonly lacksOffsets?: boolean;
+  /** Whether the coordinator has not returned the offsets. */
+  readonly hasUnknownOffsets?: boolean;
+  /** Whether ACLs may hide some of the group's topics from the user. */
+  readonly mayHideTopics?: boolean;
+}
+
+/** `lag` is the sum of the available partitions; null if there is none. */
+export function totalLag(facts: LagFacts): { readonly lag: number | null; readonly isLagComplete: boolean } {
+  const known = facts.lags.filter((lag) => lag !== null);
+  return {
+    lag: known.length === 0 ? null : known.reduce((sum, lag) => sum + lag, 0),
+    isLagComplete: known.length === facts.lags.length && !facts.lacksOffsets && !facts.hasUnknownOffsets &&
+      !facts.mayHideTopics,
+  };
+}
+
+/**
+ * The total lag for a metric or a chart, which cannot mark a value as incomplete. It is null if it would drop because
+ * a partition is unavailable, or would claim that a group without offsets has caught up.
+ */
+export function lagGauge(facts: LagFacts): number | null {
+  const { lag } = totalLag(facts);
+  return facts.lags.includes(null) || (lag === 0 && facts.lacksOffsets) ? null : lag;
 }
 
 /**

@@ -89,9 +89,11 @@ const ifKnown = (lag: number) => lag >= 0 ? lag : null;
  * The largest known lag of a group in seconds. It is reported beside unknown partitions too, so that an alert can fire,
  * unless it would claim that the group has caught up.
  */
-export function maxLagSeconds({ partitions }: GroupSample): number | null {
+export function maxLagSeconds({ partitions, lacksOffsets }: GroupSample): number | null {
   const most = partitions.reduce((most, { lagSeconds }) => Math.max(most, lagSeconds), -1);
-  return most === 0 && partitions.some(({ lagSeconds }) => lagSeconds < 0) ? null : ifKnown(most);
+  return most === 0 && (lacksOffsets || partitions.some(({ lagSeconds }) => lagSeconds < 0))
+    ? null
+    : ifKnown(most);
 }
 
 /** The kinds of traffic, each with a metric for the broker, for each topic, and for each partition. */
@@ -191,13 +193,15 @@ export const nodeMetrics: Metrics<NodeSample> = [
     labels: ["check"],
   }),
   gauge("sluice_metrics_left_out", {
-    help: "Partitions, groups and series of clients whose own metrics are omitted because of the limits.",
-    read: (
-      one,
-    ) => [["partition", one.leftOutPartitions], ["group_partition", one.leftOutGroupPartitions], [
-      "client_series",
-      one.leftOutClientSeries,
-    ]],
+    help:
+      "Partitions, topics, groups and series of clients whose own metrics are omitted because of the limits.",
+    read: (one) => [
+      ["partition", one.leftOutPartitions],
+      ["group_partition", one.leftOutGroupPartitions],
+      ["client_series", one.leftOutClientSeries],
+      ["topic", one.leftOutTopics],
+      ["group", one.leftOutGroups],
+    ],
     labels: ["kind"],
   }),
 ];

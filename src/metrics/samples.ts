@@ -3,6 +3,7 @@
  * decrease while the process runs. Long lists are iterators, so that reading them can yield to the event loop.
  */
 
+import type { LagFacts } from "../core/lag.ts";
 import type { Metric, Metrics, Reading } from "./catalog.ts";
 import type { PartitionTotals } from "./partition_totals.ts";
 import type { BrokerCounters, Traffic } from "./traffic.ts";
@@ -57,6 +58,8 @@ export interface NodeSample {
    * metrics small.
    */
   readonly leftOutPartitions: number;
+  readonly leftOutTopics: number;
+  readonly leftOutGroups: number;
   readonly leftOutGroupPartitions: number;
   readonly leftOutClientSeries: number;
 }
@@ -101,6 +104,8 @@ export interface PartitionSample {
   readonly highWatermark: number;
   /** On the leader: whether a transaction has been open for longer than the allowed maximum. */
   readonly hasLateTransaction: boolean;
+  /** Whether an alert rule needs the series of this partition, for an old transaction or failing remote storage. */
+  readonly isAlerting: boolean;
   readonly logEndOffset: number;
   readonly sizeBytes: number;
   readonly traffic: Readonly<Traffic>;
@@ -124,12 +129,14 @@ export interface GroupPartitionSample {
 }
 
 /** The measurements of a group whose coordinator is this node. */
-export interface GroupSample {
+export interface GroupSample extends LagFacts {
   readonly groupId: string;
   /** Kafka's name of the group's state. */
   readonly state: string;
   readonly members: number;
   readonly partitions: readonly GroupPartitionSample[];
+  /** The partitions that are unavailable, or have records but no committed offset. */
+  readonly unknownPartitions: number;
 }
 
 /** The disk usage and state of one log directory. Sizes are in bytes. */
@@ -241,6 +248,11 @@ export interface MetricsSource {
   /** The broker's counters; all zero on a node without a broker. */
   counters(): Readonly<BrokerCounters>;
   partitions(): Iterable<PartitionSample>;
+  /** The offsets of a partition, if this node has a replica that knows them. */
+  offsetsOf(
+    topic: string,
+    partition: number,
+  ): { readonly startOffset: number; readonly highWatermark: number } | undefined;
   /** The definitions of the metrics that are read from the samples of {@link partitions} and {@link groups}. */
   readonly rows: { readonly partition: Metrics<PartitionSample>; readonly group: Metrics<GroupSample> };
   /** The metrics of the broker as a whole, with their values. */

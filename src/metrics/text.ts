@@ -36,9 +36,9 @@ const ESCAPES: Readonly<Record<string, string>> = { "\\": "\\\\", '"': '\\"', "\
  */
 export function labelsText(names: readonly string[], values: LabelValues): string {
   if (names.length === 0) return "";
-  const texts = [values].flat().map(String);
+  const texts = typeof values === "object" ? values : [values];
   const pairs = names.map((name, index) => {
-    const value = texts[index]!;
+    const value = String(texts[index]);
     const escaped = /["\\\n]/.test(value) ? value.replace(/["\\\n]/g, (one) => ESCAPES[one]!) : value;
     return `${name}="${escaped}"`;
   });

@@ -298,6 +298,7 @@ async function testControls(ask: Operator): Promise<void> {
   assert.ok((await ask.done("GET", `${group}/wait?lag=1000`)).lag > 0);
   await ask.done("POST", `${group}/reset`, { to: "latest" });
   assert.equal((await ask.done("GET", `${group}/wait?lag=0&members=0`)).lag, 0);
+  await ask.refused(409, "GET", `${group}/wait?topics=never-created&timeoutMs=200`);
   await ask.refused(404, "POST", "/topics/no-such-topic/clean", {});
   await ask.refused(403, "POST", "/faults", { api: "fetch", delayMs: 1 });
   await ask.refused(403, "POST", "/cluster/reset", {});

@@ -9,7 +9,7 @@ import { Producer } from "../../src/client/producer/producer.ts";
 import { storeRecords } from "../../src/client/producer/store_records.ts";
 import { ShareWorker, type WorkerOptions } from "../../src/client/share/worker.ts";
 import { nameOf } from "../../src/coordinator/share/state_requests.ts";
-import { partitionForName } from "../../src/broker/coordination/led_shards.ts";
+import { partitionForName } from "../../src/core/bytes/java_hash.ts";
 import { sum } from "../../src/core/collections/lists.ts";
 import { silentLogger } from "../../src/core/logger.ts";
 import { SHARE_STATE_TOPIC } from "../../src/core/topic_names.ts";

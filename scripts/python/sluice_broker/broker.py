@@ -1,6 +1,7 @@
 """A broker or cluster for tests, with thin wrappers of the `sluice` commands and the node controls."""
 
 import json
+from collections.abc import Sequence
 from http.client import HTTPConnection
 from typing import Any, TypedDict, cast
 from urllib.parse import quote
@@ -109,10 +110,17 @@ class Broker:
         self._command("fault", "clear")
 
     def wait_for_group(
-        self, group: str, *, members: int | None = None, lag: int | None = None, timeout: str = _TIMEOUT
+        self,
+        group: str,
+        *,
+        members: int | None = None,
+        lag: int | None = None,
+        topics: str | Sequence[str] = (),
+        timeout: str = _TIMEOUT,
     ) -> None:
         """`sluice group wait`"""
-        self._command("group", "wait", group, members=members, lag=lag, timeout=timeout)
+        flags = [f"--topic={topic}" for topic in ([topics] if isinstance(topics, str) else topics)]
+        self._command("group", "wait", group, *flags, members=members, lag=lag, timeout=timeout)
 
     def clean_topic(self, topic: str) -> None:
         """`sluice topic clean`"""

@@ -6,11 +6,12 @@ import {
   describeGroups,
   GroupAdmin,
   type GroupDescription,
+  type GroupListing,
   type GroupMember,
   listGroups as groupsOf,
 } from "../../client/group/group_admin.ts";
 import { lagOf, lagsOf } from "../../client/group/lag.ts";
-import { isLagComplete, totalLag } from "../../core/lag.ts";
+import { lacksOffsets, totalLag } from "../../core/lag.ts";
 import { OFFSETS_TOPIC } from "../../core/topic_names.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { ClusterPermission, GroupPermission } from "../../security/acl/permissions.ts";
@@ -40,7 +41,7 @@ import { mayMissTopics } from "../access/hidden_topics.ts";
 import { activitiesOf } from "../../client/group/activity.ts";
 import { diagnose } from "./diagnosis/diagnose.ts";
 import { groupFinding } from "./diagnosis/facts.ts";
-import { lacksOffsets, uncommittedPartitions } from "./diagnosis/offsets.ts";
+import { uncommittedPartitions } from "./diagnosis/offsets.ts";
 import { refusalText } from "./diagnosis/members.ts";
 import { recordFindings } from "../topics/record_findings.ts";
 
@@ -199,32 +200,40 @@ export const listGroupLags = operation({
     const onUnreachable = (broker: number, error: unknown) =>
       unreachable.push({ broker, reason: messageOf(error) });
     const listed = (await groupsOf(cluster, { states, onUnreachable })).slice(0, limit);
-    // An assigned partition has a lag even without a commit, so groups with members are always described.
-    const described = await describeGroups(
-      cluster,
-      listed.filter(({ state }) => members || state !== "Empty"),
-    );
-    const lags = await lagsOf(cluster, listed, described);
-    const withLags = listed.map((group, index) => ({ ...group, partitions: lags[index] ?? [] }));
-    const uncommitted = await uncommittedPartitions(cluster, withLags);
-    const groups = listed.map((group, index) => {
-      const found = members ? described.get(group.groupId) : undefined;
-      const description = found && { ...factsOf(found), members: found.members.map((one) => memberOf(one)) };
-      return {
-        ...group,
-        partitions: lags[index] ?? null,
-        lacksOffsets: lags[index] !== null && lacksOffsets(withLags[index]!, uncommitted[index]!),
-        ...description && { description },
-      };
-    });
+    const groups = await withLags(cluster, listed, { members });
     return { groups, unreachable: [...unreachable, ...await offlineCoordinators(cluster, OFFSETS_TOPIC)] };
   },
 });
 
+/** Adds the offsets and lags to listed groups, and with `members` their descriptions. */
+export async function withLags(cluster: Cluster, listed: readonly GroupListing[], { members = false } = {}) {
+  // An assigned partition has a lag even without a commit, so groups with members are always described.
+  const described = await describeGroups(cluster, listed.filter(({ state }) => members || state !== "Empty"));
+  const lags = await lagsOf(cluster, listed, described);
+  const groups = listed.map((group, index) => ({ ...group, partitions: lags[index] ?? [] }));
+  const uncommitted = await uncommittedPartitions(cluster, groups);
+  return listed.map((group, index) => {
+    const found = members ? described.get(group.groupId) : undefined;
+    const description = found && { ...factsOf(found), members: found.members.map((one) => memberOf(one)) };
+    return {
+      ...group,
+      partitions: lags[index] ?? null,
+      lacksOffsets: lags[index] !== null && lacksOffsets(groups[index]!, uncommitted[index]!),
+      ...description && { description },
+    };
+  });
+}
+
 /** Returns the fields of a description that are shown as they are. */
 function factsOf(
-  { members: _members, inputs: _inputs, internalTopics: _topics, subscriptions: _subscriptions, ...facts }:
-    GroupDescription,
+  {
+    members: _members,
+    inputs: _inputs,
+    internalTopics: _topics,
+    subscriptions: _subscriptions,
+    patterns: _patterns,
+    ...facts
+  }: GroupDescription,
 ) {
   return facts;
 }
@@ -262,7 +271,7 @@ export const describeGroup = operation({
     records: withDefault(
       boolean({
         description:
-          "Also look for producers' mistakes in the newest records of the topics that the user may read.",
+          `Also look for producers' mistakes in the newest records of up to ${MAX_SAMPLED_TOPICS} topics, those with the largest lag.`,
       }),
       false,
     ),
@@ -320,15 +329,21 @@ export const describeGroup = operation({
     const isVisible = ({ topic }: { readonly topic: string }) => !hidden.has(topic);
     const partitions = (await lagOf(cluster, description, committed)).filter(isVisible);
     const lags = partitions.map(({ lag }) => lag);
-    const throttled = totalLag(lags) ? await throttledMembers(cluster, description.members) : [];
+    const throttled = lags.some(Boolean) ? await throttledMembers(cluster, description.members) : [];
     const lagsMs = times ? await lagTimes(cluster, partitions) : null;
     // The reason that a client gives for a rebalance may name its topics.
     const activity = reported && hidden.size > 0
       ? { ...reported, events: reported.events.filter(({ error }) => error !== null) }
       : reported;
     const [findings = []] = await diagnose(cluster, [{ description, partitions, activity }]);
-    const topics = [...new Set(partitions.map(({ topic }) => topic))];
+    const topics = [
+      ...new Set(partitions.toSorted((a, b) => (b.lag ?? 0) - (a.lag ?? 0)).map(({ topic }) => topic)),
+    ];
     const ofRecords = records ? await recordFindings(cluster, topics.slice(0, MAX_SAMPLED_TOPICS)) : [];
+    const { lag, isLagComplete } = totalLag({
+      lags,
+      lacksOffsets: findings.some(({ kind }) => kind === "no-offsets"),
+    });
     const heartbeats = new Map(activity?.members.map((one) => [one.memberId, one.heartbeatAgeMs]));
     const members = description.members.map((one) => {
       const heartbeatAgeMs = heartbeats.get(one.memberId) ?? -1;
@@ -337,9 +352,8 @@ export const describeGroup = operation({
     return {
       ...factsOf(description),
       ...hidden.size > 0 && { topology: null },
-      lag: totalLag(lags) ?? 0,
-      isLagComplete: isLagComplete(lags) && !findings.some(({ kind }) => kind === "no-offsets") &&
-        !await mayMissTopics(cluster),
+      lag: lag ?? 0,
+      isLagComplete: isLagComplete && !await mayMissTopics(cluster),
       members,
       findings: [
         ...findings.map(({ kind, text }) => ({ kind, text })),

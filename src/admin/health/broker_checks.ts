@@ -8,7 +8,7 @@ import { mustSucceed } from "../../client/errors.ts";
 import { messageOf } from "../../core/errors.ts";
 import { formatAddress } from "../../platform/network/address.ts";
 import { describeLogDirs } from "../../protocol/messages/35_describe_log_dirs.ts";
-import type { Finding } from "./finding.ts";
+import { type Finding, shortened } from "./finding.ts";
 
 const MAX_CLOCK_DIFFERENCE_MS = 1_000;
 
@@ -28,11 +28,14 @@ async function ownFindings(cluster: Cluster, brokerId: number): Promise<Finding[
   try {
     const response = await cluster.send(brokerId, describeLogDirs, { topics: [], wantsFindings: true });
     mustSucceed("cannot query the broker", response);
-    return (response.findings ?? []).map(({ status, check, detail }) => ({
+    const findings = (response.findings ?? []).map(({ status, check, detail }): Finding => ({
       status: status === "ok" || status === "wrong" ? status : "note",
       check: `${check} of broker ${brokerId}`,
       detail,
     }));
+    return [...Map.groupBy(findings, ({ check }) => check)].flatMap(([check, same]) =>
+      shortened(same, check)
+    );
   } catch (error) {
     return [{
       status: "note",

@@ -13,7 +13,7 @@ import { busyTopicFindings } from "./busy_topics.ts";
 import { connectionFindings } from "./connections.ts";
 import { deadLetterFindings } from "./dead_letters.ts";
 import { groupFindings } from "./groups.ts";
-import { type Finding, MAX_NAMED_PARTITIONS } from "./finding.ts";
+import { type Finding, MAX_NAMED_PARTITIONS, shortened } from "./finding.ts";
 import { listPrograms } from "../applications.ts";
 import { messageOf } from "../../core/errors.ts";
 import { storageFindings } from "./storage_checks.ts";
@@ -125,7 +125,7 @@ function leaderless(topics: readonly TopicMetadata[]): Finding[] {
         "down, out of date or on a lost disk",
     }))
   );
-  return found.slice(0, MAX_NAMED_PARTITIONS);
+  return shortened(found, "leaders");
 }
 
 /** This is only a note, because a topic may have one replica on purpose. */

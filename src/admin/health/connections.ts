@@ -5,9 +5,7 @@ import type { Cluster } from "../../client/cluster.ts";
 import { messageOf } from "../../core/errors.ts";
 import { MANY_CONNECTIONS_ADVICE, MANY_OPEN_CONNECTIONS } from "../../protocol/own/list_connections.ts";
 import { connectionsOf } from "../access/connections.ts";
-import type { Finding } from "./finding.ts";
-
-const MAX_FINDINGS = 10;
+import { type Finding, shortened } from "./finding.ts";
 
 export async function connectionFindings(cluster: Cluster, { brokers }: ClusterOverview): Promise<Finding[]> {
   try {
@@ -16,15 +14,18 @@ export async function connectionFindings(cluster: Cluster, { brokers }: ClusterO
     // The check of the brokers reports those that do not respond.
     const named = results.flatMap((one) => "reason" in one ? [] : one)
       .filter(({ clientId, software }) => clientId !== null && !software?.startsWith("sluice "));
-    return [...Map.groupBy(named, ({ broker, host, clientId }) => `${broker} ${host} ${clientId}`).values()]
+    const findings = [
+      ...Map.groupBy(named, ({ broker, host, clientId }) => `${broker} ${host} ${clientId}`).values(),
+    ]
       .filter((same) => same.length >= MANY_OPEN_CONNECTIONS)
-      .sort((a, b) => b.length - a.length).slice(0, MAX_FINDINGS)
-      .map((same) => {
+      .sort((a, b) => b.length - a.length)
+      .map((same): Finding => {
         const { clientId, host, broker } = same[0]!;
         const detail =
           `${same.length} open connections from ${host} to broker ${broker}; ${MANY_CONNECTIONS_ADVICE}`;
         return { status: "note", check: `client ${clientId}`, detail };
       });
+    return shortened(findings, "connections");
   } catch (error) {
     return [{ status: "note", check: "connections", detail: `cannot be checked: ${messageOf(error)}` }];
   }

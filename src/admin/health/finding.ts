@@ -1,5 +1,6 @@
 /** A finding of `sluice doctor`. */
 
+import { counted } from "../../core/text/amounts.ts";
 import { type Infer, oneOf, string, struct } from "../schema.ts";
 
 export const finding = struct({
@@ -11,3 +12,12 @@ export type Finding = Infer<typeof finding>;
 
 /** The most partitions or topics that one check names. */
 export const MAX_NAMED_PARTITIONS = 20;
+
+/** Shortens a long list of findings of one kind. A last finding, named `check`, counts the omitted ones. */
+export function shortened(findings: readonly Finding[], check: string): Finding[] {
+  const omitted = findings.slice(MAX_NAMED_PARTITIONS);
+  if (omitted.length === 0) return [...findings];
+  const status = omitted.some((one) => one.status === "wrong") ? "wrong" : "note";
+  const detail = `${counted(omitted.length, "more finding")} of this kind`;
+  return [...findings.slice(0, MAX_NAMED_PARTITIONS), { status, check, detail }];
+}

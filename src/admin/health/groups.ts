@@ -13,10 +13,7 @@ import { messageOf } from "../../core/errors.ts";
 import { diagnose } from "../groups/diagnosis/diagnose.ts";
 import { RECENT_MS } from "../groups/diagnosis/facts.ts";
 import { departuresWithoutCommit } from "../groups/diagnosis/members.ts";
-import type { Finding } from "./finding.ts";
-
-const MAX_GROUPS = 1_000;
-const MAX_FINDINGS = 20;
+import { type Finding, shortened } from "./finding.ts";
 
 /** A UUID, a random hexadecimal number or a timestamp. */
 const GENERATED_PART = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|(?=[a-f]*\d)[0-9a-f]{8,}/gi;
@@ -27,13 +24,7 @@ export async function groupFindings(cluster: Cluster, { totals }: ClusterOvervie
   // Requests would wait for the offline partitions.
   if (totals.offline > 0) return [note("groups", "not checked while partitions are offline")];
   try {
-    const findings = await checkGroups(cluster);
-    const more = findings.length - MAX_FINDINGS;
-    if (more <= 0) return findings;
-    return [
-      ...findings.slice(0, MAX_FINDINGS),
-      note("groups", `${more} more findings; see "sluice group describe"`),
-    ];
+    return shortened(await checkGroups(cluster), "groups");
   } catch (error) {
     return [note("groups", `cannot be checked: ${messageOf(error)}`)];
   }
@@ -42,7 +33,7 @@ export async function groupFindings(cluster: Cluster, { totals }: ClusterOvervie
 async function checkGroups(cluster: Cluster): Promise<Finding[]> {
   const all = await listGroups(cluster);
   const active = all.filter(({ state }) => state !== "Empty");
-  const listed = [...active, ...all.filter(({ state }) => state === "Empty")].slice(0, MAX_GROUPS);
+  const listed = [...active, ...all.filter(({ state }) => state === "Empty")];
   const activities = await activitiesOf(cluster, listed, { maxAgeMs: RECENT_MS });
   // A group whose only consumer keeps dropping out is empty much of the time.
   const inUse = listed.filter(({ groupId, state }) =>
@@ -67,13 +58,7 @@ async function checkGroups(cluster: Cluster): Promise<Finding[]> {
       note(`group ${groups[index]!.description.groupId}`, text)
     )
   );
-  findings.push(...generatedIds(all));
-  if (active.length <= MAX_GROUPS) return findings;
-  return [{
-    status: "ok",
-    check: "groups",
-    detail: `only ${MAX_GROUPS} of ${active.length} active groups were checked`,
-  }, ...findings];
+  return [...findings, ...generatedIds(all)];
 }
 
 /** Reports an application that has left groups behind, because it takes a new group id at each start. */

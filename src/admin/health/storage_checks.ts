@@ -5,7 +5,7 @@ import { corruptReplicas } from "../../client/admin/losses.ts";
 import type { ClusterOverview } from "../../client/admin/overview.ts";
 import { humanBytes } from "../../core/text/amounts.ts";
 import { offsetsText } from "../change.ts";
-import { type Finding, MAX_NAMED_PARTITIONS } from "./finding.ts";
+import { type Finding, shortened } from "./finding.ts";
 
 /** A disk is reported as a problem when less than this fraction of it is free. */
 const MIN_FREE_FRACTION = 0.1;
@@ -14,8 +14,8 @@ const MAX_NAMED_STRAYS = 10;
 export function storageFindings(dirs: readonly LogDirDescription[], overview: ClusterOverview): Finding[] {
   return [
     ...records(dirs, overview),
-    ...offlineLogs(dirs),
-    ...unopenedLogs(dirs),
+    ...shortened(offlineLogs(dirs), "offline logs"),
+    ...shortened(unopenedLogs(dirs), "unopened logs"),
     ...restoredLeaders(dirs),
     ...disks(dirs, overview),
     ...strays(dirs),
@@ -57,7 +57,7 @@ function offlineLogs(dirs: readonly LogDirDescription[]): Finding[] {
       detail:
         `the log on broker ${brokerId} is offline: ${storage.logFailure}; the broker tries to open it again`,
     }]
-  ).slice(0, MAX_NAMED_PARTITIONS);
+  );
 }
 
 function unopenedLogs(dirs: readonly LogDirDescription[]): Finding[] {
@@ -67,7 +67,7 @@ function unopenedLogs(dirs: readonly LogDirDescription[]): Finding[] {
       check: `records of ${topic}-${partition}`,
       detail: `broker ${brokerId} could not open its log: ${reason}`,
     }))
-  ).slice(0, MAX_NAMED_PARTITIONS);
+  );
 }
 
 /** Reports leaders restored from an older backup. These are only notes, because no record is known to be lost. */

@@ -1,12 +1,17 @@
 /** The conditions for which `waitForGroup` waits. An unmet condition is reported as a sentence that names the cause. */
 
+import { listTopics } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import { CONSUMER_PROTOCOL } from "../../client/group/consumer_protocol.ts";
 import { GroupAdmin, type GroupDescription } from "../../client/group/group_admin.ts";
 import { boundsOf, lagOf, type PartitionLag } from "../../client/group/lag.ts";
 import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { flatten, keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
+import { lagAt, totalLag } from "../../core/lag.ts";
 import { counted, firstOf } from "../../core/text/amounts.ts";
+import { matcherOf } from "../../core/text/patterns.ts";
+import { OperationError } from "../errors.ts";
 import { nextTimestamp } from "../groups/next_timestamp.ts";
 
 const MAX_NAMES = 5;
@@ -34,18 +39,27 @@ export async function unmetMembership(
   return unassigned.length === 0 ? null : `no member is assigned ${namesOf(unassigned)}`;
 }
 
-/** Returns the group's total lag if it is known, and at most `maxLag`. */
+/** Returns the group's total lag if it is known, and at most `maxLag`. It covers `topics` as well as the group's own. */
 export async function lagWithin(
   cluster: Cluster,
   group: GroupDescription,
-  maxLag: number,
+  { maxLag, topics }: { readonly maxLag: number; readonly topics: readonly string[] },
 ): Promise<number | string> {
+  const { protocolType, state, members, subscriptions = [], patterns = [] } = group;
+  if (protocolType === CONSUMER_PROTOCOL && state !== "Stable" && subscriptions.length < members.length) {
+    return `its state is ${state}, in which the subscriptions of its members are unknown`;
+  }
   const committed = await new GroupAdmin(cluster, group.groupId).committed(group.protocolType);
   const lags = await lagOf(cluster, group, committed);
   const places = await partitionsOf(cluster, [
     ...lags.map(({ topic }) => topic),
-    ...group.subscriptions?.flat() ?? [],
+    ...subscriptions.flat(),
+    ...await matchingTopics(cluster, patterns),
+    ...topics,
   ]);
+  const existing = new Set(places.map(({ topic }) => topic));
+  const missing = topics.find((topic) => !existing.has(topic));
+  if (missing !== undefined) return `topic "${missing}" does not exist, or this user may not describe it`;
   if (places.length === 0) return "it has neither committed offsets nor a subscription to an existing topic";
   const withOffsets = lags.filter(({ committedOffset }) => committedOffset !== null);
   const unknown = withOffsets.filter(({ lag }) => lag === null);
@@ -66,10 +80,23 @@ export async function lagWithin(
     // The coordinator counts the lag of a share group.
     if (group.protocolType === SHARE_PROTOCOL || await hasUnreadRecords(cluster, one)) total += one.lag!;
     if (total <= maxLag) continue;
-    const sum = behind.reduce((sum, { lag }) => sum + lag!, 0);
-    return `its lag is ${sum} (${namesOf(behind)}), which is above ${maxLag}`;
+    const { lag } = totalLag({ lags: behind.map((one) => one.lag) });
+    return `its lag is ${lag} (${namesOf(behind)}), which is above ${maxLag}`;
   }
   return total;
+}
+
+/** The coordinator matches patterns only every few seconds, so the assignments may lack a new topic. */
+async function matchingTopics(cluster: Cluster, patterns: readonly string[]): Promise<string[]> {
+  if (patterns.length === 0) return [];
+  const matchers = await Promise.all([...new Set(patterns)].map(async (pattern) => {
+    const matcher = await matcherOf(pattern);
+    if (typeof matcher === "function") return matcher;
+    throw new OperationError("conflict", `cannot match the subscription "${pattern}": ${matcher.problem}`);
+  }));
+  return (await listTopics(cluster)).filter(({ name, isInternal }) =>
+    !isInternal && matchers.some((matches) => matches(name))
+  ).map(({ name }) => name);
 }
 
 /** Lists the partitions of those topics that exist. */
@@ -87,7 +114,7 @@ async function withRecords(cluster: Cluster, places: readonly TopicPartition[]):
   const found = [];
   for (const place of places) {
     const bounds = boundsAt(place);
-    const unread = bounds && { ...place, lag: bounds.end - bounds.start, endOffset: bounds.end };
+    const unread = bounds && { ...place, lag: lagAt(null, bounds.start, bounds.end), endOffset: bounds.end };
     if (unread === undefined || await hasUnreadRecords(cluster, unread)) found.push(place);
   }
   return found;

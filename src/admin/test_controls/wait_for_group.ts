@@ -7,10 +7,10 @@ import { Retries } from "../../platform/time/retries.ts";
 import { within } from "../../platform/time/within.ts";
 import { GroupPermission } from "../../security/acl/permissions.ts";
 import { OperationError } from "../errors.ts";
-import { groupId } from "../fields.ts";
+import { groupId, topicName } from "../fields.ts";
 import { findGroup } from "../groups/describe.ts";
 import { operation } from "../operation.ts";
-import { integer, nullable, optional, string, struct, withDefault } from "../schema.ts";
+import { integer, list, nullable, optional, string, struct, withDefault } from "../schema.ts";
 import { TEST_CONTROLS } from "./each_broker.ts";
 import { lagWithin, unmetMembership } from "./group_conditions.ts";
 
@@ -21,6 +21,7 @@ interface Wanted {
   readonly group: string;
   readonly members?: number | undefined;
   readonly lag?: number | undefined;
+  readonly topics?: readonly string[] | undefined;
 }
 
 interface Reached {
@@ -36,7 +37,7 @@ export const waitForGroup = operation({
   tag: TEST_CONTROLS,
   summary: "Waits until a group has a number of members, has caught up, or both",
   description:
-    "Without `members` and `lag`, it waits for a stable group with any members. At the timeout it fails with status 409, and says what it was still waiting for.",
+    "Without `members`, `lag` and `topics`, it waits for a stable group with any members. At the timeout it fails with status 409, and says what it was still waiting for.",
   needs: [GroupPermission.DESCRIBE],
   input: {
     group: groupId,
@@ -49,13 +50,18 @@ export const waitForGroup = operation({
       description: "Wait until the group's committed offsets are at most this far behind in total.",
       minimum: 0,
     })),
+    topics: optional(list(topicName, {
+      description:
+        "Topics that the group must have consumed, even if no member subscribes to them now. With these, `lag` is 0 by default.",
+      maxItems: 10_000,
+    })),
     timeoutMs: withDefault(integer({ minimum: 1, maximum: MAX_WAIT_MS }), 30_000),
   },
   output: struct({
     groupId: string(),
     state: string({ description: "`Dead` if the group does not exist." }),
     members: integer(),
-    lag: nullable(integer({ description: "Null unless the input has `lag`." })),
+    lag: nullable(integer({ description: "Null unless the input has `lag` or `topics`." })),
   }),
   waitsFor: "coordinator",
   awaitsCondition: true,
@@ -82,7 +88,8 @@ export const waitForGroup = operation({
 });
 
 /** Returns the group's state if it is as wanted, and otherwise a sentence that says what is missing. */
-async function check(cluster: Cluster, { group, members, lag }: Wanted): Promise<Reached | string> {
+async function check(cluster: Cluster, wanted: Wanted): Promise<Reached | string> {
+  const { group, members, topics = [], lag = topics.length > 0 ? 0 : undefined } = wanted;
   try {
     const description = await findGroup(cluster, group);
     if (description === null) {
@@ -92,7 +99,7 @@ async function check(cluster: Cluster, { group, members, lag }: Wanted): Promise
     const checksMembers = members !== undefined || lag === undefined;
     const unmet = checksMembers ? await unmetMembership(cluster, description, members) : null;
     if (unmet !== null) return unmet;
-    const found = lag === undefined ? null : await lagWithin(cluster, description, lag);
+    const found = lag === undefined ? null : await lagWithin(cluster, description, { maxLag: lag, topics });
     if (typeof found === "string") return found;
     return { groupId: group, state: description.state, members: description.members.length, lag: found };
   } catch (error) {

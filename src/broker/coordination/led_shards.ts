@@ -6,7 +6,7 @@
  */
 
 import { NO_NODE, type NodeId } from "../../core/ids.ts";
-import { javaHash } from "../../core/bytes/java_hash.ts";
+import { partitionForName } from "../../core/bytes/java_hash.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -16,15 +16,6 @@ import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
 import type { AutoTopics, TopicToCreate } from "../auto_topics.ts";
 import type { Partition } from "../replica/partition.ts";
-
-/**
- * Returns the partition for a name, as Kafka computes it: the absolute value of Java's `String.hashCode`, modulo the
- * partition count. The smallest int32 maps to partition 0.
- */
-export function partitionForName(name: string, partitionCount: number): number {
-  const hash = javaHash(name);
-  return hash === -0x80000000 ? 0 : Math.abs(hash) % partitionCount;
-}
 
 /** The services that every coordinator of a broker uses. */
 export interface CoordinatorParts extends Pick<Platform, "clock" | "timers"> {

@@ -3,10 +3,17 @@
  * client requests.
  */
 
-import { isWallClockTime, lagAt } from "../../core/lag.ts";
+import {
+  isWallClockTime,
+  lacksOffsets,
+  lagAt,
+  uncommittedAmong,
+  unlistedPartitions,
+} from "../../core/lag.ts";
 import type { GroupSummary } from "../../coordinator/group/group_shard.ts";
 import type { ProducerEntry } from "../../log/producers/producer_entry.ts";
 import type { NodeId } from "../../core/ids.ts";
+import { THRESHOLDS } from "../../metrics/thresholds.ts";
 import type { Platform } from "../../platform/platform.ts";
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import type { ClientQuotas } from "../../server/limits/client_quotas.ts";
@@ -63,15 +70,24 @@ export interface RemoteEnd {
   predatesHistory(offset: number): boolean;
 }
 
+/** The records of a partition that a group has not consumed. */
+export interface UnreadRange {
+  readonly groupId: string;
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly endOffset: number;
+  /** Whether a local replica gives an estimate of the first record's timestamp. */
+  readonly hasEstimate: boolean;
+}
+
 export class BrokerMetrics {
   readonly broker: MeasuredParts;
   readonly #history: EndOffsetHistory;
   /** Finds the offsets of a partition whose leader is another broker. */
   remoteEnd: (topic: string, partition: number) => RemoteEnd | undefined = () => undefined;
   /** Finds the timestamp of the first record between two offsets; null until it has been read. */
-  nextTimestamp: (
-    place: { topic: string; partition: number; offset: number; endOffset: number },
-  ) => number | null = () => null;
+  nextTimestamp: (next: UnreadRange) => number | null = () => null;
 
   constructor(broker: MeasuredParts) {
     this.broker = broker;
@@ -124,9 +140,55 @@ export class BrokerMetrics {
         for (const one of this.#lags(summary, nowMs)) {
           if (partitions.push(one) % PARTITIONS_AT_ONCE === 0) yield null;
         }
-        yield { group, groupId: group.groupId, state: group.state, members: group.members.size, partitions };
+        yield this.#groupSample(group, partitions);
       }
     }
+  }
+
+  #groupSample(group: GroupSummary["group"], partitions: readonly GroupPartitionSample[]): CoordinatedGroup {
+    const { groupId, state, members } = group;
+    const listed = {
+      state,
+      protocolType: group.protocolType ?? "",
+      partitions: partitions.map(({ topic, partition, committedOffset, lag }) => ({
+        topic,
+        partition,
+        committedOffset: committedOffset < 0 ? null : committedOffset,
+        lag: lag < 0 ? null : lag,
+      })),
+    };
+    const unlisted = unlistedPartitions(
+      listed,
+      (topic) => this.broker.metadata.topic(topic)?.partitions.length ?? 0,
+    );
+    const uncommitted = uncommittedAmong(
+      listed,
+      unlisted.map(({ topic, partition }) => {
+        const bounds = this.informedReplica(topic, partition) ?? this.remoteEnd(topic, partition);
+        return {
+          topic,
+          partition,
+          lag: bounds ? lagAt(null, bounds.startOffset, bounds.highWatermark) : null,
+        };
+      }),
+    );
+    const lags = listed.partitions.map(({ lag }) => lag);
+    return {
+      group,
+      groupId,
+      state,
+      members: members.size,
+      partitions,
+      lags,
+      lacksOffsets: lacksOffsets(listed, uncommitted),
+      unknownPartitions: uncommitted.length + lags.filter((lag) => lag === null).length,
+    };
+  }
+
+  /** The local replica of a partition, if it knows the start and the end. */
+  informedReplica(topic: string, index: number): Partition | undefined {
+    const partition = this.broker.replicas.find(topic, index);
+    return partition !== undefined && this.knowsOffsets(partition, -1) ? partition : undefined;
   }
 
   /** Returns each log directory with its disk, and the space that the partitions use there. */
@@ -148,11 +210,19 @@ export class BrokerMetrics {
     });
   }
 
-  *#lags({ offsets, assigned }: GroupSummary, nowMs: number): Generator<GroupPartitionSample> {
+  *#lags(
+    { group: { groupId }, offsets, assigned }: GroupSummary,
+    nowMs: number,
+  ): Generator<GroupPartitionSample> {
     for (const [topic, byIndex] of offsets) {
       for (const [partition, { offset }] of byIndex) {
         const committedOffset = Number(offset);
-        yield { topic, partition, committedOffset, ...this.#lag(topic, partition, committedOffset, nowMs) };
+        yield {
+          topic,
+          partition,
+          committedOffset,
+          ...this.#lag({ groupId, topic, partition }, committedOffset, nowMs),
+        };
       }
     }
     const seen = new Set<string>();
@@ -160,15 +230,19 @@ export class BrokerMetrics {
       for (const partition of partitions) {
         if (offsets.get(topic)?.has(partition) || seen.has(`${topic}/${partition}`)) continue;
         seen.add(`${topic}/${partition}`);
-        yield { topic, partition, committedOffset: -1, ...this.#lag(topic, partition, null, nowMs) };
+        yield {
+          topic,
+          partition,
+          committedOffset: -1,
+          ...this.#lag({ groupId, topic, partition }, null, nowMs),
+        };
       }
     }
   }
 
   /** Returns a group's lag in one partition; -1 means unknown. `committed` is null without a committed offset. */
   #lag(
-    topic: string,
-    index: number,
+    { groupId, topic, partition: index }: Pick<UnreadRange, "groupId" | "topic" | "partition">,
     committed: number | null,
     nowMs: number,
   ): { lag: number; lagSeconds: number } {
@@ -186,12 +260,12 @@ export class BrokerMetrics {
       (partition && this.#readableSince(partition, from)) ?? Infinity,
       (partition && timestampAfter(partition.log, from)) ?? Infinity,
     );
-    const next = { topic, partition: index, offset: from, endOffset: bounds.highWatermark };
+    const next = { groupId, topic, partition: index, offset: from, endOffset: bounds.highWatermark };
     // Only the index of the local log makes an estimate good enough to stand in for a timestamp that cannot be read.
     const isInLog = isLocal && from >= partition.log.logStartOffset;
     const isRecent = nowMs - estimatedMs <= ESTIMATED_UP_TO_MS &&
       (isInLog || remote?.predatesHistory(from) === false);
-    const timestamp = isRecent ? estimatedMs : this.nextTimestamp(next);
+    const timestamp = isRecent ? estimatedMs : this.nextTimestamp({ ...next, hasEstimate: isInLog });
     if (timestamp === null && !isInLog) return { lag, lagSeconds: -1 };
     const sinceMs = timestamp === null || !isWallClockTime(timestamp)
       ? estimatedMs
@@ -248,6 +322,7 @@ export class BrokerMetrics {
     const { logEndOffset } = log;
     const minInSync = this.broker.replicas.configOf(partition.topic)?.["min.insync.replicas"] ?? 1;
     const inSync = state.isr.length;
+    const remote = partition.tier?.sample ?? null;
     return {
       replica: partition,
       metrics: this,
@@ -265,7 +340,9 @@ export class BrokerMetrics {
       hasLateTransaction: isLeader && this.#hasLateTransaction(partition, lateMs),
       logEndOffset,
       sizeBytes: log.sizeBytes,
-      remote: partition.tier?.sample ?? null,
+      remote,
+      isAlerting: (remote !== null && remote.failure !== null) ||
+        (isLeader && this.oldestTransactionSeconds(partition) > THRESHOLDS.openTransactionSeconds),
       traffic: { ...partition.traffic },
       followerLags: leading === null ? NO_FOLLOWERS : leading.followers.map(({ id, endOffset }) => ({
         brokerId: id,

@@ -1,7 +1,7 @@
 /** The catalog of per-partition and per-group metrics. Each entry reads its value from the replica or the group. */
 
 import { type Group, isOfType } from "../../coordinator/group/group.ts";
-import { totalLag } from "../../core/lag.ts";
+import { lagGauge } from "../../core/lag.ts";
 import { counter, gauge, labelled, maxLagSeconds, type Reading } from "../../metrics/catalog.ts";
 import type { GroupSample, PartitionSample } from "../../metrics/samples.ts";
 import type { PartitionTier } from "../../tier/partition_tier.ts";
@@ -186,17 +186,13 @@ export const groupMetrics = labelled<CoordinatedGroup>(["group"], [
   }),
   gauge("sluice_group_lag_records", {
     help:
-      "The lag of a consumer group, in records, over all its partitions. The group's coordinator reports it, if it knows them all.",
-    read: ({ group, partitions }) =>
-      group.type === "share" || partitions.some(({ lag }) => lag < 0)
-        ? null
-        : totalLag(partitions.map(({ lag }) => lag)),
+      "The lag of a consumer group, in records, over all its partitions. Its coordinator omits it if a partition is unavailable, or if it is 0 although offsets are missing.",
+    read: (one) => one.group.type === "share" ? null : lagGauge(one),
   }),
   gauge("sluice_group_unknown_lag_partitions", {
     help:
-      "Partitions in which a group's lag is unknown, because their leader or remote storage is unavailable.",
-    read: ({ group, partitions }) =>
-      group.type === "share" ? null : partitions.filter(({ lag }) => lag < 0).length,
+      "Partitions in which a group's lag is unknown, because they are unavailable, or have records but no committed offset.",
+    read: (one) => one.group.type === "share" ? null : one.unknownPartitions,
   }),
   gauge("sluice_group_max_lag_seconds", {
     help:

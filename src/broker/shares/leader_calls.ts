@@ -1,7 +1,7 @@
 /** The requests that share groups send to partition leaders and group coordinators. That may be this broker. */
 
 import type { ShareKey } from "../../coordinator/share/state_requests.ts";
-import { partitionForName } from "../coordination/led_shards.ts";
+import { partitionForName } from "../../core/bytes/java_hash.ts";
 import { OFFSETS_TOPIC } from "../../core/topic_names.ts";
 import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
 import { messageOf } from "../../core/errors.ts";

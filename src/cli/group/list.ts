@@ -1,6 +1,6 @@
 /** `sluice group list`. */
 
-import { isLagComplete, totalLag } from "../../core/lag.ts";
+import { totalLag } from "../../core/lag.ts";
 import { defineCommand } from "../command.ts";
 import { complain, sayLine } from "../context.ts";
 import { warnOfIncompleteLag, withHiddenLag } from "./describe.ts";
@@ -50,11 +50,11 @@ export const listCommand = defineCommand({
       // If a broker was unreachable and no group was found, the command fails. An empty list would wrongly suggest that
       // there are no groups.
       if (found.length === 0 && failure !== undefined) throw failure;
-      const groups = found.map(({ partitions, ...group }) => {
-        const lags = partitions?.map(({ lag }) => lag);
-        return { ...group, lag: totalLag(lags ?? []), isLagComplete: isLagComplete(lags) };
-      });
-      const shown = groups.map((one) => ({ ...one, isLagComplete: one.isLagComplete && !one.lacksOffsets }));
+      const totalsOf = ({ partitions, ...group }: typeof found[number]) => {
+        const lags = partitions?.map(({ lag }) => lag) ?? [];
+        return { ...group, ...totalLag({ ...group, lags, hasUnknownOffsets: partitions === null }) };
+      };
+      const shown = found.map(totalsOf);
       const incomplete = new Set(shown.filter((one) => !one.isLagComplete).map((one) => one.groupId));
       await printResult(context, await withHiddenLag(shown, { cluster, context }), {
         GROUP: (one) => one.groupId,
@@ -68,7 +68,8 @@ export const listCommand = defineCommand({
           return lag === 0 && incomplete.has(groupId) ? "-" : lag ?? "-";
         },
       });
-      await warnOfIncompleteLag(context, groups);
+      // Missing offsets are common, so only the table marks them.
+      await warnOfIncompleteLag(context, found.map((one) => totalsOf({ ...one, lacksOffsets: false })));
       if (failure === undefined) return;
       await complain(context, "the list is incomplete: the groups of unreachable brokers are missing");
       throw failure;

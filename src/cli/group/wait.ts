@@ -6,7 +6,16 @@ import { defineCommand } from "../command.ts";
 import { readCluster } from "../shared/connection/connect.ts";
 import { connectionFlagsWithTimeout } from "../shared/connection/flags.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
-import { argument, duration, integer, message, option, optional, string } from "../shared/values/options.ts";
+import {
+  argument,
+  duration,
+  integer,
+  message,
+  multiple,
+  option,
+  optional,
+  string,
+} from "../shared/values/options.ts";
 
 export const waitCommand = defineCommand({
   options: {
@@ -18,23 +27,30 @@ export const waitCommand = defineCommand({
     lag: optional(option("--lag", integer({ metavar: "N", min: 0 }), {
       description: message`Wait until the committed offsets are at most this far behind in total.`,
     })),
+    topics: multiple(option("--topic", string({ metavar: "TOPIC" }), {
+      description:
+        message`A topic that the group must have consumed, even if no member subscribes to it now. May be repeated. With this, --lag is 0 by default.`,
+    })),
     timeoutMs: optional(option("--timeout", duration, {
       description: message`Fail after this time, and say what was still missing (default: 30s).`,
     })),
   },
   sharedOptions: { ...connectionFlagsWithTimeout("--connect-timeout"), ...outputFlags },
   description:
-    message`Waits until a group of any type has a number of members, has caught up, or both. Without --members and --lag, it waits for a stable group with any members. It also works with Apache Kafka.`,
+    message`Waits until a group of any type has a number of members, has caught up, or both. Without --members, --lag and --topic, it waits for a stable group with any members. It also works with Apache Kafka.`,
   examples: [
     ["sluice group wait billing --members 2", "Wait for the end of a rebalance"],
-    ["sluice group wait billing --lag 0 --timeout 1m", "Wait until all records are read and committed"],
+    ["sluice group wait billing --lag 0 --topic orders", "Wait until all records are read and committed"],
   ],
   async run(options, context) {
-    const { group, members, lag, timeoutMs } = options;
+    const { group, members, lag, topics, timeoutMs } = options;
     if (timeoutMs !== undefined && (timeoutMs < 1 || timeoutMs > MAX_WAIT_MS)) {
       throw new UsageError(`invalid --timeout of ${timeoutMs} ms; expected 1 ms to 24 hours`);
     }
-    const reached = await readCluster(waitForGroup, { group, members, lag, timeoutMs }, { options, context });
+    const reached = await readCluster(waitForGroup, { group, members, lag, topics, timeoutMs }, {
+      options,
+      context,
+    });
     if (context.isJson) await printJson(context, reached);
   },
 });

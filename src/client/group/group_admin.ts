@@ -84,6 +84,8 @@ export interface GroupDescription {
   readonly members: readonly GroupMember[];
   /** The topics that each member subscribes to by name. Members whose subscription is unknown are left out. */
   readonly subscriptions?: readonly (readonly string[])[];
+  /** The regular expressions by which members of the consumer protocol subscribe to further topics. */
+  readonly patterns?: readonly string[];
   /** The topology of a stream application; null for other groups. */
   readonly topology: string | null;
   /** Only in a streams group: all partitions that it must read. */
@@ -348,6 +350,7 @@ async function assignedGroupOf(
     subscriptions: group.members.flatMap((one) =>
       "subscribedTopicNames" in one ? [one.subscribedTopicNames] : []
     ),
+    patterns: group.members.flatMap((one) => "subscribedTopicRegex" in one && one.subscribedTopicRegex || []),
     topology: null,
   };
 }

@@ -30,3 +30,12 @@ export function inMapOrder<T>(
 
 /** The initial size of a HashMap by default. */
 export const DEFAULT_SLOTS = 16;
+
+/**
+ * Returns the partition for a name, as Kafka computes it: the absolute value of Java's `String.hashCode`, modulo the
+ * partition count. The smallest int32 maps to partition 0.
+ */
+export function partitionForName(name: string, partitionCount: number): number {
+  const hash = javaHash(name);
+  return hash === -0x80000000 ? 0 : Math.abs(hash) % partitionCount;
+}

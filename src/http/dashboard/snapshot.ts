@@ -50,8 +50,6 @@ export interface Layout {
   readonly brokers: readonly BrokerLayout[];
   /** The topics, sorted by name. */
   readonly topics: readonly TopicLayout[];
-  /** The number of topics that are left out, because the cluster has too many partitions. */
-  readonly omittedTopics?: number;
 }
 
 /** First offset and high watermark of each partition of a topic; -1 when the leader does not respond. */
@@ -68,12 +66,6 @@ export interface MemberSnapshot {
   /** Only in a streams group. */
   readonly tasks?: { readonly active: readonly string[]; readonly standby: readonly string[] };
 }
-
-/**
- * The maximum number of groups in a live update. If there are more, the groups are sorted by name and the first ones
- * are included.
- */
-export const MAX_GROUPS = 2_000;
 
 export interface GroupSnapshot {
   readonly groupId: string;
@@ -93,6 +85,8 @@ export interface GroupSnapshot {
   /** The end offset and the lag for each entry of `committed`; null when the leader does not respond. */
   readonly ends: readonly (number | null)[];
   readonly lags: readonly (number | null)[];
+  /** Set if the lag is unknown, because partitions have records but no committed offset. */
+  readonly lacksOffsets?: true;
   /** Whether `committed` may leave out topics that ACLs hide from the user. */
   readonly mayHideTopics?: boolean;
   /** Set if the coordinator has not returned the offsets, because it does not respond or ACLs deny them. */

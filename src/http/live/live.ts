@@ -72,6 +72,8 @@ export interface LiveGroup {
   readonly members: number;
   /** The total lag over all partitions whose lag is known. */
   readonly lag: number;
+  /** False if partitions are unavailable, or committed offsets are missing. */
+  readonly isLagComplete: boolean;
   readonly maxLagSeconds: number | null;
   readonly partitions: readonly LiveGroupPartition[];
 }
@@ -98,6 +100,11 @@ export interface LiveProcess extends Pick<ProcessSample, "residentBytes" | "heap
   /** The longest event loop delay in the measurement window, in milliseconds. */
   readonly maxLoopDelayMs: number;
 }
+
+/** The part of a snapshot that the dashboard's charts show. */
+export type NodeTraffic = Pick<LiveSnapshot, "windowMs" | "produce" | "fetch"> & {
+  readonly totals: TrafficRates;
+};
 
 export interface LiveSnapshot {
   /** The time of the snapshot, in Unix milliseconds. */

@@ -4,9 +4,11 @@
  */
 
 import { sum } from "../../core/collections/lists.ts";
+import { totalLag } from "../../core/lag.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import { mapSteps, type PlainSteps } from "../../core/work/steps.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
+import { maxLagSeconds } from "../../metrics/catalog.ts";
 import { collect } from "./collect.ts";
 import type { HttpContext } from "../context.ts";
 import type {
@@ -19,6 +21,7 @@ import type {
   LiveQuorum,
   LiveSnapshot,
   LiveTopic,
+  NodeTraffic,
   TrafficRates,
 } from "./live.ts";
 import { PartitionTotals } from "../../metrics/partition_totals.ts";
@@ -102,7 +105,7 @@ export class LiveRecorder {
     const process = metrics.process();
     const now = sampleOf(clock.monotonicMs(), metrics.counters().traffic, new Map(counted), {
       apis,
-      process,
+      cpuSeconds: process.cpuUserSeconds + process.cpuSystemSeconds,
     });
     const before = this.#addSampleAndFindBaseline(now);
     const seconds = before === null ? 0 : (now.atMs - before.atMs) / 1000;
@@ -161,6 +164,24 @@ export class LiveRecorder {
   }
 }
 
+/** Returns a function that measures the node's traffic since its last call, without visiting any partition. */
+export function trafficMeter({ metrics, clock }: Pick<HttpContext, "metrics" | "clock">): () => NodeTraffic {
+  let before: CounterSample | null = null;
+  return () => {
+    const more = { apis: [...metrics.apis()], cpuSeconds: 0 };
+    const now = sampleOf(clock.monotonicMs(), metrics.counters().traffic, new Map(), more);
+    const windowMs = now.atMs - (before ?? now).atMs;
+    const rates = new Rates(now, before, windowMs / 1000);
+    before = now;
+    return {
+      windowMs,
+      totals: rates.total(),
+      produce: rates.latency("Produce"),
+      fetch: rates.latency("Fetch"),
+    };
+  };
+}
+
 function keyOf({ topic, partition }: PartitionSample): string {
   return `${topic}/${partition}`;
 }
@@ -169,7 +190,7 @@ function sampleOf(
   atMs: number,
   traffic: Counted,
   partitions: ReadonlyMap<string, Counted>,
-  more: { readonly apis: readonly ApiSample[]; readonly process: ProcessSample },
+  more: { readonly apis: readonly ApiSample[]; readonly cpuSeconds: number },
 ): CounterSample {
   return {
     atMs,
@@ -181,7 +202,7 @@ function sampleOf(
       boundsMs: api.total.boundsMs,
       counts: Array.from(api.total.counts),
     }])),
-    cpuSeconds: more.process.cpuUserSeconds + more.process.cpuSystemSeconds,
+    cpuSeconds: more.cpuSeconds,
   };
 }
 
@@ -195,30 +216,30 @@ const NO_PERCENTILES: LatencyPercentiles = { p50Ms: null, p95Ms: null, p99Ms: nu
 /** Computes per-second rates from two samples of the counters. */
 class Rates {
   readonly #now: CounterSample;
-  readonly #addSampleAndFindBaseline: CounterSample | null;
+  readonly #before: CounterSample | null;
   readonly #seconds: number;
 
   constructor(now: CounterSample, before: CounterSample | null, seconds: number) {
     this.#now = now;
-    this.#addSampleAndFindBaseline = before;
+    this.#before = before;
     this.#seconds = seconds;
   }
 
   total(): TrafficRates {
-    return this.#rates(this.#now.traffic, this.#addSampleAndFindBaseline?.traffic);
+    return this.#rates(this.#now.traffic, this.#before?.traffic);
   }
 
   partition(sample: PartitionSample): TrafficRates {
     const key = keyOf(sample);
     return this.#rates(
       this.#now.partitions.get(key) ?? ZERO_COUNTS,
-      this.#addSampleAndFindBaseline?.partitions.get(key),
+      this.#before?.partitions.get(key),
     );
   }
 
   api(name: string): LiveApi {
     const now = this.#now.apis.get(name);
-    const before = this.#addSampleAndFindBaseline?.apis.get(name);
+    const before = this.#before?.apis.get(name);
     const perSecond = (count: (api: CountedApi) => number) =>
       this.#perSecond(now === undefined ? 0 : count(now) - (before === undefined ? 0 : count(before)));
     return {
@@ -231,8 +252,8 @@ class Rates {
 
   latency(name: string): LatencyPercentiles {
     const now = this.#now.apis.get(name);
-    if (now === undefined || this.#addSampleAndFindBaseline === null) return NO_PERCENTILES;
-    const before = this.#addSampleAndFindBaseline.apis.get(name)?.counts;
+    if (now === undefined || this.#before === null) return NO_PERCENTILES;
+    const before = this.#before.apis.get(name)?.counts;
     const counts = now.counts.map((count, index) => count - (before?.[index] ?? 0));
     return percentilesOf(counts, now.boundsMs);
   }
@@ -309,14 +330,16 @@ function topicsOf(partitions: readonly PartitionSample[], shown: readonly LivePa
   });
 }
 
-function groupOf({ groupId, state, members, partitions }: GroupSample): LiveGroup {
-  const maxSeconds = partitions.reduce((most, { lagSeconds }) => Math.max(most, lagSeconds), -1);
+function groupOf(group: GroupSample): LiveGroup {
+  const { groupId, state, members, partitions } = group;
+  const { lag, isLagComplete } = totalLag(group);
   return {
     groupId,
     state,
     members,
-    lag: sum(partitions.map(({ lag }) => Math.max(0, lag))),
-    maxLagSeconds: maxSeconds < 0 ? null : maxSeconds,
+    lag: lag ?? 0,
+    isLagComplete,
+    maxLagSeconds: maxLagSeconds(group),
     partitions: partitions.map(({ topic, partition, committedOffset, lag, lagSeconds }) => ({
       topic,
       partition,

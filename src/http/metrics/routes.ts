@@ -18,7 +18,7 @@ import { contentTypes, formatFor } from "../../metrics/text.ts";
 
 const NEEDS = [ClusterPermission.DESCRIBE, TopicPermission.DESCRIBE];
 /** How long a scrape waits for a round of reads. After that, it shows the lags that are known or estimated. */
-const LAG_WAIT_MS = 1_000;
+const LAG_WAIT = { leastMs: 1_000, perGroupMs: 2, mostMs: 3_000 };
 
 export const metricsEndpoints: readonly Endpoint<
   { readonly context: HttpContext; readonly pages: SharedPages }
@@ -62,7 +62,11 @@ export async function sampleGroups(
     const groups = await runSteps(collect(metrics.groups()), { loop: context, what: "GET /metrics" });
     const reading = round < 2 ? metrics.readMissingLags(sinceMs) : null;
     if (reading === null) return groups;
-    await within(timers, LAG_WAIT_MS, reading);
+    await within(
+      timers,
+      Math.min(LAG_WAIT.leastMs + LAG_WAIT.perGroupMs * groups.length, LAG_WAIT.mostMs),
+      reading,
+    );
   }
 }
 

@@ -112,6 +112,10 @@ export class NodeMetrics implements MetricsSource {
     return this.#node.serving?.broker.metrics.partitions() ?? [];
   }
 
+  offsetsOf(topic: string, partition: number) {
+    return this.#node.serving?.broker.metrics.informedReplica(topic, partition);
+  }
+
   *broker(totals: PartitionTotals): Generator<readonly [Metric, Reading]> {
     const view = viewOf(this.#node.serving?.broker.metrics ?? null, totals);
     for (const metric of brokerMetrics) yield [metric, metric.read(view)];

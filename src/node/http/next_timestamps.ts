@@ -5,37 +5,35 @@
  */
 
 import { type NextTimestamp, nextTimestamp } from "../../admin/groups/next_timestamp.ts";
+import type { UnreadRange } from "../../broker/metrics/broker_metrics.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Uuid } from "../../core/ids.ts";
+import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import type { RemoteEndsParts } from "./remote_ends.ts";
 
 const READS_PER_LOOK = 20;
+/** Beyond these, a scrape reads one timestamp for each group that has no estimate. */
 const READS_PER_SCRAPE = 100;
+const READS_AT_ONCE = 8;
 /** A timestamp is forgotten if nobody has asked for it for this many milliseconds. */
 const UNUSED_MS = 120_000;
 /** A read that has failed, as during an outage of remote storage, is repeated after this many milliseconds. */
 const RETRY_MS = 15_000;
 
-interface PartitionOffset {
-  readonly topic: string;
-  readonly partition: number;
-  readonly offset: number;
-  readonly endOffset: number;
-}
-
+/** One partition of one group. */
 interface Entry {
-  place: PartitionOffset;
+  place: UnreadRange;
   askedMs: number;
-  /** The last result, with the partition's end offset at the time of the read. */
-  read?: NextTimestamp & { readonly endOffset: number; readonly atMs: number };
+  /** The last result, with the offsets at the time of the read. */
+  read?: NextTimestamp & { readonly offset: number; readonly endOffset: number; readonly atMs: number };
 }
 
 /**
- * Whether to read: there is no result yet, or it is provisional and a record or transaction marker has arrived since,
- * or the last read failed a while ago.
+ * Whether to read: the offset has no result yet, or that is provisional and a record or transaction marker has arrived
+ * since, or the last read failed a while ago.
  */
 function isDue({ place, read, askedMs }: Entry): boolean {
-  if (read === undefined) return true;
+  if (read?.offset !== place.offset) return true;
   if (read.isFinal) return false;
   return place.endOffset > read.endOffset || (read.timestamp === null && askedMs - read.atMs > RETRY_MS);
 }
@@ -43,6 +41,9 @@ function isDue({ place, read, askedMs }: Entry): boolean {
 export class NextTimestamps {
   readonly #parts: RemoteEndsParts;
   readonly #entries = new Map<string, Entry>();
+  /** The entries to read. The offset that has stood still longest is first, so that busy groups hide no stuck one. */
+  readonly #due = new Set<Entry>();
+  #sweptMs = 0;
   #reading: Promise<void> | null = null;
 
   constructor(parts: RemoteEndsParts) {
@@ -53,52 +54,81 @@ export class NextTimestamps {
    * Returns the timestamp if it has been read, and otherwise returns null and schedules the read. Infinity means that
    * there is no record to read. `topicId` distinguishes a recreated topic from its predecessor.
    */
-  find(place: PartitionOffset, topicId: Uuid | undefined): number | null {
-    const key = `${topicId ?? place.topic}/${place.partition}/${place.offset}`;
-    const entry = this.#entries.get(key) ?? { place, askedMs: 0 };
-    this.#entries.set(key, Object.assign(entry, { place, askedMs: this.#parts.clock.monotonicMs() }));
-    const timestamp = entry.read?.timestamp ?? null;
-    return timestamp === Infinity && isDue(entry) ? null : timestamp;
+  find(place: UnreadRange, topicId: Uuid | undefined): number | null {
+    const key = `${topicId ?? place.topic}/${place.partition}/${place.groupId}`;
+    const nowMs = this.#parts.clock.monotonicMs();
+    const entry = this.#entries.get(key) ?? { place, askedMs: nowMs };
+    if (entry.place.offset !== place.offset) this.#due.delete(entry);
+    this.#entries.set(key, Object.assign(entry, { place, askedMs: nowMs }));
+    const { read } = entry;
+    if (!isDue(entry)) return read!.timestamp;
+    this.#due.add(entry);
+    if (read === undefined || read.timestamp === null || read.timestamp === Infinity) return null;
+    if (read.offset === place.offset) return read.timestamp;
+    // A group that keeps committing can outrun the reads. Its last measured lag stands in until the next read.
+    const elapsedMs = nowMs - read.atMs;
+    return place.hasEstimate || elapsedMs > UNUSED_MS ? null : read.timestamp + elapsedMs;
   }
 
   /** Reads some of the missing timestamps. Call this method about once a second. */
   look(): void {
-    if (this.#reading !== null || this.#entries.size === 0) return;
     const nowMs = this.#parts.clock.monotonicMs();
-    for (const [key, { askedMs }] of this.#entries) {
-      if (nowMs - askedMs > UNUSED_MS) this.#entries.delete(key);
+    if (nowMs - this.#sweptMs > UNUSED_MS) {
+      this.#sweptMs = nowMs;
+      for (const [key, entry] of this.#entries) {
+        if (nowMs - entry.askedMs <= UNUSED_MS) continue;
+        this.#entries.delete(key);
+        this.#due.delete(entry);
+      }
     }
-    void this.#read(this.#missing(-Infinity).slice(0, READS_PER_LOOK));
+    if (this.#reading === null && this.#due.size > 0) {
+      void this.#read([...this.#due].slice(0, READS_PER_LOOK));
+    }
   }
 
-  /** Reads the missing timestamps that were asked for since a monotonic time; null if there are none. */
+  /** Reads missing timestamps that were asked for since a monotonic time; null if there are none. */
   readMissing(sinceMs: number): Promise<void> | null {
-    if (this.#missing(sinceMs).length === 0) return null;
-    const read = () => this.#read(this.#missing(sinceMs).slice(0, READS_PER_SCRAPE));
+    const missing = () => [...this.#due].filter(({ askedMs }) => askedMs >= sinceMs);
+    if (missing().length === 0) return null;
+    const read = () => this.#read(mostUrgent(missing()));
     return this.#reading?.then(read) ?? read();
   }
 
-  /** The newest come first, because a group that keeps consuming has passed the older offsets. */
-  #missing(sinceMs: number): Entry[] {
-    return [...this.#entries.values()].filter((one) => one.askedMs >= sinceMs && isDue(one))
-      .sort((a, b) => b.askedMs - a.askedMs);
-  }
-
   #read(entries: readonly Entry[]): Promise<void> {
-    return this.#reading ??= this.#readEach(entries).catch((error) => {
-      this.#parts.logger.debug("failed to read the timestamp of a record", { reason: messageOf(error) });
-    }).finally(() => this.#reading = null);
+    if (this.#reading !== null) return this.#reading;
+    const runs = new LimitedRuns(READS_AT_ONCE);
+    const byOffset = Map.groupBy(entries, ({ place }) => `${place.topic}/${place.partition}/${place.offset}`);
+    const reads = Array.from(byOffset.values(), (same) => runs.run(() => this.#readFor(same)));
+    return this.#reading = Promise.all(reads).then(() => void (this.#reading = null));
   }
 
-  async #readEach(entries: readonly Entry[]): Promise<void> {
-    for (const entry of entries) {
-      const { place } = entry;
-      let found: NextTimestamp = { timestamp: null, isFinal: false };
-      try {
-        found = await nextTimestamp(this.#parts.cluster(), place, place);
-      } finally {
-        entry.read = { ...found, endOffset: place.endOffset, atMs: this.#parts.clock.monotonicMs() };
-      }
+  /** Reads one timestamp for the groups that are at the same offset. */
+  async #readFor(entries: readonly Entry[]): Promise<void> {
+    const { place, place: { offset, endOffset } } = entries[0]!;
+    const same = entries.filter((one) => one.place.offset === offset);
+    let found: NextTimestamp = { timestamp: null, isFinal: false };
+    try {
+      found = await nextTimestamp(this.#parts.cluster(), place, place);
+    } catch (error) {
+      this.#parts.logger.debug("failed to read the timestamp of a record", { reason: messageOf(error) });
+    }
+    for (const entry of same) {
+      entry.read = { ...found, offset, endOffset, atMs: this.#parts.clock.monotonicMs() };
+      if (!isDue(entry)) this.#due.delete(entry);
     }
   }
+}
+
+/** The reads of one scrape. Each group's largest lag without an estimate is among them, so that alerts see every group. */
+function mostUrgent(missing: readonly Entry[]): Entry[] {
+  const lagOf = ({ place }: Entry) => place.endOffset - place.offset;
+  const byGroup = Map.groupBy(
+    missing.filter(({ place }) => !place.hasEstimate),
+    ({ place }) => place.groupId,
+  );
+  const largest = Array.from(
+    byGroup.values(),
+    (all) => all.reduce((most, one) => lagOf(one) > lagOf(most) ? one : most),
+  );
+  return [...new Set([...largest, ...missing.slice(0, READS_PER_SCRAPE)])];
 }

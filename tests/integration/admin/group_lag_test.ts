@@ -1,11 +1,12 @@
 /** Commands, REST, metrics and the dashboard give one lag, also for a member that commits nothing. */
 
 import assert from "node:assert/strict";
+import { totalLag } from "../../../src/core/lag.ts";
 import { batch } from "../../harness/batches.ts";
 import { bootstrapOf, startBroker } from "../../harness/broker.ts";
 import { startCluster } from "../../harness/cluster.ts";
 import { runCommand } from "../../harness/command.ts";
-import { eventsOf } from "../../harness/events.ts";
+import { eventsOf, eventWhere } from "../../harness/events.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { GroupMember } from "../../harness/group_member.ts";
 import { Scrape } from "../../harness/metrics.ts";
@@ -53,6 +54,7 @@ Deno.test("the CLI, REST and metrics report the same lag for a partition without
       assert.deepEqual(scrape.find("sluice_group_lag_records", { group: "g" }).map(({ value }) => value), [
         500,
       ]);
+      assert.equal(scrape.value("sluice_group_unknown_lag_partitions", { group: "g" }), 1);
       assert.deepEqual(scrape.find("sluice_group_committed_offset", { group: "g" }), []);
       for await (const { data } of eventsOf(`${broker.httpUrl}/dashboard/events`)) {
         if (!data.groups?.[0]?.members.length) continue;
@@ -217,4 +219,34 @@ Deno.test("the time lag for a record with timestamp 1000 (1970) is measured from
     assert(seconds > 6);
   });
   assert(seconds <= (Date.now() - startMs) / 1_000, `${seconds} s`);
+});
+
+Deno.test("no view shows a group as caught up while a partition with records has neither a commit nor a member", async () => {
+  await using broker = await startBroker({ http: "127.0.0.1:0" });
+  const rest = new Rest(broker.httpUrl);
+  await rest.done("POST", "/topics/t", { partitions: 3 });
+  await rest.done("POST", "/topics/t/produce", {
+    records: [0, 1].map((partition) => ({ value: "v", partition })),
+  });
+  await rest.done("POST", "/consumer-groups/g/reset", {
+    topics: [{ topic: "t", partitions: [0] }],
+    to: "latest",
+  });
+  const { data } = await eventWhere(
+    `${broker.httpUrl}/dashboard/events`,
+    ({ data }) => data.groups?.[0]?.lags[0] === 0,
+  );
+  const views = [
+    await rest.done("GET", "/consumer-groups/g"),
+    (await rest.done("GET", "/live")).groups[0],
+    totalLag(data.groups[0]),
+  ];
+  for (const { lag, isLagComplete } of views) assert.deepEqual([lag, isLagComplete], [0, false]);
+  const scrape = await Scrape.of(broker.httpUrl);
+  assert.deepEqual(
+    ["lag_records", "max_lag_seconds", "unknown_lag_partitions"].map((name) =>
+      scrape.value(`sluice_group_${name}`)
+    ),
+    [null, null, 1],
+  );
 });

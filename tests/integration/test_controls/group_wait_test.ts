@@ -66,6 +66,24 @@ test("group wait --lag does not treat a partition without a committed offset as 
   assert.equal((await json("group wait lagging --lag 5")).lag, 1);
 });
 
+test("group wait --lag covers the topics of --topic, and those that a member subscribes to", async (client) => {
+  const [read, unread] = [freshTopic(), freshTopic()];
+  for (const topic of [read, unread]) {
+    await createTopic(client, topic);
+    await produceTo(client, { topic }, batch(["a"]));
+  }
+  await sluice(`group reset two --topic ${read} --to end`);
+  assert.equal((await json(`group wait two --topic ${read}`)).lag, 0);
+  const uncommitted = new RegExp(`no committed offset for ${unread}-0`);
+  await assertUnmet(`two --lag 0 --topic ${read} --topic ${unread}`, uncommitted);
+  await assertUnmet("two --topic misspelled", /topic "misspelled" does not exist/);
+  using member = await GroupMember.connect(shared.address, "two");
+  const assign = await join(member, unread);
+  await assertUnmet("two --lag 0", /the subscriptions of its members are unknown/);
+  await assign();
+  await assertUnmet("two --lag 0", uncommitted);
+});
+
 test("group wait --lag 0 counts the records of a transaction as lag, but not its commit marker", async (client) => {
   const topic = await topicWith(client);
   await sluice(`group reset markers --topic ${topic} --to start`);

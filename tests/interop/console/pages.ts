@@ -137,7 +137,7 @@ export async function checkPages(t: Deno.TestContext, browser: TestBrowser, targ
     await page.getByRole("alert").waitFor();
     await isSound(page);
   }, /status of 401/);
-  await enter("bob", "b", "Healthy");
+  await enter("bob", "b", "Not checked");
   await step("a link survives the login page", () => shows(page, "h1", "pages"));
   for (const [at, , text] of all) {
     await step(`bob at ${at.slice(0, 50)}`, async () => {

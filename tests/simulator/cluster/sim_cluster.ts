@@ -1,7 +1,7 @@
 /** All nodes of a simulated cluster, and their history. */
 
 import type { Partition } from "../../../src/broker/replica/partition.ts";
-import { partitionForName } from "../../../src/broker/coordination/led_shards.ts";
+import { partitionForName } from "../../../src/core/bytes/java_hash.ts";
 import type { NodeId, Uuid } from "../../../src/core/ids.ts";
 import { isInternalTopic, OFFSETS_TOPIC } from "../../../src/core/topic_names.ts";
 import { type MetadataImage, type PartitionImage, topicConfigs } from "../../../src/metadata/image.ts";

@@ -42,6 +42,7 @@ export function partitionOf(
     logStartOffset: 0,
     highWatermark: 0,
     hasLateTransaction: false,
+    isAlerting: false,
     logEndOffset: 0,
     sizeBytes: 0,
     traffic: { ...new Traffic(), ...traffic },
@@ -59,7 +60,14 @@ export function groupOf(groupId: string, ...lags: number[]): GroupSample {
     lag,
     lagSeconds: lag < 0 ? -1 : lag,
   }));
-  return { groupId, state: "Stable", members: 1, partitions };
+  return {
+    groupId,
+    state: "Stable",
+    members: 1,
+    partitions,
+    lags: lags.map((lag) => lag < 0 ? null : lag),
+    unknownPartitions: lags.filter((lag) => lag < 0).length,
+  };
 }
 
 const nobody: MetricsSource = {
@@ -68,6 +76,7 @@ const nobody: MetricsSource = {
   connections: () => ({ open: 0, opened: 0, refused: 0, protocolErrors: 0, logins: 0, failedLogins: 0 }),
   counters: () => new BrokerCounters(),
   partitions: () => [],
+  offsetsOf: () => undefined,
   rows: { partition: [], group: [] },
   broker: () => [],
   groups: () => [],

@@ -2,19 +2,20 @@
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { CONSUMER_PROTOCOL } from "../../../client/group/consumer_protocol.ts";
-import { boundsOf, type PartitionLag } from "../../../client/group/lag.ts";
+import { boundsOf } from "../../../client/group/lag.ts";
 import { SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
 import { flatten, keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
+import {
+  type GroupPartitions,
+  lacksOffsets,
+  lagAt,
+  uncommittedAmong,
+  unlistedPartitions,
+} from "../../../core/lag.ts";
 import { firstOf } from "../../../core/text/amounts.ts";
 import { type GroupFacts, type GroupFinding, isSettled, MAX_NAMES } from "./facts.ts";
 import { causeOfMissingOffsets } from "./fetches.ts";
-
-interface GroupLags {
-  readonly protocolType: string;
-  readonly state: string;
-  readonly partitions: readonly PartitionLag[];
-}
 
 /**
  * Returns, for each group, the partitions of its topics that have records but no committed offset. Only the client's
@@ -22,37 +23,19 @@ interface GroupLags {
  */
 export async function uncommittedPartitions(
   cluster: Cluster,
-  groups: readonly GroupLags[],
+  groups: readonly GroupPartitions[],
 ): Promise<TopicPartition[][]> {
-  const unlisted = groups.map(({ protocolType, partitions }) => {
-    if (protocolType === SHARE_PROTOCOL) return [];
-    const listed = new Set(partitions.map(keyOf));
-    return [...new Set(partitions.map(({ topic }) => topic))]
-      .flatMap((topic) =>
-        cluster.known(topic)?.partitions.map(({ index }) => ({ topic, partition: index })) ?? []
-      )
-      .filter((place) => !listed.has(keyOf(place)));
-  });
+  const unlisted = groups.map((group) =>
+    unlistedPartitions(group, (topic) => cluster.known(topic)?.partitions.length ?? 0)
+  );
   const boundsAt = await boundsOf(cluster, [
     ...new Map(unlisted.flat().map((one) => [keyOf(one), one])).values(),
   ]);
-  const mayHaveRecords = (place: TopicPartition) => {
+  const withLag = (place: TopicPartition) => {
     const bounds = boundsAt(place);
-    return bounds === undefined || bounds.end > bounds.start;
+    return { ...place, lag: bounds === undefined ? null : lagAt(null, bounds.start, bounds.end) };
   };
-  return groups.map(({ partitions }, index) => [
-    ...partitions.filter(({ committedOffset, lag }) => committedOffset === null && (lag ?? 0) > 0),
-    ...unlisted[index]!.filter(mayHaveRecords),
-  ]);
-}
-
-/** Whether a group's lag is unknown because offsets are missing. A stopped group without any names no topics. */
-export function lacksOffsets(
-  { protocolType, state, partitions }: GroupLags,
-  uncommitted: readonly TopicPartition[],
-): boolean {
-  const commitsOffsets = protocolType === CONSUMER_PROTOCOL || protocolType === "streams";
-  return uncommitted.length > 0 || (commitsOffsets && state === "Empty" && partitions.length === 0);
+  return groups.map((group, index) => uncommittedAmong(group, unlisted[index]!.map(withLag)));
 }
 
 export function* offsetFindings(facts: GroupFacts): Generator<GroupFinding> {
@@ -107,9 +90,9 @@ function causeOfUnread({ description, uncommitted }: GroupFacts): string | null 
     return null;
   }
   // A subscription by pattern names no topics.
+  const subscribed = subscriptions?.map((topics) => new Set(topics));
   const maySubscribe = (index: number, topic: string) =>
-    subscriptions?.length !== members.length || subscriptions[index]!.length === 0 ||
-    subscriptions[index]!.includes(topic);
+    subscribed?.length !== members.length || subscribed[index]!.size === 0 || subscribed[index]!.has(topic);
   const read = new Set(
     members.flatMap(({ assigned }, index) =>
       flatten(assigned!).filter(({ topic }) => maySubscribe(index, topic)).map(keyOf)

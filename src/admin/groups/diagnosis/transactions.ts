@@ -88,9 +88,12 @@ export function* transactionFindings(
   const held = partitions.filter((one) =>
     (one.committedOffset ?? 0) <= (stableOffsets.get(keyOf(one)) ?? -Infinity)
   );
-  const blockerOf = (one: PartitionLag) =>
-    transactions.find(({ holds }) => holds.some((place) => keyOf(place) === keyOf(one)));
-  for (const [transaction, places] of [...Map.groupBy(held, blockerOf)].slice(0, MAX_NAMES)) {
+  if (held.length === 0) return;
+  const blockers = new Map(transactions.flatMap((one) => one.holds.map((place) => [keyOf(place), one])));
+  const oldestFirst = [...Map.groupBy(held, (one) => blockers.get(keyOf(one)))].sort(([a], [b]) =>
+    (a?.startMs ?? nowMs) - (b?.startMs ?? nowMs)
+  );
+  for (const [transaction, places] of oldestFirst.slice(0, MAX_NAMES)) {
     const openMs = nowMs - (transaction?.startMs ?? nowMs);
     const what = transaction?.transactionalId
       ? `transaction "${transaction.transactionalId}", open for ${inWords(openMs)},`
@@ -104,4 +107,7 @@ export function* transactionFindings(
       `${what} holds back consumers with isolation.level=read_committed in ${where}; see "${command}"`;
     yield { kind: "open-transaction", text, mayBeNormal: openMs < LASTING_MS };
   }
+  if (oldestFirst.length <= MAX_NAMES) return;
+  const text = `only the oldest ${MAX_NAMES} of ${oldestFirst.length} blocking transactions are listed`;
+  yield { kind: "open-transaction", text, mayBeNormal: true };
 }

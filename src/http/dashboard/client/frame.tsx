@@ -19,7 +19,7 @@ import { route } from "./state/route.ts";
 import { chooseTheme, type Theme, theme } from "./state/theme.ts";
 import { isStale, runsApplications, troubles } from "./state/view.ts";
 import { followers, MANY_FOLLOWERS } from "./state/tabs.ts";
-import { findings } from "./state/findings.ts";
+import { areFindingsHidden, findings } from "./state/findings.ts";
 
 /** The entries of the navigation. `isShown` hides a screen that does not apply to this cluster or user. */
 const navigationEntries: readonly {
@@ -88,6 +88,7 @@ function HealthStatus() {
   if (worst !== undefined || findings.value?.[0]?.status === "wrong") {
     return <Chip tone="warn">Degraded</Chip>;
   }
+  if (areFindingsHidden.value) return <Chip>Not checked</Chip>;
   return findings.value === null ? <Chip>Checking</Chip> : <Chip tone="good">Healthy</Chip>;
 }
 

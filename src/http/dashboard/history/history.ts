@@ -8,8 +8,10 @@
  * series_names.ts lists the series.
  */
 
-import { isLagComplete, totalLag } from "../../../core/lag.ts";
-import type { GroupSnapshot, Layout, Past, Pulse } from "../snapshot.ts";
+import { lagGauge } from "../../../core/lag.ts";
+import type { NodeTraffic } from "../../live/live.ts";
+import type { GroupOffsets } from "../group_offsets.ts";
+import type { Layout, Past, Pulse } from "../snapshot.ts";
 import { Speed } from "./speed.ts";
 import { groupRateSeries } from "./series_names.ts";
 
@@ -28,11 +30,23 @@ const SMOOTHING = { ends: 3, groups: 5 };
 
 export type Sample = number | null;
 
+/** The part of a live update that the charts need. */
+interface ChartedValues extends Pick<Pulse, "atMs" | "version" | "offsets" | "offsetsAtMs" | "quorum"> {
+  readonly groups: readonly GroupOffsets[] | null;
+  readonly local: NodeTraffic | null;
+}
+
+/** `layout` may be null if it has not changed since the previous sample. */
+export interface HistorySample {
+  readonly layout: Layout | null;
+  readonly pulse: ChartedValues;
+}
+
 export interface HistoryOptions {
   /** If two samples are more than this many milliseconds apart, charts show a gap. */
   readonly gapMs: number;
   readonly smoothing?: typeof SMOOTHING;
-  /** The maximum number of series. Per-partition series are added only while less than half of this number exist. */
+  /** The maximum number of series. {@link weightOf} decides which ones are kept. */
   readonly maxSeries?: number;
 }
 
@@ -41,6 +55,10 @@ export class History {
   /** The time of each sample, in Unix seconds, ascending. */
   readonly times: number[] = [];
   readonly #series = new Map<string, Sample[]>();
+  /** The newest values, also of the series that are not kept. */
+  #newest: ReadonlyMap<string, number> = new Map();
+  /** The counters of the offsets or groups of recent samples. An unchanged object is not converted again. */
+  readonly #counters = new WeakMap<object, ReadonlyMap<string, number>>();
   readonly #gapMs: number;
   readonly #maxSeries: number;
   readonly #produceRates: Speed;
@@ -60,11 +78,11 @@ export class History {
 
   /** The newest value of a series. */
   latest(name: string): Sample {
-    return this.#series.get(name)?.at(-1) ?? null;
+    return this.#newest.get(name) ?? null;
   }
 
   /** Adds a sample from a live update. If the update has no group data, the lag series keep their last values. */
-  add(layout: Layout, pulse: Pulse): void {
+  add(layout: Layout, pulse: ChartedValues): void {
     const lastSeconds = this.times.at(-1);
     const seconds = pulse.atMs / 1_000;
     if (lastSeconds !== undefined && seconds <= lastSeconds) return;
@@ -73,19 +91,28 @@ export class History {
       this.#produceRates.reset();
       this.#consumeRates.reset();
     }
-    const ends = endsOf(layout, pulse);
+    const { offsets, groups } = pulse;
+    const ends = offsets === null || pulse.version !== layout.version
+      ? new Map<string, number>()
+      : this.#countersOf(offsets, () => endsOf(layout, offsets));
     const sample = gaugesOf(pulse);
     if (ends.size > 0) this.#produceRates.add(pulse.offsetsAtMs, ends);
-    if (pulse.groups === null) this.#repeatLastValues("lag:", sample);
-    else this.#consumeRates.add(pulse.atMs, committedOffsetsOf(pulse.groups));
+    if (groups === null) this.#repeatLastValues("lag:", sample);
+    else this.#consumeRates.add(pulse.atMs, this.#countersOf(groups, () => committedOffsetsOf(groups)));
     // A rate needs two samples. Until the second sample arrives, the chart repeats the last known rates.
     if (ends.size > 0 && this.#produceRates.rates.size === 0) this.#repeatLastValues("in", sample);
     if (ends.size > 0 && this.#consumeRates.rates.size === 0) this.#repeatLastValues("out", sample);
-    const currentRates = ends.size > 0 ? [...this.#produceRates.rates, ...this.#consumeRates.rates] : [];
-    for (const [name, rate] of currentRates) sample.set(name, rate);
+    for (const { rates } of ends.size > 0 ? [this.#produceRates, this.#consumeRates] : []) {
+      rates.forEach((rate, name) => sample.set(name, rate));
+    }
     // Also stores the end offsets. {@link ageOf} later uses them to convert a committed offset to a time lag.
-    for (const [place, end] of ends) sample.set(`end:${place}`, end);
+    ends.forEach((end, name) => sample.set(name, end));
     this.#push(seconds, sample);
+  }
+
+  #countersOf(source: object, convert: () => ReadonlyMap<string, number>): ReadonlyMap<string, number> {
+    if (!this.#counters.has(source)) this.#counters.set(source, convert());
+    return this.#counters.get(source)!;
   }
 
   /** The recorded history to send to a newly opened page, without the rates of single partitions. */
@@ -114,6 +141,9 @@ export class History {
       this.#series.set(name, [...series[name] ?? times.map(() => null), ...own]);
     }
     if (from >= 0) return;
+    this.#newest = new Map(
+      [...this.#series].flatMap(([name, values]) => values.at(-1) === null ? [] : [[name, values.at(-1)!]]),
+    );
     this.#produceRates.reset();
     this.#consumeRates.reset();
   }
@@ -144,27 +174,39 @@ export class History {
 
   /** Copies the last value of every series whose name starts with `beginning` into `sample`. */
   #repeatLastValues(beginning: string, sample: Map<string, number>): void {
-    for (const [name, values] of this.#series) {
-      const last = values.at(-1);
-      if (name.startsWith(beginning) && typeof last === "number") sample.set(name, last);
-    }
+    for (const [name, last] of this.#newest) if (name.startsWith(beginning)) sample.set(name, last);
   }
 
   #push(seconds: number, sample: ReadonlyMap<string, number>): void {
+    this.#admit(sample);
+    this.#newest = sample;
     this.times.push(seconds);
-    for (const name of sample.keys()) {
-      const seriesLimit = name.startsWith("end:") || isOfPartition(name)
-        ? this.#maxSeries / 2
-        : this.#maxSeries;
-      if (this.#series.has(name) || this.#series.size >= seriesLimit) continue;
-      this.#series.set(name, this.times.slice(1).map(() => null));
-    }
     for (const [name, values] of this.#series) values.push(sample.get(name) ?? null);
     while (this.times[0]! < seconds - KEPT_S || this.times.length > CAPACITY) this.#remove(0);
     this.#thin(seconds - FINE_AGE_S);
     for (const [name, values] of this.#series) {
       if (values.at(-1) === null && values.every((value) => value === null)) this.#series.delete(name);
     }
+  }
+
+  /** Starts the series that are new in a sample. At the limit, a value that has changed may replace a lighter series. */
+  #admit(sample: ReadonlyMap<string, number>): void {
+    const start = (name: string) => this.#series.set(name, this.times.map(() => null));
+    const candidates: { name: string; weight: number }[] = [];
+    sample.forEach((value, name) => {
+      const isFull = this.#series.size >= this.#maxSeries;
+      if ((isFull && value === this.#newest.get(name)) || this.#series.has(name)) return;
+      if (isFull) candidates.push({ name, weight: weightOf(name, [value]) });
+      else start(name);
+    });
+    if (candidates.length === 0) return;
+    const kept = Array.from(
+      this.#series,
+      ([name, values]) => ({ name, weight: weightOf(name, [...values, sample.get(name) ?? null]) }),
+    );
+    const ranked = [...kept, ...candidates].sort((a, b) => b.weight - a.weight);
+    for (const { name } of ranked.splice(this.#maxSeries)) this.#series.delete(name);
+    for (const { name } of ranked) if (!this.#series.has(name)) start(name);
   }
 
   /**
@@ -187,25 +229,31 @@ export class History {
   }
 }
 
+/** Totals matter most, then topics and groups by their highest rate or lag, and last the single partitions. */
+function weightOf(name: string, values: readonly Sample[]): number {
+  if (!name.includes(":") || name.startsWith("quorumLag:")) return Number.MAX_SAFE_INTEGER;
+  if (name.startsWith("end:") || isOfPartition(name)) return -1;
+  return values.reduce<number>((most, value) => Math.max(most, value ?? 0), 0);
+}
+
 /** Whether a series is the rate of a single partition. Only the newest value of such a series is shown. */
 function isOfPartition(name: string): boolean {
   return name.startsWith("in:") && name.includes("/");
 }
 
-/** End offsets by `topic/partition`, without partitions whose leader does not respond. */
-function endsOf({ topics, version }: Layout, pulse: Pulse): Map<string, number> {
+/** End offsets by the name of their series, without partitions whose leader does not respond. */
+function endsOf({ topics }: Layout, offsets: NonNullable<Pulse["offsets"]>): Map<string, number> {
   const ends = new Map<string, number>();
-  if (pulse.offsets === null || pulse.version !== version) return ends;
   for (const [index, { name }] of topics.entries()) {
-    for (const [partition, end] of (pulse.offsets[index]?.ends ?? []).entries()) {
-      if (end >= 0) ends.set(`${name}/${partition}`, end);
+    for (const [partition, end] of (offsets[index]?.ends ?? []).entries()) {
+      if (end >= 0) ends.set(`end:${name}/${partition}`, end);
     }
   }
   return ends;
 }
 
 /** Returns the committed offsets of the groups, keyed by `topic/partition/group`. */
-function committedOffsetsOf(groups: readonly GroupSnapshot[]): Map<string, number> {
+function committedOffsetsOf(groups: readonly GroupOffsets[]): Map<string, number> {
   return new Map(
     groups.flatMap(({ groupId, committed }) =>
       committed.filter(({ offset }) => offset >= 0).map(({ topic, partition, offset }) =>
@@ -215,7 +263,8 @@ function committedOffsetsOf(groups: readonly GroupSnapshot[]): Map<string, numbe
   );
 }
 
-function seriesOfPartition(place: string): readonly string[] {
+function seriesOfPartition(endSeries: string): readonly string[] {
+  const place = endSeries.slice("end:".length);
   const topic = place.slice(0, place.indexOf("/"));
   const own = [`in:${topic}`, `in:${place}`];
   return topic.startsWith("__") ? own : ["in", ...own];
@@ -227,7 +276,7 @@ function seriesOfReader(place: string): readonly string[] {
   return ["out", groupRateSeries(groupId), `out:${topic}>${groupId}`];
 }
 
-function gaugesOf({ local, quorum, groups }: Pulse): Map<string, number> {
+function gaugesOf({ local, quorum, groups }: ChartedValues): Map<string, number> {
   const sample = new Map<string, number>();
   const put = (name: string, value: number | null | undefined) => {
     if (value !== null && value !== undefined) sample.set(name, value);
@@ -241,8 +290,6 @@ function gaugesOf({ local, quorum, groups }: Pulse): Map<string, number> {
     }
   }
   for (const { id, lag } of quorum?.replicas ?? []) put(`quorumLag:${id}`, lag);
-  for (const { groupId, lags } of groups ?? []) {
-    put(`lag:${groupId}`, isLagComplete(lags) ? totalLag(lags) : null);
-  }
+  for (const group of groups ?? []) put(`lag:${group.groupId}`, lagGauge(group));
   return sample;
 }

@@ -7,8 +7,9 @@ import { messageOf } from "../../../core/errors.ts";
 import type { Timer } from "../../../platform/platform.ts";
 import type { ConsoleContext } from "../../context.ts";
 import type { Past } from "../snapshot.ts";
-import { type ClusterSample, Sampler } from "../sampling/sampler.ts";
-import { History } from "./history.ts";
+import { Sampler } from "../sampling/sampler.ts";
+import { ChangeSampler } from "./change_sampler.ts";
+import { History, type HistorySample } from "./history.ts";
 
 const PERIOD_MS = 10_000;
 /** Samples more than this many milliseconds apart are drawn as a gap, for example after the machine was suspended. */
@@ -31,21 +32,23 @@ export type RecorderParts = Pick<ConsoleContext, "timers" | "stopping" | "logger
 
 export class HistoryRecorder {
   readonly #parts: RecorderParts;
-  readonly #sample: () => Promise<ClusterSample>;
+  readonly #sample: () => Promise<HistorySample>;
   readonly #history = new History({ gapMs: GAP_MS, smoothing: SMOOTHING, maxSeries: MAX_SERIES });
-  #layout: ClusterSample["layout"] = null;
+  #layout: HistorySample["layout"] = null;
   #timer: Timer | undefined;
 
-  constructor(parts: RecorderParts, sample: () => Promise<ClusterSample>) {
+  constructor(parts: RecorderParts, sample: () => Promise<HistorySample>) {
     this.#parts = parts;
     this.#sample = sample;
   }
 
   /** Creates the recorder for a node, or for a remote cluster. */
   static of(context: ConsoleContext): HistoryRecorder {
-    let sampler: Sampler | undefined;
+    let sampler: ChangeSampler | Sampler | undefined;
     context.stopping.addEventListener("abort", () => sampler?.close(), { once: true });
-    return new HistoryRecorder(context, () => (sampler ??= new Sampler(context)).sample());
+    // A remote cluster may not keep its groups in __consumer_offsets, or may hide that topic.
+    const open = () => "node" in context ? new ChangeSampler(context) : new Sampler(context);
+    return new HistoryRecorder(context, () => (sampler ??= open()).sample());
   }
 
   get past(): Past {

@@ -14,6 +14,8 @@ export class Speed {
   readonly #totalsOf: (position: string) => readonly string[];
   #last: { readonly atMs: number; readonly positions: ReadonlyMap<string, number> } | null = null;
   #recent: Interval[] = [];
+  /** How many samples in a row were the same object as the one before. */
+  #repeats = 0;
   #rates: ReadonlyMap<string, number> = new Map();
 
   /**
@@ -39,6 +41,13 @@ export class Speed {
     if (last !== null && atMs <= last.atMs) return;
     this.#last = { atMs, positions };
     if (last === null) return;
+    const seconds = (atMs - last.atMs) / 1_000;
+    this.#repeats = positions === last.positions ? this.#repeats + 1 : 0;
+    if (this.#repeats > this.#intervals) {
+      // All rates are 0 already.
+      this.#recent = [...this.#recent.slice(1), { seconds, moved: this.#recent[0]!.moved }];
+      return;
+    }
     const moved = new Map<string, number>();
     for (const [name, value] of positions) {
       const before = last.positions.get(name);
@@ -47,7 +56,7 @@ export class Speed {
         moved.set(total, (moved.get(total) ?? 0) + Math.max(0, value - before));
       }
     }
-    const interval = { seconds: (atMs - last.atMs) / 1_000, moved };
+    const interval = { seconds, moved };
     this.#recent = [...this.#recent, interval].slice(-this.#intervals);
     this.#rates = new Map([...moved.keys()].map((name) => [name, this.#average(name)]));
   }
@@ -55,6 +64,7 @@ export class Speed {
   /** Clears all state, after a period without data. */
   reset(): void {
     this.#last = null;
+    this.#repeats = 0;
     this.#recent = [];
     this.#rates = new Map();
   }

@@ -1,6 +1,7 @@
 /** Builds the dashboard's `Layout`: the brokers, topics and partitions, which change only with the cluster metadata. */
 
 import type { Cluster } from "../../../client/cluster.ts";
+import { compareTexts } from "../../../core/collections/lists.ts";
 import { NO_NODE } from "../../../core/ids.ts";
 import { VERSION } from "../../../core/version.ts";
 import {
@@ -13,18 +14,13 @@ import type { HttpContext } from "../../context.ts";
 import type { BrokerLayout, Layout, TopicLayout } from "../snapshot.ts";
 import { describeLayout } from "../../../admin/cluster/status.ts";
 
-/**
- * The maximum number of partitions that the dashboard shows. The limit is lower inside a node than in `sluice
- * dashboard`, because a node also has to serve Kafka clients.
- */
-const MAX_PARTITIONS = { node: 5_000, remote: 50_000 };
-
 const isInternal = (name: string) => name.startsWith("__");
+const byName = (a: Pick<TopicLayout, "name">, b: Pick<TopicLayout, "name">) => compareTexts(a.name, b.name);
 
 /** The layout from a node's own metadata, which is available even when no broker responds. */
 export function layoutOfImage(image: MetadataImage, { node, config }: HttpContext): Omit<Layout, "version"> {
   const byDefault = brokerConfigs(image).get("min.insync.replicas") ?? config.get("min.insync.replicas");
-  const topics = limited([...image.topics.byName.values()], MAX_PARTITIONS.node, ({ name, partitions }) => ({
+  const topics = [...image.topics.byName.values()].sort(byName).map(({ name, partitions }) => ({
     name,
     isInternal: isInternal(name),
     minInsyncReplicas: Number(topicConfigs(image, name).get("min.insync.replicas") ?? byDefault),
@@ -36,13 +32,13 @@ export function layoutOfImage(image: MetadataImage, { node, config }: HttpContex
     })),
   }));
   const brokers = [...image.brokers.values()].map(brokerOf);
-  return { clusterId: image.clusterId, nodeId: node.id, software: node.version, brokers, ...topics };
+  return { clusterId: image.clusterId, nodeId: node.id, software: node.version, brokers, topics };
 }
 
 /** Builds the layout of a remote cluster from Kafka protocol requests. */
 export async function layoutOfCluster(cluster: Cluster): Promise<Omit<Layout, "version">> {
   const { brokers, topics: all } = await describeLayout.run(cluster, {});
-  const topics = limited(all, MAX_PARTITIONS.remote, ({ name, partitions, minInsyncReplicas }) => ({
+  const topics = all.toSorted(byName).map(({ name, partitions, minInsyncReplicas }) => ({
     name,
     isInternal: isInternal(name),
     minInsyncReplicas,
@@ -65,28 +61,8 @@ export async function layoutOfCluster(cluster: Cluster): Promise<Omit<Layout, "v
       isFenced,
       isStopping: false,
     })),
-    ...topics,
+    topics,
   };
-}
-
-/**
- * Selects topics with at most `maxPartitions` partitions in total. A topic that does not fit is skipped, and smaller
- * topics after it may still fit. Returns the selected topics sorted by name, and the number of omitted topics.
- */
-function limited<T extends { readonly partitions: readonly unknown[] }>(
-  all: readonly T[],
-  maxPartitions: number,
-  layoutOf: (topic: T) => TopicLayout,
-): Pick<Layout, "topics" | "omittedTopics"> {
-  let left = maxPartitions;
-  const topics: TopicLayout[] = [];
-  for (const topic of all) {
-    if (topic.partitions.length > left) continue;
-    left -= topic.partitions.length;
-    topics.push(layoutOf(topic));
-  }
-  topics.sort((a, b) => a.name < b.name ? -1 : 1);
-  return { topics, ...topics.length < all.length && { omittedTopics: all.length - topics.length } };
 }
 
 function brokerOf({ id, rack, endpoints, fenced, inControlledShutdown }: BrokerImage): BrokerLayout {

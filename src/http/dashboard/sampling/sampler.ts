@@ -1,6 +1,6 @@
 /**
- * Samples the cluster for the dashboard. `Watch` calls `sample` once a second while a page is open, and
- * `HistoryRecorder` calls its own sampler less often. Each kind of data (offsets, groups, storage and so on) is
+ * Samples the cluster for the dashboard. `Watch` calls `sample` once a second while a page is open.
+ * Each kind of data (offsets, groups, storage and so on) is
  * refreshed independently, at its own interval. If a broker hangs, the data that depends on that broker keeps its last
  * value or is reported as unknown, and the sample does not wait for it.
  */
@@ -36,7 +36,7 @@ import { groupsOf, offsetsOf, placesOf, storageOf } from "./snapshots.ts";
  * The refresh interval of each kind of data, in milliseconds: `everyMs`, plus `perItemMs` for each item, such as a
  * partition.
  */
-const INTERVALS = {
+export const INTERVALS = {
   layout: { everyMs: 900, perItemMs: 0.5 },
   offsets: { everyMs: 900, perItemMs: 2 },
   groups: { everyMs: 1_900, perItemMs: 2 },
@@ -59,7 +59,7 @@ const WAIT_MS = 250;
 const NODE_TIMEOUTS = { requestTimeoutMs: 2_000, connectTimeoutMs: 1_000 };
 
 /** The state of the cluster at one time. `layout` is null if it has not changed since the previous sample. */
-export interface ClusterSample {
+interface ClusterSample {
   readonly layout: Layout | null;
   readonly pulse: Pulse;
 }
@@ -69,6 +69,17 @@ interface SeenOffsets {
   readonly version: number;
   readonly atMs: number;
   readonly topics: readonly TopicOffsets[];
+}
+
+/** Opens a client for sampling, which the caller must close. */
+export function samplingClient(context: ConsoleContext, onLoading = () => {}): Cluster {
+  const node = "node" in context ? context.node : null;
+  return new Cluster({
+    ...context.cluster().options,
+    ...node?.roles.includes("broker") && { nearestBrokerId: node.id },
+    ...node !== null && NODE_TIMEOUTS,
+    onLoading,
+  });
 }
 
 export class Sampler {
@@ -96,12 +107,7 @@ export class Sampler {
   constructor(context: ConsoleContext) {
     const { clock } = context;
     const node = "node" in context ? context.node : null;
-    const cluster = this.#cluster = new Cluster({
-      ...context.cluster().options,
-      ...node?.roles.includes("broker") && { nearestBrokerId: node.id },
-      ...node !== null && NODE_TIMEOUTS,
-      onLoading: () => this.#areGroupsLoading = true,
-    });
+    const cluster = this.#cluster = samplingClient(context, () => this.#areGroupsLoading = true);
     this.#context = context;
     const partitions = () => sum(this.#layout?.topics.map((topic) => topic.partitions.length) ?? []);
     const countGroupItems = (groups: readonly GroupSnapshot[]) =>
@@ -149,7 +155,7 @@ export class Sampler {
     );
     this.#transactions = new Part<readonly TransactionSnapshot[]>(
       clock,
-      { ...INTERVALS.transactions, itemsOf: partitions },
+      { ...INTERVALS.transactions, itemsOf: ({ length }) => partitions() + length },
       async () => await openTransactions(cluster, await placesOf(cluster, this.#layout!)),
     );
     this.#quorum = new Part(clock, INTERVALS.quorum, () => quorumOf(cluster.forSlowRequests));
@@ -257,7 +263,7 @@ export class Sampler {
  * Describes the metadata quorum. Returns "hidden" if the user may not see it or the cluster does not support the
  * request. Throws if no controller responds in time.
  */
-async function quorumOf(cluster: Cluster): Promise<QuorumSnapshot | "hidden"> {
+export async function quorumOf(cluster: Cluster): Promise<QuorumSnapshot | "hidden"> {
   const { timers, requestTimeoutMs } = cluster.options;
   try {
     const quorum = await within(timers, requestTimeoutMs, describeQuorum.run(cluster, {}));

@@ -9,11 +9,15 @@ import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
 import { reachableOffsets } from "../../../client/offsets.ts";
 import { isOutage } from "../../../client/outlast.ts";
-import { type GroupSnapshot, type Layout, MAX_GROUPS, type StorageSnapshot } from "../snapshot.ts";
+import { groupOffsetsOf } from "../group_offsets.ts";
+import type { GroupSnapshot, Layout, StorageSnapshot } from "../snapshot.ts";
 import { findGroup, listGroupLags } from "../../../admin/groups/describe.ts";
 
 /** Lists all partitions of a layout. First refreshes the client's metadata for topics whose leaders have changed. */
-export async function placesOf(cluster: Cluster, { topics }: Layout): Promise<TopicPartition[]> {
+export async function placesOf(
+  cluster: Cluster,
+  { topics }: Pick<Layout, "topics">,
+): Promise<TopicPartition[]> {
   const outdated = topics.filter(({ name, partitions }) => {
     const known = cluster.known(name)?.partitions;
     return partitions.some(({ leader }, index) => known?.[index]?.leaderId !== leader);
@@ -28,7 +32,11 @@ export async function placesOf(cluster: Cluster, { topics }: Layout): Promise<To
  * Fetches the offset at `timestamp` for each partition, grouped by topic in the layout's order. The offset is -1 if the
  * leader does not respond.
  */
-export async function offsetsOf(cluster: Cluster, layout: Layout, timestamp: number): Promise<number[][]> {
+export async function offsetsOf(
+  cluster: Cluster,
+  layout: Pick<Layout, "topics">,
+  timestamp: number,
+): Promise<number[][]> {
   const found = await reachableOffsets(cluster, await placesOf(cluster, layout), timestamp);
   return layout.topics.map(({ name: topic, partitions }) =>
     partitions.map((_, partition) => found.get(keyOf({ topic, partition })) ?? -1)
@@ -40,16 +48,15 @@ export async function offsetsOf(cluster: Cluster, layout: Layout, timestamp: num
  * `before`, with an unknown lag.
  */
 export async function groupsOf(cluster: Cluster, before: readonly GroupSnapshot[]): Promise<GroupSnapshot[]> {
-  const { groups: listed, ...rest } = await listGroupLags.run(cluster, { limit: MAX_GROUPS, members: true });
+  const { groups: listed, ...rest } = await listGroupLags.run(cluster, { members: true });
   const unreachable = new Set(rest.unreachable.map(({ broker }) => broker));
   const old = new Map(before.map((one) => [one.groupId, one]));
   const found = listed.map(
-    ({ groupId, state, type, coordinator, partitions, description }): GroupSnapshot => {
+    ({ groupId, state, type, coordinator, partitions, lacksOffsets, description }): GroupSnapshot => {
       const last = old.get(groupId);
       if (partitions === null && last !== undefined) return withUnknownLag(last);
-      const committed = partitions ?? [];
       return {
-        groupId,
+        ...groupOffsetsOf({ groupId, partitions, lacksOffsets }),
         state: description?.state || state,
         type,
         assignor: description?.protocol ?? "",
@@ -61,14 +68,6 @@ export async function groupsOf(cluster: Cluster, before: readonly GroupSnapshot[
           assigned: assigned ?? [],
           ...tasks && { tasks },
         })) ?? [],
-        committed: committed.map(({ topic, partition, committedOffset }) => ({
-          topic,
-          partition,
-          offset: Number(committedOffset ?? -1),
-        })),
-        ends: committed.map(({ endOffset }) => endOffset),
-        lags: committed.map(({ lag }) => lag),
-        ...partitions === null && { hasUnknownOffsets: true },
       };
     },
   );
@@ -81,10 +80,7 @@ export async function groupsOf(cluster: Cluster, before: readonly GroupSnapshot[
   const stays = await Promise.all(unlisted.map(async (one) => mayExist(one) || !await isGone(cluster, one)));
   const missing = unlisted.filter((_, index) => stays[index]);
   if (missing.length === 0) return found;
-  return [...found, ...missing.map(withUnknownLag)].sort((a, b) => a.groupId < b.groupId ? -1 : 1).slice(
-    0,
-    MAX_GROUPS,
-  );
+  return [...found, ...missing.map(withUnknownLag)].sort((a, b) => a.groupId < b.groupId ? -1 : 1);
 }
 
 /** No broker lists a group that is moving to another coordinator, so only the coordinator can tell that it is gone. */

@@ -22,7 +22,6 @@ const CHECKED_BY_DOCTOR = [
   "remote-storage",
   "mirrors",
 ];
-const MAX_NAMED = 20;
 
 export interface FindingSources {
   readonly context: Pick<HttpContext, "node" | "config" | "clock" | "timers" | "health" | "metrics">;
@@ -60,7 +59,7 @@ export async function nodeFindings(sources: FindingSources): Promise<NodeFinding
 function laggingGroups(groups: readonly GroupSample[]): NodeFinding[] {
   return groups.map((one) => ({ group: one.groupId, seconds: maxLagSeconds(one) ?? 0 }))
     .filter(({ seconds }) => seconds > THRESHOLDS.groupLagSeconds)
-    .sort((a, b) => b.seconds - a.seconds).slice(0, MAX_NAMED)
+    .sort((a, b) => b.seconds - a.seconds)
     .map(({ group, seconds }) => ({
       status: "note",
       check: "consumer lag",
@@ -80,7 +79,7 @@ function oldTransactions({ broker }: FindingSources): NodeFinding[] {
       `a transaction has blocked read_committed consumers of ${topic}-${index} for ${minutes(seconds)}; ` +
       'see "sluice transaction --help"';
     return [{ status: "note", check: "transactions", detail, topic }];
-  }).slice(0, MAX_NAMED);
+  });
 }
 
 function omittedMetrics(

@@ -147,14 +147,33 @@ Deno.test("a history limited by maxSeries keeps room for topic and total series,
   for (let second = 0; second < 3; second++) {
     history.add(layout, pulseAt(second, [second, 0], { groups: groupAt([second, 0]) }));
   }
-  assert.deepEqual(Object.keys(history.past.series), [
-    "lag:g/1",
-    "end:a/0",
-    "end:a/1",
+  assert.deepEqual(Object.keys(history.past.series).sort(), [
     "in",
     "in:a",
+    "lag:g/1",
     "out",
+    "out:a>g/1",
+    "out:g/1",
   ]);
+  assert.equal(history.latest("in:a/0"), 1);
+});
+
+Deno.test("a full history keeps its totals, and makes room for a group that begins to lag", () => {
+  const history = new History({ gapMs: 3_500, maxSeries: 6 });
+  for (let second = 0; second < 4; second++) {
+    const groups = Array.from(
+      { length: 20 },
+      (_, index) => ({
+        groupId: `g${index}`,
+        committed: [],
+        ends: [],
+        lags: [index === 19 && second === 3 ? 5 : 0],
+      }),
+    );
+    history.add(layout, { ...pulseAt(second, [second, 0]), groups });
+  }
+  const { series } = history.past;
+  assert.deepEqual([series["in"]?.at(-1), series["lag:g19"]?.at(-1), Object.keys(series).length], [1, 5, 6]);
 });
 
 Deno.test("a group's displayed lag stays constant until the group is sampled again, even if records are produced meanwhile", () => {

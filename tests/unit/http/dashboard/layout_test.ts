@@ -37,7 +37,7 @@ Deno.test("a new topic or config record changes the dashboard's view of the clus
   assert.equal(isSameLayout(before, apply(before, config)), false);
 });
 
-Deno.test("a topic with 5,000 partitions is omitted from the dashboard's cluster view, and the topics after it are still listed", () => {
+Deno.test("the dashboard's cluster view has every topic, however many partitions there are", () => {
   const partition = { leader: 1, leaderEpoch: 0, replicas: [1], isr: [1] };
   const sizes = { first: 1, huge: 5_000, last: 2 };
   const byName = new Map(
@@ -48,6 +48,6 @@ Deno.test("a topic with 5,000 partitions is omitted from the dashboard's cluster
     node: { id: 1 },
     config: new Map([["min.insync.replicas", 1]]),
   } as unknown as HttpContext;
-  const { topics, omittedTopics } = layoutOfImage(image, context);
-  assert.deepEqual([topics.map(({ name }) => name), omittedTopics], [["first", "last"], 1]);
+  const { topics } = layoutOfImage(image, context);
+  assert.deepEqual(topics.map(({ name, partitions }) => [name, partitions.length]), Object.entries(sizes));
 });

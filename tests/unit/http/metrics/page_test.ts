@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { runSteps } from "../../../../src/core/work/runner.ts";
 import { metricsPage } from "../../../../src/http/metrics/page.ts";
-import type { MetricsSource } from "../../../../src/metrics/samples.ts";
+import { gauge, labelled, maxLagSeconds } from "../../../../src/metrics/catalog.ts";
+import type { GroupSample, MetricsSource } from "../../../../src/metrics/samples.ts";
 import { parseMetrics, type Sample } from "../../../harness/metrics.ts";
 import { fakeContext, groupOf, partitionOf } from "../fake_context.ts";
 
@@ -39,7 +40,37 @@ Deno.test("above metrics.max.partitions, only the busiest partitions are listed,
     "partition 1",
     "group_partition 0",
     "client_series 0",
+    "topic 0",
+    "group 0",
   ]);
+});
+
+Deno.test("the limits keep the busy topics and the lagging groups, and never omit a series that an alert needs", async () => {
+  const partitions = () => [
+    partitionOf("idle", 0),
+    { ...partitionOf("stuck", 0), isAlerting: true },
+    partitionOf("busy", 0, { bytesIn: 9 }),
+  ];
+  const groups = () => [groupOf("done", 0), groupOf("near", 2), groupOf("far", 400), groupOf("last", 500)];
+  const rows = {
+    partition: [],
+    group: labelled<GroupSample>(["group"], [gauge("lag", { help: "The lag.", read: maxLagSeconds })]),
+  };
+  for (
+    const [limit, kept] of [[1, ["far 400", "last 500"]], [3, ["near 2", "far 400", "last 500"]]] as const
+  ) {
+    const { samples } = await pageOf({ partitions, groups, rows }, {
+      "metrics.max.partitions": 1,
+      "metrics.max.group.partitions": limit,
+    });
+    assert.deepEqual(valuesOf(samples, "lag", "group"), kept);
+    assert.deepEqual(valuesOf(samples, "sluice_topic_bytes_in_total", "topic"), ["busy 9"]);
+    assert.deepEqual(valuesOf(samples, "sluice_partition_bytes_in_total", "topic"), ["stuck 0"]);
+    assert.deepEqual(valuesOf(samples, "sluice_metrics_left_out", "kind").slice(-2), [
+      "topic 2",
+      `group ${4 - kept.length}`,
+    ]);
+  }
 });
 
 Deno.test("above metrics.max.group.partitions, lag metrics are exported only for the partitions with the largest lag", async () => {

@@ -16,7 +16,6 @@ import { type Column, ColumnTable } from "../parts/table.tsx";
 import { useResponse } from "../state/response.ts";
 import { hrefOf, noteInAddress, route, useAddress } from "../state/route.ts";
 
-const MAX_ROWS = 500;
 const RESOURCE_HINT = "topic:orders, group:billing-*, transaction:pay-1 or cluster";
 const QUOTAS = [
   "producer_byte_rate",
@@ -54,12 +53,11 @@ function Listing<T>(
         : (
           <ColumnTable
             label={label}
-            rows={shown.slice(0, MAX_ROWS)}
+            rows={shown}
             keyOf={(row) => JSON.stringify(row)}
             columns={columns}
           />
         )}
-      {shown.length > MAX_ROWS && <p class="quiet more">The first {MAX_ROWS} of {shown.length} are shown.</p>}
     </Panel>
   );
 }

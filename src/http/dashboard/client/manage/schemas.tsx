@@ -19,7 +19,6 @@ import { SCHEMA_TYPES } from "../records/record_part.tsx";
 import { useResponse } from "../state/response.ts";
 import { goTo, hrefOf, useAddress } from "../state/route.ts";
 
-const MAX_ROWS = 300;
 /** The time limit for computing the diff of two schema versions, in milliseconds. */
 const DIFF_MS = 2_000;
 const LEVELS = ["BACKWARD", "FORWARD", "FULL"].flatMap((level) => [level, `${level}_TRANSITIVE`]).concat(
@@ -103,7 +102,7 @@ export function Schemas() {
                 {rows.length === 0 ? <Empty title="No subjects" /> : (
                   <ColumnTable
                     label="Subjects"
-                    rows={rows.slice(0, MAX_ROWS)}
+                    rows={rows}
                     keyOf={({ subject }) => subject}
                     columns={[
                       {
@@ -116,9 +115,6 @@ export function Schemas() {
                       { head: "Id", class: "number", cell: ({ id }) => id },
                     ]}
                   />
-                )}
-                {rows.length > MAX_ROWS && (
-                  <p class="quiet more">The first {MAX_ROWS} of {rows.length} are shown.</p>
                 )}
               </Panel>
             );

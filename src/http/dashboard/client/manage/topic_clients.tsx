@@ -5,7 +5,7 @@ import { useSignal } from "@preact/signals";
 import type { OutputOf } from "../../../../admin/operation.ts";
 import type { listProducers } from "../../../../admin/topics/describe.ts";
 import { plainNumber, printExact } from "../../../../core/text/exact_json.ts";
-import { isLagComplete, totalLag } from "../../../../core/lag.ts";
+import { totalLag } from "../../../../core/lag.ts";
 import { path } from "../api.ts";
 import { lagText, rate, timestamp } from "../format.ts";
 import { Empty, GroupLink, Loaded, Panel } from "../parts/basics.tsx";
@@ -18,16 +18,16 @@ import { latestRate } from "../state/live.ts";
 import { goTo, hrefOf } from "../state/route.ts";
 import { groupViews } from "../state/view.ts";
 
-const MAX_WRITERS = 200;
-
 function Readers({ topic }: { topic: string }) {
-  const rows = groupViews.value.flatMap(({ groupId, state, members, committed, lags }) => {
-    const own = lags.filter((_, index) => committed[index]!.topic === topic);
-    const reading = members.filter(({ assigned }) => assigned.some((one) => one.topic === topic)).length;
-    return own.length + reading === 0
-      ? []
-      : [{ groupId, state, reading, lag: totalLag(own), isLagComplete: isLagComplete(own) }];
-  });
+  const rows = groupViews.value.flatMap(
+    ({ groupId, state, members, committed, lags, lacksOffsets = false }) => {
+      const own = lags.filter((_, index) => committed[index]!.topic === topic);
+      const reading = members.filter(({ assigned }) => assigned.some((one) => one.topic === topic)).length;
+      return own.length + reading === 0
+        ? []
+        : [{ groupId, state, reading, ...totalLag({ lags: own, lacksOffsets }) }];
+    },
+  );
   if (rows.length === 0) return <Empty title="No group reads this topic" />;
   return (
     <ColumnTable
@@ -63,7 +63,7 @@ function Writers({ producers }: OutputOf<typeof listProducers>) {
   return (
     <ColumnTable
       label="Producers"
-      rows={rows.slice(0, MAX_WRITERS)}
+      rows={rows}
       keyOf={({ id }) => id}
       columns={[
         { head: "Producer id", cell: ({ id }) => id },
@@ -95,7 +95,7 @@ export function TopicClients({ topic }: { topic: string }) {
           <Panel
             title="Producers"
             flush
-            aside={`the latest ${MAX_WRITERS}; brokers track only idempotent and transactional producers`}
+            aside="brokers track only idempotent and transactional producers"
           >
             <Writers {...response} />
           </Panel>

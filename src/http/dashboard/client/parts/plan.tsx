@@ -26,7 +26,6 @@ export interface ChangeRequest {
   readonly body?: unknown;
 }
 
-const MAX_ROWS = 200;
 /** The debounce delay before a plan is requested, in milliseconds. */
 const TYPING_MS = 200;
 const TONES: Readonly<Record<string, Tone>> = { done: "good", refused: "bad", unknown: "warn" };
@@ -138,13 +137,10 @@ function PlanView({ shown: { plan, results, problem, hasBegun } }: { shown: Show
       {[...warnings].map((text) => <Note key={text} tone="warn">{`Warning: ${text}.`}</Note>)}
       {changes?.length === 0 && <p role="status">Nothing would change.</p>}
       {results === undefined && changes !== undefined && changes.length > 0 && <p>{planText(changes)}</p>}
-      {changes !== undefined && changes.length > MAX_ROWS && (
-        <p role="status">The first {MAX_ROWS} of {plural(changes.length, "change")}:</p>
-      )}
       {changes !== undefined && changes.length > 0 && (
         <ColumnTable
           label="Changes"
-          rows={changes.slice(0, MAX_ROWS)}
+          rows={changes}
           keyOf={({ kind, name, details }) => `${kind} ${name} ${details}`}
           columns={[
             {

@@ -1,8 +1,10 @@
 /** @jsxImportSource preact */
-/** Tables: a generic table, a table described by its columns, and a sortable table. */
+/** Tables: a generic table, a paged table described by its columns, and a sortable table. */
 
+import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { visible } from "../../../../core/text/visible.ts";
+import { count } from "../format.ts";
 import { useAddress } from "../state/route.ts";
 
 /** A table that scrolls horizontally in a narrow window, also with the keyboard. `heads` are its `th` elements. */
@@ -57,20 +59,47 @@ interface RowsProps<T> {
 /** Escapes control characters in a text cell, because names from the cluster may contain them. */
 const shown = (cell: ComponentChildren) => typeof cell === "string" ? visible(cell) : cell;
 
+const PAGE_ROWS = 100;
+
 export function ColumnTable<T>(
   { label, class: look, rows, keyOf, columns, heads = headsOf(columns) }: RowsProps<T> & {
     columns: readonly Column<NoInfer<T>>[];
     heads?: ComponentChildren;
   },
 ) {
+  const chosen = useSignal(0);
+  const last = Math.max(0, Math.ceil(rows.length / PAGE_ROWS) - 1);
+  const page = Math.min(chosen.value, last);
+  const from = page * PAGE_ROWS;
+  const to = Math.min(from + PAGE_ROWS, rows.length);
+  const targets = { First: 0, Previous: Math.max(0, page - 1), Next: Math.min(last, page + 1), Last: last };
   return (
-    <Table label={label} class={look} heads={heads}>
-      {rows.map((row) => (
-        <tr key={keyOf(row)}>
-          {columns.map(({ head, class: look, cell }) => <td key={head} class={look}>{shown(cell(row))}</td>)}
-        </tr>
-      ))}
-    </Table>
+    <>
+      <Table label={label} class={look} heads={heads}>
+        {rows.slice(from, to).map((row) => (
+          <tr key={keyOf(row)}>
+            {columns.map(({ head, class: look, cell }) => <td key={head} class={look}>{shown(cell(row))}
+            </td>)}
+          </tr>
+        ))}
+      </Table>
+      {last > 0 && (
+        <div class="row more" role="group" aria-label={`Pages of ${label}`}>
+          <span class="quiet">Rows {count(from + 1)} to {count(to)} of {count(rows.length)}</span>
+          {Object.entries(targets).map(([name, target]) => (
+            <button
+              key={name}
+              type="button"
+              class="button"
+              disabled={target === page}
+              onClick={() => chosen.value = target}
+            >
+              {name}
+            </button>
+          ))}
+        </div>
+      )}
+    </>
   );
 }
 
@@ -88,11 +117,9 @@ export interface SortableColumn<T> extends Head {
  * largest lag first. `order` is the default sort order. Numeric columns start in descending order.
  */
 export function SortedTable<T>(
-  { rows, columns, order, most = Infinity, ...others }: RowsProps<T> & {
+  { rows, columns, order, ...others }: RowsProps<T> & {
     columns: readonly SortableColumn<T>[];
     order: string;
-    /** The maximum number of rows to show. */
-    most?: number;
   },
 ) {
   const chosen = useAddress("sort", order);
@@ -120,7 +147,7 @@ export function SortedTable<T>(
     );
   });
   const cells = columns.map(({ value, cell = value, ...column }) => ({ ...column, cell }));
-  return <ColumnTable {...others} rows={sorted.slice(0, most)} columns={cells} heads={heads} />;
+  return <ColumnTable {...others} rows={sorted} columns={cells} heads={heads} />;
 }
 
 function compare(a: string | number, b: string | number): number {

@@ -181,7 +181,7 @@ export function Flow() {
     <>
       <PageHead
         title="Flow"
-        lead="The width of a band shows records per second. The rate of a group is measured from its committed offsets."
+        lead={`Shows up to ${MAX_TOPICS} of the busiest topics, and up to ${MAX_GROUPS} of their groups. The width of a band shows records per second. The rate of a group is measured from its committed offsets.`}
       />
       <div class="stack">
         {isEmpty && <FirstRecord />}

@@ -12,7 +12,6 @@ import { ColumnTable } from "../parts/table.tsx";
 import { pulse, transactions } from "../state/live.ts";
 import { hrefOf } from "../state/route.ts";
 
-const SHOWN = 10;
 const SHOWN_PLACES = 5;
 
 function Holds({ holds }: { holds: readonly BlockedPartition[] }) {
@@ -55,7 +54,7 @@ export function OpenTransactions({ topic }: { topic?: string }) {
     <Panel title="Open transactions" flush aside={plural(open.length, "transaction")}>
       <ColumnTable
         label="Open transactions"
-        rows={open.slice(0, SHOWN)}
+        rows={open}
         keyOf={({ producerId }) => producerId}
         columns={[
           { head: "Transaction", cell: (one) => <Name transaction={one} /> },

@@ -2,15 +2,12 @@
 /** A map of partitions and brokers: a row for each topic, a column for each broker, and an icon for each replica. */
 
 import { plural } from "../format.ts";
-import { Empty, Note, Panel } from "../parts/basics.tsx";
+import { Empty, Panel } from "../parts/basics.tsx";
 import { Check } from "../parts/fields.tsx";
 import { Gate, roleOf, roles } from "../parts/gate.tsx";
 import { ColumnTable } from "../parts/table.tsx";
 import { hrefOf, useAddressFlag } from "../state/route.ts";
 import { brokerViews, topicShapes, type TopicView } from "../state/view.ts";
-
-/** The maximum number of topics shown in the map. */
-const MAX_TOPICS = 100;
 
 function ReplicaIcons({ topic, broker }: { topic: TopicView; broker: number }) {
   const partitions = topic.partitions.filter(({ replicas }) => replicas.includes(broker));
@@ -67,7 +64,7 @@ export function PartitionMap() {
           <ColumnTable
             label="Partitions on brokers"
             class="map"
-            rows={topics.slice(0, MAX_TOPICS)}
+            rows={topics}
             keyOf={({ name }) => name}
             columns={[
               { head: "Topic", cell: ({ name }) => <a href={hrefOf(["topics", name])}>{name}</a> },
@@ -79,11 +76,6 @@ export function PartitionMap() {
             ]}
           />
         )}
-      {topics.length > MAX_TOPICS && (
-        <div class="body">
-          <Note>Only the first {MAX_TOPICS} of {plural(topics.length, "topic")} are shown.</Note>
-        </div>
-      )}
     </Panel>
   );
 }

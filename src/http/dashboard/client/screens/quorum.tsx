@@ -79,7 +79,11 @@ function Followers() {
         { head: "Follows", class: "number", cell: ({ lags }) => count(lags.length) },
         { head: "Behind", class: "number", cell: ({ lags }) => count(lags.filter((lag) => lag > 0).length) },
         { head: "Lag", class: "number", cell: ({ lags }) => count(lags.reduce((sum, lag) => sum + lag, 0)) },
-        { head: "Highest lag", class: "number", cell: ({ lags }) => count(Math.max(0, ...lags)) },
+        {
+          head: "Highest lag",
+          class: "number",
+          cell: ({ lags }) => count(lags.reduce((most, lag) => Math.max(most, lag), 0)),
+        },
         { head: "Logs", class: "number", cell: ({ dataBytes }) => bytes(dataBytes) },
       ]}
     />
@@ -87,7 +91,7 @@ function Followers() {
 }
 
 function Troubled() {
-  const troubled = partitionShapes.value.filter(({ health }) => health !== "well").slice(0, 100);
+  const troubled = partitionShapes.value.filter(({ health }) => health !== "well");
   if (troubled.length === 0) return <Empty title="Every replica is in sync" />;
   return (
     <ColumnTable

@@ -11,6 +11,8 @@ import { troubles } from "./view.ts";
 const PAUSE_FACTOR = 10;
 const MIN_PAUSE_MS = 5_000;
 const MAX_PAUSE_MS = 30_000;
+/** A tab takes over when the check of another tab is this late, plus a random part so that only one tab does. */
+const TAKEOVER_MS = 1_000;
 
 /** The findings that are not "ok", the wrong ones first. Null until the cluster has been checked. */
 export const findings = signal<readonly Finding[] | null>(null);
@@ -24,31 +26,58 @@ async function check(stopped: AbortSignal): Promise<readonly Finding[]> {
   }
 }
 
-async function checkRepeatedly(stopped: AbortSignal): Promise<void> {
-  while (!stopped.aborted) {
+/** The quorum and the findings both need DESCRIBE on the cluster. */
+export const areFindingsHidden = computed(() => pulse.value?.isQuorumHidden === true);
+
+/** Tells the other tabs that a check has begun (`found` is null) or ended, and when to expect the next message. */
+interface CheckMessage {
+  readonly found: readonly Finding[] | null;
+  readonly pauseMs: number;
+}
+
+/** Checks now, and then whenever no other tab of the same cluster has done so in time. */
+function checkRepeatedly(stopped: AbortSignal): void {
+  const channel = new BroadcastChannel(`sluice findings ${location.pathname}`);
+  const tell = (message: CheckMessage) => channel.postMessage(message);
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const checkAfter = (pauseMs: number) => {
+    clearTimeout(timer);
+    timer = setTimeout(checkNow, pauseMs);
+  };
+  const checkNow = async () => {
+    if (document.visibilityState !== "visible") return checkAfter(MIN_PAUSE_MS);
+    tell({ found: null, pauseMs: MAX_PAUSE_MS });
     const startMs = performance.now();
-    const found = document.visibilityState === "visible" ? await check(stopped) : findings.peek();
+    const found = await check(stopped);
     if (stopped.aborted) return;
-    findings.value = found;
     const pauseMs = Math.max(
       MIN_PAUSE_MS,
       Math.min(PAUSE_FACTOR * (performance.now() - startMs), MAX_PAUSE_MS),
     );
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
-  }
+    findings.value = found;
+    tell({ found, pauseMs });
+    checkAfter(pauseMs);
+  };
+  channel.onmessage = ({ data: { found, pauseMs } }: MessageEvent<CheckMessage>) => {
+    if (found !== null) findings.value = found;
+    checkAfter(pauseMs + TAKEOVER_MS * (1 + Math.random()));
+  };
+  stopped.addEventListener("abort", () => {
+    clearTimeout(timer);
+    channel.close();
+  });
+  void checkNow();
 }
 
 export function startChecks(): void {
-  // The quorum and the findings both need DESCRIBE on the cluster.
-  const isDenied = computed(() => pulse.value?.isQuorumHidden === true);
   const hasOutage = computed(() => troubles.value.length > 0);
   effect(() => {
     // Reading this signal starts a new check as soon as the live updates show that an outage has begun or ended.
     hasOutage.value;
-    if (isDenied.value) findings.value = [];
-    if (isDenied.value || connection.value !== "live") return undefined;
+    if (areFindingsHidden.value) findings.value = [];
+    if (areFindingsHidden.value || connection.value !== "live") return undefined;
     const stop = new AbortController();
-    void checkRepeatedly(stop.signal);
+    checkRepeatedly(stop.signal);
     return () => stop.abort();
   });
 }

@@ -38,8 +38,10 @@ export const storage = signal<StorageSnapshot | null>(null);
 const GAP_MS = 3_500;
 /** The long-running open transactions, oldest first. */
 export const transactions = signal<readonly TransactionSnapshot[]>([]);
+/** Limits the memory of the charts. The newest rates are known for all series. */
+const MAX_SERIES = 10_000;
 /** The rates of the last hour. */
-export const history = new History({ gapMs: GAP_MS });
+export const history = new History({ gapMs: GAP_MS, maxSeries: MAX_SERIES });
 /** A counter that increases whenever {@link history} changes. */
 export const beat = signal(0);
 

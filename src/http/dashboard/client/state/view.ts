@@ -11,7 +11,7 @@ import type {
   StorageSnapshot,
   TopicLayout,
 } from "../../snapshot.ts";
-import { isLagComplete, totalLag } from "../../../../core/lag.ts";
+import { totalLag } from "../../../../core/lag.ts";
 import { OFFSETS_TOPIC } from "../../../../core/topic_names.ts";
 import { APPLICATIONS_TOPIC } from "../../../../protocol/records/stream_applications.ts";
 import { count, plural } from "../format.ts";
@@ -65,14 +65,14 @@ export interface TopicView {
 export interface GroupView extends GroupSnapshot {
   /** The group's total lag, in records. */
   readonly lag: number;
-  /** False if `lag` leaves out partitions that are unavailable, or may leave out hidden topics. */
+  /** False if `lag` leaves out partitions that are unavailable or lack offsets, or may leave out hidden topics. */
   readonly isLagComplete: boolean;
   readonly topics: readonly string[];
 }
 
 export const topicViews = computed(() => topicsOf(layout.value, pulse.value, storage.value));
 export const brokerViews = computed(() => brokersOf(layout.value, pulse.value, storage.value));
-export const groupViews = computed(() => groupsOf(groups.value));
+export const groupViews = computed(() => groups.value?.map(groupViewOf) ?? []);
 /** The reason why no broker lists some groups; null if all coordinators are available. */
 export const whyGroupsAreMissing = computed(() => {
   const offsets = layout.value?.topics.find(({ name }) => name === OFFSETS_TOPIC);
@@ -128,11 +128,14 @@ function topicsOf(
         health: healthOf(partition, topic.minInsyncReplicas),
       };
     });
-    return viewOf(topic, partitions);
+    return topicViewOf(topic, partitions);
   });
 }
 
-function viewOf({ name, isInternal }: TopicLayout, partitions: readonly PartitionView[]): TopicView {
+export function topicViewOf(
+  { name, isInternal }: Pick<TopicLayout, "name" | "isInternal">,
+  partitions: readonly PartitionView[],
+): TopicView {
   const sum = (value: (one: PartitionView) => number) =>
     partitions.some((one) => value(one) < 0) ? -1 : partitions.reduce((total, one) => total + value(one), 0);
   return {
@@ -175,13 +178,10 @@ function brokersOf(
   });
 }
 
-function groupsOf(known: readonly GroupSnapshot[] | null): readonly GroupView[] {
-  return (known ?? []).map((group) => ({
-    ...group,
-    lag: totalLag(group.lags) ?? 0,
-    isLagComplete: isLagComplete(group.lags) && !group.mayHideTopics && !group.hasUnknownOffsets,
-    topics: [...new Set(group.committed.map(({ topic }) => topic))].sort(),
-  }));
+export function groupViewOf(group: GroupSnapshot): GroupView {
+  const { lag, isLagComplete } = totalLag(group);
+  const topics = [...new Set(group.committed.map(({ topic }) => topic))].sort();
+  return { ...group, lag: lag ?? 0, isLagComplete, topics };
 }
 
 /**

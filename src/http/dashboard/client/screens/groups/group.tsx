@@ -5,7 +5,7 @@
  */
 
 import { useSignal } from "@preact/signals";
-import { isLagComplete, totalLag } from "../../../../../core/lag.ts";
+import { totalLag } from "../../../../../core/lag.ts";
 import { visible } from "../../../../../core/text/visible.ts";
 import { compact, count, duration, lagText, plural, rate, UNKNOWN } from "../../format.ts";
 import { Chip, Empty, Figures, Note, PageHead, Panel } from "../../parts/basics.tsx";
@@ -13,8 +13,9 @@ import { Chart, SpanChoice } from "../../parts/chart.tsx";
 import { DialogButton } from "../../parts/dialog.tsx";
 import { ColumnTable } from "../../parts/table.tsx";
 import { beat, groups as known, history, latestRate } from "../../state/live.ts";
+import { useGroup } from "../../state/own_object.ts";
 import { hrefOf, route } from "../../state/route.ts";
-import { type GroupView, groupViews, whyGroupsAreMissing } from "../../state/view.ts";
+import { type GroupView, whyGroupsAreMissing } from "../../state/view.ts";
 import { DeleteGroup, DeleteOffsets, RedriveGroup, ResetGroup } from "./group_reset.tsx";
 import { GroupEvents } from "./group_events.tsx";
 import { GroupJobs } from "./group_jobs.tsx";
@@ -36,17 +37,19 @@ function ownerOf(group: GroupView, topic: string, partition: number): string {
   return owners.length > 1 ? plural(owners.length, "member") : owners[0]?.clientId ?? UNKNOWN;
 }
 
-/** How often the findings, the events and the ages of the next records are read, in milliseconds. */
+/** How often the findings, the events and the ages of the next records are read in a small group, in milliseconds. */
 const AGES_MS = 10_000;
 
 type Described = OutputOf<typeof describeGroup>;
 
 function TopicSums({ group, response }: { group: GroupView; response: Described | null }) {
+  const lagsByTopic = Map.groupBy(group.lags, (_, index) => group.committed[index]!.topic);
+  const described = Map.groupBy(response?.partitions ?? [], ({ topic }) => topic);
   const rows = group.topics.map((topic) => {
-    const lags = group.lags.filter((_, index) => group.committed[index]!.topic === topic);
-    const ages = response?.partitions.flatMap((one) => one.topic === topic ? one.lagMs ?? [] : []) ?? [];
+    const lags = lagsByTopic.get(topic) ?? [];
+    const ages = described.get(topic)?.flatMap(({ lagMs }) => lagMs ?? []) ?? [];
     const ageMs = ages.length === 0 ? null : ages.reduce((most, one) => Math.max(most, one));
-    return { topic, partitions: lags.length, lag: totalLag(lags), isLagComplete: isLagComplete(lags), ageMs };
+    return { topic, partitions: lags.length, ...totalLag({ ...group, lags }), ageMs };
   });
   return (
     <ColumnTable
@@ -169,7 +172,7 @@ function GroupBody({ group }: { group: GroupView }) {
   const { groupId, members, assignor, coordinator } = group;
   const address = `${path("consumer-groups", groupId)}?times=true`;
   const { response, problem } = useResponse<Described>(address, {
-    everyMs: AGES_MS,
+    everyMs: AGES_MS + 2 * group.lags.length,
     after: `${group.state} ${members.length} ${group.lag > 0}`,
   });
   const isLagUnknown = response?.findings.some(({ kind }) => kind === "no-offsets") ?? false;
@@ -252,7 +255,7 @@ export function Group() {
   beat.value;
   const [, groupId = ""] = route.value.path;
   const dialog = useSignal<"reset" | "delete" | null>(null);
-  const group = groupViews.value.find((one) => one.groupId === groupId);
+  const group = useGroup(groupId);
   const crumb = { label: "Groups", href: "#/groups" };
   if (group === undefined) {
     return (

@@ -1,8 +1,7 @@
 /** @jsxImportSource preact */
 /** All consumer groups. */
 
-import { MAX_GROUPS } from "../../../snapshot.ts";
-import { count, lagText, plural, rate } from "../../format.ts";
+import { lagText, plural, rate } from "../../format.ts";
 import { Chip, Empty, GroupLink, Note, PageHead, Panel, type Tone } from "../../parts/basics.tsx";
 import { TextField } from "../../parts/fields.tsx";
 import { type SortableColumn, SortedTable } from "../../parts/table.tsx";
@@ -91,11 +90,6 @@ export function Groups() {
               />
             )}
         </Panel>
-        {all.length === MAX_GROUPS && (
-          <p class="quiet">
-            Only the first {count(MAX_GROUPS)} groups are shown; <code>sluice group list</code> shows all.
-          </p>
-        )}
         <Applications />
       </div>
     </>

@@ -15,8 +15,9 @@ import { CloneDialog, TopicClients, TrimDialog } from "../../manage/topic_client
 import { Chart, SpanChoice } from "../../parts/chart.tsx";
 import { DeleteDialog, DialogButton } from "../../parts/dialog.tsx";
 import { beat, latestRate, layout } from "../../state/live.ts";
+import { useTopic } from "../../state/own_object.ts";
 import { hrefOf, route, visits } from "../../state/route.ts";
-import { groupViews, type TopicView, topicViews } from "../../state/view.ts";
+import { groupViews, type TopicView } from "../../state/view.ts";
 import { OpenTransactions } from "../open_transactions.tsx";
 import { PartitionTable, RemoteFailures } from "./partition_table.tsx";
 import { ProduceDialog } from "./produce.tsx";
@@ -105,7 +106,7 @@ export function Topic() {
   const dialog = useSignal<"produce" | "delete" | null>(null);
   /** The number of records that were sent from this page. Each increase restarts the record search. */
   const sent = useSignal(0);
-  const topic = topicViews.value.find((one) => one.name === name);
+  const topic = useTopic(name);
   const crumb = { label: "Topics", href: "#/topics" };
   if (topic === undefined) {
     return (

@@ -10,17 +10,15 @@ import { type Retention, retentionText } from "../../words.ts";
 import { Chip, Empty, PageHead, Panel } from "../../parts/basics.tsx";
 import { Check, TextField } from "../../parts/fields.tsx";
 import { type SortableColumn, SortedTable } from "../../parts/table.tsx";
-import { bytes, compact, count, plural, rate, UNKNOWN } from "../../format.ts";
+import { bytes, compact, plural, rate, UNKNOWN } from "../../format.ts";
 import { beat, latestRate, layout } from "../../state/live.ts";
 import { hrefOf, useAddress, useAddressFlag, visits } from "../../state/route.ts";
 import { type TopicView, topicViews, withInternal } from "../../state/view.ts";
 import { CreateTopic } from "./topic_create.tsx";
 import { FirstRecord } from "../first_record.tsx";
 
-/** The maximum number of rows shown. The user can find other topics with the filter. */
-const MAX_ROWS = 300;
-
 const RETENTIONS_MS = 10_000;
+const RETENTIONS_MS_PER_TOPIC = 20;
 
 /**
  * Loads the retention configs of all topics, or of the topic `only`, by name. Topics whose configs the user may not see
@@ -29,7 +27,7 @@ const RETENTIONS_MS = 10_000;
 export function useRetentions(only?: string): ReadonlyMap<string, Retention> {
   const query = new URLSearchParams({ internal: "true", retention: "true", ...only && { name: only } });
   const { response } = useResponse<OutputOf<typeof listTopics>>(`/topics?${query}`, {
-    everyMs: RETENTIONS_MS,
+    everyMs: RETENTIONS_MS + (only === undefined ? RETENTIONS_MS_PER_TOPIC * topicViews.value.length : 0),
     after: only === undefined ? topicViews.value.length : visits.value,
   });
   return new Map(response?.topics.flatMap(({ name, retention }) => retention ? [[name, retention]] : []));
@@ -117,7 +115,6 @@ function TopicTable({ label, rows }: { label: string; rows: readonly Row[] }) {
       keyOf={({ name }) => name}
       columns={columns}
       order="name"
-      most={MAX_ROWS}
     />
   );
 }
@@ -196,18 +193,6 @@ export function Topics() {
         {applications.toSorted().filter((id) => byApplication.has(id)).map((id) => (
           <ApplicationTopics key={id} id={id} rows={byApplication.get(id)!} isOpen={filter.value !== ""} />
         ))}
-        {layout.value?.omittedTopics !== undefined && (
-          <p class="quiet">
-            The cluster has too many partitions for this page: {plural(layout.value.omittedTopics, "topic")}
-            {" "}
-            left out. <code>sluice topic list</code> shows all.
-          </p>
-        )}
-        {plain.length > MAX_ROWS && (
-          <p class="quiet">
-            The first {MAX_ROWS} of {count(plain.length)} are shown; find the others by name.
-          </p>
-        )}
       </div>
     </>
   );
