@@ -37,8 +37,10 @@ export interface Sample {
   readonly stopsPartway?: boolean;
 }
 
+type SampleNodes = Pick<SecuredNodes, "admin" | "source" | "wire" | "cluster">;
+
 /** Prepares a request. A topic with one record and a group with a committed offset are both called `name`. */
-type Prepare = (name: string, nodes: SecuredNodes) => Sample | Promise<Sample>;
+type Prepare = (name: string, nodes: SampleNodes) => Sample | Promise<Sample>;
 
 const configs = (name: string, value: unknown): Prepare => () => ({ body: { configs: { [name]: value } } });
 
@@ -49,7 +51,7 @@ const member =
   });
 
 /** Creates a share group with one job and one dead-letter record. */
-async function queue(name: string, { admin }: SecuredNodes) {
+async function queue(name: string, { admin }: SampleNodes) {
   const group = `${name}-workers`;
   const deadLetters = `dlq.${name}`;
   await admin.done("POST", `/topics/${deadLetters}`, {

@@ -10,7 +10,7 @@ import { NextTimestamps } from "../../../src/node/http/next_timestamps.ts";
 import { batch } from "../../harness/batches.ts";
 import { clientOf } from "../../harness/client.ts";
 import { createCompany } from "../../harness/company.ts";
-import { becomes } from "../../harness/eventually.ts";
+import { eventually } from "../../harness/eventually.ts";
 import { startNode } from "../../harness/node.ts";
 import { produceTo } from "../../harness/requests.ts";
 import { startRestNode } from "../../harness/rest.ts";
@@ -37,7 +37,9 @@ Deno.test("a node's history queries no offsets while nothing changes, and otherw
   const { context, time } = fakeContext({
     offsetsOf: (topic, index) => node.replicas().find((one) => one.topic === topic && one.index === index),
   });
-  const sampler = new ChangeSampler({ ...context, image: node.image, cluster: () => cluster } as unknown as HttpContext);
+  const sampler = new ChangeSampler(
+    { ...context, image: node.image, cluster: () => cluster } as unknown as HttpContext,
+  );
   using _ = { [Symbol.dispose]: () => sampler.close() };
   const sample = async () => {
     time.nowMs += 10_000;
@@ -46,7 +48,9 @@ Deno.test("a node's history queries no offsets while nothing changes, and otherw
   /** The groups whose offsets are fetched until the samples show these lags. */
   const fetchedUntil = async (lags: number[]) =>
     new Set(
-      (await requestsDuring(() => becomes(sample, lags))).filter(({ name }) => name === "OffsetFetch")
+      (await requestsDuring(() => eventually(async () => assert.deepEqual(await sample(), lags)))).filter((
+        { name },
+      ) => name === "OffsetFetch")
         .flatMap(({ request }) =>
           (request as { groups: { groupId: string }[] }).groups.map(({ groupId }) => groupId)
         ),

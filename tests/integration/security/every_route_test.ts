@@ -5,7 +5,6 @@
 
 import assert from "node:assert/strict";
 import { operations } from "../../../src/admin/operations.ts";
-import { isOptional, type Shape, struct } from "../../../src/admin/schema.ts";
 import { ClientConnection } from "../../../src/client/connection/connection.ts";
 import { messageOf } from "../../../src/core/errors.ts";
 import { needsOf, nodeEndpoints } from "../../../src/http/login/needs.ts";
@@ -20,6 +19,7 @@ import {
 import { asUser, clientOf } from "../../harness/client.ts";
 import { EVERYTHING, grantText, SECRETS } from "../../harness/permissions/grants.ts";
 import { probe } from "../../harness/permissions/probe.ts";
+import { sampleInputOf } from "../../harness/permissions/sample_inputs.ts";
 import { SAMPLES } from "../../harness/permissions/samples.ts";
 import {
   type Grant,
@@ -162,34 +162,11 @@ Deno.test("each route of the schema registry needs a permission on the subject's
   }
 });
 
-/** The required fields of the operations that have no route. */
-const place = { topic: "sample", partition: 0 };
-const FIELDS: Readonly<Record<string, unknown>> = {
-  "topics": ["sample"],
-  "createTopics.topics": ["new"],
-  "acceptLoss.partitions": [place],
-  "partitions": [{ ...place, replicas: [2] }],
-  "moves": [{ ...place, brokerId: 1, directory: "/nowhere" }],
-  "offsets": [{ ...place, group: "sample", offset: 1, metadata: "" }],
-  "group": "sample",
-  "to": "new",
-  "type": "preferred",
-  "broker": 2,
-  "node": 2,
-  "level": "debug",
-  "owner": "User:admin",
-};
-
 Deno.test("an admin operation without a REST route changes nothing for a user who lacks one of its permissions", async () => {
   await using nodes = await startSecuredNodes();
   await nodes.createResources("sample");
   for (const operation of operations.filter(({ route }) => route === undefined)) {
-    const required = Object.entries(operation.input as Shape).filter(([, schema]) => !isOptional(schema));
-    const input = struct(operation.input).read(
-      Object.fromEntries(
-        required.map(([field]) => [field, FIELDS[`${operation.name}.${field}`] ?? FIELDS[field]]),
-      ),
-    );
+    const input = sampleInputOf(operation);
     for (const missing of operation.needs) {
       await nodes.setAcls(operation.needs.map((permission) => [permission]), [[missing]]);
       const before = nodes.auditLines();

@@ -1,0 +1,94 @@
+/**
+ * Shows how the cost of each request, operation and scenario grows with the cluster:
+ * `deno task scale [--program PATH] [--sizes 1,10] [--nodes 1,3] [--users admin,restricted] [--only REGEX] [--no-stalls]`.
+ * Each result goes to standard error when it is known, and the tables go to standard output.
+ */
+
+import { parseArgs } from "node:util";
+import { addTo } from "../../../src/core/collections/lists.ts";
+import { messageOf } from "../../../src/core/errors.ts";
+import { root } from "../../checks/check.ts";
+import { type CompanyCluster, startCompanyCluster } from "./company_cluster.ts";
+import { declaredWorkloads } from "./declared_workloads.ts";
+import { measure, type Measured, type Workload } from "./meter.ts";
+import { groupScenarios, idleNode, mirrorScenarios } from "./scenarios.ts";
+
+const { values: options } = parseArgs({
+  args: Deno.args,
+  options: {
+    "program": { type: "string", default: `${root}dist/sluice` },
+    "sizes": { type: "string", default: "1,10" },
+    "nodes": { type: "string", default: "1,3" },
+    "users": { type: "string", default: "admin,restricted" },
+    "only": { type: "string", default: "" },
+    "no-stalls": { type: "boolean", default: false },
+  },
+});
+
+type Result = Partial<Measured> & Pick<Measured, "remark">;
+
+function numbersOf(name: "sizes" | "nodes"): number[] {
+  if (/^[1-9]\d*(,[1-9]\d*)*$/.test(options[name])) return options[name].split(",").map(Number);
+  throw new Error(`invalid --${name} "${options[name]}"; expected positive integers, such as 1,3`);
+}
+
+const sizes = numbersOf("sizes");
+const only = new RegExp(options.only);
+const users = options.users.split(",").map((user) => {
+  if (user === "admin" || user === "restricted") return user;
+  throw new Error(`invalid user "${user}"; expected admin or restricted`);
+});
+
+/** The rebalances come last, because they leave large groups behind. */
+async function workloadsOf(company: CompanyCluster): Promise<Workload[]> {
+  const workloads = [idleNode(company), ...mirrorScenarios(company)];
+  for (const user of users) {
+    const declared = await declaredWorkloads(company, company.users[user]);
+    workloads.push(...declared.map((one) => ({ ...one, name: `${user}: ${one.name}` })));
+  }
+  return [...workloads, ...groupScenarios(company)].filter(({ name }) => only.test(name));
+}
+
+const figure = (value: number | null | undefined) => value?.toFixed(1) ?? "-";
+
+function printTable(results: ReadonlyMap<string, readonly Result[]>): void {
+  const heads = [
+    "workload",
+    ...sizes.map((size) => `CPU ms at ${size} S`),
+    "growth",
+    "longest stall, ms",
+    "remark",
+  ];
+  const rows = Array.from(results, ([name, bySize]) => {
+    const [first, last] = [bySize[0]!, bySize.at(-1)!];
+    const growth = first.cpuMs && last.cpuMs ? last.cpuMs / first.cpuMs : null;
+    return [
+      name,
+      ...bySize.map(({ cpuMs }) => figure(cpuMs)),
+      figure(growth),
+      figure(last.stallMs),
+      last.remark,
+    ];
+  });
+  for (const cells of [heads, heads.map(() => "---"), ...rows]) console.log(`| ${cells.join(" | ")} |`);
+}
+
+for (const nodeCount of numbersOf("nodes")) {
+  const results = new Map<string, Result[]>();
+  for (const size of sizes) {
+    await using company = await startCompanyCluster({ program: [options.program], size, nodeCount });
+    for (const workload of await workloadsOf(company)) {
+      const findsStalls = !options["no-stalls"] && size === sizes.at(-1);
+      const result: Result = await measure(workload, { nodes: company.nodes, findsStalls })
+        .catch((error) => ({ remark: `not measured: ${messageOf(error).split("\n")[0]}` }));
+      console.error(
+        `${new Date().toISOString()} ${size} S, ${workload.name}: ${figure(result.cpuMs)} ms, stall ${
+          figure(result.stallMs)
+        } ${result.remark}`,
+      );
+      addTo(results, workload.name, result);
+    }
+  }
+  console.log(`\n## Nodes: ${nodeCount}\n`);
+  printTable(results);
+}
