@@ -133,7 +133,13 @@ export const adminRequests =
 
 /** The client's ways to read a partition and to store records, which HTTP reaches through `admin/records`. */
 export const recordRequests =
-  /^src\/client\/(consumer\/fetch_once|producer\/store_records|transactions\/transaction)\.ts$/;
+  /^src\/client\/(consumer\/range_reader|producer\/store_records|transactions\/transaction)\.ts$/;
+
+/** A single fetch may be empty for many reasons, so only these files interpret one. */
+export const singleFetch = {
+  path: "src/client/consumer/fetch_once.ts",
+  users: ["src/client/consumer/range_reader.ts", "src/mirror/records/record_copier.ts"],
+};
 
 /** The code behind the operations on records, which HTTP reaches through `admin/records/operations.ts`. */
 export const recordWork = /^src\/admin\/records\/(send|search|search_topic|read_partition)\.ts$/;

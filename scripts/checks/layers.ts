@@ -3,7 +3,15 @@
 import { dirname, join } from "node:path/posix";
 import ts from "typescript";
 import type { Check, Outcome, Problem } from "./check.ts";
-import { adminRequests, frontEnds, layerOf, layers, recordRequests, recordWork } from "./layer_table.ts";
+import {
+  adminRequests,
+  frontEnds,
+  layerOf,
+  layers,
+  recordRequests,
+  recordWork,
+  singleFetch,
+} from "./layer_table.ts";
 import { ownFiles, placeOf, walk } from "./program.ts";
 
 /** One import of one file by another, both as paths from the root. */
@@ -85,6 +93,9 @@ export function importProblem({ from, to, typeOnly }: Import): string | null {
   }
   if (fromLayer === "http" && (recordRequests.test(to) || (recordWork.test(to) && !typeOnly))) {
     return `reads or stores records itself (${to}); use src/admin/records/operations.ts`;
+  }
+  if (fromLayer !== null && to === singleFetch.path && !singleFetch.users.includes(from)) {
+    return `handles fetch responses itself (${to}); use RangeReader`;
   }
   if (fromLayer === null || toLayer === null || fromLayer === toLayer) return null;
   if (layers[fromLayer]?.includes(toLayer)) return null;

@@ -4,7 +4,7 @@
  */
 
 import type { Cluster } from "../client/cluster.ts";
-import { fetchOnce } from "../client/consumer/fetch_once.ts";
+import { RangeReader } from "../client/consumer/range_reader.ts";
 import { BrokerError } from "../client/errors.ts";
 import { EARLIEST, findOffsets } from "../client/offsets.ts";
 import { textOf } from "../core/bytes/bytes.ts";
@@ -150,24 +150,20 @@ export const programLogs = operation({
   async run(cluster, { program, last, offset = 0 }) {
     const [start] = await findOffsets(cluster, [LOGS], { timestamp: EARLIEST });
     const lines = [];
-    let nextOffset = Math.max(offset, start!);
-    while (true) {
-      const fetched = await fetchOnce(cluster, LOGS, {
-        offset: nextOffset,
-        maxWaitMs: 0,
-        maxBytes: FETCH_BYTES,
-        isolation: "read_committed",
-      });
+    const reader = new RangeReader(cluster, LOGS, {
+      from: Math.max(offset, start!),
+      maxBytes: FETCH_BYTES,
+      isolation: "read_committed",
+    });
+    for await (const fetched of reader) {
       for (const { key, value, headers, timestamp } of fetched.records()) {
         if (key === null || value === null || textOf(key) !== program) continue;
         const broker = headers.find((one) => one.key === "broker")?.value ?? new Uint8Array(0);
         lines.push({ timestamp: Number(timestamp), broker: textOf(broker) ?? "", text: textOf(value) ?? "" });
       }
       lines.splice(0, Math.max(0, lines.length - last));
-      nextOffset = fetched.nextOffset;
-      if (fetched.isEmpty || nextOffset >= fetched.highWatermark) return { lines, nextOffset };
-      await cluster.options.timers.yield();
     }
+    return { lines, nextOffset: reader.offset };
   },
 });
 

@@ -1,6 +1,6 @@
 /**
  * A client's view of a cluster. It holds one connection to each broker that the client uses, and the metadata of the
- * client's topics. There is no periodic refresh: callers use `refresh` or `forget` when a response shows that the
+ * client's topics. There is no periodic refresh: callers use `refresh` or `expire` when a response shows that the
  * metadata is out of date.
  *
  * `send` makes one attempt at one broker. `sendToAny` and `sendToController` resend a request to other brokers after a
@@ -123,6 +123,7 @@ export class Cluster {
   readonly #brokers = new Map<number, Address>();
   readonly #connections: Connections;
   readonly #topics: RecentMap<string, TopicMetadata>;
+  readonly #expired = new WeakSet<TopicMetadata>();
   clusterId: string | null = null;
   controllerId = -1;
   /**
@@ -191,7 +192,7 @@ export class Cluster {
     return this.#closed;
   }
 
-  /** The cached metadata of a topic. */
+  /** The last metadata of a topic, even if it has expired. Undefined if it was not looked up, or was not found. */
   known(topic: string): TopicMetadata | undefined {
     return this.#topics.get(topic);
   }
@@ -238,7 +239,7 @@ export class Cluster {
     options: { allowAutoCreate?: boolean; timeoutMs?: number } = {},
   ): Promise<TopicMetadata> {
     const known = this.#topics.get(name);
-    if (known !== undefined) return known;
+    if (known !== undefined && !this.#expired.has(known)) return known;
     const { timeoutMs = this.options.requestTimeoutMs } = options;
     const retries = new Retries(this.options, { timeoutMs });
     while (true) {
@@ -254,7 +255,16 @@ export class Cluster {
     }
   }
 
-  /** Removes a topic from the cache. */
+  /**
+   * Makes the next {@link topic} fetch the metadata again. The topic stays {@link known} meanwhile, because concurrent
+   * users of this client would otherwise conclude that it does not exist.
+   */
+  expire(topic: string): void {
+    const known = this.#topics.get(topic);
+    if (known !== undefined) this.#expired.add(known);
+  }
+
+  /** Removes a topic from the cache. On a shared client, use it only for a topic that was deleted. */
   forget(topic: string): void {
     this.#topics.delete(topic);
   }

@@ -8,8 +8,8 @@
 import { DecodeError } from "../core/errors.ts";
 import { latin1Of } from "../core/text/text_file.ts";
 import type { Cluster } from "./cluster.ts";
-import { fetchOnce } from "./consumer/fetch_once.ts";
 import type { FetchedRecord } from "./consumer/fetched.ts";
+import { BRIEF_RETRY_MS, RangeReader } from "./consumer/range_reader.ts";
 import { BrokerError, NotServedError, UnreachableError } from "./errors.ts";
 import type { CommittedOffset } from "./group/group_offsets.ts";
 import { keyOf } from "./group/topic_partitions.ts";
@@ -193,13 +193,15 @@ async function samplePartitions(
       const offset = Math.max(starts.get(keyOf(place))!, part === "oldest" ? 0 : end - MAX_RECORDS);
       try {
         const options = {
-          offset,
+          from: offset,
+          emptyRetryMs: BRIEF_RETRY_MS,
           maxBytes: FETCH_BYTES,
           isolation: "read_uncommitted",
           errorRetryMs,
         } as const;
         let count = 0;
-        for (const record of (await fetchOnce(cluster, place, options)).records()) {
+        const piece = await new RangeReader(cluster, place, options).next();
+        for (const record of piece?.records() ?? []) {
           if (++count > MAX_RECORDS || (read && record.offset >= end)) break;
           onRecord?.(record, place.partition);
           const { key, value, headers } = record;

@@ -79,9 +79,9 @@ export async function askLeaders<Place extends TopicPartition, Result>(
       leaderWait?.onLong(problem, limitMs);
     }
     cluster.askAnother();
-    // The cached metadata may name a leader that is gone. It is dropped even if no retry follows, so that the next call
+    // The cached metadata may name a leader that is gone. It expires even if no retry follows, so that the next call
     // starts with fresh metadata.
-    for (const { topic } of open) cluster.forget(topic);
+    for (const { topic } of open) cluster.expire(topic);
     if (isOver) throw problem;
     // The old leader may have made a change before it failed or resigned.
     cluster.lostResponses++;

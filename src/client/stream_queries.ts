@@ -6,8 +6,8 @@
 import { encodeUtf8, textOf } from "../core/bytes/bytes.ts";
 import { uuidFromRandom } from "../core/bytes/uuid.ts";
 import type { Cluster } from "./cluster.ts";
-import { fetchOnce } from "./consumer/fetch_once.ts";
 import type { FetchedRecords } from "./consumer/fetched.ts";
+import { RangeReader } from "./consumer/range_reader.ts";
 import { findOffsets, LATEST } from "./offsets.ts";
 import { Producer } from "./producer/producer.ts";
 import { storeRecords } from "./producer/store_records.ts";
@@ -106,12 +106,13 @@ export class QueryChannel {
 
   /** The next messages whose keys begin with `prefix`; messages that are not JSON objects are skipped. */
   async receive(prefix: string, maxWaitMs: number): Promise<[key: string, message: object][]> {
-    const fetched = await fetchOnce(this.#cluster, { topic: this.#topic, partition: 0 }, {
-      offset: this.#offset,
+    const fetched = await new RangeReader(this.#cluster, { topic: this.#topic, partition: 0 }, {
+      from: this.#offset,
       maxBytes: 4_194_304,
       maxWaitMs,
       isolation: "read_uncommitted",
-    });
+    }).next();
+    if (fetched === null) return [];
     this.#offset = fetched.nextOffset;
     return [...messagesIn(fetched, prefix)];
   }

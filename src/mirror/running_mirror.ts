@@ -5,8 +5,8 @@
 
 import type { DescribedMirror, MirrorSample } from "../broker/mirror_host.ts";
 import type { Cluster } from "../client/cluster.ts";
-import { fetchOnce } from "../client/consumer/fetch_once.ts";
 import { startingPoints } from "../client/consumer/positions.ts";
+import { RangeReader } from "../client/consumer/range_reader.ts";
 import { BrokerError } from "../client/errors.ts";
 import { concatenate } from "../core/bytes/bytes.ts";
 import { sum } from "../core/collections/lists.ts";
@@ -142,14 +142,13 @@ export class RunningMirror {
         const [point] = await startingPoints(source, [place], { at: "start" }, isolation);
         return { errorCode: ErrorCode.NONE, startOffset: point!.startOffset, nextOffset: point!.endOffset };
       }
-      const records = await fetchOnce(source, place, {
-        offset,
+      const reader = new RangeReader(source, place, {
+        from: offset,
         maxBytes: VERIFICATION_FETCH_BYTES,
-        emptyRetryMs: source.options.requestTimeoutMs,
         isolation,
       });
-      const batches = concatenate(records.batches.map(({ view }) => view));
-      return { errorCode: ErrorCode.NONE, nextOffset: records.nextOffset, batches };
+      const batches = concatenate((await reader.next())?.batches.map(({ view }) => view) ?? []);
+      return { errorCode: ErrorCode.NONE, nextOffset: reader.offset, batches };
     } catch (error) {
       const known = error instanceof BrokerError ? FETCH_ERRORS.get(error.code) : undefined;
       return { errorCode: known ?? ErrorCode.BROKER_NOT_AVAILABLE, errorMessage: messageOf(error) };

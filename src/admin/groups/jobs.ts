@@ -286,11 +286,7 @@ async function deadJobs(cluster: Cluster, { group, limit }: Wanted): Promise<Job
   });
   const jobs: Job[] = [];
   for (const range of ranges) {
-    for (let { begin } = range; begin < range.end && jobs.length < limit;) {
-      const { letters, next } = await readLetters(cluster, { ...range, begin }, {
-        group,
-        limit: limit - jobs.length,
-      });
+    for await (const { letters } of readLetters(cluster, range, { group, limit: limit - jobs.length })) {
       for (const { topic, partition, offset, copy, deliveryCount: deliveries, reason } of letters) {
         jobs.push({
           topic,
@@ -304,7 +300,6 @@ async function deadJobs(cluster: Cluster, { group, limit }: Wanted): Promise<Job
           reason,
         });
       }
-      begin = next;
     }
   }
   return jobs;

@@ -6,22 +6,20 @@
 
 import { describeConfigs, ResourceType } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { fetchOnce } from "../../client/consumer/fetch_once.ts";
 import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { Position } from "../../client/consumer/positions.ts";
-import { BrokerError } from "../../client/errors.ts";
+import { RangeReader } from "../../client/consumer/range_reader.ts";
 import { GroupAdmin } from "../../client/group/group_admin.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import { textOf } from "../../core/bytes/bytes.ts";
 import { DeadLetterConfig } from "../../core/dead_letters.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
 import { DeadLetterHeader } from "../../protocol/records/queue_headers.ts";
 import { checkedPoints } from "../checked_points.ts";
 import { partitionsOf } from "../topics/partitions.ts";
 
-const FETCH = { maxBytes: 131_072, maxWaitMs: 5_000, isolation: "read_uncommitted" } as const;
+const FETCH = { maxBytes: 131_072, isolation: "read_uncommitted" } as const;
 const LETTER_HEADERS: ReadonlySet<string> = new Set(Object.values(DeadLetterHeader));
 
 export type Content = Required<Pick<ProducerRecord, "key" | "value" | "headers">>;
@@ -84,39 +82,34 @@ export async function letterRanges(
   });
 }
 
-/** Reads the first letters of a range, at most `limit`. Returns them, and the offset at which the rest begins. */
-export async function readLetters(
+/** Reads at most `limit` letters of a range. Yields them in groups, each with the offset at which the rest begins. */
+export async function* readLetters(
   cluster: Cluster,
   range: LetterRange,
   { group, limit }: { readonly group: string; readonly limit: number },
-): Promise<{ readonly letters: Letter[]; readonly next: number }> {
-  const fetched = await fetchAt(cluster, range, range.begin);
-  const letters: Letter[] = [];
-  for (const record of fetched.records()) {
-    if (record.offset >= range.end || letters.length >= limit) {
-      return { letters, next: Math.min(record.offset, range.end) };
+): AsyncGenerator<{ readonly letters: Letter[]; readonly next: number }, void> {
+  let left = limit;
+  if (left <= 0) return;
+  for await (const piece of new RangeReader(cluster, range, { ...FETCH, from: range.begin, to: range.end })) {
+    const letters: Letter[] = [];
+    let next = piece.nextOffset;
+    for (const record of piece.records()) {
+      if (letters.length === left) {
+        next = record.offset;
+        break;
+      }
+      const letter = letterOf(record, group);
+      if (letter !== null) letters.push(letter);
     }
-    const letter = letterOf(record, group);
-    if (letter !== null) letters.push(letter);
+    left -= letters.length;
+    yield { letters, next };
+    if (left === 0) return;
   }
-  return { letters, next: Math.min(fetched.nextOffset, range.end) };
 }
 
-/** Fetches at least one batch, starting at `offset`. Throws `BrokerError` if the response is empty. */
-export async function fetchAt(
-  cluster: Cluster,
-  { topic, partition }: TopicPartition,
-  offset: number,
-): Promise<FetchedRecords> {
-  const place = { topic, partition };
-  // The end of the log is not waited for. Records before it may take time, if they are in remote storage.
-  let fetched = await fetchOnce(cluster, place, { ...FETCH, offset, maxWaitMs: 0 });
-  if (fetched.isEmpty && offset < fetched.highWatermark) {
-    fetched = await fetchOnce(cluster, place, { ...FETCH, offset });
-  }
-  if (!fetched.isEmpty) return fetched;
-  const code = offset < fetched.highWatermark ? ErrorCode.REQUEST_TIMED_OUT : ErrorCode.OFFSET_OUT_OF_RANGE;
-  throw new BrokerError(`cannot read ${keyOf(place)} at offset ${offset}`, code);
+/** Reads the record at a letter's original offset, and some that follow. Returns null at the end of that log. */
+export function readOriginals(cluster: Cluster, letter: Letter): Promise<FetchedRecords | null> {
+  return new RangeReader(cluster, letter, { ...FETCH, from: letter.offset }).next();
 }
 
 /**

@@ -3,6 +3,7 @@
  */
 
 import type { Cluster } from "../../client/cluster.ts";
+import { BRIEF_RETRY_MS } from "../../client/consumer/range_reader.ts";
 import { BrokerError, UnreachableError } from "../../client/errors.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { DecodeError } from "../../core/errors.ts";
@@ -36,8 +37,15 @@ export async function nextTimestamp(
   try {
     for (const maxBytes of FETCH_BYTES) {
       if (offset >= endOffset) break;
-      const options = { offset, maxBytes, isolation: "read_uncommitted" } as const;
-      const { fetched, stateAt } = await fetchWithStates(cluster, place, options);
+      const options = {
+        from: offset,
+        maxBytes,
+        isolation: "read_uncommitted",
+        emptyRetryMs: BRIEF_RETRY_MS,
+      } as const;
+      const piece = await fetchWithStates(cluster, place, options);
+      if (piece === null) return { timestamp: null, isFinal: false };
+      const { fetched, stateAt } = piece;
       for (const record of fetched.records()) {
         if (record.offset >= endOffset) break;
         const state = stateAt(record.offset);

@@ -33,12 +33,12 @@ import { type Compression, Destination } from "./destination.ts";
 import {
   type Content,
   contentOf,
-  fetchAt,
   type Letter,
   type LetterRange,
   letterRanges,
   letterTopicOf,
   readLetters,
+  readOriginals,
   redriveGroupOf,
 } from "./letters.ts";
 import { statusOfCode } from "../problem.ts";
@@ -410,9 +410,8 @@ class Redrive {
       (reason, cause) =>
         new CleanStopError(kindOf(cause), `${reason}; no dead-letter record of ${keyOf(range)} was sent`),
     );
-    while (progress.next < range.end && !this.isAtLimit) {
-      const wanted = { group, limit: limit - this.#lettersRead };
-      const { letters, next } = await readLetters(this.#cluster, { ...range, begin: progress.next }, wanted);
+    const wanted = { group, limit: limit - this.#lettersRead };
+    for await (const { letters, next } of readLetters(this.#cluster, range, wanted)) {
       this.#lettersRead += letters.length;
       for (const batch of await this.#batchesOf(letters)) {
         const failure = await this.#send(batch, producers);
@@ -561,8 +560,8 @@ class Redrive {
     if (this.#originals.key !== key || !this.#originals.records.has(letter.offset)) {
       const records = new Map<number, Original>();
       try {
-        const fetched = await fetchAt(this.#cluster, letter, letter.offset);
-        for (const record of fetched.records()) {
+        const fetched = await readOriginals(this.#cluster, letter);
+        for (const record of fetched?.records() ?? []) {
           records.set(record.offset, { content: contentOf(record), timestamp: Number(record.timestamp) });
         }
       } catch (error) {

@@ -1,9 +1,9 @@
 /** Reads one partition in both clusters and compares it. A broker reads the source, because it has the credentials. */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { fetchOnce } from "../../client/consumer/fetch_once.ts";
 import { FetchedRecords } from "../../client/consumer/fetched.ts";
 import { startingPoints } from "../../client/consumer/positions.ts";
+import { RangeReader } from "../../client/consumer/range_reader.ts";
 import { BrokerError, mustSucceed } from "../../client/errors.ts";
 import { askLeaders, type TopicPartition } from "../../client/leaders.ts";
 import { runSteps } from "../../core/work/runner.ts";
@@ -68,12 +68,12 @@ export async function committedLog(cluster: Cluster, partition: TopicPartition):
   const [range] = await startingPoints(cluster, [partition], { at: "start" }, isolation);
   return {
     ...range!,
-    read: (offset) =>
-      fetchOnce(cluster, partition, {
-        offset,
+    read: async (from) =>
+      (await new RangeReader(cluster, partition, {
+        from,
+        to: range!.endOffset,
         maxBytes: FETCH_BYTES,
         isolation,
-        emptyRetryMs: cluster.options.requestTimeoutMs,
-      }),
+      }).next())!,
   };
 }

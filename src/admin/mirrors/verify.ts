@@ -105,7 +105,7 @@ export const verifyMirror = operation({
     const progress = new Map(mirror.partitions.map((one) => [keyOf(one), one]));
     const partitions = [];
     for (const { name: topic, partitionCount } of topics) {
-      cluster.forget(topic);
+      cluster.expire(topic);
       for (let partition = 0; partition < partitionCount; partition++) {
         const key = keyOf({ topic, partition });
         const known = {

@@ -1,8 +1,8 @@
 /** Fetches records together with the state of their transactions. */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { fetchOnce, type FetchOnceOptions } from "../../client/consumer/fetch_once.ts";
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
+import { type RangeOptions, RangeReader } from "../../client/consumer/range_reader.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { partitionPoint } from "../../core/collections/lists.ts";
 
@@ -21,7 +21,7 @@ export interface FetchedWithStates {
 }
 
 /**
- * Like `fetchOnce`, but also reports the transaction state of each record. Throws the same errors.
+ * Reads the first piece of a range, with the transaction state of each record. Returns null at the end of the log.
  *
  * Brokers list aborted transactions only in read_committed responses. So records below the last stable offset are
  * fetched with read_committed, even if the caller asks for read_uncommitted.
@@ -29,15 +29,19 @@ export interface FetchedWithStates {
 export async function fetchWithStates(
   cluster: Cluster,
   place: TopicPartition,
-  options: FetchOnceOptions,
-): Promise<FetchedWithStates> {
+  options: Omit<RangeOptions, "to">,
+): Promise<FetchedWithStates | null> {
   const keepsAborted = options.isolation === "read_uncommitted";
-  const stable = await fetchOnce(cluster, place, { ...options, isolation: "read_committed", keepsAborted });
-  if (!keepsAborted || !stable.isEmpty || options.offset < stable.endOffset) {
+  const stable = await new RangeReader(cluster, place, {
+    ...options,
+    isolation: "read_committed",
+    keepsAborted,
+  }).next();
+  if (stable !== null) {
     return { fetched: stable, stateAt: (offset) => stable.isAborted(offset) ? "aborted" : undefined };
   }
-  const fetched = await fetchOnce(cluster, place, options);
-  return { fetched, stateAt: (offset) => fetched.isTransactional(offset) ? "pending" : undefined };
+  const fetched = keepsAborted ? await new RangeReader(cluster, place, options).next() : null;
+  return fetched && { fetched, stateAt: (offset) => fetched.isTransactional(offset) ? "pending" : undefined };
 }
 
 /**
@@ -51,14 +55,13 @@ export async function statesOf(
   const written = fetched.batches.filter(({ isTransactional }) => isTransactional);
   const states = new Map<number, TransactionState | undefined>();
   const options = { maxBytes: fetched.sizeBytes, isolation: "read_committed", keepsAborted: true } as const;
-  let stable: FetchedRecords | undefined;
-  for (const { baseOffset, lastOffset } of written) {
+  let stable: FetchedRecords | null | undefined;
+  for (const { baseOffset } of written) {
     const offset = Math.max(baseOffset, fetched.fromOffset);
-    if (stable === undefined || (offset >= stable.nextOffset && offset < stable.endOffset)) {
-      stable = await fetchOnce(cluster, fetched, { ...options, offset });
+    if (stable === undefined || (stable !== null && offset >= stable.nextOffset)) {
+      stable = await new RangeReader(cluster, fetched, { ...options, from: offset }).next();
     }
-    const isKnown = lastOffset < stable.nextOffset && !stable.isEmpty;
-    states.set(baseOffset, !isKnown ? "pending" : stable.isAborted(offset) ? "aborted" : undefined);
+    states.set(baseOffset, stable === null ? "pending" : stable.isAborted(offset) ? "aborted" : undefined);
   }
   return (offset) => {
     const batch = written[partitionPoint(written.length, (index) => written[index]!.lastOffset < offset)];

@@ -1,14 +1,22 @@
 /** Records that are about to be produced, and the originals of those that come from an export. */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { fetchOnce } from "../../client/consumer/fetch_once.ts";
+import { RangeReader } from "../../client/consumer/range_reader.ts";
 import { BrokerError } from "../../client/errors.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import { DecodeError } from "../../core/errors.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { KeyHash } from "./key_hash.ts";
 import type { FetchedRecord } from "../../client/consumer/fetched.ts";
 
 const FETCH_BYTES = 1_024;
+/** The original was deleted or is corrupt, or the user may not read it. After other errors, it may well exist. */
+const NO_ORIGINAL: readonly number[] = [
+  ErrorCode.OFFSET_OUT_OF_RANGE,
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.CORRUPT_MESSAGE,
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+];
 
 /** The place and time of the original of a record that was read or exported. */
 export interface Origin {
@@ -44,12 +52,13 @@ export async function findOriginal(cluster: Cluster, { origin }: InputRecord): P
   try {
     await cluster.refresh([topic]);
     if (partition >= (cluster.known(topic)?.partitions.length ?? 0)) return null;
-    const options = { offset, maxBytes: FETCH_BYTES, isolation: "read_uncommitted" } as const;
-    const stored = (await fetchOnce(cluster, { topic, partition }, options)).cursor().next();
+    const options = { from: offset, maxBytes: FETCH_BYTES, isolation: "read_uncommitted" } as const;
+    const stored = (await new RangeReader(cluster, { topic, partition }, options).next())?.cursor().next();
     return stored?.offset === offset && (timestamp ?? stored.timestamp) === stored.timestamp ? stored : null;
   } catch (error) {
-    // The original was deleted, or the user may not read it.
-    if (error instanceof BrokerError || error instanceof DecodeError) return null;
+    if ((error instanceof BrokerError && NO_ORIGINAL.includes(error.code)) || error instanceof DecodeError) {
+      return null;
+    }
     throw error;
   }
 }

@@ -1,9 +1,9 @@
 /** Reads records of one partition from an offset, and can wait for new ones. */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { fetchOnce } from "../../client/consumer/fetch_once.ts";
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import { type Position, type StartingPoint, startingPoints } from "../../client/consumer/positions.ts";
+import { type RangeOptions, RangeReader } from "../../client/consumer/range_reader.ts";
 import { BrokerError } from "../../client/errors.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import type { Isolation } from "../../client/offsets.ts";
@@ -58,14 +58,14 @@ export class PartitionRead {
 
   /** Reads the records that already exist. `onFetched` gets the bytes so far, and may throw to end the read. */
   async takeUpTo(cluster: Cluster, endOffset: number, onFetched: (bytes: number) => void): Promise<void> {
-    for (let bytes = 0; this.nextOffset < endOffset && bytes < MAX_READ_BYTES && !this.#options.isFull();) {
-      // Yields to the event loop before each fetch. A fetch from this node's own broker needs no network I/O, so
-      // without this yield the request would block other work until it ends.
-      await cluster.options.timers.yield();
-      const { sizeBytes, isEmpty } = await this.#fetch(cluster, 0);
-      if (isEmpty) break;
-      bytes += sizeBytes;
+    let bytes = 0;
+    // A fetch from this node's own broker needs no I/O, so other requests get their turn first.
+    await cluster.options.timers.yield();
+    for await (const piece of this.#reader(cluster, { to: endOffset })) {
+      await this.#take(cluster, piece);
+      bytes += piece.sizeBytes;
       onFetched(bytes);
+      if (bytes >= MAX_READ_BYTES || this.#options.isFull()) return;
     }
   }
 
@@ -74,14 +74,23 @@ export class PartitionRead {
     const { clock } = cluster.options;
     const endMs = clock.monotonicMs() + timeoutMs;
     for (let leftMs = timeoutMs; leftMs > 0 && !this.#hasRecords; leftMs = endMs - clock.monotonicMs()) {
-      await this.#fetch(cluster, Math.ceil(leftMs));
+      const piece = await this.#reader(cluster, { maxWaitMs: Math.ceil(leftMs) }).next();
+      if (piece !== null) await this.#take(cluster, piece);
     }
   }
 
-  async #fetch(cluster: Cluster, maxWaitMs: number): Promise<FetchedRecords> {
+  #reader(cluster: Cluster, limits: Pick<RangeOptions, "to" | "maxWaitMs">): RangeReader {
+    const { isolation } = this.#options;
+    return new RangeReader(cluster, this.#place, {
+      from: this.nextOffset,
+      maxBytes: FETCH_BYTES,
+      isolation,
+      ...limits,
+    });
+  }
+
+  async #take(cluster: Cluster, fetched: FetchedRecords): Promise<void> {
     const { isolation, forEach, onRecord, isFull } = this.#options;
-    const wanted = { offset: this.nextOffset, maxBytes: FETCH_BYTES, maxWaitMs, isolation };
-    const fetched = await fetchOnce(cluster, this.#place, wanted);
     const stateAt = isolation === "read_uncommitted" ? await statesOf(cluster, fetched) : null;
     this.nextOffset = fetched.nextOffset;
     await forEach(fetched, (record) => {
@@ -93,6 +102,5 @@ export class PartitionRead {
       onRecord(record, stateAt?.(record.offset));
       return true;
     });
-    return fetched;
   }
 }

@@ -31,8 +31,6 @@ const MAX_STEP_MS = 2_000;
  * to this size.
  */
 const WINDOW_BYTES = 1_048_576;
-/** If a fetch returns no records for an offset that exists, the fetch is retried with this `maxWaitMs`. */
-const RETRY_WAIT_MS = 500;
 
 /** The offset range of a partition that is still to be read, from `next` (inclusive) to `end` (exclusive). */
 export interface ScanRange {
@@ -228,33 +226,27 @@ export class SearchStep {
 
   /**
    * Fetches once, and moves `range.next` past the records that `visit` accepts, or past offsets that no longer exist.
-   * Returns false if the broker sent nothing for an existing offset, even after one retry.
+   * Returns false if the log has changed in between, so that the fetch must be repeated.
    */
   async #readOnce(range: ScanRange, visit: Visit): Promise<boolean> {
     const { topic, isolation, forEach } = this.#options;
     const place = { topic, partition: range.partition };
-    const fetch = (maxWaitMs: number) =>
-      fetchWithStates(this.#cluster, place, {
-        offset: range.next,
-        maxBytes: FETCH_BYTES,
-        maxWaitMs,
-        isolation,
-      })
-        .catch((error) => {
-          if (error instanceof BrokerError && error.code === ErrorCode.OFFSET_OUT_OF_RANGE) return null;
-          throw error;
-        });
-    let source = await fetch(0);
-    if (source === null || source.fetched.isEmpty) {
-      // An empty response does not mean the end: quotas and remote storage also cause empty responses.
+    const source = await fetchWithStates(this.#cluster, place, {
+      from: range.next,
+      maxBytes: FETCH_BYTES,
+      isolation,
+    })
+      .catch((error) => {
+        if (error instanceof BrokerError && error.code === ErrorCode.OFFSET_OUT_OF_RANGE) return null;
+        throw error;
+      });
+    if (source === null) {
       const [bounds] = await startingPoints(this.#cluster, [place], { at: "start" }, isolation);
-      if (range.next < bounds!.startOffset || range.next >= bounds!.endOffset) {
-        this.hasMissed ||= range.next < bounds!.startOffset;
-        range.next = range.next < bounds!.startOffset ? Math.min(bounds!.startOffset, range.end) : range.end;
-        return true;
-      }
-      source = await fetch(RETRY_WAIT_MS);
-      if (source === null || source.fetched.isEmpty) return false;
+      const { startOffset, endOffset } = bounds!;
+      if (range.next >= startOffset && range.next < endOffset) return false;
+      this.hasMissed ||= range.next < startOffset;
+      range.next = range.next < startOffset ? Math.min(startOffset, range.end) : range.end;
+      return true;
     }
     const { fetched } = source;
     let next = Math.min(fetched.nextOffset, range.end);

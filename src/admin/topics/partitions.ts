@@ -89,7 +89,7 @@ export async function partitionStates(
 
 /** Fetches the current metadata of a topic. Throws `BrokerError` if the topic does not exist. */
 export async function freshTopic(cluster: Cluster, name: string): Promise<TopicMetadata> {
-  cluster.forget(name);
+  cluster.expire(name);
   return await cluster.topic(name, { timeoutMs: cluster.options.connectTimeoutMs });
 }
 

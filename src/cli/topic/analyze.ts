@@ -2,8 +2,8 @@
 
 import { checkedPoints } from "../../admin/checked_points.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { fetchOnce } from "../../client/consumer/fetch_once.ts";
 import type { StartingPoint } from "../../client/consumer/positions.ts";
+import { RangeReader } from "../../client/consumer/range_reader.ts";
 import { sum } from "../../core/collections/lists.ts";
 import { defineCommand } from "../command.ts";
 import { withCluster } from "../shared/connection/connect.ts";
@@ -13,8 +13,6 @@ import { printResult, sizeCell } from "../shared/terminal/output.ts";
 import { chosenPartitions, matchingTopics } from "../shared/values/partitions.ts";
 import { topicNames } from "../shared/topic_names.ts";
 import { UsageError } from "../../core/errors.ts";
-import { CommandError } from "../exit.ts";
-import { keyOf } from "../../client/group/topic_partitions.ts";
 
 const FETCH_BYTES = 4 * 1024 * 1024;
 
@@ -70,25 +68,12 @@ async function countBatches(cluster: Cluster, points: readonly StartingPoint[]) 
   const sizes = new Map<number, number>();
   let records = 0;
   for (const point of points) {
-    for (let { offset } = point; offset < point.endOffset;) {
-      const fetched = await fetchOnce(cluster, point, {
-        offset,
-        maxWaitMs: cluster.options.requestTimeoutMs / 2,
-        maxBytes: FETCH_BYTES,
-        isolation: "read_uncommitted",
-      });
-      if (fetched.isEmpty) {
-        // Quotas and remote storage cause empty responses too, and a shorter count would look like a lower rate.
-        throw new CommandError(
-          `cannot read ${keyOf(point)} at offset ${offset}: the broker sends no records`,
-        );
-      }
-      for (const { baseOffset, recordsCount, sizeBytes } of fetched.batches) {
-        if (baseOffset >= point.endOffset) break;
+    const range = { from: point.offset, to: point.endOffset, maxBytes: FETCH_BYTES };
+    for await (const piece of new RangeReader(cluster, point, { ...range, isolation: "read_uncommitted" })) {
+      for (const { recordsCount, sizeBytes } of piece.batches) {
         records += recordsCount;
         sizes.set(sizeBytes, (sizes.get(sizeBytes) ?? 0) + 1);
       }
-      offset = fetched.nextOffset;
     }
   }
   return { records, sizes: [...sizes].sort(([a], [b]) => a - b) };

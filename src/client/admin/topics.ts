@@ -97,7 +97,7 @@ export async function growTopic(
     validateOnly,
   };
   const response = await callController(cluster, createPartitionsApi, request);
-  cluster.forget(name);
+  cluster.expire(name);
   return response.results[0] ?? { name, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: null };
 }
 

@@ -1,4 +1,4 @@
-/** Reads once from a partition, for callers that need no consumer. */
+/** Fetches once from a partition's leader. Only the range reader and the mirror's copier interpret the result. */
 
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { Retries } from "../../platform/time/retries.ts";
@@ -14,7 +14,6 @@ import { outcomeFor, recordsIn } from "./fetch_response.ts";
 import type { FetchedRecords } from "./fetched.ts";
 import { defaultFetcherOptions } from "./options.ts";
 
-const DEFAULT_EMPTY_RETRY_MS = 2_000;
 const MAX_THROTTLED_ATTEMPTS = 20;
 
 export interface FetchOnceOptions {
@@ -26,7 +25,7 @@ export interface FetchOnceOptions {
   readonly isolation: Isolation;
   /** With `read_committed`, whether the records of aborted transactions are visited too. */
   readonly keepsAborted?: boolean;
-  /** How long an empty response before the end of the log is retried, in milliseconds. Default: 2 seconds. */
+  /** How long an empty response before the end of the log is retried, in milliseconds. Default: the request timeout. */
   readonly emptyRetryMs?: number;
   /** How long an error is retried, in milliseconds. Default: the request timeout. */
   readonly errorRetryMs?: number | undefined;
@@ -59,24 +58,15 @@ export async function fetchOnce(
   return fetched!;
 }
 
-/** For readers whose result would be wrong if they took a withheld response for the end of the log. */
-export class WithheldError extends BrokerError {
-  constructor(fetched: FetchedRecords) {
-    super(
-      `cannot read ${keyOf(fetched)} at offset ${fetched.fromOffset}`,
-      ErrorCode.REQUEST_TIMED_OUT,
-      `the broker returns no records, although the partition ends at offset ${fetched.endOffset}`,
-    );
-  }
-}
-
 async function askLeader(
   cluster: Cluster,
   brokerId: number,
   place: FetchPlace,
   options: FetchOnceOptions,
 ): Promise<LeaderResponse<FetchedRecords | null>> {
-  const retries = new Retries(cluster.options, { timeoutMs: options.emptyRetryMs ?? DEFAULT_EMPTY_RETRY_MS });
+  const retries = new Retries(cluster.options, {
+    timeoutMs: options.emptyRetryMs ?? cluster.options.requestTimeoutMs,
+  });
   let { maxWaitMs = 0 } = options;
   let throttledAttempts = 0;
   while (throttledAttempts < MAX_THROTTLED_ATTEMPTS) {

@@ -5,6 +5,7 @@
  * records below `fromOffset`, and the aborted transactions that the options name.
  */
 
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { BatchCursor, BatchView, verifyBatch } from "../../records/batch.ts";
 import { readControlKey } from "../../records/control_record.ts";
 import { payloadOf } from "../../records/payload.ts";
@@ -55,22 +56,28 @@ interface Section {
 export class FetchedRecords implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
+  /** The topic id in the request; the zero id if it had none. */
+  readonly topicId: string;
   /** The offset from which the next fetch continues. */
   nextOffset: number;
   highWatermark: number;
   /** The end offset of the records that this reader may see: the last stable offset for committed reads. */
   endOffset: number;
   #fromOffset: number;
-  readonly #batches: BatchView[];
-  readonly #sections: Section[];
+  #batches: BatchView[];
+  #sections: Section[];
   readonly #keepsAborted: boolean;
   #committed: ReadonlySet<BatchView> | undefined;
   #sizeBytes: number;
 
   /** Throws {@link DecodeError} when a batch is corrupt. */
-  constructor({ topic, partition }: TopicPartition, options: FetchedOptions) {
+  constructor(
+    { topic, partition, topicId = ZERO_UUID }: TopicPartition & { readonly topicId?: string },
+    options: FetchedOptions,
+  ) {
     this.topic = topic;
     this.partition = partition;
+    this.topicId = topicId;
     this.#fromOffset = options.fromOffset;
     this.highWatermark = options.highWatermark;
     this.endOffset = options.endOffset ?? options.highWatermark;
@@ -89,6 +96,20 @@ export class FetchedRecords implements TopicPartition {
   /** Hides the records below `offset`, which the caller has already handled. */
   skipTo(offset: number): void {
     this.#fromOffset = offset;
+  }
+
+  /** Hides the records from `offset` on. The last batch may continue beyond it. */
+  endAt(offset: number): void {
+    if (offset >= this.nextOffset) return;
+    this.nextOffset = offset;
+    const last = this.#batchAt(offset);
+    // An old compressed message states only its last offset, so it may begin earlier.
+    const isKept = (batch: BatchView) => batch.baseOffset < offset || (batch === last && batch.isMessage);
+    this.#batches = this.#batches.filter(isKept);
+    this.#sections = this.#sections.map(({ batches, aborted }) => ({
+      batches: batches.filter(isKept),
+      aborted,
+    }));
   }
 
   /** Adds the records of the next response. Returns false, and adds nothing, unless they continue these records. */
@@ -120,7 +141,7 @@ export class FetchedRecords implements TopicPartition {
       const isNext = batch.baseOffset <= next && batch.recordsCount === batch.lastOffsetDelta + 1;
       next = batch.nextOffset;
       return isNext && !batch.isTransactional;
-    });
+    }) && next >= this.nextOffset;
   }
 
   /** The leader epoch of the last batch; -1 if there are no batches. */
@@ -167,7 +188,7 @@ export class FetchedRecords implements TopicPartition {
   forEach(visit: (record: FetchedRecord) => boolean): void {
     for (const batch of this.#visibleBatches()) {
       const cursor = new RecordCursor(batch);
-      while (cursor.next()) {
+      while (cursor.next() && cursor.offset < this.nextOffset) {
         if (cursor.offset >= this.fromOffset && !visit(cursor)) return;
       }
     }
@@ -177,7 +198,7 @@ export class FetchedRecords implements TopicPartition {
   async forEachWaiting(visit: (record: FetchedRecord) => boolean | Promise<boolean>): Promise<void> {
     for (const batch of this.#visibleBatches()) {
       const cursor = new RecordCursor(batch);
-      while (cursor.next()) {
+      while (cursor.next() && cursor.offset < this.nextOffset) {
         const goesOn = cursor.offset < this.fromOffset || visit(cursor);
         if (goesOn !== true && !await goesOn) return;
       }
@@ -209,7 +230,7 @@ export class FetchedRecords implements TopicPartition {
   *#eachInSteps(visit: (record: FetchedRecord) => boolean | Promise<boolean>, work: Work): Steps<void> {
     for (const batch of this.#visibleBatches()) {
       const cursor = new RecordCursor(batch, { payload: yield* outcomeOf(payloadOf(batch, work)) });
-      while (cursor.next()) {
+      while (cursor.next() && cursor.offset < this.nextOffset) {
         const goesOn = cursor.offset < this.fromOffset || visit(cursor);
         if (goesOn !== true && !(yield* outcomeOf(goesOn))) return;
         yield;
@@ -231,22 +252,26 @@ export class FetchedRecords implements TopicPartition {
 
 /** Walks through the records of several batches. */
 export class FetchedCursor {
-  readonly #fetched: Pick<FetchedRecords, "fromOffset">;
+  readonly #fetched: Pick<FetchedRecords, "fromOffset" | "nextOffset">;
   readonly #batches: readonly BatchView[];
   #begun = 0;
   #inBatch: RecordCursor | null = null;
 
-  constructor(fetched: Pick<FetchedRecords, "fromOffset">, batches: readonly BatchView[]) {
+  constructor(fetched: Pick<FetchedRecords, "fromOffset" | "nextOffset">, batches: readonly BatchView[]) {
     this.#fetched = fetched;
     this.#batches = batches;
   }
 
   /** Returns null after the last record. Throws `DecodeError` for a corrupt batch. */
   next(): FetchedRecord | null {
-    const { fromOffset } = this.#fetched;
+    const { fromOffset, nextOffset } = this.#fetched;
     for (;;) {
       const cursor = this.#inBatch;
-      while (cursor?.next()) if (cursor.offset >= fromOffset) return cursor;
+      while (cursor?.next()) {
+        if (cursor.offset >= fromOffset) {
+          return cursor.offset < nextOffset ? cursor : null;
+        }
+      }
       const batch = this.#batches[this.#begun++];
       if (batch === undefined) return null;
       this.#inBatch = batch.lastOffset < fromOffset ? null : new RecordCursor(batch);

@@ -4,13 +4,13 @@
  */
 
 import { DecodeError } from "../../core/errors.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
 import type { TopicPartition } from "../leaders.ts";
 import type { Isolation } from "../offsets.ts";
-import { fetchOnce, WithheldError } from "./fetch_once.ts";
-import type { FetchedRecords } from "./fetched.ts";
 import type { StartingPoint } from "./positions.ts";
+import { RangeReader, WithheldError } from "./range_reader.ts";
 
 /** The maximum size of one fetch, in bytes. */
 const PIECE_BYTES = 262_144;
@@ -91,6 +91,7 @@ async function tailOffset(
     return from;
   } catch (error) {
     if (error instanceof WithheldError) throw error;
+    if (error instanceof BrokerError && error.code === ErrorCode.THROTTLING_QUOTA_EXCEEDED) throw error;
     // If reading fails, returns the best estimate so far instead of an error. A user may be allowed to trim a topic or
     // reset a group without being allowed to read records.
     if (error instanceof BrokerError || error instanceof DecodeError) return from;
@@ -123,10 +124,10 @@ class Tail {
    * In a long range, only the beginning is checked.
    */
   async beginsDense(from: number, to: number): Promise<boolean> {
-    for (let next = from; next < to && this.#bytes < PIECE_BYTES;) {
-      const fetched = await this.#fetch(next);
-      if (!fetched.isDense) return false;
-      next = fetched.nextOffset;
+    for await (const piece of this.#reader(from, to)) {
+      this.#bytes += piece.sizeBytes;
+      if (!piece.isDense) return false;
+      if (this.#bytes >= PIECE_BYTES) break;
     }
     return true;
   }
@@ -137,29 +138,20 @@ class Tail {
    */
   async read(from: number, to: number): Promise<boolean> {
     let offsets: number[] = [];
-    for (let next = from; next < to;) {
-      if (this.#bytes >= this.#options.maxBytes) return false;
-      const fetched = await this.#fetch(next);
-      if (fetched.isWithheld) throw new WithheldError(fetched);
-      if (fetched.isEmpty) break;
-      fetched.forEach(({ offset }) => {
-        if (offset < to) offsets.push(offset);
-        return offset < to;
-      });
+    if (this.#bytes >= this.#options.maxBytes) return false;
+    for await (const piece of this.#reader(from, to)) {
+      this.#bytes += piece.sizeBytes;
+      if (this.#bytes >= this.#options.maxBytes && piece.nextOffset < to) return false;
+      for (const { offset } of piece.records()) offsets.push(offset);
       if (offsets.length > 2 * this.missing) offsets = offsets.slice(-this.missing);
-      next = fetched.nextOffset;
-      // Yields to the event loop, because this code may run inside a broker that has other requests to serve.
-      await this.#cluster.options.timers.yield();
     }
     if (offsets.length >= this.missing) this.first = offsets.at(-this.missing)!;
     this.missing = Math.max(0, this.missing - offsets.length);
     return true;
   }
 
-  async #fetch(offset: number): Promise<FetchedRecords> {
-    const piece = { offset, maxBytes: PIECE_BYTES, isolation: this.#options.isolation };
-    const fetched = await fetchOnce(this.#cluster, this.#place, piece);
-    this.#bytes += fetched.sizeBytes;
-    return fetched;
+  #reader(from: number, to: number): RangeReader {
+    const { isolation } = this.#options;
+    return new RangeReader(this.#cluster, this.#place, { from, to, maxBytes: PIECE_BYTES, isolation });
   }
 }

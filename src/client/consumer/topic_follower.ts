@@ -8,8 +8,8 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
 import { EARLIEST, findOffsets } from "../offsets.ts";
-import { fetchOnce, WithheldError } from "./fetch_once.ts";
 import type { FetchedRecords } from "./fetched.ts";
+import { RangeReader } from "./range_reader.ts";
 
 /** The maximum size of one fetch, in bytes. */
 const PIECE_BYTES = 4_194_304;
@@ -39,47 +39,47 @@ export class TopicFollower {
 
   /**
    * Applies all new committed records. If there are none, waits up to `maxWaitMs` for the first one. Throws the same
-   * errors as `fetchOnce`, and `WithheldError`. If the topic does not exist, the state is emptied before the error is
-   * thrown.
+   * errors as `RangeReader`. If the topic does not exist, the state is emptied before the error is thrown.
    */
   async read(cluster: Cluster, maxWaitMs = 0): Promise<void> {
     try {
-      while (!await this.#readPiece(cluster, maxWaitMs));
+      while (!await this.#readToEnd(cluster, maxWaitMs));
     } catch (error) {
       if (isRefusal(error, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)) this.#restart(null, 0);
       throw error;
     }
   }
 
-  /** Fetches and applies the next records. Returns true if the end of the topic was reached. */
-  async #readPiece(cluster: Cluster, maxWaitMs: number): Promise<boolean> {
+  /** Applies the new records. Returns false if the state had to be emptied, so that reading must begin again. */
+  async #readToEnd(cluster: Cluster, maxWaitMs: number): Promise<boolean> {
     const place = { topic: this.#topic, partition: 0 };
-    let fetched: FetchedRecords;
+    const reader = new RangeReader(cluster, place, {
+      from: this.#nextOffset,
+      maxBytes: PIECE_BYTES,
+      maxWaitMs,
+      isolation: "read_committed",
+    });
     try {
-      fetched = await fetchOnce(cluster, place, {
-        offset: this.#nextOffset,
-        maxBytes: PIECE_BYTES,
-        maxWaitMs,
-        isolation: "read_committed",
-      });
+      for await (const piece of reader) {
+        if (!this.#continuesIn(reader.topicId)) return false;
+        await this.#state.apply(piece);
+        this.#nextOffset = piece.nextOffset;
+      }
+      return this.#continuesIn(reader.topicId);
     } catch (error) {
       if (!isRefusal(error, ErrorCode.OFFSET_OUT_OF_RANGE)) throw error;
       const [start] = await findOffsets(cluster, [place], { timestamp: EARLIEST });
-      this.#restart(this.#topicId, start!);
+      this.#restart((await cluster.topic(this.#topic)).topicId, start!);
       return false;
     }
-    const topicId = cluster.known(this.#topic)?.topicId ?? null;
-    if (topicId !== this.#topicId) {
-      // A new topic id means that the topic was recreated, so reading restarts at offset 0. The records that were just
-      // fetched are discarded, unless this fetch also began at offset 0.
-      const hasBegun = this.#nextOffset > 0;
-      this.#restart(topicId, 0);
-      if (hasBegun) return false;
-    }
-    if (fetched.isWithheld) throw new WithheldError(fetched);
-    await this.#state.apply(fetched);
-    this.#nextOffset = fetched.nextOffset;
-    return fetched.isEmpty || fetched.nextOffset >= fetched.highWatermark;
+  }
+
+  /** A new topic id means that the topic was recreated. The current read is then valid only if it began at offset 0. */
+  #continuesIn(topicId: string): boolean {
+    if (topicId === this.#topicId) return true;
+    const isAtStart = this.#nextOffset === 0;
+    this.#restart(topicId, 0);
+    return isAtStart;
   }
 
   #restart(topicId: string | null, offset: number): void {

@@ -29,15 +29,19 @@ export class SourceFaults {
   configs: Readonly<Record<string, string>> = {};
   readonly hits = { throttle: 0, empty: 0, corrupt: 0, reset: 0 };
 
+  /** Returns a network whose connections have the faults. */
+  networkOver({ network, timers }: { readonly network: Network; readonly timers: Timers }): Network {
+    return {
+      listen: (...args) => network.listen(...args),
+      connect: async (...args) => this.#intercept(await network.connect(...args), timers),
+    };
+  }
+
   /** The class for the nodes of the target. Only the clients of a source use the network that it replaces. */
   get mirrorService(): typeof MirrorService {
     const withFaults = (broker: MirrorBroker): MirrorBroker => {
       const { platform } = broker;
-      const network: Network = {
-        listen: (...args) => platform.network.listen(...args),
-        connect: async (...args) => this.#intercept(await platform.network.connect(...args), platform.timers),
-      };
-      return { ...broker, platform: { ...platform, network } };
+      return { ...broker, platform: { ...platform, network: this.networkOver(platform) } };
     };
     return class extends MirrorService {
       constructor(broker: MirrorBroker, node: MirrorNode) {

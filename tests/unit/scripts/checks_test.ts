@@ -258,7 +258,7 @@ Deno.test("the lint check rejects imports of admin requests from the CLI, HTTP a
 Deno.test("the lint check rejects imports of fetch and transaction code from src/http, but allows them in src/admin", () => {
   for (
     const to of [
-      "src/client/consumer/fetch_once.ts",
+      "src/client/consumer/range_reader.ts",
       "src/client/transactions/transaction.ts",
       "src/admin/records/search_topic.ts",
     ]

@@ -2,7 +2,7 @@
 
 import { topicsAllowing } from "../../../client/admin/access/permissions.ts";
 import type { Cluster } from "../../../client/cluster.ts";
-import { fetchOnce } from "../../../client/consumer/fetch_once.ts";
+import { RangeReader } from "../../../client/consumer/range_reader.ts";
 import { BrokerError, isConnectionError, UnreachableError } from "../../../client/errors.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
@@ -62,15 +62,15 @@ export async function readNextBatches(
 async function nextBatchAt(cluster: Cluster, position: Position): Promise<NextBatch | null | undefined> {
   const { offset } = position;
   try {
-    const fetched = await fetchOnce(cluster, position, {
-      offset,
+    const reader = new RangeReader(cluster, position, {
+      from: offset,
       maxBytes: FETCH_BYTES,
       isolation: "read_committed",
       errorRetryMs: 0,
       emptyRetryMs: 0,
     });
-    const hasReachedEnd = fetched.nextOffset >= fetched.highWatermark;
-    const [first, second] = fetched.batches;
+    const [first, second] = (await reader.next())?.batches ?? [];
+    const hasReachedEnd = reader.offset >= reader.highWatermark;
     if (first === undefined) return hasReachedEnd ? null : undefined;
     return {
       compression: compressionName(first.compressionId),

@@ -5,10 +5,10 @@
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
+import { RangeReader } from "../../../client/consumer/range_reader.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
 import type { SourceRecord } from "../../records.ts";
 import { Input } from "../input.ts";
-import { fetchPiece, LOOK_AGAIN_MS } from "./restore.ts";
 
 /**
  * Passes the committed records from `offset` up to `endOffset` of each partition to `take`, and awaits the promise that
@@ -19,17 +19,21 @@ export async function readMerged(
   ranges: readonly (TopicPartition & { readonly offset: number; readonly endOffset: number })[],
   take: (record: SourceRecord, partition: number) => Promise<void> | undefined,
 ): Promise<void> {
-  const open = ranges.map((range) => ({ input: new Input(range, range.offset), end: range.endOffset }));
+  const open = ranges.map((range) => ({
+    input: new Input(range, range.offset),
+    reader: new RangeReader(cluster, range, {
+      from: range.offset,
+      to: range.endOffset,
+      isolation: "read_committed",
+      awaitsTransactions: true,
+    }),
+  }));
   for (;;) {
     let oldest: Input | null = null;
-    for (const { input, end } of open) {
-      while (input.head === null && !input.hasRead(end)) {
-        const fetched = await fetchPiece(cluster, input, input.offset);
-        input.add(fetched);
-        if (fetched.isEmpty) await cluster.options.timers.sleep(LOOK_AGAIN_MS);
-      }
-      if (input.hasRead(end)) continue;
-      if (oldest === null || input.head!.timestamp < oldest.head!.timestamp) oldest = input;
+    for (const { input, reader } of open) {
+      while (input.head === null && !reader.isAtEnd) input.add((await reader.next())!);
+      if (input.head === null) continue;
+      if (oldest === null || input.head.timestamp < oldest.head!.timestamp) oldest = input;
     }
     if (oldest === null) return;
     const pending = take(oldest.head!, oldest.partition);

@@ -1,19 +1,13 @@
 /** Restores the stores of a task from their changelogs, up to the last commit. */
 
 import type { Cluster } from "../../../client/cluster.ts";
-import { fetchOnce } from "../../../client/consumer/fetch_once.ts";
-import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
+import { RangeReader } from "../../../client/consumer/range_reader.ts";
 import { BrokerError } from "../../../client/errors.ts";
-import type { TopicPartition } from "../../../client/leaders.ts";
 import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { TaskState } from "../../task/task_state.ts";
 import type { StoreDescription } from "../../graph/topology.ts";
 import type { LocalState } from "./local_state.ts";
-
-const FETCH_BYTES = 1_048_576;
-/** The interval of fetches while a transaction in a topic is open, in milliseconds. */
-export const LOOK_AGAIN_MS = 20;
 
 export interface RestoreOptions {
   readonly partition: number;
@@ -35,11 +29,6 @@ export async function restoreStores(
     if (options.isWanted()) count += await restoreStore(cluster, local, store, options);
   }
   return count;
-}
-
-/** Fetches the next committed records of a partition, starting at `offset`. */
-export function fetchPiece(cluster: Cluster, place: TopicPartition, offset: number): Promise<FetchedRecords> {
-  return fetchOnce(cluster, place, { offset, maxBytes: FETCH_BYTES, isolation: "read_committed" });
 }
 
 async function restoreStore(
@@ -72,21 +61,22 @@ async function restoreStore(
   }
   local.positions.set(topic, start);
   let count = 0;
-  for (let offset = start; offset < end;) {
-    const fetched = await fetchPiece(cluster, place, offset);
-    // Stops if the task is no longer assigned to this instance. Its stores are already closed, so restoring more
-    // records into them would leak memory.
+  // The stores of a task that is no longer assigned are closed, so restoring more records into them would leak memory.
+  const reader = new RangeReader(cluster, place, {
+    from: start,
+    to: end,
+    isolation: "read_committed",
+    awaitsTransactions: true,
+    isWanted,
+  });
+  for await (const piece of reader) {
     if (!isWanted()) break;
-    for (const record of fetched.records()) {
-      if (record.offset >= end) break;
+    for (const record of piece.records()) {
       local.state.restore(name, record);
       count++;
     }
-    offset = Math.min(fetched.nextOffset, end);
-    local.positions.set(topic, offset);
+    local.positions.set(topic, piece.nextOffset);
     await local.checkpoint();
-    if (fetched.isEmpty) await cluster.options.timers.sleep(LOOK_AGAIN_MS);
-    else await cluster.options.timers.yield();
   }
   return count;
 }

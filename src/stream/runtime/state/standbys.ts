@@ -5,6 +5,7 @@
 
 import { Cluster } from "../../../client/cluster.ts";
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
+import { BRIEF_RETRY_MS, RangeReader, WithheldError } from "../../../client/consumer/range_reader.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
@@ -16,7 +17,6 @@ import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { markIn } from "../../task/marks.ts";
 import type { Subtopology } from "../../graph/topology.ts";
 import { LocalState, type StateParts } from "./local_state.ts";
-import { fetchPiece } from "./restore.ts";
 import { ACCEPTABLE_LAG, type Lags, type StandbyPlan } from "../standby_assignor.ts";
 
 /** How often to fetch new records, in milliseconds. */
@@ -236,7 +236,7 @@ export class Standbys {
       const position = Math.max(positionOf(changelog)!, Math.min(fetched.nextOffset, end));
       copy.local.positions.set(topic, position);
       await copy.local.checkpoint();
-      return !fetched.isEmpty && position < end;
+      return position < end;
     } catch (error) {
       if (this.#isFollowed(changelog)) this.#dropForSession(copy, messageOf(error));
       return false;
@@ -259,13 +259,19 @@ export class Standbys {
   }
 
   /**
-   * Fetches the next records of a changelog. If the offset is out of range, recreates the standby replica and returns
-   * null.
+   * Fetches the next records of a changelog; null if there are none. If the offset is out of range, recreates the
+   * standby replica and returns null.
    */
   async #fetch(changelog: Changelog): Promise<FetchedRecords | null> {
     try {
-      return await fetchPiece(this.#cluster, changelog, positionOf(changelog)!);
+      return await new RangeReader(this.#cluster, changelog, {
+        from: positionOf(changelog)!,
+        isolation: "read_committed",
+        emptyRetryMs: BRIEF_RETRY_MS,
+      }).next();
     } catch (error) {
+      // The next round tries again, and the other changelogs need not wait for that.
+      if (error instanceof WithheldError) return null;
       if (!(error instanceof BrokerError && error.code === ErrorCode.OFFSET_OUT_OF_RANGE)) throw error;
       if (this.#isFollowed(changelog)) {
         this.#drop(changelog.copy);

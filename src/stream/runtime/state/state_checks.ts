@@ -3,16 +3,15 @@
 import { topicConfigValues } from "../../../client/admin/configs.ts";
 import { createTopics } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
-import { WithheldError } from "../../../client/consumer/fetch_once.ts";
 import type { FetchedRecord } from "../../../client/consumer/fetched.ts";
 import { type StartingPoint, startingPoints } from "../../../client/consumer/positions.ts";
+import { RangeReader } from "../../../client/consumer/range_reader.ts";
 import { CoordinatorClient } from "../../../client/group/coordinator_client.ts";
 import { DEAD, GroupAdmin } from "../../../client/group/group_admin.ts";
 import { type CommittedOffset, fetchOffsets } from "../../../client/group/group_offsets.ts";
 import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { Changelog } from "../../graph/topology.ts";
-import { fetchPiece } from "./restore.ts";
 
 /** The offsets that the group has committed. */
 export function positionsOf(cluster: Cluster, groupId: string): Promise<readonly CommittedOffset[]> {
@@ -76,13 +75,9 @@ export async function rangesOf(cluster: Cluster, topic: string): Promise<Range[]
 }
 
 export async function* committedRecords(cluster: Cluster, range: Range): AsyncGenerator<FetchedRecord> {
-  const { topic, partition, startOffset, endOffset } = range;
-  for (let offset = startOffset; offset < endOffset;) {
-    const fetched = await fetchPiece(cluster, { topic, partition }, offset);
-    for (const record of fetched.records()) if (record.offset < endOffset) yield record;
-    if (fetched.isWithheld) throw new WithheldError(fetched);
-    if (fetched.isEmpty) break;
-    offset = fetched.nextOffset;
+  const { startOffset: from, endOffset: to } = range;
+  for await (const piece of new RangeReader(cluster, range, { from, to, isolation: "read_committed" })) {
+    yield* piece.records();
   }
 }
 

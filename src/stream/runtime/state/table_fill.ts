@@ -9,11 +9,11 @@
 import type { Cluster } from "../../../client/cluster.ts";
 import { topicConfigValues } from "../../../client/admin/configs.ts";
 import { startingPoints } from "../../../client/consumer/positions.ts";
+import { RangeReader } from "../../../client/consumer/range_reader.ts";
 import type { Mark } from "../../task/task_parts.ts";
 import type { TaskState } from "../../task/task_state.ts";
 import type { StoreDescription } from "../../graph/topology.ts";
 import type { Input } from "../input.ts";
-import { fetchPiece } from "./restore.ts";
 
 interface FilledTable {
   readonly name: string;
@@ -61,9 +61,9 @@ export class TableFill {
     const from = Math.max(logged.ms, startOffset);
     const end = Math.min(input.offset, endOffset);
     if (from >= end) return void (logged.ms = input.offset);
-    const fetched = await fetchPiece(this.#cluster, input, from);
-    for (const record of fetched.records()) if (record.offset < end) this.#state.takeOver(name, record);
-    logged.ms = Math.min(fetched.nextOffset, end);
+    const reader = new RangeReader(this.#cluster, input, { from, to: end, isolation: "read_committed" });
+    for (const record of (await reader.next())!.records()) this.#state.takeOver(name, record);
+    logged.ms = reader.offset;
   }
 
   /**
