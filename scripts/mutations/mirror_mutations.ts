@@ -24,7 +24,7 @@ const bugs: readonly Mutation[] = [
   {
     name: "a mirror does not report deleted offsets",
     in: "MirroredLog.skipDeleted",
-    find: "if (!this.followsTrims) await this.#report({ missedFrom: from, missedTo: to });",
+    find: "if (!this.followsTrims) await this.report({ missedFrom: from, missedTo: to });",
     replace: "",
   },
   {

@@ -52,6 +52,16 @@ export interface MirroredPartitionImage {
   readonly missed?: readonly Range[];
   /** After a forced promotion: the offset from which the source's records may be missing. */
   readonly failoverOffset?: number;
+  /** After a promotion: the offset up to which the source was mirrored. Earlier releases did not store it. */
+  readonly endOffset?: number;
+  /** Below this offset, tombstones may have expired at the source before they were copied. */
+  readonly lateTo?: number;
+  /** Up to this offset, a comparison has found the same keys on both sides. */
+  readonly comparedTo?: number;
+}
+
+export function mayLackTombstones({ lateTo = 0, comparedTo = 0 }: MirroredPartitionImage): boolean {
+  return lateTo > comparedTo;
 }
 
 /** The numbers from `from` up to, but without, `to`. */

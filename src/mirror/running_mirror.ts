@@ -11,6 +11,7 @@ import { BrokerError } from "../client/errors.ts";
 import { concatenate } from "../core/bytes/bytes.ts";
 import { sum } from "../core/collections/lists.ts";
 import { messageOf } from "../core/errors.ts";
+import { SharedRuns } from "../core/work/shared_runs.ts";
 import { mirrorClientId, mirroredPartition, mirroredTopic, topicsOfMirror } from "../metadata/mirrors.ts";
 import { within } from "../platform/time/within.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
@@ -38,7 +39,9 @@ export class RunningMirror {
   readonly #partitions: LedPartitions;
   #coordinator: MirrorCoordinator | null = null;
   /** Created on first use. It outlives the coordinator, which ends with the promotion of the whole mirror. */
-  #promoted: { readonly topics: PromotedTopics; readonly client: Cluster } | null = null;
+  #promoted: PromotedTopics | null = null;
+  #openedLocal: Cluster | null = null;
+  readonly #comparisons = new SharedRuns(() => this.#partitions.compareRecords(this.#local));
 
   constructor(context: MirrorContext, node: MirrorNode) {
     this.context = context;
@@ -62,12 +65,19 @@ export class RunningMirror {
     return Math.min(...metadata.aliveBrokers()) === nodeId;
   }
 
+  get #local(): Cluster {
+    return this.#openedLocal ??= this.#node.openClient(mirrorClientId(this.context.broker.nodeId));
+  }
+
   #comparePromoted(): ReturnType<PromotedTopics["compare"]> {
-    if (this.#promoted === null) {
-      const client = this.#node.openClient(mirrorClientId(this.context.broker.nodeId));
-      this.#promoted = { topics: new PromotedTopics(this.context, client), client };
-    }
-    return this.#promoted.topics.compare();
+    this.#promoted ??= new PromotedTopics(this.context, this.#local);
+    return this.#promoted.compare();
+  }
+
+  async #checkSource({ comparesRecords }: { readonly comparesRecords: boolean }): Promise<true> {
+    if (comparesRecords) await this.#comparisons.run();
+    await this.#partitions.checkSource();
+    return true;
   }
 
   /**
@@ -80,7 +90,9 @@ export class RunningMirror {
     const inTime = <T>(task: Promise<T>) =>
       within(this.context.broker.platform.timers, sourceTimeoutMs, task);
     const [isCurrent, report, ended] = await Promise.all([
-      sourceTimeoutMs > 0 ? inTime(this.#partitions.checkSource().then(() => true)) : false,
+      sourceTimeoutMs > 0
+        ? inTime(this.#checkSource({ comparesRecords: synchronize && purpose !== "status" }))
+        : false,
       synchronize && this.#coordinator !== null
         ? inTime(this.#coordinator.synchronize(purpose as SyncPurpose))
         : null,
@@ -178,6 +190,6 @@ export class RunningMirror {
     this.context.close();
     this.#partitions.close();
     this.#coordinator?.close();
-    this.#promoted?.client.close();
+    this.#openedLocal?.close();
   }
 }

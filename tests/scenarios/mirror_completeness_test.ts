@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { alterMirror, pauseMirror, resumeMirror } from "../../src/admin/mirrors/change.ts";
 import { promoteMirror } from "../../src/admin/mirrors/promote.ts";
-import { verifyMirror } from "../../src/admin/mirrors/verify.ts";
+import { compareMirror, verifyMirror } from "../../src/admin/mirrors/verify.ts";
 import { topicConfigValue } from "../../src/client/admin/configs.ts";
 import { deleteTopics, trimPartitions } from "../../src/client/admin/topics.ts";
 import { Cluster } from "../../src/client/cluster.ts";
@@ -256,7 +256,7 @@ mirrorTest(
     await assert.rejects(promote(lab), /orders-0 is no longer copied, and was not compared/);
     lab.setCut(false);
     await lab.source.produce("orders", ["too late"]);
-    await assert.rejects(promote(lab), /orders-0 is no longer copied, but the records at offset 2 differ/);
+    await assert.rejects(promote(lab), /orders-0 is no longer copied, but only the source has offset 2/);
     await promote(lab, { force: true });
   },
 );
@@ -323,16 +323,14 @@ stagedTest(
 );
 
 stagedTest(
-  "a promoted topic's verify result is unknown if the records to compare were deleted in the target cluster",
+  "a promoted topic is judged by its stored end offset, even after the target cluster has deleted its records",
   async (lab) => {
-    await lab.source.produce("orders", ["late"]);
     await lab.target.produce("orders", ["x", "y"]);
     await trim(lab.target, "orders", 3);
-    const { isComplete, problems, notCompared } = await lab.status();
-    assert.deepEqual([isComplete, problems], [false, []]);
-    assert.match(notCompared.join(), /orders-0 .* this cluster has deleted/);
-    assert.equal((await verify(lab)).partitions[0]!.result, "unknown");
-    await assert.rejects(promote(lab), /orders-0 .* this cluster has deleted/);
+    await lab.restart(lab.target.cluster.nodes[0]!, "stop");
+    await lab.eventually(async () => assert.equal((await lab.status()).isComplete, true));
+    await lab.source.produce("orders", ["late"]);
+    await assertIncomplete(lab, /only the source has offset 2/);
   },
 );
 
@@ -414,3 +412,100 @@ mirrorTest(
     assert.deepEqual([isComplete, topics[1]!.onlyInSource], [true, 2]);
   },
 );
+
+for (const values of [["x", "y"], ["x", "y", "z"]]) {
+  mirrorTest(
+    `a topic without an id that is recreated with ${values.length} records is neither continued nor promoted`,
+    async (lab) => {
+      const topic = "orders-old";
+      lab.sourceFaults.hasTopicIds = false;
+      await lab.source.createTopic(topic);
+      for (const value of ["a", "b"]) {
+        await lab.source.produce(topic, [value]);
+        await lab.sleep(5_000);
+      }
+      lab.setCut(true);
+      await lab.sleep(2_000);
+      await deleteTopics(lab.source.client, [topic]);
+      await lab.source.createTopic(topic);
+      await lab.source.produce(topic, values);
+      lab.setCut(false);
+      await assert.rejects(
+        promote(lab, { waitMs: 60_000 }),
+        /different record at offset 1, so its topic was recreated/,
+      );
+      assert.deepEqual(await lab.target.values(topic), ["0:a", "1:b"]);
+    },
+  );
+}
+
+/** Mirrors one key of a compacted topic. While the mirror is cut off, the source gets `value` for it, and compacts. */
+async function fallBehind(lab: MirrorLab, value: string | null, retentionMs = 1_000): Promise<void> {
+  const topic = "orders-table";
+  await lab.source.createTopic(topic, 1, {
+    "cleanup.policy": "compact",
+    "segment.ms": "1000",
+    "min.cleanable.dirty.ratio": "0",
+    "delete.retention.ms": String(retentionMs),
+  });
+  const producer = new Producer(lab.source.client, { createsTopics: false });
+  await producer.open(topic);
+  await storeRecords(producer, topic, [recordOf("old", { key: "user" })]);
+  await lab.untilValues(topic, ["0:old"]);
+  lab.setCut(true);
+  await lab.sleep(2_000);
+  await storeRecords(producer, topic, [recordOf(value, { key: "user" })]).finally(() => producer.abort());
+  for (let round = 0; round < 10; round++) {
+    await lab.source.produce(topic, ["filler"]);
+    await lab.sleep(2_000);
+  }
+  lab.setCut(false);
+  await lab.eventually(async () => assert.equal((await lab.status()).lag, 0));
+}
+
+mirrorTest(
+  "a mirror that has missed an expired tombstone is not complete, also after a restart",
+  async (lab) => {
+    await fallBehind(lab, null);
+    await lab.restart(lab.target.cluster.nodes[0]!, "process");
+    await untilProblem(lab, /orders-table-0: it may keep deleted keys/);
+    assert.equal((await verify(lab)).isEqual, false);
+    await assertIncomplete(lab, /only the mirror has the record at offset 0/);
+    assert.match((await promote(lab, { force: true })).warnings!.join(), /may keep deleted keys/);
+    assert.match((await lab.status()).notCompared.join(), /may keep deleted keys/);
+  },
+);
+
+mirrorTest(
+  "a mirror that fell behind without missing a tombstone is complete again after verify",
+  async (lab) => {
+    await fallBehind(lab, "new");
+    assert.equal((await lab.status()).isComplete, false);
+    assert.equal((await verify(lab)).isEqual, true);
+    assert.equal((await lab.status()).isComplete, true);
+  },
+);
+
+mirrorTest("a mirror that is behind by less than delete.retention.ms stays complete", async (lab) => {
+  await fallBehind(lab, null, 3_600_000);
+  assert.equal((await lab.status()).isComplete, true);
+});
+
+mirrorTest("verify reports its progress, and returns the partitions in order", async (lab) => {
+  await lab.source.createTopic("orders-eu", 19);
+  const steps: string[] = [];
+  const { partitions, isEqual } = await compareMirror(
+    lab.target.client,
+    { mirror },
+    (done, total) => steps.push(`${done}/${total}`),
+  );
+  assert(isEqual);
+  assert.deepEqual(partitions.map(({ partition }) => partition), [0, ...Array(19).keys()]);
+  assert.deepEqual(steps, Array.from({ length: 21 }, (_, done) => `${done}/20`));
+});
+
+mirrorTest("a promotion that times out suggests --wait before --force", async (lab) => {
+  lab.sourceFaults.onFetch = () => "throttle";
+  await lab.source.produce("orders", ["c"]);
+  await assert.rejects(promote(lab), { advice: /--wait.*--force/ });
+});

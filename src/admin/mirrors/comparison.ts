@@ -1,15 +1,16 @@
 /** Compares the committed records of one partition in two clusters. */
 
+import { Buffer } from "node:buffer";
 import type { Work } from "../../core/work/runner.ts";
 import { outcomeOf, type Steps, waitFor } from "../../core/work/steps.ts";
 import type { BatchView } from "../../records/batch.ts";
-import { crc32c } from "../../records/checksums/crc32c.ts";
 import { payloadOf } from "../../records/payload.ts";
 import { RecordCursor } from "../../records/record.ts";
 import { isSameRecord } from "../../records/same_record.ts";
 
 /** Bounds the memory for the keys that compaction has removed on only one side. */
-const MAX_UNMATCHED_KEYS = 2_000_000;
+const MAX_UNMATCHED_BYTES = 256 * 1024 * 1024;
+const ENTRY_BYTES = 100;
 
 export interface ComparedLog {
   readonly startOffset: number;
@@ -24,8 +25,6 @@ export interface Comparison {
   readonly records: number;
   /** The first difference; null if there is none. */
   readonly difference: string | null;
-  /** Set if the difference is a record of a compacted topic, which a tombstone that has expired could have removed. */
-  readonly mayBeCompacted?: true;
 }
 
 /** Walks through a log, by batches where that is enough and otherwise by records. */
@@ -76,11 +75,42 @@ class LogCursor {
   }
 }
 
+/** The last record of a key, which only one side has. */
+interface Unmatched {
+  readonly offset: number;
+  readonly side: "source" | "mirror";
+  readonly isTombstone: boolean;
+}
+
+/** The keys whose last record so far is on only one side. It holds whole keys, because hashes would collide. */
+class UnmatchedKeys {
+  readonly byKey = new Map<string, Unmatched>();
+  #bytes = 0;
+
+  add(key: string, record: Unmatched): void {
+    this.byKey.set(key, record);
+    this.#bytes += key.length + ENTRY_BYTES;
+    if (this.#bytes <= MAX_UNMATCHED_BYTES) return;
+    throw new Error(`${this.byKey.size} or more keys are compacted on only one side; try again later`);
+  }
+
+  remove(key: string): void {
+    if (this.byKey.delete(key)) this.#bytes -= key.length + ENTRY_BYTES;
+  }
+}
+
+function keyTextOf({ key }: RecordCursor): string | null {
+  return key && Buffer.from(key).toString("latin1");
+}
+
+function onlyIn({ side, offset, isTombstone }: Unmatched): string {
+  return `only the ${side} has the ${isTombstone ? "tombstone" : "record"} at offset ${offset}`;
+}
+
 /**
  * Compares the offsets that both logs cover, up to the first difference. Batches with equal offsets and checksums are
- * not decompressed, unless a key is unmatched. In a compacted topic, one side may lack a record that is a tombstone,
- * has no key, or is followed by a record with the same key. The search for that record may continue beyond the common
- * range.
+ * not decompressed, unless a key is unmatched. In a compacted topic, one side may lack records as long as each key
+ * ends in the same state on both. The search for the last record of a key may continue beyond the common range.
  */
 export function* compareLogs(
   logs: { readonly source: ComparedLog; readonly mirror: ComparedLog },
@@ -90,31 +120,24 @@ export function* compareLogs(
   const to = Math.min(logs.source.endOffset, logs.mirror.endOffset);
   const source = new LogCursor(logs.source, from, work);
   const mirror = new LogCursor(logs.mirror, from, work);
-  /** By key hash: the offset of a record that one side lacks, until a later record replaces it. */
-  const unmatched = new Map<number, { readonly offset: number; readonly side: LogCursor }>();
+  const unmatched = new UnmatchedKeys();
   let records = 0;
-  const onlyIn = ({ side, offset }: { side: LogCursor; offset: number }) => (
-    {
-      records,
-      difference: `only the ${side === source ? "source" : "mirror"} has the record at offset ${offset}`,
-    }
-  );
   yield* source.nextBatch();
   yield* mirror.nextBatch();
-  while (Math.min(source.offset, mirror.offset) < (unmatched.size === 0 ? to : Infinity)) {
+  while (Math.min(source.offset, mirror.offset) < (unmatched.byKey.size === 0 ? to : Infinity)) {
     yield;
     const side = source.offset <= mirror.offset ? source : mirror;
     const other = side === source ? mirror : source;
     const { record, offset } = side;
-    if (unmatched.size === 0 && offset >= from && areAtEqualBatches(source, mirror)) {
+    if (unmatched.byKey.size === 0 && offset >= from && areAtEqualBatches(source, mirror)) {
       records += side.batch!.recordsCount;
       yield* source.nextBatch();
       yield* mirror.nextBatch();
     } else if (record === null) yield* side.nextRecord();
     else if (other.offset === offset && other.record === null) yield* other.nextRecord();
     else {
-      const key = isCompacted && record.key !== null ? crc32c(record.key) + record.key.length * 2 ** 32 : -1;
-      unmatched.delete(key);
+      const key = isCompacted ? keyTextOf(record) : null;
+      if (key !== null) unmatched.remove(key);
       if (offset < to && other.offset === offset) {
         if (!isSameRecord(record, other.record!)) {
           return { records, difference: `the records at offset ${offset} differ` };
@@ -122,19 +145,44 @@ export function* compareLogs(
         records++;
         yield* other.nextRecord();
       } else if (offset < to) {
-        if (!isCompacted) return onlyIn({ side, offset });
-        if (record.hasKey && record.hasValue) unmatched.set(key, { offset, side });
-        if (unmatched.size > MAX_UNMATCHED_KEYS) {
-          throw new Error(
-            `more than ${MAX_UNMATCHED_KEYS} keys are compacted on only one side; try again later`,
-          );
-        }
+        const found: Unmatched = {
+          offset,
+          side: side === source ? "source" : "mirror",
+          isTombstone: !record.hasValue,
+        };
+        if (!isCompacted) return { records, difference: onlyIn(found) };
+        if (key !== null) unmatched.add(key, found);
       }
       yield* side.nextRecord();
     }
   }
-  const [first] = unmatched.values();
-  return first === undefined ? { records, difference: null } : { ...onlyIn(first), mayBeCompacted: true };
+  const last = [...unmatched.byKey.values()];
+  let decisive = last.find(({ isTombstone }) => !isTombstone);
+  for (const side of new Set(last.map(({ side }) => side))) {
+    const log = side === "source" ? logs.mirror : logs.source;
+    decisive ??= yield* lostTombstone(
+      new LogCursor({ ...log, endOffset: to }, log.startOffset, work),
+      unmatched,
+    );
+  }
+  return { records, difference: decisive === undefined ? null : onlyIn(decisive) };
+}
+
+/**
+ * Returns one of the unmatched `tombstones` whose key is still alive in a log. Compaction removes a tombstone only
+ * after the values before it, so such a tombstone was lost.
+ */
+function* lostTombstone(cursor: LogCursor, tombstones: UnmatchedKeys): Steps<Unmatched | undefined> {
+  const lost = new Set<Unmatched>();
+  for (yield* cursor.nextBatch(); cursor.batch !== undefined; yield* cursor.nextRecord()) {
+    yield;
+    const key = cursor.record && keyTextOf(cursor.record);
+    const tombstone = key === null ? undefined : tombstones.byKey.get(key);
+    if (tombstone === undefined) continue;
+    if (cursor.record!.hasValue && cursor.offset < tombstone.offset) lost.add(tombstone);
+    else lost.delete(tombstone);
+  }
+  return [...lost][0];
 }
 
 function areAtEqualBatches(one: LogCursor, other: LogCursor): boolean {

@@ -79,6 +79,7 @@ export function gapsOf(mirror: MirrorDescription): string[] {
       ({ state, problem }) => state === "promoting" || state === "sealed" ? null : problem,
     ),
     ...mirror.notices.filter(({ blocksPromotion }) => blocksPromotion).map(noticeText),
+    ...tombstoneTexts(mirror.partitions),
     ...promotedGaps(mirror),
   ];
   if (mirror.isSynchronized || mirror.state === "promoted") return gaps;
@@ -132,6 +133,11 @@ export function partitionReasons(
 ): string[] {
   return [...Map.groupBy(partitions, reasonOf)]
     .flatMap(([reason, same]) => reason === null ? [] : `${firstOf(same.map(keyOf), 3)}: ${reason}`);
+}
+
+/** Names the partitions that may have keys which the source has deleted. */
+export function tombstoneTexts(partitions: readonly PartitionProgress[]): string[] {
+  return partitionReasons(partitions, ({ tombstoneProblem }) => tombstoneProblem);
 }
 
 export function missedTexts(partitions: readonly PartitionProgress[]): string[] {

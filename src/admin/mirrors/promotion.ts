@@ -23,6 +23,7 @@ import {
   promotedGaps,
   scopeTexts,
   startOffsetTexts,
+  tombstoneTexts,
 } from "./completeness.ts";
 import { noticeText, queryMirror, sendChange } from "./requests.ts";
 
@@ -32,6 +33,7 @@ const SOURCE_TIMEOUT_MS = 30_000;
 const FORCED_SOURCE_TIMEOUT_MS = 3_000;
 const SEAL_TIMEOUT_MS = 60_000;
 const MAX_NAMED = 5;
+const WAIT_ADVICE = "To wait longer, pass --wait to the command, or waitMs to the operation. ";
 
 export const FAILOVER_WARNINGS = [
   "exactly-once applications may duplicate results, because their offsets are copied later than their output",
@@ -85,15 +87,14 @@ export class Promotion {
       : await this.#untilQuiet();
     const topics = before.topics.map((topic) => topic.name);
     const names = new Set(topics);
-    const failoverOffsets = before.partitions.filter(({ topic, endOffset }) =>
-      force && endOffset >= 0 && names.has(topic)
-    ).map(({ topic, partition, endOffset: offset }) => ({ topic, partition, offset }));
+    const endOffsets = before.partitions.filter(({ topic, endOffset }) => endOffset >= 0 && names.has(topic))
+      .map(({ topic, partition, endOffset: offset }) => ({ topic, partition, offset }));
     await sendChange(this.#cluster, {
       name,
       action: "seal",
       topics,
       isFinal: chosen === null,
-      failoverOffsets,
+      ...force ? { failoverOffsets: endOffsets } : { endOffsets },
     });
     this.compared = comparedOf(before);
     const sealed = force ? before : await this.query({ sourceTimeoutMs: FORCED_SOURCE_TIMEOUT_MS });
@@ -149,7 +150,7 @@ export class Promotion {
         ? null
         : new Map(mirror.partitions.map((one) => [keyOf(one), one.endOffset]));
       if (reasons.length > 0) {
-        if (clock.monotonicMs() >= deadlineMs) throw notPromoted(mirror, reasons);
+        if (clock.monotonicMs() >= deadlineMs) throw notPromoted(mirror, reasons, WAIT_ADVICE);
         await this.onWaiting(reasons);
       }
       await timers.sleep(reasons.length > 0 ? POLL_MS : quietMs);
@@ -172,12 +173,16 @@ export class Promotion {
   }
 }
 
-function notPromoted(mirror: MirrorDescription, reasons: readonly string[]): OperationError {
+function notPromoted(
+  mirror: MirrorDescription,
+  reasons: readonly string[],
+  firstAdvice = "",
+): OperationError {
   const advice = promotedGaps(mirror).length > 0 ? "To leave out the promoted topics, name the others. " : "";
   return new OperationError(
     "conflict",
     `cannot promote mirror "${mirror.name}": ${firstOf(reasons, MAX_NAMED)}`,
-    `Nothing was changed. ${advice}To promote what has been copied, pass --force to the command, or force=true to the operation.`,
+    `Nothing was changed. ${firstAdvice}${advice}To promote what has been copied, pass --force to the command, or force=true to the operation.`,
   );
 }
 
@@ -221,5 +226,9 @@ export function lossesOf({ partitions }: MirrorDescription, later?: MirrorDescri
     return sourceEnd > endOffset ? `${offsetsText(endOffset, sourceEnd)} of the source may be missing` : null;
   });
   const aborted = "open transactions are aborted, although other partitions may have committed them";
-  return [...missing, ...partitionReasons(partitions, (one) => one.openTransactions > 0 ? aborted : null)];
+  return [
+    ...missing,
+    ...tombstoneTexts(partitions),
+    ...partitionReasons(partitions, (one) => one.openTransactions > 0 ? aborted : null),
+  ];
 }

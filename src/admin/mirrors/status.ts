@@ -16,6 +16,7 @@ import {
   promotedGaps,
   scopeTexts,
   startDifferences,
+  tombstoneTexts,
 } from "./completeness.ts";
 import { progressOf, UNKNOWN_PROGRESS } from "./progress.ts";
 import { mirrorName, noticeText, queryMirror, queryMirrors } from "./requests.ts";
@@ -176,6 +177,7 @@ export function statusOf(mirror: MirrorDescription): MirrorStatus {
     problems: [
       ...partitionReasons(mirror.partitions, ({ problem }) => problem),
       ...missedTexts(mirror.partitions),
+      ...tombstoneTexts(mirror.partitions),
       ...mirror.notices.map(noticeText),
       ...promotedGaps(mirror, "missing"),
     ],

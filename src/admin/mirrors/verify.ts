@@ -1,8 +1,8 @@
 /** The operation that compares a mirror with its source. */
 
 import { topicConfigValues } from "../../client/admin/configs.ts";
-import type { Cluster } from "../../client/cluster.ts";
-import { BrokerError } from "../../client/errors.ts";
+import { Cluster } from "../../client/cluster.ts";
+import { BrokerError, UnreachableError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { messageOf } from "../../core/errors.ts";
@@ -23,6 +23,8 @@ import {
 } from "./completeness.ts";
 import { comparePartition, COMPARISON_TIMEOUT_MS } from "./partition_comparison.ts";
 import { checkPermission, chosenTopics, mirrorName, queryMirror } from "./requests.ts";
+
+const PARTITIONS_AT_ONCE = 8;
 
 const verifiedPartition = struct({
   ...place,
@@ -86,47 +88,86 @@ export const verifyMirror = operation({
     partitions: list(verifiedPartition),
     warnings,
   }),
-  async run(cluster, { mirror: name, topics: given }) {
-    await queryMirror(cluster, name);
-    await checkPermission(cluster, name);
-    const query = { sourceTimeoutMs: COMPARISON_TIMEOUT_MS, synchronize: true, purpose: "verify" };
-    const synchronized = partOf(await queryMirror(cluster, name, query), given?.length ? given : null);
-    // The synchronization may have created topics, whose leaders have not reported them yet.
-    const mirror = await queryMirror(cluster, name, { sourceTimeoutMs: 10_000 });
-    const topics = chosenTopics(mirror, given);
-    // Each local partition gets its own result below.
-    const counts = new Map(topics.map((topic) => [topic.name, topic.partitionCount]));
-    const onlyAtSource = synchronized.promoted.filter(({ topic, partition }) =>
-      partition >= (counts.get(topic) ?? 0)
-    );
-    const missing = gapsOf({ ...synchronized, partitions: [], promoted: onlyAtSource });
-    const promoted = new Map(synchronized.promoted.map((one) => [keyOf(one), one]));
-    const policies = await topicConfigValues(cluster, topics.map((topic) => topic.name), "cleanup.policy");
-    const progress = new Map(mirror.partitions.map((one) => [keyOf(one), one]));
-    const partitions = [];
-    for (const { name: topic, partitionCount } of topics) {
-      cluster.expire(topic);
-      for (let partition = 0; partition < partitionCount; partition++) {
-        const key = keyOf({ topic, partition });
-        const known = {
-          progress: progress.get(key),
-          promoted: promoted.get(key),
-          policy: policies.get(topic),
-        };
-        partitions.push(await verifyPartition(cluster, { topic, partition }, known));
-      }
-    }
-    return {
-      isEqual: missing.length === 0 && partitions.every(({ result }) => result === "equal"),
-      compared: comparedOf(synchronized),
-      missing,
-      partitions,
-      ...warningsOf([
-        topics.length === 0 ? "the mirror has no topics" : undefined,
-        ...scopeTexts(synchronized),
-        ...remarksOf(synchronized),
-        ...startOffsetTexts(synchronized),
-      ]),
-    };
-  },
+  run: (cluster, input) => compareMirror(cluster, input),
 });
+
+/** Runs {@link verifyMirror}. `onProgress` gets the number of compared partitions, and that of all. */
+export async function compareMirror(
+  cluster: Cluster,
+  { mirror: name, topics: given }: {
+    readonly mirror: string;
+    readonly topics?: readonly string[] | undefined;
+  },
+  onProgress?: (done: number, total: number) => void,
+) {
+  await queryMirror(cluster, name);
+  await checkPermission(cluster, name);
+  const query = { sourceTimeoutMs: COMPARISON_TIMEOUT_MS, synchronize: true, purpose: "verify" };
+  const synchronized = partOf(await queryMirror(cluster, name, query), given?.length ? given : null);
+  // The synchronization may have created topics, whose leaders have not reported them yet.
+  const mirror = await queryMirror(cluster, name, { sourceTimeoutMs: 10_000 });
+  const topics = chosenTopics(mirror, given);
+  // Each local partition gets its own result below.
+  const counts = new Map(topics.map((topic) => [topic.name, topic.partitionCount]));
+  const onlyAtSource = synchronized.promoted.filter(({ topic, partition }) =>
+    partition >= (counts.get(topic) ?? 0)
+  );
+  const missing = gapsOf({ ...synchronized, partitions: [], promoted: onlyAtSource });
+  const promoted = new Map(synchronized.promoted.map((one) => [keyOf(one), one]));
+  const policies = await topicConfigValues(cluster, topics.map((topic) => topic.name), "cleanup.policy");
+  const progress = new Map(mirror.partitions.map((one) => [keyOf(one), one]));
+  const places = topics.flatMap(({ name: topic, partitionCount }) =>
+    Array.from({ length: partitionCount }, (_, partition) => ({ topic, partition }))
+  );
+  let done = 0;
+  onProgress?.(done, places.length);
+  const partitions = await mapConcurrently(cluster, places, async (client, place) => {
+    const key = keyOf(place);
+    const known = {
+      progress: progress.get(key),
+      promoted: promoted.get(key),
+      policy: policies.get(place.topic),
+    };
+    const result = await verifyPartition(client, place, known);
+    onProgress?.(++done, places.length);
+    return result;
+  });
+  return {
+    isEqual: missing.length === 0 && partitions.every(({ result }) => result === "equal"),
+    compared: comparedOf(synchronized),
+    missing,
+    partitions,
+    ...warningsOf([
+      topics.length === 0 ? "the mirror has no topics" : undefined,
+      ...scopeTexts(synchronized),
+      ...remarksOf(synchronized),
+      ...startOffsetTexts(synchronized),
+    ]),
+  };
+}
+
+/**
+ * Runs `task` for several partitions at once. Each worker has its own client, because a slow response delays all later
+ * ones on its connection.
+ */
+async function mapConcurrently<Result>(
+  cluster: Cluster,
+  places: readonly TopicPartition[],
+  task: (client: Cluster, place: TopicPartition) => Promise<Result>,
+): Promise<Result[]> {
+  const results = new Array<Result>(places.length);
+  const waiting = places.entries();
+  const bootstrap = [...cluster.options.bootstrap, ...cluster.brokers.values()];
+  await Promise.all(Array.from({ length: Math.min(PARTITIONS_AT_ONCE, places.length) }, async () => {
+    const client = new Cluster({ ...cluster.options, bootstrap });
+    try {
+      for (const [index, place] of waiting) {
+        if (cluster.isClosed) throw new UnreachableError("the client was closed");
+        results[index] = await task(client, place);
+      }
+    } finally {
+      client.close();
+    }
+  }));
+  return results;
+}

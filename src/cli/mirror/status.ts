@@ -3,14 +3,15 @@
 import { comparedText } from "../../admin/mirrors/completeness.ts";
 import { progressText } from "../../admin/mirrors/progress.ts";
 import { describeMirror, listMirrors, type MirrorStatus } from "../../admin/mirrors/status.ts";
-import { verifyMirror } from "../../admin/mirrors/verify.ts";
+import { compareMirror } from "../../admin/mirrors/verify.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { counted, firstOf } from "../../core/text/amounts.ts";
 import { defineCommand } from "../command.ts";
 import { complain, sayLine, sayOnTerminal, warn } from "../context.ts";
-import { readCluster } from "../shared/connection/connect.ts";
+import { readCluster, withCluster } from "../shared/connection/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { printJson, printResult } from "../shared/terminal/output.ts";
+import { showProgress } from "../shared/terminal/progress.ts";
 import { anyTopicNames } from "../shared/topic_names.ts";
 import { argument, message, optional, string } from "../shared/values/options.ts";
 
@@ -86,9 +87,14 @@ export const verifyCommand = defineCommand({
   ]],
   async run(options, context) {
     const input = { mirror: options.name, topics: options.topics };
-    const { partitions, compared, missing, warnings } = await readCluster(verifyMirror, input, {
-      options,
-      context,
+    const { partitions, compared, missing, warnings } = await withCluster(options, context, (cluster) => {
+      let text = "comparing topics, groups and schemas";
+      const progress = showProgress(context, () => text);
+      return compareMirror(
+        cluster,
+        input,
+        (done, total) => text = `compared ${done} of ${counted(total, "partition")}`,
+      ).finally(() => progress.stop());
     });
     await printResult(context, partitions, {
       TOPIC: (one) => one.topic,

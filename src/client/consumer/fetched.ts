@@ -136,12 +136,19 @@ export class FetchedRecords implements TopicPartition {
 
   /** Whether the fetched offsets have no gaps, and none of the records is transactional. */
   get isDense(): boolean {
-    let next = this.fromOffset;
-    return !this.isEmpty && this.#batches.every((batch) => {
-      const isNext = batch.baseOffset <= next && batch.recordsCount === batch.lastOffsetDelta + 1;
+    return !this.isEmpty && !this.hasGapsFrom(this.fromOffset) &&
+      !this.#batches.some((batch) => batch.isTransactional);
+  }
+
+  /** Whether compaction has removed records between `offset` and {@link nextOffset}, or from a batch in that range. */
+  hasGapsFrom(offset: number): boolean {
+    let next = offset;
+    for (const batch of this.#batches) {
+      if (batch.nextOffset <= offset) continue;
+      if (batch.baseOffset > next || batch.recordsCount !== batch.lastOffsetDelta + 1) return true;
       next = batch.nextOffset;
-      return isNext && !batch.isTransactional;
-    }) && next >= this.nextOffset;
+    }
+    return next < this.nextOffset;
   }
 
   /** The leader epoch of the last batch; -1 if there are no batches. */

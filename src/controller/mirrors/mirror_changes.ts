@@ -126,18 +126,23 @@ function advancePromotion(image: MetadataImage, mirror: MirrorImage, request: Al
     const state = action === "seal" ? "promoting" : "promoted";
     if (entry.state !== "promoted") records.push(mirrorRecord("topic", topic, { ...entry, state }));
   }
-  for (const { topic, partition, offset: failoverOffset } of request.failoverOffsets) {
+  const isForced = request.failoverOffsets.length > 0;
+  for (const { topic, partition, offset } of isForced ? request.failoverOffsets : request.endOffsets) {
     const entry = topics.get(topic);
     if (!listed.has(topic) || image.topics.byName.get(topic)!.partitions[partition] === undefined) {
       return invalid(
-        `invalid failover offset for ${topic}-${partition}; expected a partition of a listed topic`,
+        `invalid end offset for ${topic}-${partition}; expected a partition of a listed topic`,
       );
     }
     // The offsets of a repeated promotion would include the markers that the first one has appended.
     if (entry?.state !== "mirroring") continue;
     const before = mirroredPartition(image, entry.topicId, partition);
     records.push(
-      mirrorRecord("partition", partitionKey(entry.topicId, partition), { ...before, failoverOffset }),
+      mirrorRecord("partition", partitionKey(entry.topicId, partition), {
+        ...before,
+        endOffset: offset,
+        ...isForced && { failoverOffset: offset },
+      }),
     );
   }
   if (!isFinal) return records;

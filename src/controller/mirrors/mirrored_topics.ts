@@ -121,19 +121,23 @@ function configRecords(view: ClusterView, topic: SourceTopic, entry: MirroredTop
   ];
 }
 
-/** Records that a partition has stopped, or has missed records. Only its current leader may report that. */
+/** Records that a partition has stopped, or what it may have missed. Only its current leader may report that. */
 export function recordIncident(
   image: MetadataImage,
   report: UpdateMirrorRequest["partitions"][number],
 ): Decision {
-  const { topicId, partition, leaderEpoch, stopReason, missedFrom, missedTo } = report;
+  const { topicId, partition, leaderEpoch, stopReason, missedFrom, missedTo, lateTo, comparedTo } = report;
   if (image.topics.byId.get(topicId as Uuid)?.partitions[partition]?.leaderEpoch !== leaderEpoch) {
     return refuse(ErrorCode.FENCED_LEADER_EPOCH, "the partition has another leader");
   }
   const before = mirroredPartition(image, topicId, partition);
-  const after = stopReason === null
-    ? { ...before, missed: withRange(before.missed ?? [], { from: missedFrom, to: missedTo }) }
-    : { ...before, stopReason };
+  const after = {
+    ...before,
+    ...stopReason !== null && { stopReason },
+    ...missedTo >= 0 && { missed: withRange(before.missed ?? [], { from: missedFrom, to: missedTo }) },
+    ...lateTo > (before.lateTo ?? 0) && { lateTo },
+    ...comparedTo > (before.comparedTo ?? 0) && { comparedTo },
+  };
   return [mirrorRecord("partition", partitionKey(topicId, partition), after)];
 }
 

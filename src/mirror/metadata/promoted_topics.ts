@@ -2,34 +2,34 @@
  * Decides whether this cluster has all source records of the topics that a mirror no longer copies.
  *
  * A partition is complete if the source has no records in it, or if the source's high watermark has not moved past what
- * was mirrored. Only a forced promotion stores that offset. Otherwise the logs must show it: copying is in order, so a
- * record that both sides have proves that everything before it was mirrored. Without such evidence, the result is
- * "unknown".
+ * was mirrored. The promotion stores that offset.
  */
 
-import { compareLogs } from "../../admin/mirrors/comparison.ts";
-import { committedLog } from "../../admin/mirrors/partition_comparison.ts";
 import { offsetsText } from "../../admin/change.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import { RangeReader } from "../../client/consumer/range_reader.ts";
 import { GroupAdmin } from "../../client/group/group_admin.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { EARLIEST, LATEST, reachableOffsets } from "../../client/offsets.ts";
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
-import { runSteps } from "../../core/work/runner.ts";
 import { SharedRuns } from "../../core/work/shared_runs.ts";
-import { mirroredPartition, mirroredTopic, type Range, topicsOfMirror } from "../../metadata/mirrors.ts";
+import {
+  mayLackTombstones,
+  mirroredPartition,
+  mirroredTopic,
+  type Range,
+  topicsOfMirror,
+} from "../../metadata/mirrors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { type MirrorNotice, type PromotedPartition, withCause } from "../../protocol/own/mirrors.ts";
 import { isRecreated, type MirrorContext } from "../context.ts";
+import { LATE_COPY } from "../records/tombstone_watch.ts";
 import { noticeOf } from "./notices.ts";
 import { committedOrNone, matchingGroups } from "./offset_sync.ts";
-import { retentionOf } from "./start_offsets.ts";
 
 const AT_ONCE = 8;
-/** The factor by which the compared end of a log grows, until it has a record that both sides have. */
-const GROWTH = 32;
 const LATE_COMMIT =
   "its offsets at the source are ahead of those in this cluster, and are no longer copied; its consumers will read those records again here";
 
@@ -48,8 +48,6 @@ export class PromotedTopics {
   readonly #mirror: MirrorContext;
   readonly #local: Cluster;
   readonly #runs = new SharedRuns(async () => void (this.#report = await this.#compareAll()));
-  /** By the source's topic id and the partition: an offset up to which the logs have shown it to be mirrored. */
-  readonly #provenEnds = new Map<string, number>();
   #report: PromotedReport = { promoted: [], notices: [] };
 
   constructor(mirror: MirrorContext, local: Cluster) {
@@ -124,48 +122,33 @@ export class PromotedTopics {
     if (image.topics.byName.get(place.topic)!.partitions[place.partition] === undefined) {
       return onlyAtSource(range);
     }
-    const { startOffset, stopReason, failoverOffset } = mirroredPartition(
-      image,
-      entry.topicId,
-      place.partition,
-    );
+    const stored = mirroredPartition(image, entry.topicId, place.partition);
+    const { startOffset, stopReason, failoverOffset, endOffset = failoverOffset } = stored;
     if (stopReason !== undefined) {
       return missing(withCause("it had stopped before the promotion", stopReason));
     }
-    const key = `${sourceId}/${place.partition}`;
-    if (range.to <= (failoverOffset ?? this.#provenEnds.get(key) ?? startOffset)) return COMPLETE;
-    if (failoverOffset !== undefined) {
-      return onlyAtSource({ ...range, from: Math.max(range.from, failoverOffset) });
+    if (endOffset === undefined) {
+      if (range.to <= startOffset || await this.#hasLastBatch(source, place, range.to)) return COMPLETE;
+      return unknown(
+        "its promotion stored no end offset, and this cluster does not have the source's last batch",
+      );
     }
-    const verdict = await this.#compareEnds(source, place, {
-      ...range,
-      from: Math.max(range.from, startOffset),
-    });
-    if (verdict === COMPLETE && sourceId !== ZERO_UUID) this.#provenEnds.set(key, range.to);
-    return verdict;
+    if (range.to > endOffset) return onlyAtSource({ ...range, from: Math.max(range.from, endOffset) });
+    if (range.to < endOffset && sourceId === ZERO_UUID) {
+      return unknown("the source has become shorter, so it may have recreated the topic");
+    }
+    return mayLackTombstones(stored) ? unknown(LATE_COPY) : COMPLETE;
   }
 
-  async #compareEnds(cluster: Cluster, place: TopicPartition, { from, to }: Range): Promise<Verdict> {
-    const source = await committedLog(cluster, place);
-    const mirror = await committedLog(this.#local, place);
-    // No transaction was open at the promotion, so neither last stable offset is below the mirrored end.
-    const stableEnd = Math.min(source.endOffset, mirror.endOffset);
-    if (stableEnd < to) return onlyAtSource({ from: Math.max(from, stableEnd), to });
-    const work = { loop: this.#mirror.broker.platform, what: "comparing a promoted topic" };
-    const isCompacted = retentionOf(this.#mirror, place.topic).compacts;
-    for (let length = 1;; length *= GROWTH) {
-      const startOffset = Math.max(from, to - length);
-      const steps = compareLogs({ source: { ...source, startOffset }, mirror }, { isCompacted, work });
-      const { records, difference, mayBeCompacted } = await runSteps(steps, work);
-      if (difference !== null) {
-        return mayBeCompacted ? unknown(`${difference}, which compaction may explain`) : missing(difference);
-      }
-      if (records > 0) return COMPLETE;
-      if (startOffset < mirror.startOffset) {
-        return unknown("this cluster has deleted the offsets of the source's last records");
-      }
-      if (startOffset === from) return COMPLETE;
-    }
+  /** For the promotions of earlier releases. Copying is in order, so all before that batch was mirrored too. */
+  async #hasLastBatch(source: Cluster, place: TopicPartition, endOffset: number): Promise<boolean> {
+    const range = { from: endOffset - 1, maxBytes: 1, isolation: "read_uncommitted" } as const;
+    const [theirs, ours] = await Promise.all(
+      [source, this.#local].map(async (cluster) =>
+        (await new RangeReader(cluster, place, range).next())?.storedBatches[0]
+      ),
+    );
+    return theirs !== undefined && theirs.baseOffset === ours?.baseOffset && theirs.crc === ours.crc;
   }
 
   /** Reports the groups that have continued at the source. `ends` has the source's high watermarks. */

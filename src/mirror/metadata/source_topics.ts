@@ -35,6 +35,16 @@ const INHERITED_CONFIGS: ReadonlySet<string> = new Set([
   "compression.type",
 ]);
 
+/** Each with the configs that replace it (KIP-724, KIP-937). */
+const REMOVED_CONFIGS: ReadonlyMap<string, readonly string[]> = new Map([
+  ["message.format.version", []],
+  ["message.downconversion.enable", []],
+  ["message.timestamp.difference.max.ms", [
+    "message.timestamp.before.max.ms",
+    "message.timestamp.after.max.ms",
+  ]],
+]);
+
 const TOPICS_PER_REQUEST = 100;
 /** Replaces Redpanda's `delete.retention.ms=-1`, which means forever. The largest value would overflow timestamps. */
 const THOUSAND_YEARS_MS = String(1_000 * 365 * 86_400_000);
@@ -115,6 +125,18 @@ async function unlistedTopics(source: Cluster, names: readonly string[]): Promis
   });
 }
 
+/** Drops or translates the configs that Kafka 4 has removed. A mirror stores every batch in the current format. */
+function withCurrentNames<Config extends { readonly name: string; readonly configSource: number }>(
+  configs: readonly Config[],
+): Config[] {
+  const isSet = (name: string) =>
+    configs.some((one) => one.name === name && one.configSource === ConfigSource.topic);
+  return configs.flatMap((config) => {
+    const successors = REMOVED_CONFIGS.get(config.name);
+    return successors?.filter((name) => !isSet(name)).map((name) => ({ ...config, name })) ?? config;
+  });
+}
+
 /** Omits a topic whose configs cannot be read, because the local default retention could delete its records. */
 async function withConfigs(
   source: Cluster,
@@ -136,7 +158,7 @@ async function withConfigs(
       return [];
     }
     const configs: Record<string, string> = {};
-    for (const { name, value: given, configSource } of result.configs) {
+    for (const { name, value: given, configSource } of withCurrentNames(result.configs)) {
       const value = name === "delete.retention.ms" && given === "-1" ? THOUSAND_YEARS_MS : given;
       const differs = INHERITED_CONFIGS.has(name) && value !== defaults.get(name);
       if (value === null || !(configSource === ConfigSource.topic || differs) || LOCAL_CONFIG.test(name)) {

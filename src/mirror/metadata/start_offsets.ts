@@ -106,7 +106,7 @@ export class StartOffsetSync {
   }
 }
 
-export function retentionOf({ broker, image }: MirrorContext, topic: string) {
+function retentionOf({ broker, image }: MirrorContext, topic: string) {
   const configs = describeTopic(broker.config, topicConfigs(image, topic));
   const valueOf = (wanted: string) => configs.find(({ name }) => name === wanted)!.value!;
   return {

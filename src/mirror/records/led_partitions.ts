@@ -11,6 +11,7 @@ import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { LATEST, reachableOffsets } from "../../client/offsets.ts";
 import { NODE_GRACE_MS, WarningLimiter } from "../../core/warning_limiter.ts";
+import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import { SharedRuns } from "../../core/work/shared_runs.ts";
 import { topicsOfMirror } from "../../metadata/mirrors.ts";
 import type { Timer } from "../../platform/platform.ts";
@@ -25,6 +26,7 @@ import { RecordCopier } from "./record_copier.ts";
 
 const CHECK_INTERVAL_MS = 5_000;
 const PROBES_PER_CHECK = 10;
+const COMPARISONS_AT_ONCE = 8;
 const SEAL_RETRY_MS = 200;
 
 export class LedPartitions {
@@ -89,6 +91,21 @@ export class LedPartitions {
   /** Resolves when each partition has a current end offset of the source, or a reason why not. */
   checkSource(): Promise<void> {
     return this.#checks.run();
+  }
+
+  /**
+   * Compares the records of the partitions whose end offsets prove too little: those without a topic id at the source,
+   * and those that may have missed tombstones.
+   */
+  async compareRecords(local: Cluster): Promise<void> {
+    const runs = new LimitedRuns(COMPARISONS_AT_ONCE);
+    await Promise.all([...this.#partitions.values()].map((partition) =>
+      runs.run(async () => {
+        if (!this.#mirror.isRunning || !partition.isMirroring) return;
+        if (partition.log.lacksSourceId) await this.#copier.confirm(partition);
+        if (partition.tombstones.problem !== null) await partition.tombstones.compare(local);
+      })
+    ));
   }
 
   describe({ isCurrent = false } = {}): PartitionProgress[] {
@@ -178,6 +195,7 @@ export class LedPartitions {
         } else {
           partition.sourceProblem = null;
           partition.onSourceEnd(end, askedMs);
+          partition.tombstones.onSourceEnd(end, askedMs);
         }
       }
     } catch (error) {

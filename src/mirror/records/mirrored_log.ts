@@ -7,9 +7,13 @@
 
 import type { Partition } from "../../broker/replica/partition.ts";
 import { isUncleanMark } from "../../broker/replica/unclean_election.ts";
+import { BRIEF_RETRY_MS, RangeReader } from "../../client/consumer/range_reader.ts";
+import { BrokerError } from "../../client/errors.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import { followsTrims, mirroredPartition, mirrorsOf, PRODUCER_IDS } from "../../metadata/mirrors.ts";
 import { within } from "../../platform/time/within.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
 import { BatchView } from "../../records/batch.ts";
 import type { MirrorContext } from "../context.ts";
 import { type Abort, abortsOf, gapBatch, markerBatches, resetsOf } from "./local_batches.ts";
@@ -19,6 +23,10 @@ import { appendableRanges, firstDifference } from "./source_batches.ts";
 const FOLLOWER_WAIT_MS = 2_000;
 /** A partition waits for its followers after it has appended this many bytes. */
 const MAX_UNREPLICATED_BYTES = 4 * 1024 * 1024;
+
+type Incident = { stopReason: string } | { missedFrom: number; missedTo: number } | { lateTo: number } | {
+  comparedTo: number;
+};
 
 /** Thrown when the local log can no longer be continued from the source. */
 export class DivergenceError extends Error {}
@@ -91,6 +99,39 @@ export class MirroredLog {
     return bytes.length === 0 ? null : new BatchView(bytes);
   }
 
+  /** Without topic ids, only the records can show that the source's topic was deleted and recreated. */
+  get lacksSourceId(): boolean {
+    return this.replica.settings.mirror?.sourceTopicId === ZERO_UUID;
+  }
+
+  /**
+   * Throws {@link DivergenceError} if the source now has other records in the place of the last local batch. Otherwise,
+   * all that was fetched before this call belongs to the same topic.
+   */
+  async confirmLastBatch(): Promise<void> {
+    const last = await this.#readLastBatch();
+    if (last === null || last.recordsCount === 0) return;
+    const place = { topic: this.replica.topic, partition: this.replica.index };
+    const reader = new RangeReader(await this.#mirror.source("probes"), place, {
+      from: last.lastOffset,
+      maxBytes: 1,
+      isolation: "read_uncommitted",
+      emptyRetryMs: BRIEF_RETRY_MS,
+      errorRetryMs: BRIEF_RETRY_MS,
+    });
+    const piece = await reader.next().catch((error) => {
+      // Retention has deleted the batch, or the source is shorter, which the next fetch reports.
+      if (error instanceof BrokerError && error.code === ErrorCode.OFFSET_OUT_OF_RANGE) return null;
+      throw error;
+    });
+    const work = { loop: this.#mirror.broker.platform, what: "mirror" };
+    const offset = await runSteps(firstDifference(last, piece?.storedBatches ?? [], work), work);
+    if (offset === null) return;
+    throw new DivergenceError(
+      `the source has a different record at offset ${offset}, so its topic was recreated or has lost records`,
+    );
+  }
+
   /** Appends the batches that the source has from {@link position} on. Resolves with the number of appended bytes. */
   async copy(batches: readonly BatchView[]): Promise<number> {
     const { platform } = this.#mirror.broker;
@@ -104,7 +145,7 @@ export class MirroredLog {
             : `the source has a different record at offset ${offset}`,
         );
       }
-    }
+    } else if (this.lacksSourceId) await this.confirmLastBatch();
     if (this.#unreplicatedBytes >= MAX_UNREPLICATED_BYTES) await this.#untilReplicated();
     const delayMs = this.replica.producerDelayMs;
     if (delayMs > 0) await platform.timers.sleep(delayMs);
@@ -135,7 +176,7 @@ export class MirroredLog {
       );
     }
     const from = producers.firstUndecided?.currentTxnFirstOffset ?? this.endOffset;
-    if (!this.followsTrims) await this.#report({ missedFrom: from, missedTo: to });
+    if (!this.followsTrims) await this.report({ missedFrom: from, missedTo: to });
     this.#mustBeContinuous();
     this.#appendMarkers(aborts, "mirroring");
     if (to > this.endOffset) this.#append(gapBatch({ from: this.endOffset, to }, this.#nowMs), "mirroring");
@@ -147,7 +188,7 @@ export class MirroredLog {
 
   /** Stops the partition permanently, also for later leaders. */
   async stop(stopReason: string): Promise<void> {
-    await this.#report({ stopReason });
+    await this.report({ stopReason });
     const fields = { partition: this.replica.log.name, reason: stopReason };
     this.#mirror.logger.warn("a mirrored partition has stopped, and keeps its records", fields);
   }
@@ -181,7 +222,8 @@ export class MirroredLog {
     if (position >= this.endOffset) this.#uncompared = null;
   }
 
-  async #report(incident: { stopReason: string } | { missedFrom: number; missedTo: number }): Promise<void> {
+  /** Has the controller store a fact about this partition, for later leaders too. */
+  async report(incident: Incident): Promise<void> {
     const { leaderEpoch, replica: { topicId, index: partition } } = this;
     await this.#mirror.update({ partitions: [{ topicId, partition, leaderEpoch, ...incident }] });
   }

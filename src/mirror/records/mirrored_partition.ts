@@ -5,11 +5,13 @@ import { isWallClockTime } from "../../core/lag.ts";
 import { type PartitionProgress, withCause } from "../../protocol/own/mirrors.ts";
 import type { MirrorContext } from "../context.ts";
 import { MirroredLog } from "./mirrored_log.ts";
+import { TombstoneWatch } from "./tombstone_watch.ts";
 
 export class MirroredPartition {
   readonly topic: string;
   readonly partition: number;
   readonly log: MirroredLog;
+  readonly tombstones: TombstoneWatch;
   /** An "idle" partition is started at the next check of the source. A "busy" one has a task that must not overlap. */
   phase: "idle" | "busy" | "fetching" = "idle";
   /** The newest leader epoch of the source that was known when the last local batch was compared. */
@@ -32,6 +34,7 @@ export class MirroredPartition {
     this.topic = replica.topic;
     this.partition = replica.index;
     this.log = new MirroredLog(replica, mirror);
+    this.tombstones = new TombstoneWatch(this.log, mirror);
   }
 
   /** Whether the partition should get records from the source. */
@@ -99,7 +102,9 @@ export class MirroredPartition {
       isCaughtUp: isCurrent && this.phase === "fetching" && ends.every((end) => end === sourceEndOffset),
       openTransactions: replica.log.producers.ongoingTxns,
       problem: this.#problemIn(state),
-      missed: this.log.followsTrims ? [] : [...missed],
+      // An earlier release of the controller stores a report that it does not know as an empty range.
+      missed: this.log.followsTrims ? [] : missed.filter(({ from, to }) => from < to),
+      tombstoneProblem: this.tombstones.problem,
       firstOffset: startOffset,
     };
   }

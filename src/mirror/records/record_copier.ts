@@ -63,6 +63,16 @@ export class RecordCopier {
     return this.#runTask(partition, () => partition.log.stop(reason));
   }
 
+  /** Checks that the source still has a partition's last batch. If that cannot be read, the partition restarts. */
+  async confirm(partition: MirroredPartition): Promise<void> {
+    try {
+      await partition.log.confirmLastBatch();
+    } catch (error) {
+      // In the other phases, the partition is about to compare its last batch anyway.
+      if (partition.phase === "fetching") await this.#runTask(partition, () => Promise.reject(error));
+    }
+  }
+
   remove(partition: MirroredPartition): void {
     if (this.#fetching.get(keyOf(partition)) !== partition) return;
     this.#fetching.delete(keyOf(partition));
@@ -161,6 +171,7 @@ export class RecordCopier {
       return this.#events.onIdle(0);
     }
     try {
+      await partition.tombstones.beforeCopy(records);
       this.#events.onCopied(await partition.log.copy(records.storedBatches));
       partition.copyProblem = null;
       partition.onSourceEnd(records.highWatermark, this.#mirror.broker.platform.clock.wallMs());

@@ -85,6 +85,10 @@ export const alterMirror = api(
       failoverOffsets: array("0+", { topic: string("0+"), partition: int32("0+"), offset: int64("0+") }, {
         tag: 1,
       }),
+      /** For any other "seal": the offsets up to which the source was mirrored. */
+      endOffsets: array("0+", { topic: string("0+"), partition: int32("0+"), offset: int64("0+") }, {
+        tag: 2,
+      }),
     },
   }),
   message("AlterMirrorResponse", {
@@ -120,6 +124,10 @@ export const updateMirror = api(
         stopReason: optionalText,
         missedFrom: int64("0+", { default: -1 }),
         missedTo: int64("0+", { default: -1 }),
+        /** Below this offset, tombstones may have expired at the source before they were copied. */
+        lateTo: int64("0+", { default: -1, tag: 0 }),
+        /** Up to this offset, a comparison has found the same keys on both sides. */
+        comparedTo: int64("0+", { default: -1, tag: 1 }),
       }),
     },
   }),
@@ -192,6 +200,8 @@ export const describeMirrors = api(
           missed: array("0+", { from: int64("0+"), to: int64("0+") }),
           /** The offset at which the mirror has begun to copy. */
           firstOffset: int64("0+", { default: 0, tag: 0 }),
+          /** Why the partition may have keys that the source has deleted. */
+          tombstoneProblem: string("0+", { nullable: "0+", default: null, tag: 1 }),
         }),
         /** Patterns of the topics that follow the source's start offset. */
         followTrims: arrayOf(string, "0+", { tag: 0 }),

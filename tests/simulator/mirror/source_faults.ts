@@ -2,12 +2,14 @@
 
 import type { MirrorBroker } from "../../../src/broker/mirror_host.ts";
 import { ByteReader, ByteWriter, concatenate } from "../../../src/core/bytes/bytes.ts";
+import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
 import type { MirrorNode } from "../../../src/mirror/context.ts";
 import { MirrorService } from "../../../src/mirror/mirror_service.ts";
 import { type Connection, type Network, NetworkError } from "../../../src/platform/network/network.ts";
 import type { Timers } from "../../../src/platform/platform.ts";
 import { codecOf } from "../../../src/protocol/codec.ts";
 import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
+import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
 import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
 import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
 import type { Api, Decoded } from "../../../src/protocol/schema.ts";
@@ -25,6 +27,8 @@ export class SourceFaults {
   isCorrupt: (batch: Uint8Array) => boolean = () => false;
   /** A newer ApiVersions request resets the connection. */
   maxApiVersions = Infinity;
+  /** If false, Metadata responses have no topic ids, as before Kafka 2.8. */
+  hasTopicIds = true;
   /** Replaces the values of topic configs. */
   configs: Readonly<Record<string, string>> = {};
   readonly hits = { throttle: 0, empty: 0, corrupt: 0, reset: 0 };
@@ -101,6 +105,16 @@ export class SourceFaults {
         frame,
         { api: fetch, version },
         (response) => this.#changedFetch(response, timers),
+      );
+    }
+    if (key === metadata.key && !this.hasTopicIds) {
+      return await rewritten(
+        frame,
+        { api: metadata, version },
+        (response) => ({
+          ...response,
+          topics: response.topics.map((topic) => ({ ...topic, topicId: ZERO_UUID })),
+        }),
       );
     }
     if (key !== describeConfigs.key) return frame;

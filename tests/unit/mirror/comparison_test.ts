@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { type ComparedLog, compareLogs } from "../../../src/admin/mirrors/comparison.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
+import { Prng } from "../../../src/core/prng.ts";
 import { matchesWildcard } from "../../../src/core/text/wildcards.ts";
 import { runSteps } from "../../../src/core/work/runner.ts";
 import { BatchView } from "../../../src/records/batch.ts";
@@ -39,6 +40,8 @@ const CASES = [
   ["1:b=1 | 2:a=2", "0:a=1 1:b=1", true, null],
   ["2:b=1", "0:a=1 1:a | 2:b=1", true, null],
   ["2:b=1", "0:a=1 | 2:b=1", true, "only the mirror has the record at offset 0"],
+  ["0:a=1 | 1:a | 2:b=1", "0:a=1 | 2:b=1", true, "only the source has the tombstone at offset 1"],
+  ["1:a | 2:b=1", "0:a=1 | 2:b=1", true, "only the source has the tombstone at offset 1"],
 ] as const;
 
 Deno.test("comparing a mirror with its source tolerates lag and compaction, but reports changed records and missing tombstones", async () => {
@@ -47,6 +50,53 @@ Deno.test("comparing a mirror with its source tolerates lag and compaction, but 
     const steps = compareLogs({ source: logOf(source), mirror: logOf(mirror) }, { isCompacted, work });
     assert.equal((await runSteps(steps, work)).difference, expected, `${source} against ${mirror}`);
   }
+});
+
+interface ModelRecord {
+  readonly offset: number;
+  readonly key: number;
+  readonly isTombstone: boolean;
+}
+
+/** Compacts a log up to a random offset, and lets the tombstones below an earlier one expire. */
+function compacted(records: readonly ModelRecord[], random: Prng): ModelRecord[] {
+  const cleanedTo = random.below(records.length + 1);
+  const expiredTo = random.below(cleanedTo + 1);
+  return records.filter(({ offset, key, isTombstone }) =>
+    !(isTombstone && offset < expiredTo) &&
+    !records.slice(offset + 1, cleanedTo).some((later) => later.key === key)
+  );
+}
+
+function finalState(records: readonly ModelRecord[]): string {
+  const last = new Map(records.map((record) => [record.key, record]));
+  return [...last.values()].flatMap(({ offset, isTombstone }) => isTombstone ? [] : offset).sort().join();
+}
+
+Deno.test("two independently compacted logs differ exactly if the final state of a key does", async () => {
+  const work = { loop: testPlatform(), what: "test" };
+  const outcomes = new Set<boolean>();
+  for (let seed = 1; seed <= 3_000; seed++) {
+    const random = new Prng(seed);
+    const history = Array.from(
+      { length: 12 },
+      (_, offset) => ({ offset, key: random.below(4), isTombstone: random.below(3) === 0 }),
+    );
+    const sides = [0, 1].map(() => compacted(history, random).filter(() => random.below(12) > 0));
+    const [source, mirror] = sides.map((records) =>
+      records.map(({ offset, key, isTombstone }) =>
+        `${offset}:${key}${isTombstone ? "" : "=v"} ${random.below(2) === 0 ? "| " : ""}`
+      ).join("") + "12:end=v"
+    );
+    const steps = compareLogs({ source: logOf(source!), mirror: logOf(mirror!) }, {
+      isCompacted: true,
+      work,
+    });
+    const isEqual = (await runSteps(steps, work)).difference === null;
+    assert.equal(isEqual, finalState(sides[0]!) === finalState(sides[1]!), `${source} against ${mirror}`);
+    outcomes.add(isEqual);
+  }
+  assert.equal(outcomes.size, 2);
 });
 
 Deno.test("a wildcard pattern matches what the equivalent regular expression does", () => {
