@@ -64,7 +64,8 @@ export async function openTransactions(
   );
   const found = described.flatMap((one): OpenTransaction[] => {
     if (one === null || !isOpen(one)) return [];
-    const { transactionalId, producerId, startMs, timeoutMs } = one;
+    const { transactionalId, startMs, timeoutMs } = one;
+    const producerId = Number(one.producerId);
     return [{
       transactionalId,
       producerId,
@@ -82,7 +83,7 @@ export async function openTransactions(
   // Before a transaction is reported as hanging, asks the coordinators whether they know it. An old timestamp alone
   // proves nothing, because a producer can put any timestamp on its records.
   const known = silent.length === 0 ? [] : await listTransactions(cluster, { openForMs: -1 });
-  const knownIds = new Set(known.map(({ producerId }) => producerId));
+  const knownIds = new Set(known.map(({ producerId }) => Number(producerId)));
   const unclaimed = silent.filter(({ producerId }) => !knownIds.has(producerId));
   const isUnknown = unclaimed.length > 0 &&
     (await offlineCoordinators(cluster, TRANSACTIONS_TOPIC)).length > 0;

@@ -3,6 +3,7 @@
 import { DecodeError } from "../core/errors.ts";
 import { type Address, NetworkError } from "../platform/network/network.ts";
 import { ErrorCode, errorInfo } from "../protocol/error_codes.ts";
+import { serverWith } from "./api_releases.ts";
 import { meaningOf } from "./refusals.ts";
 
 /** Thrown when a required broker, or every broker, is unreachable. The command line exits with code 3 for it. */
@@ -68,8 +69,10 @@ export function mustSucceed(
 
 /** Thrown when the two sides have no version of an API in common. A retry does not help. */
 export class NotServedError extends NetworkError {
-  constructor(api: string, { host, port }: Address) {
-    super("io", `${api} at ${host}:${port}: the server does not support this API`);
+  constructor(api: { readonly key: number; readonly name: string }, { host, port }: Address) {
+    const server = serverWith(api);
+    const need = server === undefined ? "" : `, which needs ${server}`;
+    super("io", `${api.name} at ${host}:${port}: the server does not support this API${need}`);
   }
 }
 

@@ -24,6 +24,9 @@ const meanings: Readonly<Partial<Record<number, string>>> = {
   [ErrorCode.CLUSTER_AUTHORIZATION_FAILED]: `${NOT_ALLOWED} for the cluster`,
   [ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED]: `${NOT_ALLOWED} for the transactional id`,
   [ErrorCode.NOT_CONTROLLER]: "there is no active controller",
+  [ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT]:
+    "the topic's message.format.version is too old: timestamps need the format of Kafka 0.10, and idempotence and " +
+    "transactions that of Kafka 0.11",
   [ErrorCode.POLICY_VIOLATION]: "the topic or cluster configs do not allow the request",
   [ErrorCode.INVALID_PRODUCER_EPOCH]:
     "the transaction has timed out or was aborted, or another producer has taken over the transactional id",

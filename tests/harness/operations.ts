@@ -275,7 +275,7 @@ async function programs(ask: Operator): Promise<void> {
 
 /** Neither cluster has a source; the tests in integration/mirror use these operations with one. */
 async function mirrors(ask: Operator): Promise<void> {
-  assert.deepEqual(await ask.done("GET", "/mirrors"), { mirrors: [] });
+  assert.deepEqual((await ask.done("GET", "/mirrors")).mirrors, []);
   await ask.refused(422, "POST", "/mirrors", { mirror: "none", source: "127.0.0.1:1", topics: ["a|b"] });
   await ask.refused(404, "GET", "/mirrors/none");
   await ask.refused(404, "GET", "/mirrors/none/verify");

@@ -1,13 +1,24 @@
 /** The operations on the feature levels of a cluster (KIP-584). */
 
 import * as client from "../../client/admin/features.ts";
+import type { Cluster } from "../../client/cluster.ts";
 import { UsageError } from "../../core/errors.ts";
 import { KRAFT_VERSION } from "../../metadata/features.ts";
 import { ClusterPermission } from "../../security/acl/permissions.ts";
 import type { Change } from "../change.ts";
+import { OperationError } from "../errors.ts";
 import { changeOperation, operation } from "../operation.ts";
 import { batch } from "../plan.ts";
 import { boolean, integer, list, optional, string, struct, withDefault } from "../schema.ts";
+
+async function featuresOf(cluster: Cluster): Promise<client.Feature[]> {
+  const features = await client.describeFeatures(cluster);
+  if (features.length > 0) return features;
+  throw new OperationError(
+    "missing",
+    "this cluster has no feature levels, which need Kafka 3.3 or later in KRaft mode",
+  );
+}
 
 export const describeFeatures = operation({
   name: "describeFeatures",
@@ -22,7 +33,7 @@ export const describeFeatures = operation({
     level: integer({ description: "0 while the feature is off." }),
     supportedLevel: integer({ description: "The highest level that all running brokers support." }),
   })),
-  run: (cluster) => client.describeFeatures(cluster),
+  run: featuresOf,
 });
 
 export const upgradeFeatures = changeOperation({
@@ -42,7 +53,7 @@ export const upgradeFeatures = changeOperation({
   output: list(struct({ name: string(), from: integer(), to: integer() })),
   isDryRun: ({ dryRun }) => dryRun,
   async plan(cluster, { levels }) {
-    const features = await client.describeFeatures(cluster);
+    const features = await featuresOf(cluster);
     const wanted = levels ??
       features.filter((one) => one.name !== KRAFT_VERSION && one.supportedLevel > one.level).map((
         { name },

@@ -88,6 +88,9 @@ export const clusterStatus = operation({
       ...quorumFields,
       replicas: list(quorumReplica),
     })),
+    hasController: boolean({
+      description: "Whether a controller responds. With ZooKeeper, `quorum` is always null.",
+    }),
     brokers: list(broker),
     totals: struct({
       topics: integer(),
@@ -108,7 +111,7 @@ export const clusterStatus = operation({
   },
 });
 
-function statusOf({ clusterId, quorum, brokers, totals, reassignments }: ClusterOverview) {
+function statusOf({ clusterId, quorum, hasController, brokers, totals, reassignments }: ClusterOverview) {
   return {
     clusterId,
     quorum: quorum === null ? null : {
@@ -119,6 +122,7 @@ function statusOf({ clusterId, quorum, brokers, totals, reassignments }: Cluster
         lastCaughtUpMs: one.lastCaughtUpMs < 0 ? null : one.lastCaughtUpMs,
       })),
     },
+    hasController,
     brokers,
     totals,
     reassignments: reassignments?.map(reassignmentOf) ?? null,

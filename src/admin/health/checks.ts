@@ -60,9 +60,12 @@ function ofTopics(dirs: readonly LogDirDescription[], topics: readonly TopicMeta
   }));
 }
 
-function controllers({ quorum }: ClusterOverview): Finding[] {
+function controllers({ quorum, hasController }: ClusterOverview): Finding[] {
   const check = "controllers";
   if (quorum === null) {
+    if (hasController) {
+      return [{ status: "ok", check, detail: "the controller responds; the cluster has no KRaft quorum" }];
+    }
     const detail = "no leader responds; a majority of the controllers must be running for any change";
     return [{ status: "wrong", check, detail }];
   }
@@ -95,7 +98,7 @@ function controllers({ quorum }: ClusterOverview): Finding[] {
   ];
 }
 
-function partitions({ totals, quorum }: ClusterOverview): Finding {
+function partitions({ totals, hasController }: ClusterOverview): Finding {
   const check = "partitions";
   const troubles = [
     [totals.offline, "without a leader"],
@@ -106,7 +109,7 @@ function partitions({ totals, quorum }: ClusterOverview): Finding {
   if (found.length > 0) {
     return { status: "wrong", check, detail: `of ${totals.partitions}, there are ${found.join(", ")}` };
   }
-  return quorum === null
+  return !hasController
     ? { status: "note", check, detail: "replica state is unknown without an active controller" }
     : { status: "ok", check, detail: `all ${totals.partitions} have a leader and all their replicas` };
 }

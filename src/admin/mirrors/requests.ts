@@ -71,7 +71,11 @@ export async function queryMirrors(cluster: Cluster, query: Query = {}) {
   if (responses.length === 0 && failures.length > 0) throw failures[0];
   const views = Map.groupBy(responses.flatMap(({ mirrors }) => mirrors), ({ name }) => name);
   const names = (responses.at(-1)?.mirrors ?? []).map(({ name }) => name).sort(compareTexts);
-  return { mirrors: names.map((name) => merged(views.get(name)!, query)), unsupported };
+  return {
+    mirrors: names.map((name) => merged(views.get(name)!, query)),
+    unsupported,
+    isSupported: responses.length > 0 || unsupported.length === 0,
+  };
 }
 
 /** `views` come from different brokers, the one with the newest metadata last. */
@@ -135,13 +139,22 @@ function unreported(place: Pick<PartitionProgress, "topic" | "partition">): Part
   };
 }
 
+export function mirrorsUnsupported(): OperationError {
+  return new OperationError(
+    "missing",
+    "this cluster cannot have mirrors: its brokers are Apache Kafka or an older Sluice",
+    "Connect to the Sluice cluster that receives the records.",
+  );
+}
+
 /** Like {@link queryMirrors} for one mirror, which must exist. */
 export async function queryMirror(
   cluster: Cluster,
   name: string,
   query: Query = {},
 ): Promise<MirrorDescription> {
-  const { mirrors: [mirror] } = await queryMirrors(cluster, { ...query, name });
+  const { mirrors: [mirror], isSupported } = await queryMirrors(cluster, { ...query, name });
+  if (!isSupported) throw mirrorsUnsupported();
   if (mirror === undefined) throw new OperationError("missing", `there is no mirror "${name}"`);
   return mirror;
 }

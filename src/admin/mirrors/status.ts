@@ -194,8 +194,14 @@ export const listMirrors = operation({
   needs: [ClusterPermission.DESCRIBE],
   waitsFor: "controller",
   input: {},
-  output: struct({ mirrors: list(mirrorStatus) }),
-  run: async (cluster) => ({ mirrors: (await queryMirrors(cluster, STATUS_QUERY)).mirrors.map(statusOf) }),
+  output: struct({
+    mirrors: list(mirrorStatus),
+    isSupported: boolean({ description: "False if the brokers are Apache Kafka or an older Sluice." }),
+  }),
+  async run(cluster) {
+    const { mirrors, isSupported } = await queryMirrors(cluster, STATUS_QUERY);
+    return { mirrors: mirrors.map(statusOf), isSupported };
+  },
 });
 
 export const describeMirror = operation({

@@ -60,7 +60,7 @@ async function showOnce(
     if (options.watch !== undefined) await steer(context.process.stdout, CLEAR);
     await printOverview(overview, context);
   }
-  return overview.quorum === null ? ExitCode.FAILED : ExitCode.DONE;
+  return overview.hasController ? ExitCode.DONE : ExitCode.FAILED;
 }
 
 /** Replaces missing fetch and catch-up times with -1, as `sluice cluster quorum` prints them. */

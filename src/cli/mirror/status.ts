@@ -2,6 +2,7 @@
 
 import { comparedText } from "../../admin/mirrors/completeness.ts";
 import { progressText } from "../../admin/mirrors/progress.ts";
+import { mirrorsUnsupported } from "../../admin/mirrors/requests.ts";
 import { describeMirror, listMirrors, type MirrorStatus } from "../../admin/mirrors/status.ts";
 import { compareMirror } from "../../admin/mirrors/verify.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
@@ -55,9 +56,13 @@ export const statusCommand = defineCommand({
     "With partitions",
   ]],
   async run(options, context) {
-    const mirrors = options.name === undefined
-      ? (await readCluster(listMirrors, {}, { options, context })).mirrors
-      : [await readCluster(describeMirror, { mirror: options.name }, { options, context })];
+    const { mirrors, isSupported } = options.name === undefined
+      ? await readCluster(listMirrors, {}, { options, context })
+      : {
+        mirrors: [await readCluster(describeMirror, { mirror: options.name }, { options, context })],
+        isSupported: true,
+      };
+    if (!isSupported) throw mirrorsUnsupported();
     if (context.isJson) return await printJson(context, mirrors);
     if (mirrors.length === 0) return await sayOnTerminal(context, "This cluster has no mirrors.");
     await printResult(context, mirrors.flatMap(rowsOf), {

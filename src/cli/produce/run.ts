@@ -159,7 +159,7 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
       batchBytes: batchBytesFor(configs),
       maxRequestBytes: Math.max(maxRecordBytes, MAX_RECORD_BYTES),
     };
-    return await sendLines(sending, sizes, {
+    const isInterrupted = await sendLines(sending, sizes, {
       lines,
       maxLineBytes,
       make: recordMaker(options, schemas, warningCounts),
@@ -170,12 +170,24 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
       placing,
       interrupts,
     });
+    if (sending.tally.failed > 0) sending.tally.reasons.push(...oldFormatAdvice(configs));
+    return isInterrupted;
   } finally {
     interrupts.release();
     writer?.close();
     for (const note of placing?.notes ?? []) await sayLine(context, note);
     await printWarnings(warningCounts, context);
   }
+}
+
+/** Kafka reports most of these refusals only as an unknown server error. */
+function oldFormatAdvice(configs: ReadonlyMap<string, string | null>): string[] {
+  const format = configs.get("message.format.version") ?? "";
+  if (!/^0\.(8|9|10)\b/.test(format)) return [];
+  return [
+    `the topic has message.format.version=${format}; headers, zstd, transactions and idempotence need the format ` +
+    "of Kafka 0.11 or later. --acks 1 turns idempotence off",
+  ];
 }
 
 /** Larger batches save CPU time, but the topic must accept them: with --acks 0, a refusal goes unnoticed. */

@@ -5,6 +5,8 @@ import type { Cluster } from "../../client/cluster.ts";
 import type { StartingPoint } from "../../client/consumer/positions.ts";
 import { RangeReader } from "../../client/consumer/range_reader.ts";
 import { sum } from "../../core/collections/lists.ts";
+import type { BatchView } from "../../records/batch.ts";
+import { RecordCursor } from "../../records/record.ts";
 import { defineCommand } from "../command.ts";
 import { withCluster } from "../shared/connection/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
@@ -70,13 +72,22 @@ async function countBatches(cluster: Cluster, points: readonly StartingPoint[]) 
   for (const point of points) {
     const range = { from: point.offset, to: point.endOffset, maxBytes: FETCH_BYTES };
     for await (const piece of new RangeReader(cluster, point, { ...range, isolation: "read_uncommitted" })) {
-      for (const { recordsCount, sizeBytes } of piece.batches) {
-        records += recordsCount;
+      for (const batch of piece.batches) {
+        const { sizeBytes } = batch;
+        records += recordCountOf(batch);
         sizes.set(sizeBytes, (sizes.get(sizeBytes) ?? 0) + 1);
       }
     }
   }
   return { records, sizes: [...sizes].sort(([a], [b]) => a - b) };
+}
+
+/** A compressed message from before Kafka 0.11 does not state how many records it has. */
+function recordCountOf(batch: BatchView): number {
+  if (!batch.isWrapper) return batch.recordsCount;
+  let count = 0;
+  for (const cursor = new RecordCursor(batch); cursor.next();) count++;
+  return count;
 }
 
 function summaryOf({ records, sizes }: Awaited<ReturnType<typeof countBatches>>, seconds: number) {

@@ -5,7 +5,8 @@ import { describeConfigs as describeConfigsApi } from "../../protocol/messages/3
 import { incrementalAlterConfigs as alterConfigsApi } from "../../protocol/messages/44_incremental_alter_configs.ts";
 import { listConfigResources } from "../../protocol/messages/74_list_config_resources.ts";
 import type { Cluster } from "../cluster.ts";
-import { isConnectionError, mustSucceed, NotServedError } from "../errors.ts";
+import { BrokerError, isConnectionError, mustSucceed, NotServedError } from "../errors.ts";
+import { featureLevel } from "../features.ts";
 import { callController, type Outcome } from "./call.ts";
 
 /** The types of resources with configs, with Kafka's numbers. */
@@ -82,6 +83,7 @@ export async function describeConfigs(
     ? await cluster.sendToAny(describeConfigsApi, request)
     : await cluster.send(askedId, describeConfigsApi, request);
   const result = response.results[0] ?? { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, configs: [] };
+  await mustSupportConfigs(cluster, type, result);
   mustSucceed(`cannot describe the configs of ${resourceText({ type, name })}`, result);
   return result.configs.map((one): ConfigEntry => ({
     name: one.name,
@@ -239,5 +241,17 @@ export async function alterConfigs(
     ? await cluster.send(Number(name), alterConfigsApi, request)
     : await callController(cluster, alterConfigsApi, request);
   const { errorCode = ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage = null } = response.responses[0] ?? {};
+  await mustSupportConfigs(cluster, type, { errorCode });
   return { name, errorCode, errorMessage };
+}
+
+/** Explains a refusal by a Kafka that has no group configs. Such a broker only reports an invalid request. */
+async function mustSupportConfigs(
+  cluster: Cluster,
+  type: number,
+  { errorCode }: { readonly errorCode: number },
+): Promise<void> {
+  if (type !== ResourceType.GROUP || errorCode !== ErrorCode.INVALID_REQUEST) return;
+  if (await featureLevel(cluster, "group.version") > 0) return;
+  throw new BrokerError("cannot use group configs", errorCode, "they need Kafka 4.0 or later");
 }

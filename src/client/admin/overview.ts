@@ -3,7 +3,7 @@
 import { runSteps } from "../../core/work/runner.ts";
 import { within } from "../../platform/time/within.ts";
 import type { Cluster, TopicMetadata } from "../cluster.ts";
-import { BrokerError, UnreachableError } from "../errors.ts";
+import { BrokerError, NotServedError, UnreachableError } from "../errors.ts";
 import {
   type BrokerDescription,
   buildOf,
@@ -67,8 +67,10 @@ export interface Totals {
 
 export interface ClusterOverview {
   readonly clusterId: string;
-  /** Null when the quorum has no leader, or its leader does not respond. */
+  /** Null when the quorum has no leader, its leader does not respond, or the cluster has no quorum. */
   readonly quorum: QuorumDescription | null;
+  /** Whether a controller responds, also in a cluster with ZooKeeper. */
+  readonly hasController: boolean;
   readonly brokers: readonly BrokerOverview[];
   readonly totals: Totals;
   /** The running reassignments; null if the controller did not respond. */
@@ -104,7 +106,10 @@ export async function describeOverview(cluster: Cluster): Promise<ClusterOvervie
   await timers.yield();
   // The controller requests come last, so that a missing controller does not delay the other requests.
   const [quorum, moves] = await Promise.all([
-    unlessRefused(cluster, describeQuorum(cluster.forSlowRequests)),
+    unlessRefused(cluster, describeQuorum(cluster.forSlowRequests)).catch((error) => {
+      if (error instanceof NotServedError) return "absent" as const;
+      throw error;
+    }),
     unlessRefused(cluster, listReassignments(cluster.forSlowRequests)),
   ]);
   const sizes = replicasByBroker(dirs);
@@ -118,7 +123,9 @@ export async function describeOverview(cluster: Cluster): Promise<ClusterOvervie
   });
   return {
     clusterId: description.clusterId,
-    quorum,
+    quorum: quorum === "absent" ? null : quorum,
+    // With ZooKeeper, only the controller lists reassignments.
+    hasController: quorum === "absent" ? moves !== null : quorum !== null,
     brokers: description.brokers.map((one, index) => ({
       ...one,
       build: builds[index] ?? null,

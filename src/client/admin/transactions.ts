@@ -17,7 +17,7 @@ import { askUntilServed } from "./call.ts";
 export interface TransactionListing {
   readonly transactionalId: string;
   readonly state: string;
-  readonly producerId: number;
+  readonly producerId: Long;
   /** The id of the broker that coordinates this transactional id. */
   readonly coordinator: number;
 }
@@ -61,27 +61,44 @@ export async function listTransactions(
   options: { readonly states?: readonly string[]; readonly openForMs?: number | undefined } = {},
 ): Promise<TransactionListing[]> {
   const { states = [], openForMs } = options;
+  const minAgeMs = openForMs ?? -1;
   const stateFilters = states.length === 0 && openForMs !== undefined ? [...OPEN] : [...states];
   await cluster.refresh([]);
   const found = await Promise.all(
     [...cluster.brokers.keys()].map((coordinator) =>
       askUntilServed(cluster, async () => {
+        const filtersHere = minAgeMs >= 0 &&
+          (await cluster.connectionTo(coordinator)).versionsOf(listTransactionsApi)?.max === 0;
         const response = await cluster.send(coordinator, listTransactionsApi, {
           stateFilters,
           producerIdFilters: [],
-          durationFilter: openForMs ?? -1,
+          durationFilter: filtersHere ? -1 : minAgeMs,
         });
         mustSucceed(`cannot list the transactions of broker ${coordinator}`, response);
-        return response.transactionStates.map(({ transactionalId, producerId, transactionState }) => ({
+        const listed = response.transactionStates.map((
+          { transactionalId, producerId, transactionState },
+        ) => ({
           transactionalId,
           state: transactionState,
           producerId,
           coordinator,
         }));
+        return filtersHere ? await olderThan(cluster, listed, minAgeMs) : listed;
       })
     ),
   );
   return found.flat().sort((a, b) => a.transactionalId < b.transactionalId ? -1 : 1);
+}
+
+/** Filters transactions by their age, which brokers before Kafka 3.8 cannot do (KIP-994). */
+async function olderThan(
+  cluster: Cluster,
+  listed: readonly TransactionListing[],
+  ageMs: number,
+): Promise<TransactionListing[]> {
+  const described = await Promise.all(listed.map((one) => describeTransaction(cluster, one.transactionalId)));
+  const beforeMs = cluster.brokerWallMs() - ageMs;
+  return listed.filter((_, index) => (described[index]?.startMs ?? Infinity) < beforeMs);
 }
 
 /** Describes a transactional id. Returns null if it is unknown, and throws {@link BrokerError} for other errors. */

@@ -245,7 +245,7 @@ export class ClientConnection {
     options: SendOptions = {},
   ): Promise<Decoded<A["response"]>> {
     const known = this.versionsOf(api);
-    if (known === undefined) return Promise.reject(new NotServedError(api.name, this.address));
+    if (known === undefined) return Promise.reject(new NotServedError(api, this.address));
     const version = Math.min(options.version ?? known.max, known.max);
     return this.#sendAuthorized === null
       ? this.#sendWhenAuthenticated(api, version, request, options)
@@ -371,7 +371,7 @@ export class ClientConnection {
   async #logIn(login: ClientLogin, timeoutMs = this.#options.requestTimeoutMs): Promise<void> {
     const sessionMs = await logIn(login, (api, request) => {
       const known = this.versionsOf(api);
-      if (known === undefined) return Promise.reject(new NotServedError(api.name, this.address));
+      if (known === undefined) return Promise.reject(new NotServedError(api, this.address));
       return this.#send(api, known.max, request, { timeoutMs });
     }, this.address);
     if (sessionMs <= 0 || this.closed) return;

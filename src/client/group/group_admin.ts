@@ -130,13 +130,18 @@ export async function listGroups(
     .sort((a, b) => a.groupId < b.groupId ? -1 : 1);
 }
 
+/** Older Kafka brokers match a state only in exactly this spelling. */
+const CLASSIC_STATES = ["PreparingRebalance", "CompletingRebalance", "Stable", "Dead", "Empty"];
+
 async function listAt(
   cluster: Cluster,
   brokerId: number,
   states: readonly string[],
 ): Promise<GroupListing[]> {
   const response = await cluster.send(brokerId, listGroupsApi, {
-    statesFilter: [...states],
+    statesFilter: states.map((state) =>
+      CLASSIC_STATES.find((one) => one.toLowerCase() === state.toLowerCase()) ?? state
+    ),
     typesFilter: [],
   });
   mustSucceed(`cannot list the groups of broker ${brokerId}`, response);

@@ -11,6 +11,7 @@ import {
   int16,
   int32,
   int64,
+  long,
   message,
   string,
 } from "../schema.ts";
@@ -34,7 +35,7 @@ export const describeTransactionsResponse = message("DescribeTransactionsRespons
       transactionState: string("0+"),
       transactionTimeoutMs: int32("0+"),
       transactionStartTimeMs: int64("0+"),
-      producerId: int64("0+"),
+      producerId: long("0+"),
       producerEpoch: int16("0+"),
       topics: array("0+", {
         topic: string("0+"),

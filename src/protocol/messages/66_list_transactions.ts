@@ -11,6 +11,7 @@ import {
   int16,
   int32,
   int64,
+  long,
   message,
   string,
 } from "../schema.ts";
@@ -35,7 +36,7 @@ export const listTransactionsResponse = message("ListTransactionsResponse", {
     unknownStateFilters: arrayOf(string, "0+"),
     transactionStates: array("0+", {
       transactionalId: string("0+"),
-      producerId: int64("0+"),
+      producerId: long("0+"),
       transactionState: string("0+"),
     }),
   },

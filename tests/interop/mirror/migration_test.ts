@@ -11,6 +11,7 @@ import { commandsFor, CONFIGS } from "../../harness/mirror_commands.ts";
 import { startNode } from "../../harness/node.ts";
 import { DEBIAN_LIBRDKAFKA, KFAKE } from "../../harness/requirements.ts";
 import { requires } from "../../harness/requires.ts";
+import { OLD_RELEASES, startOldKafka, WITHOUT_TOPIC_IDS } from "../old_kafka/peer.ts";
 import { KAFKA_TOOLS } from "../tools/requirement.ts";
 
 const PATIENCE_MS = 120_000;
@@ -22,7 +23,12 @@ async function runApplication(address: Address): Promise<void> {
   assert(success, new TextDecoder().decode(stderr));
 }
 
-async function migrateFrom(address: Address): Promise<void> {
+/** Reads the ids as text, because JSON.parse would round those above 2^53. */
+const producerIdsIn = (json: string) =>
+  Array.from(json.matchAll(/"producerId": "?(\d+)/g), ([, id]) => id!).sort();
+
+/** Resolves with the ids of the two transactional producers, as the copied batches have them. */
+async function migrateFrom(address: Address): Promise<string[]> {
   const atSource = commandsFor({ address }).done;
   await eventually(async () => void await atSource("topic list"), PATIENCE_MS);
   await atSource("topic create orders payments -p 1 -c retention.ms=-1");
@@ -59,6 +65,7 @@ async function migrateFrom(address: Address): Promise<void> {
     await atSource("consume payments --from start --exit"),
   );
   assert.match(await done("topic describe orders --all-configs"), /\tretention\.ms\t-1\t/);
+  return producerIdsIn(await done("topic producers payments -o json"));
 }
 
 requires(DEBIAN_LIBRDKAFKA, KAFKA_TOOLS).test(
@@ -77,7 +84,13 @@ requires(DEBIAN_LIBRDKAFKA, KFAKE).test(
     const output = kfake.stdout.getReader();
     try {
       const addresses = new TextDecoder().decode((await output.read()).value).trim();
-      await migrateFrom(parseAddresses(addresses)[0]!);
+      const address = parseAddresses(addresses)[0]!;
+      const written = await migrateFrom(address);
+      assert.equal(written.length, 2);
+      assert.deepEqual(
+        producerIdsIn(await commandsFor({ address }).done("transaction list -o json")),
+        written,
+      );
     } finally {
       await kfake.stdin.close();
       await output.cancel();
@@ -85,3 +98,64 @@ requires(DEBIAN_LIBRDKAFKA, KFAKE).test(
     }
   },
 );
+
+async function migrateOldFormats(address: Address): Promise<void> {
+  const atSource = commandsFor({ address }).done;
+  const topics = ["format-0.9.0", "format-0.10.2"];
+  for (const topic of topics) {
+    await atSource(
+      `topic create ${topic} -c message.format.version=${
+        topic.split("-")[1]
+      } -c message.timestamp.difference.max.ms=86400000`,
+    );
+  }
+  await using target = await startNode({ ...CONFIGS, "mirror.sync.interval.ms": 2_000 });
+  const { run, done } = commandsFor(target);
+  await atSource("produce replaced", "old\n");
+  await done(`mirror create m --source ${bootstrapOf(address)} --topics format-*,replaced`);
+  for (const topic of topics) {
+    for (const codec of ["none", "gzip", "snappy", "lz4"]) {
+      await atSource(`produce ${topic} --acks 1 -k : -z ${codec}`, "a:1\nb:2\nc:3\n");
+    }
+  }
+  await eventually(async () => {
+    const verified: { records: number }[] = JSON.parse(await done("mirror verify m -o json"));
+    assert.deepEqual(verified.map(({ records }) => records), [12, 12, 1]);
+  }, PATIENCE_MS);
+  const promote = "mirror promote m --yes --quiet-period 0 --wait 2m -o json";
+  assert.equal(JSON.parse(await done(`${promote} ${topics.join(" ")}`)).warnings, undefined);
+  for (const topic of topics) {
+    const consume = `consume ${topic} --exit --format json`;
+    assert.equal(await done(consume), await atSource(consume));
+    for (const side of ["before", "after"]) {
+      assert.equal(await done(`config get message.timestamp.${side}.max.ms --topic ${topic}`), "86400000\n");
+    }
+  }
+
+  await atSource("topic delete replaced");
+  await eventually(async () => void await atSource("topic create replaced"), PATIENCE_MS);
+  await atSource("produce replaced", "new\nnew\n");
+  assert.match(
+    (await run(promote)).stderr,
+    /cannot promote .*replaced-0: the source has (a different|lost) record/,
+  );
+  assert.equal(await done("consume replaced --exit"), "old\n");
+}
+
+for (const release of OLD_RELEASES) {
+  requires(DEBIAN_LIBRDKAFKA, KAFKA_TOOLS).test(
+    `a mirror migrates records, transactions, configs and offsets from Kafka ${release} with ZooKeeper`,
+    async () => {
+      await using kafka = await startOldKafka(release);
+      await migrateFrom(kafka.address);
+    },
+  );
+
+  requires(KAFKA_TOOLS).test(
+    `a mirror migrates old message formats from Kafka ${release} without topic ids, and notices a recreated topic`,
+    async () => {
+      await using kafka = await startOldKafka(release, WITHOUT_TOPIC_IDS);
+      await migrateOldFormats(kafka.address);
+    },
+  );
+}

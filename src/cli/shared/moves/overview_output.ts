@@ -35,9 +35,9 @@ export async function printOverview(overview: ClusterStatus, context: CliContext
 const NO_CONTROLLER = "no controller responds: changes are not possible, and this output may be out of date";
 
 /** Lists problems as text: controllers or brokers that do not respond, and offline directories. */
-function problemsOf({ quorum, brokers }: ClusterStatus): string[] {
+function problemsOf({ hasController, brokers }: ClusterStatus): string[] {
   return [
-    ...quorum === null ? [NO_CONTROLLER] : [],
+    ...hasController ? [] : [NO_CONTROLLER],
     ...brokers.filter((one) => one.state !== "fenced" && one.sizeBytes === null)
       .map(({ id }) => `broker ${id} does not respond`),
     ...brokers.flatMap(({ id, lostDirectories }) =>

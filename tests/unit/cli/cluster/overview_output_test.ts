@@ -30,7 +30,14 @@ async function headingFor(machines: readonly string[]): Promise<string> {
     offline: 0,
     reassigning: 0,
   };
-  const overview = { clusterId: "ID", quorum: null, brokers, totals, reassignments: null };
+  const overview = {
+    clusterId: "ID",
+    quorum: null,
+    hasController: false,
+    brokers,
+    totals,
+    reassignments: null,
+  };
   await printOverview(overview, { process, platform: platformWith(), command: "sluice cluster status" });
   return process.stdout.text.split("\n")[0]!;
 }
