@@ -30,9 +30,10 @@ const NPX: readonly [string, ...string[]] = Deno.build.os === "windows"
   : ["npx"];
 
 function findBun(): string {
+  // The last line counts, because a batch file may echo its first one.
   const printed = (command: string, ...args: string[]) =>
     new TextDecoder().decode(new Deno.Command(command, { args, stderr: "inherit" }).outputSync().stdout)
-      .trim();
+      .trim().split("\n").at(-1)!;
   const isOnPath = runs("bun", ["--version"]) && printed("bun", "--version") === BUN_VERSION;
   const path = isOnPath
     ? printed("bun", ...PRINT_PATH)

@@ -32,9 +32,9 @@ function removeAbandoned(path: string, disk: Disk): void {
   try {
     const { uid } = fs.lstatSync(path);
     if (uid !== (process.getuid?.() ?? uid) || fs.statSync(join(path, ".lock")).size === 0) return;
-    const lock = disk.lockDirectory(path);
+    // Windows cannot remove a directory while its lock file is open.
+    disk.lockDirectory(path).release();
     disk.remove(path);
-    lock.release();
   } catch {
     // A broker is using the directory, or another process is removing it.
   }

@@ -100,7 +100,9 @@ Deno.test("dump: a corrupt batch is reported with its byte position and exit cod
     assert.deepEqual(stdout.trim().split("\n").map((line) => JSON.parse(line).baseOffset), [0, 3]);
     assert.match(
       stderr,
-      new RegExp(`^${path}: damaged at byte ${first.length}: crc mismatch .* offsets 2 to 2\n$`),
+      new RegExp(
+        `^${RegExp.escape(path)}: damaged at byte ${first.length}: crc mismatch .* offsets 2 to 2\n$`,
+      ),
     );
     Deno.writeFileSync(path, bytes.subarray(0, bytes.length - 5));
     const torn = await runCommand(["log", "dump", "-o", "json", "--batches", path]);

@@ -83,7 +83,7 @@ Deno.test("provider: the token endpoint's certificate is verified with the trust
       const jaas = parseJaas(`OAuthBearerLoginModule required ${options};`, "sasl.jaas.config");
       return Promise.resolve(oauthLogin(settings, jaas, platform)!.begin().step(null));
     };
-    const said = await login(`ssl.truststore.location="${file}" ssl.truststore.type=PEM`);
+    const said = await login(`ssl.truststore.location=${JSON.stringify(file)} ssl.truststore.type=PEM`);
     assert.match(new TextDecoder().decode(said!), /Bearer a\.b\.c/);
     await assert.rejects(login(""), /a token from https:/);
     await assert.rejects(login('ssl.truststore.location="nowhere.jks"'), /ssl\.truststore\.location/);
