@@ -52,7 +52,7 @@ Deno.test("two log directories with the same directory.id are refused", async ()
   Deno.copyFileSync(`${second}/meta.properties`, `${copy}/meta.properties`);
   await assert.rejects(
     open(first, second, copy),
-    new RegExp(`${second} and ${copy} have the same directory.id`),
+    new RegExp(RegExp.escape(`${second} and ${copy} have the same directory.id`)),
   );
   await open(first, copy);
 });
