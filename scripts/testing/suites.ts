@@ -17,6 +17,7 @@ const BASIC = [
 
 /** The slowest unit tests, which do not fit into the five minutes. */
 const SLOW_UNIT_TESTS = [
+  "cli/analyze",
   "coordinator/group/consumer_history",
   "coordinator/group/history",
   "coordinator/group/streams_history",

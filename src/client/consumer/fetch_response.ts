@@ -46,7 +46,8 @@ export function recordsIn(
     records: data.records ?? new Uint8Array(0),
     fromOffset: place.offset,
     highWatermark: data.highWatermark,
-    endOffset: isCommitted ? data.lastStableOffset : data.highWatermark,
+    // A last stable offset of -1 means unknown, and must not look like the end of the log.
+    endOffset: isCommitted && data.lastStableOffset >= 0 ? data.lastStableOffset : data.highWatermark,
     abortedTransactions: isCommitted ? data.abortedTransactions ?? [] : null,
     keepsAborted: options.keepsAborted ?? false,
     endsAtCorruption: options.endsAtCorruption ?? false,

@@ -27,7 +27,9 @@ Deno.test("topic analyze fails with an error if a fetch unexpectedly returns no 
   assert.deepEqual(await runAgainst(fake, "topic analyze t --last 1h"), {
     code: 1,
     stdout: "",
-    stderr: "sluice topic analyze: cannot read t-0 at offset 0: the broker sends no records\n",
+    stderr:
+      "sluice topic analyze: cannot read t-0 at offset 0: the broker returns no records, although the " +
+      "partition ends at offset 2 (REQUEST_TIMED_OUT)\n",
   });
   fake.close();
 });
