@@ -10,6 +10,7 @@ import { keyOf } from "./group/topic_partitions.ts";
 import {
   askLeaders,
   type LeaderCall,
+  type LeaderResponse,
   partitionFinder,
   requestTopics,
   type TopicPartition,
@@ -27,6 +28,9 @@ export const LATEST = -1;
 export const EARLIEST = -2;
 /** The special ListOffsets timestamp for the first offset on the leader's local disk (KIP-405). */
 export const EARLIEST_LOCAL = -4;
+
+/** Keeps each response quick to decode, and well within the short timeouts of a node's own clients. */
+const PARTITIONS_PER_REQUEST = 2_000;
 
 export interface OffsetQuery {
   /** A time in Unix milliseconds, or a special ListOffsets value such as {@link EARLIEST_LOCAL}. */
@@ -82,7 +86,10 @@ export async function reachableOffsets(
   /** Queries one leader, stores its offsets, and resolves with the partitions that should be retried. */
   const ask = async (leaderId: number, led: readonly TopicPartition[]) => {
     try {
-      const responses = await call.ask(leaderId, led);
+      const responses: (LeaderResponse<number> | undefined)[] = [];
+      for (let at = 0; at < led.length; at += PARTITIONS_PER_REQUEST) {
+        responses.push(...await call.ask(leaderId, led.slice(at, at + PARTITIONS_PER_REQUEST)));
+      }
       return led.filter((place, index) => {
         const { errorCode = ErrorCode.UNKNOWN_SERVER_ERROR, result = -1 } = responses[index] ?? {};
         if (errorCode === ErrorCode.NONE) offsets.set(keyOf(place), result);

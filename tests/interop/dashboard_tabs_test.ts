@@ -30,3 +30,19 @@ requires(BROWSER).test({
     await tabs[6]!.getByText("4 tabs follow the records of a topic").waitFor();
   },
 });
+
+requires(BROWSER).test({
+  name: "a tab of the dashboard shows the findings that another tab has requested",
+  async fn() {
+    await using node = await startRestNode();
+    await using browser = await TestBrowser.open(browserPath!);
+    const [first, second] = await browser.showTabs(2);
+    const base = `http://127.0.0.1:${node.node.httpAddress!.port}/`;
+    await first!.route("**/cluster/findings", () => {});
+    await Promise.all([first!.waitForRequest("**/cluster/findings"), first!.goto(base)]);
+    const findings = [{ status: "note", check: "test", detail: "only the second tab got this" }];
+    await second!.route("**/cluster/findings", (route) => route.fulfill({ json: { findings } }));
+    await second!.goto(base);
+    await first!.getByText(findings[0]!.detail).waitFor();
+  },
+});

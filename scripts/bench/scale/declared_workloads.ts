@@ -41,14 +41,13 @@ async function kafkaRequests({ cluster }: User): Promise<Workload[]> {
   return allApis.filter((api) => connection.versionsOf(api) !== undefined).map((api) => ({
     name: api.name,
     prepare() {
-      const sample = permissionsCases.find((one) =>
-        one.api === api.key && !one.onController && typeof one.body === "object"
-      );
+      const sample = permissionsCases.find((one) => one.api === api.key && !one.onController);
       if (sample === undefined) throw new Error("it has no sample request");
+      const body = typeof sample.body === "function" ? sample.body("admin") : sample.body;
       const version = sample.versions?.[1] ?? api.request.versions.max;
       return {
         async act() {
-          const errorCode = errorIn(await cluster.send(1, api, withIds(sample.body) as never, { version }));
+          const errorCode = errorIn(await cluster.send(1, api, withIds(body) as never, { version }));
           return errorCode === ErrorCode.NONE ? "" : errorInfo(errorCode).name;
         },
       };

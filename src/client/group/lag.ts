@@ -62,7 +62,7 @@ export async function lagsOf(
   groups: readonly GroupListing[],
   described: ReadonlyMap<string, GroupDescription>,
 ): Promise<(PartitionLag[] | null)[]> {
-  const positions = new Map<string, GroupPartition[]>();
+  const offsets = new Map<string, CommittedOffset[]>();
   await Promise.all(
     [...Map.groupBy(groups, ({ coordinator }) => coordinator)].map(async ([broker, listed]) => {
       const found = await fetchOffsetsOfGroups(cluster, broker, listed.map(({ groupId }) => groupId)).catch(
@@ -75,17 +75,26 @@ export async function lagsOf(
       await Promise.all(listed.map(async (group) => {
         const known = group.protocolType === SHARE_PROTOCOL ? undefined : found.get(group.groupId);
         const committed = known ?? await committedIfAvailable(cluster, group);
-        if (committed !== null) {
-          positions.set(group.groupId, positionsOf(committed, described.get(group.groupId)));
-        }
+        if (committed !== null) offsets.set(group.groupId, committed);
       }));
     }),
   );
-  const places = new Map([...positions.values()].flat().map((one) => [keyOf(one), one]));
+  const work = { loop: cluster.options, what: "lag of groups" };
+  const places = new Map<string, TopicPartition>();
+  const positions = await runSteps(
+    mapSteps(groups, ({ groupId }) => {
+      const committed = offsets.get(groupId);
+      const ofGroup = committed && positionsOf(committed, described.get(groupId));
+      for (const one of ofGroup ?? []) places.set(keyOf(one), one);
+      return ofGroup;
+    }),
+    work,
+  );
   // The end offsets are fetched after the committed offsets, so that a committed offset never exceeds its end offset.
   const boundsAt = await boundsOf(cluster, [...places.values()]);
-  return groups.map(({ groupId }) =>
-    positions.get(groupId)?.map((one) => withLag(one, boundsAt(one))) ?? null
+  return await runSteps(
+    mapSteps(positions, (ofGroup) => ofGroup?.map((one) => withLag(one, boundsAt(one))) ?? null),
+    work,
   );
 }
 

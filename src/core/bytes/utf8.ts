@@ -8,6 +8,8 @@ const utf8Encoder = new TextEncoder();
 
 /** The maximum length in bytes of a string in the {@link recent} cache. */
 const MAX_CACHED_BYTES = 64;
+/** Joining characters allocates a string for each one, so it beats the decoder only up to this length. */
+const MAX_JOINED_BYTES = 12;
 const RECENT_COUNT = 256;
 /** A cache of recently decoded short strings. Every request repeats the same names, and creating strings is slow. */
 const recent: string[] = new Array(RECENT_COUNT).fill("");
@@ -24,6 +26,7 @@ export function decodeUtf8(bytes: Uint8Array, from: number, to: number): string 
   const slot = (hash ^ (hash >>> 8)) & (RECENT_COUNT - 1);
   const known = recent[slot]!;
   if (equalsAscii(known, bytes, from, to)) return known;
+  if (to - from > MAX_JOINED_BYTES) return recent[slot] = utf8Decoder.decode(bytes.subarray(from, to));
   let text = "";
   for (let index = from; index < to; index++) text += String.fromCharCode(bytes[index]!);
   return recent[slot] = text;

@@ -24,6 +24,8 @@ export class AclFilter {
   readonly #sender: Sender;
   readonly #layout: Layout;
   readonly #isVisible: readonly boolean[];
+  /** A live update names a topic once for each partition, replica and committed offset. */
+  readonly #decisions = new Map<string, boolean>();
 
   constructor(sender: Sender, layout: Layout) {
     this.#sender = sender;
@@ -68,8 +70,12 @@ export class AclFilter {
     };
   }
 
-  readonly #seesTopic = ({ topic }: { readonly topic: string }) =>
-    this.#sender.has(TopicPermission.DESCRIBE, topic);
+  readonly #seesTopic = ({ topic }: { readonly topic: string }) => {
+    if (!this.#decisions.has(topic)) {
+      this.#decisions.set(topic, this.#sender.has(TopicPermission.DESCRIBE, topic));
+    }
+    return this.#decisions.get(topic)!;
+  };
 
   #group(group: GroupSnapshot): GroupSnapshot {
     const isKept = (_: unknown, index: number) => this.#seesTopic(group.committed[index]!);

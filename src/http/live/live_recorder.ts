@@ -42,6 +42,9 @@ const SHARED_FOR_MS = 900;
  * reaches back to that sample.
  */
 const WINDOW_MS = 4_000;
+/** Rates over a longer period than this are not current. */
+const MAX_WINDOW_MS = 20_000;
+const MEASURE_MS = 1_000;
 
 type Counted = Pick<Traffic, "bytesIn" | "bytesOut" | "recordsIn" | "recordsOut">;
 
@@ -77,6 +80,14 @@ export class LiveRecorder {
 
   constructor(parts: LiveParts) {
     this.#parts = parts;
+  }
+
+  /** Like {@link snapshot}, but first measures for a second if no recent snapshot gives a baseline for the rates. */
+  async currentSnapshot(): Promise<LiveSnapshot> {
+    const first = await this.snapshot();
+    if ((first.windowMs || first.uptimeMs) <= MAX_WINDOW_MS) return first;
+    await this.#parts.context.timers.sleep(MEASURE_MS);
+    return await this.snapshot();
   }
 
   /** Returns a snapshot of the node's current activity. A recent snapshot is reused. */

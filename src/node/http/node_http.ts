@@ -285,7 +285,7 @@ async function withLive(context: NodePart, loopDelay: LoopDelay): Promise<HttpCo
   const { LiveRecorder } = await import("../../http/live/live_recorder.ts");
   const { HistoryRecorder } = await import("../../http/dashboard/history/recorder.ts");
   const live = new LiveRecorder({ context, takeMaxLoopDelayMs: () => loopDelay.takeMaxMs() });
-  const whole: HttpContext = { ...context, live: () => live.snapshot(), past: () => recorder.past };
+  const whole: HttpContext = { ...context, live: () => live.currentSnapshot(), past: () => recorder.past };
   const recorder = HistoryRecorder.of(whole);
   recorder.start();
   return whole;

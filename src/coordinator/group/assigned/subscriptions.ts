@@ -47,9 +47,14 @@ export function joinedNames(one: Names, other: Names): Names {
   return one.length === 0 ? other : concatenated(one, other);
 }
 
+/** Finds an equal list among those of the members. */
+export function equalNames(names: Names, members: Members): Names | undefined {
+  return listsOf(members).find((other) => isSameList(other, names));
+}
+
 /** Returns the list of a member that has an equal one, or else `names`. */
 export function sharedNames(names: Names, members: Members): Names {
-  return listsOf(members).find((other) => isSameList(other, names)) ?? names;
+  return equalNames(names, members) ?? names;
 }
 
 /** The subscription that a heartbeat names, sorted and without duplicates. An equal list is reused. */
@@ -60,7 +65,7 @@ export function subscriptionOf(
     readonly member: { readonly topicNames: Names };
   },
 ): Names {
-  const wanted = [...new Set(names)].sort();
+  const wanted = names.toSorted().filter((name, index, sorted) => name !== sorted[index - 1]);
   return isSameList(wanted, member.topicNames) ? member.topicNames : sharedNames(wanted, group.members);
 }
 

@@ -8,7 +8,7 @@ import type { Uuid } from "../../../core/ids.ts";
 import type { Long } from "../../../core/bytes/long.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
-import { sharedNames, SubscribedTopics } from "../assigned/subscriptions.ts";
+import { equalNames, sharedNames, SubscribedTopics } from "../assigned/subscriptions.ts";
 import type { GroupTimer } from "../classic/classic_group.ts";
 import { NO_PARTITIONS } from "../assigned/member.ts";
 import type { Deadline } from "../deadlines.ts";
@@ -156,7 +156,8 @@ export class ShareGroup implements Group {
           rackId,
           clientId,
           clientHost,
-          topicNames: sharedNames(subscribedTopicNames.toSorted(), this.members),
+          topicNames: equalNames(subscribedTopicNames, this.members) ??
+            sharedNames(subscribedTopicNames.toSorted(), this.members),
         });
       }
       case "shareCurrent":

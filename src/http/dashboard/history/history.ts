@@ -30,6 +30,9 @@ const SMOOTHING = { ends: 3, groups: 5 };
 
 export type Sample = number | null;
 
+/** The values of all series at one time, in parts. A part that has not changed is the same object, and costs no work. */
+type Values = readonly ReadonlyMap<string, number>[];
+
 /** The part of a live update that the charts need. */
 interface ChartedValues extends Pick<Pulse, "atMs" | "version" | "offsets" | "offsetsAtMs" | "quorum"> {
   readonly groups: readonly GroupOffsets[] | null;
@@ -56,7 +59,7 @@ export class History {
   readonly times: number[] = [];
   readonly #series = new Map<string, Sample[]>();
   /** The newest values, also of the series that are not kept. */
-  #newest: ReadonlyMap<string, number> = new Map();
+  #newest: Values = [];
   /** The counters of the offsets or groups of recent samples. An unchanged object is not converted again. */
   readonly #counters = new WeakMap<object, ReadonlyMap<string, number>>();
   readonly #gapMs: number;
@@ -78,7 +81,7 @@ export class History {
 
   /** The newest value of a series. */
   latest(name: string): Sample {
-    return this.#newest.get(name) ?? null;
+    return valueIn(this.#newest, name);
   }
 
   /** Adds a sample from a live update. If the update has no group data, the lag series keep their last values. */
@@ -87,7 +90,7 @@ export class History {
     const seconds = pulse.atMs / 1_000;
     if (lastSeconds !== undefined && seconds <= lastSeconds) return;
     if (lastSeconds !== undefined && pulse.atMs - lastSeconds * 1_000 > this.#maxGapMs) {
-      this.#push(lastSeconds + 1, new Map());
+      this.#push(lastSeconds + 1, []);
       this.#produceRates.reset();
       this.#consumeRates.reset();
     }
@@ -102,12 +105,11 @@ export class History {
     // A rate needs two samples. Until the second sample arrives, the chart repeats the last known rates.
     if (ends.size > 0 && this.#produceRates.rates.size === 0) this.#repeatLastValues("in", sample);
     if (ends.size > 0 && this.#consumeRates.rates.size === 0) this.#repeatLastValues("out", sample);
-    for (const { rates } of ends.size > 0 ? [this.#produceRates, this.#consumeRates] : []) {
-      rates.forEach((rate, name) => sample.set(name, rate));
-    }
     // Also stores the end offsets. {@link ageOf} later uses them to convert a committed offset to a time lag.
-    ends.forEach((end, name) => sample.set(name, end));
-    this.#push(seconds, sample);
+    this.#push(
+      seconds,
+      ends.size > 0 ? [sample, this.#produceRates.rates, this.#consumeRates.rates, ends] : [sample],
+    );
   }
 
   #countersOf(source: object, convert: () => ReadonlyMap<string, number>): ReadonlyMap<string, number> {
@@ -141,9 +143,9 @@ export class History {
       this.#series.set(name, [...series[name] ?? times.map(() => null), ...own]);
     }
     if (from >= 0) return;
-    this.#newest = new Map(
-      [...this.#series].flatMap(([name, values]) => values.at(-1) === null ? [] : [[name, values.at(-1)!]]),
-    );
+    const newest = new Map<string, number>();
+    for (const [name, values] of this.#series) if (values.at(-1) !== null) newest.set(name, values.at(-1)!);
+    this.#newest = [newest];
     this.#produceRates.reset();
     this.#consumeRates.reset();
   }
@@ -174,14 +176,16 @@ export class History {
 
   /** Copies the last value of every series whose name starts with `beginning` into `sample`. */
   #repeatLastValues(beginning: string, sample: Map<string, number>): void {
-    for (const [name, last] of this.#newest) if (name.startsWith(beginning)) sample.set(name, last);
+    for (const part of this.#newest) {
+      for (const [name, last] of part) if (name.startsWith(beginning)) sample.set(name, last);
+    }
   }
 
-  #push(seconds: number, sample: ReadonlyMap<string, number>): void {
+  #push(seconds: number, sample: Values): void {
     this.#admit(sample);
     this.#newest = sample;
     this.times.push(seconds);
-    for (const [name, values] of this.#series) values.push(sample.get(name) ?? null);
+    for (const [name, values] of this.#series) values.push(valueIn(sample, name));
     while (this.times[0]! < seconds - KEPT_S || this.times.length > CAPACITY) this.#remove(0);
     this.#thin(seconds - FINE_AGE_S);
     for (const [name, values] of this.#series) {
@@ -190,19 +194,20 @@ export class History {
   }
 
   /** Starts the series that are new in a sample. At the limit, a value that has changed may replace a lighter series. */
-  #admit(sample: ReadonlyMap<string, number>): void {
+  #admit(sample: Values): void {
     const start = (name: string) => this.#series.set(name, this.times.map(() => null));
     const candidates: { name: string; weight: number }[] = [];
-    sample.forEach((value, name) => {
+    const consider = (value: number, name: string) => {
       const isFull = this.#series.size >= this.#maxSeries;
-      if ((isFull && value === this.#newest.get(name)) || this.#series.has(name)) return;
+      if ((isFull && value === this.latest(name)) || this.#series.has(name)) return;
       if (isFull) candidates.push({ name, weight: weightOf(name, [value]) });
       else start(name);
-    });
+    };
+    for (const part of sample) if (!this.#newest.includes(part)) part.forEach(consider);
     if (candidates.length === 0) return;
     const kept = Array.from(
       this.#series,
-      ([name, values]) => ({ name, weight: weightOf(name, [...values, sample.get(name) ?? null]) }),
+      ([name, values]) => ({ name, weight: weightOf(name, [...values, valueIn(sample, name)]) }),
     );
     const ranked = [...kept, ...candidates].sort((a, b) => b.weight - a.weight);
     for (const { name } of ranked.splice(this.#maxSeries)) this.#series.delete(name);
@@ -227,6 +232,10 @@ export class History {
     this.times.splice(index, 1);
     for (const values of this.#series.values()) values.splice(index, 1);
   }
+}
+
+function valueIn(values: Values, name: string): Sample {
+  return values.find((part) => part.has(name))?.get(name) ?? null;
 }
 
 /** Totals matter most, then topics and groups by their highest rate or lag, and last the single partitions. */

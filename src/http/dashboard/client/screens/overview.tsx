@@ -5,7 +5,7 @@ import { Chart, type ChartProps, SpanChoice } from "../parts/chart.tsx";
 import { Chip, Empty, Figures, GroupLink, PageHead, Panel } from "../parts/basics.tsx";
 import { ColumnTable } from "../parts/table.tsx";
 import { byteRate, compact, count, duration, lagText, rate, totalBytes, UNKNOWN } from "../format.ts";
-import { beat, latestRate, layout, mayHideGroups, pulse } from "../state/live.ts";
+import { beat, groups, latestRate, layout, mayHideGroups, pulse } from "../state/live.ts";
 import {
   brokerViews,
   groupViews,
@@ -51,7 +51,7 @@ function Totals() {
   const serving = brokerViews.value.filter(({ isFenced }) => !isFenced).length;
   const brokers = brokerViews.value.length;
   const lag = groupViews.value.reduce((sum, group) => sum + group.lag, 0);
-  const isLagComplete = !mayMissGroups.value && !mayHideGroups.value &&
+  const isLagComplete = groups.value !== null && !mayMissGroups.value && !mayHideGroups.value &&
     groupViews.value.every((group) => group.isLagComplete);
   return (
     <Figures
@@ -79,8 +79,9 @@ function Totals() {
 }
 
 function Lagging() {
-  const groups = groupViews.value.toSorted((a, b) => b.lag - a.lag).slice(0, 6);
-  if (groups.length === 0) {
+  if (groups.value === null && !mayMissGroups.value) return <Empty title="Loading" />;
+  const lagging = groupViews.value.toSorted((a, b) => b.lag - a.lag).slice(0, 6);
+  if (lagging.length === 0) {
     return (
       <Empty
         title={mayMissGroups.value
@@ -96,7 +97,7 @@ function Lagging() {
   return (
     <ColumnTable
       label="Groups by lag"
-      rows={groups}
+      rows={lagging}
       keyOf={({ groupId }) => groupId}
       columns={[
         {
