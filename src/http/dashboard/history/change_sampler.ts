@@ -6,9 +6,8 @@
  * same objects, so that `History` can skip them too.
  */
 
-import { withLags } from "../../../admin/groups/describe.ts";
+import { listGroups, withLags } from "../../../admin/groups/describe.ts";
 import type { Cluster } from "../../../client/cluster.ts";
-import { type GroupListing, listGroups } from "../../../client/group/group_admin.ts";
 import { EARLIEST, LATEST } from "../../../client/offsets.ts";
 import { partitionForName } from "../../../core/bytes/java_hash.ts";
 import { isSameList, sum } from "../../../core/collections/lists.ts";
@@ -149,8 +148,8 @@ export class ChangeSampler {
     if (last?.offsets === offsets && last.isComplete && last.groups.every(isKnown)) {
       return { ...last, queried: 0 };
     }
-    let isComplete = true;
-    const listed = await listGroups(this.#cluster, { onUnreachable: () => isComplete = false });
+    const { groups: listed, unreachable } = await listGroups.run(this.#cluster, {});
+    const isComplete = unreachable.length === 0;
     const known = new Map(last?.groups.map((one) => [one.groupId, one]));
     const changed = listed.filter((listing) => {
       const group = known.get(listing.groupId);
@@ -169,7 +168,7 @@ function isKnown({ lags, hasUnknownOffsets }: GroupOffsets): boolean {
 }
 
 function mayHaveChanged(
-  { groupId, type, committed }: GroupListing & GroupOffsets,
+  { groupId, type, committed }: GroupOffsets & { readonly type: string },
   [before, now]: readonly [OffsetsByTopic, OffsetsByTopic],
 ): boolean {
   const hasMoved = (topic: string) => before.get(topic) !== now.get(topic);
