@@ -263,7 +263,9 @@ export class Broker {
       options.tiering?.(services),
     );
     const handlers = brokerHandlers(this.#context).map((one) => this.#context.quotas.measured(one));
-    this.handlers = config.get("test.controls.enable") ? withFaultRules(this.#context, handlers) : handlers;
+    this.handlers = config.get("test.controls.enable")
+      ? withFaultRules(this.#context, handlers, { dryRun: produceHandler(this.#context), peers: faultPeers })
+      : handlers;
     this.metrics = new BrokerMetrics(this.#context);
   }
 
@@ -271,7 +273,7 @@ export class Broker {
   #listParts(allPeers: readonly Peers[], tiering: Tiering | undefined): Part[] {
     const { replicas, groups, transactions, autoTopics, metadata, logMoves, rates, diskGuard } =
       this.#context;
-    const { shares } = this.#context;
+    const { shares, faults, config } = this.#context;
     const { isr, fetchers } = this.#replication;
     return [
       { stop: () => this.#heartbeats.close() },
@@ -298,6 +300,7 @@ export class Broker {
         onMetadata: ({ brokers }) => peers.onBrokers(brokers),
         stop: () => peers.close(),
       })),
+      ...config.get("test.controls.enable") ? [faults] : [],
       {
         onMetadata: (change) => this.#assignments.onMetadata(change),
         onOpenedLate: (partition) => this.#assignments.tell(partition),

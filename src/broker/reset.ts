@@ -5,29 +5,36 @@
  * Topics are deleted before groups. A member that joins again at once then finds no old offsets, and cannot commit any.
  */
 
+import type { BrokerConfig } from "../config/broker_config.ts";
 import type { TransactionSummary } from "../coordinator/transaction/transaction_shard.ts";
 import { messageOf } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
-import { isInternalTopic, SCHEMAS_TOPIC } from "../core/topic_names.ts";
-import type { TopicImage } from "../metadata/image.ts";
+import { applicationsAmong, INTERNAL_TOPICS, isInternalTopic, SCHEMAS_TOPIC } from "../core/topic_names.ts";
+import { isAlive, type TopicImage } from "../metadata/image.ts";
 import { NetworkError } from "../platform/network/network.ts";
 import type { Platform } from "../platform/platform.ts";
 import { Retries } from "../platform/time/retries.ts";
+import { within } from "../platform/time/within.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { deleteTopics } from "../protocol/messages/20_delete_topics.ts";
-import type { ResetContents } from "../protocol/own/test_controls.ts";
+import type { ResetContents, ResetScope } from "../protocol/own/test_controls.ts";
 import { APPLICATIONS_TOPIC } from "../protocol/records/stream_applications.ts";
 import type { RegisteredSchemas } from "../schemas/registered.ts";
 import type { ControllerChannel } from "./controller_link/controller_channel.ts";
 import type { FaultRules } from "./faults/fault_rules.ts";
 import { deleteGroup, type GroupDeletionParts } from "./groups/delete_group.ts";
 import type { MetadataCache } from "./metadata/metadata_cache.ts";
+import type { Partition } from "./replica/partition.ts";
+import type { ReplicaManager } from "./replica/replica_manager.ts";
+import { trimPartition } from "./replica/trim.ts";
 import type { TransactionCoordinator } from "./transactions/transaction_coordinator.ts";
 import type { TransactionRunner } from "./transactions/transaction_runner.ts";
 
 interface ResetParts extends GroupDeletionParts {
   readonly platform: Platform;
   readonly logger: Logger;
+  readonly config: BrokerConfig;
+  readonly replicas: ReplicaManager;
   readonly faults: FaultRules;
   readonly metadata: MetadataCache;
   readonly channel: ControllerChannel;
@@ -50,35 +57,109 @@ const REASON = "the cluster was reset";
 /** How long a step waits for the controller or for a transaction. The client repeats the request after that. */
 const TIMEOUT_MS = 10_000;
 
-/** Lists what a reset would remove. Throws {@link ResetFailure}. */
-export async function contentsOf(broker: ResetParts): Promise<ResetContents> {
-  return {
+/** Checks that a reset can succeed, and lists what it would remove. Throws {@link ResetFailure}. */
+export async function contentsOf(broker: ResetParts, scope: ResetScope): Promise<Partial<ResetContents>> {
+  await checkPreconditions(broker, scope);
+  const topics = scope === "all" ? topicsOf(broker) : topicsToEmpty(broker);
+  const contents = {
     faults: broker.faults.list().map(({ id }) => id),
-    topics: topicsOf(broker).map(({ name }) => name),
-    groups: groupsOf(broker),
+    topics: topics.map(({ name }) => name),
     transactions: transactionsOf(broker).map(({ summary }) => summary.transactionalId),
-    subjects: await resetSchemas(broker, { validateOnly: true }),
+  };
+  if (scope === "all") {
+    return {
+      ...contents,
+      groups: groupsOf(broker),
+      subjects: await resetSchemas(broker, { validateOnly: true }),
+    };
+  }
+  return {
+    ...contents,
+    partitions: topics.flatMap(({ name, partitions }) => partitions.map((_, index) => `${name}-${index}`)),
   };
 }
 
 /** Returns what was removed. Throws {@link ResetFailure}. */
-export async function reset(broker: ResetParts): Promise<ResetContents> {
+export async function reset(broker: ResetParts, scope: ResetScope): Promise<Partial<ResetContents>> {
+  if (scope === "records") return { partitions: await emptyPartitions(broker) };
   broker.logger.info("resetting the cluster at the request of a client");
   const faults = broker.faults.clear().map(({ id }) => id);
-  const topics = await deleteAllTopics(broker);
-  const groups = groupsOf(broker);
-  await Promise.all(groups.map((groupId) => deleteGroupWithMembers(broker, groupId)));
-  const subjects = await resetSchemas(broker, { validateOnly: false });
+  const deleted = scope === "all" ? await deleteResources(broker) : {};
   // The registry writes in a transaction, so transactions come last.
   const found = transactionsOf(broker);
   await Promise.all(found.map(({ runner, summary }) => endTransaction(broker, runner, summary)));
-  return {
-    faults,
-    topics,
-    groups,
-    subjects,
-    transactions: found.map(({ summary }) => summary.transactionalId),
-  };
+  return { faults, ...deleted, transactions: found.map(({ summary }) => summary.transactionalId) };
+}
+
+async function checkPreconditions(broker: ResetParts, scope: ResetScope): Promise<void> {
+  const { metadata, config } = broker;
+  if (scope === "all" && topicsOf(broker).length > 0) {
+    if (!config.get("delete.topic.enable")) {
+      throw new ResetFailure(
+        ErrorCode.TOPIC_DELETION_DISABLED,
+        "delete.topic.enable is false; a reset that keeps the topics is still possible",
+      );
+    }
+    // The empty request shows that a controller is active.
+    await requestDeletion(broker, []);
+  }
+  const internal = [...INTERNAL_TOPICS, SCHEMAS_TOPIC].flatMap((name) => metadata.topic(name) ?? []);
+  for (const { name, partitions } of scope === "all" ? internal : [...internal, ...topicsToEmpty(broker)]) {
+    for (const [index, { leader }] of partitions.entries()) {
+      if (leader === null || !isAlive(metadata.image, leader)) {
+        throw new ResetFailure(
+          ErrorCode.LEADER_NOT_AVAILABLE,
+          `${name}-${index} has no leader; start its brokers`,
+        );
+      }
+      const replica = broker.replicas.find(name, index);
+      const needsReplicas = replica?.isLeader &&
+        (isInternalTopic(name) || replica.highWatermark < replica.log.logEndOffset);
+      if (needsReplicas && !replica.hasEnoughInSync) {
+        throw new ResetFailure(
+          ErrorCode.NOT_ENOUGH_REPLICAS,
+          `${name}-${index} has too few in-sync replicas; start its brokers`,
+        );
+      }
+    }
+  }
+}
+
+async function deleteResources(broker: ResetParts): Promise<Partial<ResetContents>> {
+  const topics = await deleteAllTopics(broker);
+  const groups = groupsOf(broker);
+  await Promise.all(groups.map((groupId) => deleteGroupWithMembers(broker, groupId)));
+  return { topics, groups, subjects: await resetSchemas(broker, { validateOnly: false }) };
+}
+
+/** A running stream application still needs the topic that describes it. */
+function topicsToEmpty(broker: ResetParts): TopicImage[] {
+  return topicsOf(broker).filter(({ name }) => applicationsAmong([name]).length === 0);
+}
+
+/** Trims each partition that this broker leads to its end, even a compacted one. Returns their names. */
+async function emptyPartitions(broker: ResetParts): Promise<string[]> {
+  const { replicas } = broker;
+  const all = topicsToEmpty(broker).flatMap(({ name, partitions }) =>
+    partitions.flatMap((_, index) => replicas.find(name, index) ?? [])
+  );
+  // A follower needs the offset when it becomes the leader.
+  for (const replica of all) replica.resetOffset = replica.log.logEndOffset;
+  const led = all.filter(({ isLeader }) => isLeader);
+  await Promise.all(led.map((partition) => emptyPartition(broker, partition)));
+  if (!await replicas.saveLogStartOffsets(led)) {
+    throw new ResetFailure(ErrorCode.KAFKA_STORAGE_ERROR, "the new start offsets were not saved");
+  }
+  return led.map(({ topic, index }) => `${topic}-${index}`);
+}
+
+async function emptyPartition({ platform: { timers } }: ResetParts, partition: Partition): Promise<void> {
+  const { resetOffset: offset, topic, index } = partition;
+  const replicated = partition.replicated(offset);
+  const errorCode = replicated === true || await within(timers, TIMEOUT_MS, replicated)
+    ? await trimPartition(partition, { offset, timeoutMs: TIMEOUT_MS, timers })
+    : ErrorCode.REQUEST_TIMED_OUT;
+  if (errorCode !== ErrorCode.NONE) throw new ResetFailure(errorCode, `${topic}-${index} was not emptied`);
 }
 
 function topicsOf({ metadata }: ResetParts): TopicImage[] {
@@ -86,16 +167,14 @@ function topicsOf({ metadata }: ResetParts): TopicImage[] {
     .filter(({ name }) => !isInternalTopic(name) && name !== SCHEMAS_TOPIC && name !== APPLICATIONS_TOPIC);
 }
 
-async function deleteAllTopics(broker: ResetParts): Promise<string[]> {
-  const topics = topicsOf(broker);
-  if (topics.length === 0) return [];
+async function requestDeletion(broker: ResetParts, topics: readonly TopicImage[]): Promise<void> {
   const request = { topics: topics.map(({ id }) => ({ name: null, topicId: id })), timeoutMs: TIMEOUT_MS };
   const { responses } = await broker.channel.send(deleteTopics, request, { timeoutMs: TIMEOUT_MS }).catch(
     (error) => {
       if (!(error instanceof NetworkError)) throw error;
       throw new ResetFailure(
         ErrorCode.REQUEST_TIMED_OUT,
-        `no controller has deleted the topics: ${messageOf(error)}`,
+        `no controller has responded: ${messageOf(error)}`,
       );
     },
   );
@@ -103,6 +182,12 @@ async function deleteAllTopics(broker: ResetParts): Promise<string[]> {
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.UNKNOWN_TOPIC_ID) continue;
     throw new ResetFailure(errorCode, errorMessage || "the controller has refused to delete a topic");
   }
+}
+
+async function deleteAllTopics(broker: ResetParts): Promise<string[]> {
+  const topics = topicsOf(broker);
+  if (topics.length === 0) return [];
+  await requestDeletion(broker, topics);
   const areGone = () => topics.every(({ id }) => broker.metadata.topicById(id) === undefined);
   if (!await broker.metadata.waitFor(areGone, TIMEOUT_MS)) {
     throw new ResetFailure(ErrorCode.REQUEST_TIMED_OUT, "the broker's metadata still has the deleted topics");

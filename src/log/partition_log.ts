@@ -327,6 +327,11 @@ export class PartitionLog {
     return this.#appender.stage(sent, options);
   }
 
+  /** Returns why {@link append} would refuse these batches, or null. The log does not change. */
+  refusalOf(sent: Uint8Array, options: AppendOptions): AppendRefused | null {
+    return this.#appender.refusalOf(sent, options);
+  }
+
   get stagedBytes(): number {
     return this.#appender.stagedBytes;
   }

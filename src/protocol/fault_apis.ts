@@ -3,6 +3,7 @@
  * return for them. Both the tools and the broker validate a rule with this table.
  */
 
+import { isInternalTopic, isValidTopicName } from "../core/topic_names.ts";
 import type { ErrorName } from "./error_codes.ts";
 import type { FaultRule } from "./own/test_controls.ts";
 
@@ -34,6 +35,7 @@ const HEARTBEAT = [
   "GROUP_MAX_SIZE_REACHED",
   "TOPIC_AUTHORIZATION_FAILED",
 ] as const;
+const STATIC_MEMBER = ["FENCED_INSTANCE_ID", "UNRELEASED_INSTANCE_ID"] as const;
 const TRANSACTION = [
   ...COORDINATOR,
   "CONCURRENT_TRANSACTIONS",
@@ -140,8 +142,6 @@ const TABLE = {
       ...CLASSIC_MEMBER,
       "STALE_MEMBER_EPOCH",
       "GROUP_ID_NOT_FOUND",
-      "INVALID_COMMIT_OFFSET_SIZE",
-      "REQUEST_TIMED_OUT",
     ],
     partitionErrors: COMMITTED_PARTITION,
   },
@@ -173,8 +173,17 @@ const TABLE = {
       "GROUP_MAX_SIZE_REACHED",
     ],
   },
-  "heartbeat": { key: 12, selectors: ["group"], requestErrors: CLASSIC_MEMBER },
-  "leave-group": { key: 13, selectors: ["group"], requestErrors: [...GROUP, "UNKNOWN_MEMBER_ID"] },
+  "heartbeat": {
+    key: 12,
+    selectors: ["group"],
+    // A coordinator that is loading responds to a heartbeat without an error.
+    requestErrors: CLASSIC_MEMBER.filter((error) => error !== "COORDINATOR_LOAD_IN_PROGRESS"),
+  },
+  "leave-group": {
+    key: 13,
+    selectors: ["group"],
+    requestErrors: [...GROUP, "UNKNOWN_MEMBER_ID", "FENCED_INSTANCE_ID"],
+  },
   "sync-group": {
     key: 14,
     selectors: ["group"],
@@ -183,12 +192,12 @@ const TABLE = {
   "consumer-group-heartbeat": {
     key: 68,
     selectors: ["group"],
-    requestErrors: [...HEARTBEAT, "UNRELEASED_INSTANCE_ID", "UNSUPPORTED_ASSIGNOR"],
+    requestErrors: [...HEARTBEAT, ...STATIC_MEMBER, "UNSUPPORTED_ASSIGNOR", "INVALID_REGULAR_EXPRESSION"],
   },
   "streams-group-heartbeat": {
     key: 88,
     selectors: ["group"],
-    requestErrors: [...HEARTBEAT, "STREAMS_INVALID_TOPOLOGY", "STREAMS_TOPOLOGY_FENCED"],
+    requestErrors: [...HEARTBEAT, ...STATIC_MEMBER, "STREAMS_INVALID_TOPOLOGY"],
   },
   "init-producer-id": {
     key: 22,
@@ -223,6 +232,7 @@ const TABLE = {
       "UNKNOWN_MEMBER_ID",
       "FENCED_INSTANCE_ID",
       "STALE_MEMBER_EPOCH",
+      "GROUP_ID_NOT_FOUND",
       "INVALID_PRODUCER_EPOCH",
       "INVALID_PRODUCER_ID_MAPPING",
       "INVALID_TXN_STATE",
@@ -312,7 +322,21 @@ export function ruleText(rule: FaultRule): string {
 export function problemOfRule(rule: FaultRule): string | null {
   const api = FAULT_APIS.get(rule.api);
   if (api === undefined) return `unknown API "${rule.api}"; expected one of ${FAULT_API_NAMES.join(", ")}`;
-  return problemOfSelectors(rule, api) ?? problemOfEffect(rule, api);
+  return problemOfSelectors(rule, api) ?? problemOfEffect(rule, api) ?? whyNeverMatched(rule);
+}
+
+function whyNeverMatched({ api, topic, group, transactionalId, error }: FaultRule): string | null {
+  const never = (reason: string) => `the rule can never match: ${reason}`;
+  if (topic !== null && !isValidTopicName(topic)) {
+    return never(`"${topic}" is not a valid topic name, and patterns are not supported`);
+  }
+  if (api === "produce" && isInternalTopic(topic ?? "")) return never(`only brokers write to "${topic}"`);
+  if (transactionalId === "") return never("a transactional id cannot be empty");
+  const isForGroup = group !== null || error === "GROUP_AUTHORIZATION_FAILED";
+  const isForTransaction = transactionalId !== null || error === "TRANSACTIONAL_ID_AUTHORIZATION_FAILED";
+  return api === "find-coordinator" && isForGroup && isForTransaction
+    ? never("a find-coordinator request is either for groups or for transactional ids")
+    : null;
 }
 
 function problemOfSelectors(rule: FaultRule, { selectors }: FaultApi): string | null {

@@ -107,6 +107,8 @@ export interface RequestContext {
   unsentResponse?: unknown;
   /** Set if a fault rule of a test broker makes the request, or a part of it, fail. */
   hasInjectedError?: true;
+  /** Set for a Produce request that is only checked, to learn whether a fault rule would hide a real refusal. */
+  readonly isDryRun?: true;
   /** Returns the error code with which a fault rule refuses a partition of this request, or NONE. */
   injectedError?: (topic: string, partition: number) => number;
   /** The valid offsets of the first partition that a Fetch refuses with OFFSET_OUT_OF_RANGE, for the log. */

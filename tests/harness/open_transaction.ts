@@ -66,7 +66,7 @@ export async function commitTransaction(
 }
 
 /** The topic of transactions is made for the first who asks. */
-async function takeId(wire: WireClient, transactionalId: string | null): Promise<OpenTransaction> {
+export async function takeId(wire: WireClient, transactionalId: string | null): Promise<OpenTransaction> {
   const request = { transactionalId, transactionTimeoutMs: TIMEOUT_MS };
   if (transactionalId !== null) {
     await wire.send(findCoordinator, 4, { keyType: 1, coordinatorKeys: [transactionalId] });

@@ -68,7 +68,7 @@ export const addFault = changeOperation({
   tag: TEST_CONTROLS,
   summary: "Adds a rule that makes requests fail, loses their responses or delays them",
   description:
-    "Only a test broker accepts rules. They are not stored, so a broker forgets them when it stops.",
+    "Only a test broker accepts rules. They are not stored, so they end when the last broker stops.",
   needs,
   creates: true,
   input: {

@@ -6,19 +6,8 @@
 import type { Group } from "../../coordinator/group/group.ts";
 import { ErrorCode, type ErrorName } from "../../protocol/error_codes.ts";
 import type { FaultApiName } from "../../protocol/fault_apis.ts";
-import type { ProduceRequest } from "../../protocol/messages/00_produce.ts";
 import type { FaultRule } from "../../protocol/own/test_controls.ts";
-import { BatchCursor } from "../../records/batch.ts";
-
-/** The fields that the conditions read. Each request has only some of them. */
-interface Request extends Partial<Pick<ProduceRequest, "acks" | "topicData">> {
-  readonly transactionalId?: string | null;
-  readonly groupInstanceId?: string | null;
-  readonly instanceId?: string | null;
-  readonly keyType?: number;
-  readonly sessionEpoch?: number;
-  readonly requireStable?: boolean;
-}
+import { producerOf, type RequestFields } from "./request_fields.ts";
 
 interface Circumstances {
   readonly apiVersion: number;
@@ -32,7 +21,7 @@ interface Condition {
   readonly api?: FaultApiName;
   /** Completes the sentence "the error needs ...". */
   readonly needs: string;
-  holds(request: Request, circumstances: Circumstances): boolean;
+  holds(request: RequestFields, circumstances: Circumstances): boolean;
 }
 
 const GROUP_KEY = 0;
@@ -47,8 +36,7 @@ const CONDITIONS: readonly Condition[] = [
   {
     errors: ["OUT_OF_ORDER_SEQUENCE_NUMBER", "UNKNOWN_PRODUCER_ID", "INVALID_PRODUCER_EPOCH"],
     needs: "an idempotent or transactional producer",
-    holds: ({ topicData }) =>
-      topicData?.some(({ partitionData }) => partitionData.some(hasProducerId)) ?? true,
+    holds: (request) => request.topicData === undefined || producerOf(request) !== null,
   },
   {
     errors: [
@@ -72,7 +60,13 @@ const CONDITIONS: readonly Condition[] = [
   {
     errors: ["FENCED_INSTANCE_ID", "UNRELEASED_INSTANCE_ID"],
     needs: "a group.instance.id",
-    holds: ({ groupInstanceId, instanceId }) => groupInstanceId !== null && instanceId !== null,
+    holds: (request) =>
+      (request.members ?? [request]).some((one) => one.groupInstanceId !== null && one.instanceId !== null),
+  },
+  {
+    errors: ["INVALID_REGULAR_EXPRESSION"],
+    needs: "a heartbeat that subscribes to a pattern",
+    holds: ({ subscribedTopicRegex }) => Boolean(subscribedTopicRegex),
   },
   {
     errors: ["FETCH_SESSION_ID_NOT_FOUND", "INVALID_FETCH_SESSION_EPOCH"],
@@ -107,7 +101,7 @@ interface Introduction {
 const INTRODUCED: Partial<Record<ErrorName, Introduction>> = {
   CONCURRENT_TRANSACTIONS: { since: { produce: 12 }, before: "NOT_ENOUGH_REPLICAS" },
   FENCED_LEADER_EPOCH: { since: { "fetch": 9, "list-offsets": 4 }, before: "NOT_LEADER_OR_FOLLOWER" },
-  GROUP_ID_NOT_FOUND: { since: { "offset-commit": 9 }, before: "ILLEGAL_GENERATION" },
+  GROUP_ID_NOT_FOUND: { since: { "offset-commit": 9, "txn-offset-commit": 6 }, before: "ILLEGAL_GENERATION" },
   KAFKA_STORAGE_ERROR: { since: { produce: 4, fetch: 6 }, before: "NOT_LEADER_OR_FOLLOWER" },
   OFFSET_NOT_AVAILABLE: { since: { "list-offsets": 5 }, before: "LEADER_NOT_AVAILABLE" },
   PRODUCER_FENCED: {
@@ -137,7 +131,7 @@ export function errorCodeFor(
   circumstances: Circumstances,
 ): number | string {
   const { apiVersion } = circumstances;
-  const fields = request as Request;
+  const fields = request as RequestFields;
   const error = rule.error as ErrorName | null;
   if (fields.acks === 0 && (error === null || rule.afterAppend)) {
     return "a request with acks=0 has no response";
@@ -153,9 +147,4 @@ export function errorCodeFor(
   return before === undefined
     ? `${error} needs version ${firstVersion} of the request, but the client sent version ${apiVersion}`
     : ErrorCode[before];
-}
-
-function hasProducerId({ records }: { readonly records: Uint8Array | null }): boolean {
-  const batch = records && new BatchCursor(records);
-  return batch !== null && batch.next() && batch.producerId >= 0;
 }

@@ -6,27 +6,35 @@
 
 import { EventLog } from "../../core/event_log.ts";
 import type { Logger } from "../../core/logger.ts";
-import { isSteps, outcomeOf, type Steps, waitFor } from "../../core/work/steps.ts";
-import type { Platform } from "../../platform/platform.ts";
+import { isSteps, type Steps, waitFor } from "../../core/work/steps.ts";
 import { ErrorCode, type ErrorName } from "../../protocol/error_codes.ts";
 import { FAULT_APIS, isAfterAppend } from "../../protocol/fault_apis.ts";
 import type { Subject } from "../../protocol/message_subjects.ts";
-import type { ProduceRequest, ProduceResponse } from "../../protocol/messages/00_produce.ts";
+import type { ProduceResponse } from "../../protocol/messages/00_produce.ts";
 import { leaveGroup } from "../../protocol/messages/13_leave_group.ts";
 import type { FaultRule } from "../../protocol/own/test_controls.ts";
 import { refusalOf } from "../../protocol/refusals.ts";
 import { type Handler, NO_RESPONSE, type RequestContext } from "../../server/handlers.ts";
 import { clientFields } from "../../server/request_log/fields.ts";
+import type { Peers } from "../peers.ts";
 import { errorCodeFor } from "./conditions.ts";
+import { type ConsequenceParts, Consequences } from "./consequences.ts";
 import type { FaultRules } from "./fault_rules.ts";
 import { type ErrorOf, handleWithErrors, withErrorsAfterAppend } from "./injected_errors.ts";
 import { type FaultedRequest, isExempt, selects, selectsClient, subjectsOfRequest } from "./matching.ts";
-import { isResponsible, type ResponsibilityParts } from "./responsibility.ts";
+import { realRefusalsOf, type RefusalParts } from "./real_refusals.ts";
+import type { RequestFields } from "./request_fields.ts";
+import { isResponsible } from "./responsibility.ts";
 
-interface InjectorParts extends ResponsibilityParts {
-  readonly platform: Platform;
+interface InjectorParts extends RefusalParts, ConsequenceParts {
   readonly logger: Logger;
   readonly faults: FaultRules;
+}
+
+interface InjectorTools {
+  /** A Produce handler that counts towards no quota. */
+  readonly dryRun: Handler;
+  readonly peers: Pick<Peers, "send">;
 }
 
 /** A rule that can apply to a request. */
@@ -44,19 +52,25 @@ interface Call extends FaultedRequest {
 }
 
 /** Returns the handlers with the broker's fault rules in front of those that rules can name. */
-export function withFaultRules(broker: InjectorParts, handlers: readonly Handler[]): Handler[] {
-  const injector = new FaultInjector(broker, handlers.find(({ api }) => api === leaveGroup)!);
+export function withFaultRules(
+  broker: InjectorParts,
+  handlers: readonly Handler[],
+  tools: InjectorTools,
+): Handler[] {
+  const injector = new FaultInjector(broker, handlers, tools);
   return handlers.map((handler) => injector.wrap(handler));
 }
 
 class FaultInjector {
   readonly #broker: InjectorParts;
-  readonly #leaveGroup: Handler;
+  readonly #dryRun: Handler;
+  readonly #consequences: Consequences;
   readonly #events: EventLog;
 
-  constructor(broker: InjectorParts, leaveGroup: Handler) {
+  constructor(broker: InjectorParts, handlers: readonly Handler[], { dryRun, peers }: InjectorTools) {
     this.#broker = broker;
-    this.#leaveGroup = leaveGroup;
+    this.#dryRun = dryRun;
+    this.#consequences = new Consequences(broker, handlers, peers);
     this.#events = new EventLog({ logger: broker.logger, clock: broker.platform.clock });
   }
 
@@ -68,12 +82,33 @@ class FaultInjector {
     return {
       ...handler,
       handle: (request, context) => {
-        if (faults.size === 0 || isExempt(access, context)) return handle(request, context);
+        if ((faults.size === 0 && faults.copying === null) || isExempt(access, context)) {
+          return handle(request, context);
+        }
         const call = { api, faultApi, request, context, handle };
-        const matches = this.#matchesOf(call, faults.activeFor(name));
-        return matches.length === 0 ? handle(request, context) : this.#handleMatched(call, matches);
+        return faults.copying === null ? this.#handle(call, name) : this.#handleAfterCopy(call, name);
       },
     };
+  }
+
+  #handle(call: Call, apiName: string): unknown {
+    const matches = this.#matchesOf(call, this.#broker.faults.activeFor(apiName));
+    return matches.length === 0
+      ? call.handle(call.request, call.context)
+      : this.#handleMatched(call, matches);
+  }
+
+  *#handleAfterCopy(call: Call, apiName: string): Steps<unknown> {
+    const { connection } = call.context;
+    const release = connection.keepRequest?.();
+    try {
+      yield this.#broker.faults.copying!;
+      if (connection.closed) return NO_RESPONSE;
+      const work = this.#handle(call, apiName);
+      return isSteps(work) ? yield* work : work;
+    } finally {
+      release?.();
+    }
   }
 
   #matchesOf(call: Call, activeRules: readonly FaultRule[]): Match[] {
@@ -104,7 +139,7 @@ class FaultInjector {
     const { connection } = call.context;
     const release = connection.keepRequest?.();
     try {
-      const hits = yield* waitFor(this.#claim(call, matches));
+      const hits = yield* waitFor(this.#claim(call, yield* this.#withoutRealRefusals(call, matches)));
       // Closing the connection has released the bytes of the request.
       if (connection.closed) return NO_RESPONSE;
       const result = yield* this.#run(call, hits);
@@ -117,6 +152,20 @@ class FaultInjector {
     } finally {
       release?.();
     }
+  }
+
+  *#withoutRealRefusals(call: Call, matches: readonly Match[]): Steps<readonly Match[]> {
+    if (matches.every(({ rule }) => rule.error === null)) return matches;
+    // The batches of earlier pipelined requests are written when this handler first waits.
+    yield Promise.resolve();
+    if (call.context.connection.closed) return [];
+    const isRefused = yield* realRefusalsOf(this.#broker, call, this.#dryRun);
+    return matches.map((match) => ({
+      ...match,
+      subjects: match.subjects.filter((subject) =>
+        match.rule.error === null || !isRefused(subject, match.rule)
+      ),
+    }));
   }
 
   /** Counts a hit for each rule that applies, and returns those matches. */
@@ -139,40 +188,23 @@ class FaultInjector {
   /** Runs the request as far as its errors allow. The result may be a promise of the response. */
   *#run(call: Call, hits: readonly Match[]): Steps<unknown> {
     const { api, request, context, handle } = call;
+    for (const { rule: { error }, subjects } of hits) {
+      if (error === null) continue;
+      yield* this.#consequences.apply({
+        ...call,
+        request: request as RequestFields,
+        error: error as ErrorName,
+        subjects,
+      });
+      if (context.connection.closed) return NO_RESPONSE;
+    }
     const refusal = hits.find(({ refusesRequest }) => refusesRequest);
-    if (refusal !== undefined) return yield* this.#refuse(call, refusal.errorCode);
+    if (refusal !== undefined) return refuseRequest(call, refusal.errorCode);
     const errorOf = errorLookup(hits.filter(({ rule }) => !isAfterAppend(rule)));
     const work = errorOf === null
       ? handle(request, context)
       : handleWithErrors(api, request, { broker: this.#broker, handle, context, errorOf });
     return isSteps(work) ? yield* work : work;
-  }
-
-  *#refuse({ api, request, context }: Call, errorCode: number): Steps<unknown> {
-    if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID) {
-      yield* this.#removeMembers(request as MemberRequest, context);
-    }
-    if ((request as ProduceRequest).acks !== 0) {
-      return refusalOf(api, request as never, { errorCode, errorMessage: null });
-    }
-    context.connection.close();
-    return NO_RESPONSE;
-  }
-
-  /**
-   * Makes UNKNOWN_MEMBER_ID true. The client joins again with a new id, and its old member would block that rebalance
-   * until its session expired. Members of share and streams groups keep their ids, and LeaveGroup ignores them.
-   */
-  *#removeMembers(request: MemberRequest, context: RequestContext): Steps<void> {
-    const members = [request, ...request.members ?? []].filter(({ memberId }) => memberId).map((member) => ({
-      memberId: member.memberId,
-      groupInstanceId: member.groupInstanceId ?? null,
-      reason: "a fault rule returned UNKNOWN_MEMBER_ID",
-    }));
-    if (members.length === 0) return;
-    const { handle, versions } = this.#leaveGroup;
-    const leave = { groupId: request.groupId, memberId: "", members };
-    yield* outcomeOf(handle(leave, { ...context, apiVersion: versions.max }));
   }
 
   /** Waits for the handler's response, adds the errors after the append, and delays it. */
@@ -218,15 +250,17 @@ class FaultInjector {
   }
 }
 
-interface Member {
-  readonly memberId?: string | null;
-  readonly groupInstanceId?: string | null;
-}
+/** LeaveGroup returns these errors for each member, if its version has a list of members. */
+const MEMBER_ERRORS: readonly number[] = [ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_INSTANCE_ID];
 
-/** The fields with which the requests of group members name them. */
-interface MemberRequest extends Member {
-  readonly groupId: string;
-  readonly members?: readonly Member[];
+function refuseRequest({ api, request, context }: Call, errorCode: number): unknown {
+  const { acks, members = [] } = request as RequestFields;
+  if (api === leaveGroup && members.length > 0 && MEMBER_ERRORS.includes(errorCode)) {
+    return { errorCode: ErrorCode.NONE, members: members.map((member) => ({ ...member, errorCode })) };
+  }
+  if (acks !== 0) return refusalOf(api, request as never, { errorCode, errorMessage: null });
+  context.connection.close();
+  return NO_RESPONSE;
 }
 
 /** Returns a function that finds the error of a topic, partition or group; null if no hit has an error. */

@@ -4,12 +4,16 @@
  * The tools add a rule to every running broker, and its count applies to the cluster as a whole. Before a broker applies
  * a rule, it therefore asks the live brokers in the order of their ids. The first one that has the rule counts the hit,
  * and the others copy its count, so that they can continue when it stops.
+ *
+ * A broker that was stopped or fenced has missed changes, so it copies the rules of the others when it is unfenced.
  */
 
+import { BrokerError } from "../../client/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
+import type { MetadataChange } from "../../metadata/change.ts";
 import { NetworkError } from "../../platform/network/network.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
-import { countFaultHit, type FaultRule } from "../../protocol/own/test_controls.ts";
+import { alterFaults, countFaultHit, type FaultRule } from "../../protocol/own/test_controls.ts";
 import type { Peers } from "../peers.ts";
 
 export const MAX_FAULT_RULES = 1_000;
@@ -28,6 +32,8 @@ interface Count {
 
 const NO_RULE: Count = { isCounted: false, hits: -1 };
 
+const ALL_RULES = Symbol("all rules");
+
 interface Entry {
   rule: FaultRule;
   /** The functions that end the running delays of this rule. */
@@ -35,8 +41,12 @@ interface Entry {
 }
 
 export class FaultRules {
+  /** Requests must wait for this copy of the other brokers' rules; null if none is in progress. */
+  copying: Promise<void> | null = null;
   readonly #parts: RulesParts;
   readonly #entries = new Map<string, Entry>();
+  /** The rules that a tool has changed during a copy. The other brokers may not have these changes yet. */
+  #changed: Set<string | typeof ALL_RULES> | null = null;
 
   constructor(parts: RulesParts) {
     this.#parts = parts;
@@ -44,6 +54,38 @@ export class FaultRules {
 
   get size(): number {
     return this.#entries.size;
+  }
+
+  onMetadata({ brokers }: Pick<MetadataChange, "brokers">): void {
+    const { nodeId, aliveBrokers } = this.#parts;
+    if (!brokers.has(nodeId) || !aliveBrokers().includes(nodeId)) return;
+    this.copying ??= this.#copy().finally(() => this.copying = null);
+  }
+
+  async #copy(): Promise<void> {
+    const { nodeId, aliveBrokers } = this.#parts;
+    const before = this.list();
+    const changed = this.#changed = new Set();
+    const lists = await Promise.all(
+      aliveBrokers().filter((id) => id !== nodeId).map((id) => this.#rulesOf(id)),
+    );
+    this.#changed = null;
+    if (lists.every((rules) => rules === null) || changed.has(ALL_RULES)) return;
+    const current = lists.flatMap((rules) => rules ?? []).filter(({ id }) => !changed.has(id));
+    const ids = new Set(current.map(({ id }) => id));
+    for (const { id } of before) if (!ids.has(id) && !changed.has(id)) this.remove(id);
+    for (const rule of current) this.count(this.add(rule).id, rule.hits);
+  }
+
+  /** Resolves with null if the broker is unreachable, or is no test broker. */
+  async #rulesOf(broker: NodeId): Promise<readonly FaultRule[] | null> {
+    try {
+      const { errorCode, rules } = await this.#parts.peers.send(broker, alterFaults, { action: "list" });
+      return errorCode === ErrorCode.NONE ? rules : null;
+    } catch (error) {
+      if (error instanceof NetworkError || error instanceof BrokerError) return null;
+      throw error;
+    }
   }
 
   /** All rules, oldest first. */
@@ -60,11 +102,13 @@ export class FaultRules {
   add(rule: FaultRule): FaultRule {
     const entry = this.#entries.get(rule.id) ?? { rule: { ...rule, hits: 0 }, onRemoved: new Set() };
     this.#entries.set(rule.id, entry);
+    this.#changed?.add(rule.id);
     return entry.rule;
   }
 
   /** Removes a rule, and returns it if it existed. */
   remove(id: string): FaultRule[] {
+    this.#changed?.add(id);
     const entry = this.#entries.get(id);
     if (entry === undefined) return [];
     this.#entries.delete(id);
@@ -73,6 +117,7 @@ export class FaultRules {
   }
 
   clear(): FaultRule[] {
+    this.#changed?.add(ALL_RULES);
     return this.list().flatMap(({ id }) => this.remove(id));
   }
 

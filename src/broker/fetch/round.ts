@@ -193,6 +193,7 @@ class RoundBuilder implements Round {
     if (!mayRead) return refusedRead(ErrorCode.TOPIC_AUTHORIZATION_FAILED, replica);
     const injected = this.#fetch.context.injectedError?.(topic, wanted.index);
     if (injected) return refusedRead(injected, replica);
+    if (replica && !reader.isReplica) wanted.fetchOffset = replica.offsetAfterReset(wanted.fetchOffset);
     plan.session?.links.listen(wanted, replica && reader.placeAt(replica, wanted.fetchOffset));
     return readPartition(this.#broker, wanted, {
       reader,

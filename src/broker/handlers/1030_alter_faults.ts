@@ -32,9 +32,15 @@ export function countFaultHitHandler({ faults, access }: BrokerContext): Handler
   );
 }
 
-function add({ faults, replicas, shares, logger }: BrokerContext, rule: FaultRule) {
+function add({ faults, replicas, shares, logger, metadata }: BrokerContext, rule: FaultRule) {
   const problem = problemOfRule(rule);
   if (problem !== null) return invalid(problem);
+  const partitionCount = metadata.topic(rule.topic ?? "")?.partitions.length ?? Infinity;
+  if (rule.partition >= partitionCount) {
+    return invalid(
+      `topic "${rule.topic}" has no partition ${rule.partition}; expected 0 to ${partitionCount - 1}`,
+    );
+  }
   if (faults.size >= MAX_FAULT_RULES) return invalid(`the broker already has ${MAX_FAULT_RULES} rules`);
   const added = faults.add(rule);
   logger.info("added a fault rule", { rule: rule.id, fault: truncated(ruleText(rule)) });

@@ -12,17 +12,12 @@ import { deleteRecords, type DeleteRecordsResponse } from "../../protocol/messag
 import { TopicPermission } from "../../security/acl/permissions.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import type { Partition } from "../replica/partition.ts";
-import { StoreError } from "../../tier/store/object_store.ts";
-import { within } from "../../platform/time/within.ts";
-import type { PartitionTier } from "../../tier/partition_tier.ts";
 import { isInternalTopic } from "../../core/topic_names.ts";
+import { trimPartition } from "../replica/trim.ts";
 
 type PartitionResponse = DeleteRecordsResponse["topics"][number]["partitions"][number];
 
 const HIGH_WATERMARK = -1;
-/** How long a deletion that has reached every replica waits for the controller, so that it also works without one. */
-const CONTROLLER_WAIT_MS = 2000;
 
 export function deleteRecordsHandler(broker: BrokerContext): Handler {
   return handler(deleteRecords, function* (request, context) {
@@ -81,46 +76,14 @@ async function deleteBelow(
   if (cleanupCompact && !cleanupDelete) return refuse(ErrorCode.POLICY_VIOLATION);
   const target = offset === HIGH_WATERMARK ? partition.highWatermark : offset;
   if (target < 0 || target > partition.highWatermark) return refuse(ErrorCode.OFFSET_OUT_OF_RANGE);
-  const { tier } = partition;
-  if (tier !== null && !await raiseRemoteStart(tier, target)) return refuse(ErrorCode.KAFKA_STORAGE_ERROR);
-  partition.raiseLogStart(target);
-  // If the log start offset is still below the target, a disk error occurred while segments were being removed.
-  if (partition.log.logStartOffset < target) return refuse(ErrorCode.KAFKA_STORAGE_ERROR);
-  const outcome = await whenDeleted(broker, partition, { offset: target, timeoutMs });
-  if (outcome === null) return refuse(ErrorCode.REQUEST_TIMED_OUT);
-  if (!outcome) return refuse(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  const errorCode = await trimPartition(partition, {
+    offset: target,
+    timeoutMs,
+    timers: broker.platform.timers,
+  });
+  if (errorCode !== ErrorCode.NONE) return refuse(errorCode);
   // The reported low watermark is never below `target`. The actual low watermark can be lower, if a replica that was
   // offline during the deletion has just come back.
-  const lowWatermark = Math.max(target, tier?.startOffset ?? partition.lowWatermark);
+  const lowWatermark = Math.max(target, partition.tier?.startOffset ?? partition.lowWatermark);
   return { partitionIndex, lowWatermark, errorCode: ErrorCode.NONE };
-}
-
-/** Waits for the replicas and the controller. Returns null at the timeout, and false if the leadership is lost. */
-async function whenDeleted(
-  { platform: { timers } }: BrokerContext,
-  partition: Partition,
-  { offset, timeoutMs }: { offset: number; timeoutMs: number },
-): Promise<boolean | null> {
-  const deleted = partition.deleted(offset);
-  if (deleted === true) return true;
-  const firstMs = Math.min(timeoutMs, CONTROLLER_WAIT_MS);
-  const outcome = await within(timers, firstMs, deleted);
-  if (outcome !== null) return outcome;
-  if (partition.leading?.hasAllDeleted(offset) === true) return true;
-  return await within(timers, timeoutMs - firstMs, deleted);
-}
-
-/**
- * Raises the start offset in remote storage, and returns false if that fails. This is done before the local deletion,
- * because future leaders of the partition read the start offset from remote storage.
- */
-async function raiseRemoteStart(tier: PartitionTier, offset: number): Promise<boolean> {
-  try {
-    await tier.whenLoaded();
-    await tier.raiseStart(offset);
-    return true;
-  } catch (error) {
-    if (!(error instanceof StoreError)) throw error;
-    return false;
-  }
 }

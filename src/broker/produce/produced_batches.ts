@@ -90,6 +90,7 @@ function* appendPrepared(
 
 function onRefused({ replicas }: AdmissionParts, append: Append, { errorCode }: PartitionResult): void {
   const { name, data, attempt, sent } = append;
+  if (attempt.context.isDryRun) return;
   const partition = name === undefined ? undefined : replicas.find(name, data.index);
   replicas.counters.onRefusedAppend(partition?.traffic);
   attempt.refusedBatches.onRefused(attempt.context.connection, sent, errorCode);
@@ -115,7 +116,10 @@ function tryAppend(
   if (acks < -1 || acks > 1) return refuse(data.index, ErrorCode.INVALID_REQUIRED_ACKS);
   const partition = broker.replicas.leaderOf(name, data.index);
   if (typeof partition === "number") return refuse(data.index, partition);
-  const ahead = attempt.refusedBatches.errorAhead(attempt.context.connection, sent, partition);
+  const { isDryRun } = attempt.context;
+  const ahead = isDryRun
+    ? ErrorCode.NONE
+    : attempt.refusedBatches.errorAhead(attempt.context.connection, sent, partition);
   if (ahead !== ErrorCode.NONE) {
     return refuse(data.index, ahead, "an earlier batch of this producer was refused, and must be sent first");
   }
@@ -129,6 +133,7 @@ function tryAppend(
   if (verdict !== null) {
     return verdict.error === "needs-slices" ? prepare(offer) : refusalOfLog(offer, verdict);
   }
+  if (isDryRun) return checkOnly(offer);
   const { writeGroup, context: { connection } } = attempt;
   const staged = connection.deferToLastPipelined?.(writeGroup.write) === true
     ? writeGroup.stage(offer)
@@ -145,6 +150,13 @@ function tryAppend(
   if (staged === null) batch.onWritten();
   else writeGroup.add(batch);
   return batch.result;
+}
+
+function checkOnly(offer: Offer): PartitionResult | Promise<Prepared> {
+  const { partition: { log, leaderEpoch }, records, guard, checked, data } = offer;
+  const refusal = log.refusalOf(records, { leaderEpoch, guard, checked });
+  if (refusal === null) return refuse(data.index, ErrorCode.NONE);
+  return refusal.error === "needs-slices" ? prepare(offer) : refusalOfLog(offer, refusal);
 }
 
 /** Runs the topic's checks on a produced batch. Returns null if the batch may be appended. */

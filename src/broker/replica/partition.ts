@@ -48,6 +48,8 @@ export class Partition {
   readonly role: RoleDriver;
   /** The other brokers that a reassignment has removed. They keep their logs while a repair may need them. */
   readonly formerReplicas = new Set<NodeId>();
+  /** The offset below which the reset of a test broker has removed all records. */
+  resetOffset = 0;
   #settings: PartitionSettings;
   readonly #context: PartitionContext;
   readonly #waiters = new OffsetWaiters();
@@ -457,6 +459,15 @@ export class Partition {
     this.log.raiseLogStartOffset(offset);
     this.fetches.finish();
     this.#requestStartRecording();
+  }
+
+  /**
+   * Returns the offset at which a consumer continues. A consumer that a reset has overtaken skips the removed records.
+   * After OFFSET_OUT_OF_RANGE it might jump to the end instead, and miss the records of the next test.
+   */
+  offsetAfterReset(offset: number): number {
+    if (offset < 0 || offset >= this.resetOffset) return offset;
+    return Math.max(offset, Math.min(this.resetOffset, this.reportedStartOffset));
   }
 
   #requestStartRecording(): void {

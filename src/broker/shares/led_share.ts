@@ -149,8 +149,10 @@ export class LedShare {
    */
   get stateToFetch(): SharePartition | null {
     const state = this.#phase === "serving" ? this.state : null;
+    // The records that the reset of a test broker has removed are not reported as lost.
+    const reset = state?.onLogStart(this.partition.offsetAfterReset(0)) ?? 0;
     const deleted = state?.onLogStart(this.partition.reportedStartOffset) ?? 0;
-    if (deleted === 0) return state;
+    if (reset + deleted === 0) return state;
     this.onDeleted(deleted, "retention or a trim");
     this.flush();
     return state;

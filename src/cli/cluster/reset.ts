@@ -9,23 +9,33 @@ import { sayOnTerminal } from "../context.ts";
 import { confirmedPlan, dryRunFlag, runPlan } from "../shared/change.ts";
 import { withCluster } from "../shared/connection/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
-import { message } from "../shared/values/options.ts";
+import { message, option } from "../shared/values/options.ts";
 
 export const resetCommand = defineCommand({
-  options: { yes: yesFlag, dryRun: dryRunFlag },
+  options: {
+    keepTopics: option("--keep-topics", {
+      description:
+        message`Remove only the records, open transactions and fault rules. Topics, schemas and groups stay.`,
+    }),
+    yes: yesFlag,
+    dryRun: dryRunFlag,
+  },
   sharedOptions: resultFlags,
   description:
     message`Deletes all topics, groups, schemas, transactions and fault rules, even if clients are still running. It works only on a test broker, such as "sluice broker --ephemeral". Users, ACLs, quotas and the configs of brokers and groups stay.`,
-  examples: [["sluice cluster reset --yes", "Start the next test with an empty cluster"]],
+  examples: [["sluice cluster reset --yes", "Start the next test with an empty cluster"], [
+    "sluice cluster reset --keep-topics --yes",
+    "Empty the topics of an application that keeps running",
+  ]],
   run: (options, context) =>
     withCluster(options, context, async (cluster) => {
-      const { yes, dryRun } = options;
+      const { keepTopics, yes, dryRun } = options;
       const plan = await confirmedPlan(
-        () => resetCluster.plan(cluster, {}),
+        () => resetCluster.plan(cluster, { keepTopics }),
         (changes) => Promise.resolve(yes || dryRun ? null : `reset the cluster${summaryOf(changes)}`),
         context,
       );
-      const show = () => sayOnTerminal(context, "the cluster is empty");
+      const show = () => sayOnTerminal(context, keepTopics ? "the topics are empty" : "the cluster is empty");
       return await runPlan(plan, { cluster, context, dryRun, show });
     }),
 });
@@ -33,7 +43,8 @@ export const resetCommand = defineCommand({
 function summaryOf(changes: readonly Change[]): string {
   const counts = Array.from(
     Map.groupBy(changes, ({ kind }) => kind),
-    ([kind, all]) => counted(all.length, kind),
+    ([kind, all]) =>
+      kind === "records" ? `the records of ${counted(all.length, "topic")}` : counted(all.length, kind),
   );
   return counts.length === 0 ? "" : `, which deletes ${counts.join(", ")}`;
 }

@@ -72,13 +72,14 @@ import { removeMembers } from "./consumer/removal.ts";
 import type { MemberTimer } from "./assigned/assigned_group.ts";
 import { RETRY_MS, takeOverdue } from "./assigned/timers.ts";
 import type { Deadline } from "./deadlines.ts";
-import type { Group } from "./group.ts";
+import { isCurrentMember, type MemberClaim, stepStartRebalance } from "./fault_support.ts";
+import type { Commit, Group } from "./group.ts";
 import { stepDescribeGroups, stepListGroups } from "./describe.ts";
 import { stepHeartbeat } from "./classic/heartbeat.ts";
 import { type InFlightAppend, notify } from "./in_flight.ts";
 import { stepJoinGroup } from "./classic/join.ts";
 import { stepLeaveGroup } from "./classic/leave.ts";
-import { stepEndTransaction, stepOffsetCommit } from "./offsets/offset_commit.ts";
+import { stepEndTransaction, stepOffsetCommit, validateCommit } from "./offsets/offset_commit.ts";
 import { stepDeleteGroups, stepOffsetDelete, stepTopicsDeleted } from "./offsets/offset_delete.ts";
 import { stepOffsetFetch } from "./offsets/offset_fetch.ts";
 import {
@@ -181,6 +182,15 @@ export class GroupShard {
     return this.#state.groups.get(groupId)?.type;
   }
 
+  isCurrentMember(claim: MemberClaim): boolean {
+    return isCurrentMember(this.#state, claim);
+  }
+
+  /** Whether the group would accept a commit from this sender. */
+  acceptsCommit(commit: Commit): boolean {
+    return validateCommit(this.#state, commit) === ErrorCode.NONE;
+  }
+
   get offsetCount(): number {
     return this.#state.offsets.size;
   }
@@ -263,6 +273,8 @@ function stepRequest(state: GroupShardState, event: GroupRequest): void {
       return stepOffsetDelete(state, event);
     case "removeAllMembers":
       return state.defer(event.groupId, event) ? undefined : stepRemoveAllMembers(state, event);
+    case "startRebalance":
+      return state.defer(event.groupId, event) ? undefined : stepStartRebalance(state, event);
     case "deleteGroups":
       return stepDeleteGroups(state, event);
     case "listGroups":

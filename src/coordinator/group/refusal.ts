@@ -37,6 +37,7 @@ export function refuseGroupRequest(request: GroupRequest, errorCode: number): Gr
       return leaveError(errorCode);
     case "endTransaction":
     case "removeAllMembers":
+    case "startRebalance":
       return { errorCode };
     case "offsetCommit":
     case "txnOffsetCommit":

@@ -167,6 +167,8 @@ export type GroupRequest =
   | { type: "offsetDelete"; token: Token; request: OffsetDeleteRequest }
   /** Empties a group of any type at once. The response has only an error code. */
   | { type: "removeAllMembers"; token: Token; groupId: string; reason: string }
+  /** Makes the members of a classic group join again. The response has only an error code. */
+  | { type: "startRebalance"; token: Token; groupId: string; reason: string }
   | { type: "deleteGroups"; token: Token; groupIds: readonly string[] }
   | {
     type: "listGroups";

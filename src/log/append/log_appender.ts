@@ -86,6 +86,14 @@ export class LogAppender {
       this.#appended({ baseOffset, lastOffset, appendedAtMs: nowMs, duplicate: false });
   }
 
+  /** See {@link PartitionLog.refusalOf}. */
+  refusalOf(sent: Uint8Array, options: AppendOptions): AppendRefused | null {
+    const { offline } = this.#log;
+    if (offline !== null) return this.#refuseOffline(offline);
+    return this.#check.run(new BatchCursor(sent), options, this.#context.clock.wallMs()) ??
+      this.#refuseTooLarge(sent.length);
+  }
+
   /** See {@link PartitionLog.stage}. */
   stage(sent: Uint8Array, options: AppendOptions): AppendResult | null {
     const { producers, segments, state } = this.#parts;

@@ -93,7 +93,11 @@ const names = arrayOf(string, "0+", { optional: true });
 
 const resetBrokerRequest = message("ResetBrokerRequest", {
   ...versions,
-  fields: { validateOnly: bool("0+") },
+  fields: {
+    validateOnly: bool("0+"),
+    /** A {@link ResetScope}. Earlier releases ignore it, and always reset everything. */
+    scope: string("0+", { default: "all", tag: 0 }),
+  },
 });
 
 const resetBrokerResponse = message("ResetBrokerResponse", {
@@ -106,6 +110,10 @@ const resetBrokerResponse = message("ResetBrokerResponse", {
     groups: names,
     subjects: names,
     transactions: names,
+    /** The scope that the broker has applied. */
+    scope: string("0+", { default: "all", tag: 0 }),
+    /** For the scope "records": all partitions if the request only validates, and otherwise those that were emptied. */
+    partitions: arrayOf(string, "0+", { optional: true, tag: 1 }),
   },
 });
 
@@ -115,7 +123,16 @@ const resetBrokerResponse = message("ResetBrokerResponse", {
  */
 export const resetBroker = api(1032, "ResetBroker", resetBrokerRequest, resetBrokerResponse);
 
-export type ResetContents = Omit<Decoded<typeof resetBrokerResponse>, keyof typeof errorFields>;
+/**
+ * A reset that keeps the topics has two rounds, because an abort writes markers on other brokers:
+ * - "transactions" removes the fault rules, and aborts the transactions.
+ * - "records" empties the partitions that the broker leads.
+ */
+export const RESET_SCOPES = ["all", "transactions", "records"] as const;
+
+export type ResetScope = (typeof RESET_SCOPES)[number];
+
+export type ResetContents = Omit<Decoded<typeof resetBrokerResponse>, keyof typeof errorFields | "scope">;
 
 const cleanLogsRequest = message("CleanLogsRequest", {
   ...versions,

@@ -7,9 +7,9 @@ import { resetCluster } from "../../../src/admin/test_controls/reset_cluster.ts"
 import { createTopic } from "../../../src/admin/topics/change.ts";
 import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
 import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { heartbeat } from "../../../src/protocol/messages/12_heartbeat.ts";
 import { batch } from "../../harness/batches.ts";
 import { eventually, until } from "../../harness/eventually.ts";
+import { GroupMember } from "../../harness/group_member.ts";
 import { tryProduce } from "../../harness/requests.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
@@ -74,7 +74,7 @@ Deno.test("a broker that is not the leader or coordinator returns its real error
   using client = clientOf(nodes.map(({ address }) => address));
   await createTopic.run(client, { topic: "t", partitions: 1, replicationFactor: 3 });
   await addFault.run(client, { api: "produce", error: "MESSAGE_TOO_LARGE" });
-  await addFault.run(client, { api: "heartbeat", error: "REBALANCE_IN_PROGRESS" });
+  await addFault.run(client, { api: "join-group", error: "REBALANCE_IN_PROGRESS" });
   const [produced, beats]: [string[], string[]] = [[], []];
   for (const node of nodes) {
     await until(() => node.image().topics.byName.has("t"), "the topic");
@@ -84,7 +84,7 @@ Deno.test("a broker that is not the leader or coordinator returns its real error
       assert.equal(errorName(coordinators[0]!), "NONE");
     });
     produced.push(errorName(await tryProduce(wire, { topic: "t" }, batch([{ value: "tea" }]))));
-    beats.push(errorName(await wire.send(heartbeat, 4, { groupId: "g", generationId: 1, memberId: "m" })));
+    beats.push(errorName(await new GroupMember(wire, "g").tryJoin()));
   }
   assert.deepEqual(produced.sort(), [
     "MESSAGE_TOO_LARGE",
@@ -104,4 +104,32 @@ Deno.test("cluster reset and fault add are refused on all brokers if any broker 
   await assert.rejects(resetCluster.run(client, {}), refusal);
   await assert.rejects(addFault.run(client, { api: "metadata", error: "LEADER_NOT_AVAILABLE" }), refusal);
   assert.equal(await metadataErrorOn(first), "NONE");
+});
+
+Deno.test("a broker that starts later applies the rules of the running brokers", async () => {
+  const settings = { "test.controls.enable": true };
+  await using first = await startNode(settings);
+  const bootstrap = bootstrapOf(first.address);
+  await runCommand([
+    "fault",
+    "add",
+    "metadata",
+    "--error",
+    "UNKNOWN_SERVER_ERROR",
+    "--count",
+    "1",
+    "-b",
+    bootstrap,
+  ]);
+  await using second = await startNode({ ...settings, "node.id": 2, "cluster.join": bootstrap });
+  const errors = [];
+  for (const { address } of [second, first]) {
+    using wire = await WireClient.connect(address);
+    const { topics } = await wire.send(metadata, 12, {
+      topics: [{ name: "t" }],
+      allowAutoTopicCreation: false,
+    });
+    errors.push(errorName(topics[0]!));
+  }
+  assert.deepEqual(errors, ["UNKNOWN_SERVER_ERROR", "UNKNOWN_TOPIC_OR_PARTITION"]);
 });

@@ -100,19 +100,25 @@ test("an OffsetCommit with an injected error stores no offset for the failed par
 
 test("an OffsetCommit fault rule applies only if its error code is valid for the group's protocol (classic or consumer)", async () => {
   using classic = await GroupMember.connect(shared.address, "classic");
-  await classic.tryJoin(LONG_SESSION).then(() => classic.tryJoin(LONG_SESSION));
+  await classic.enter(LONG_SESSION);
   const { wire } = classic;
   const name = await topicWith(wire);
   const joining = { memberId: "one", memberEpoch: 0, rebalanceTimeoutMs: 60_000, topicPartitions: [] };
-  await wire.send(consumerGroupHeartbeat, 1, { ...joining, groupId: "modern", subscribedTopicNames: [name] });
+  const { memberEpoch } = await wire.send(consumerGroupHeartbeat, 1, {
+    ...joining,
+    groupId: "modern",
+    subscribedTopicNames: [name],
+  });
   const topics = [{ name, partitions: [{ partitionIndex: 0, committedOffset: 0, committedMetadata: "" }] }];
   await fault("offset-commit --group classic --error STALE_MEMBER_EPOCH");
   for (const error of ["ILLEGAL_GENERATION", "REBALANCE_IN_PROGRESS", "STALE_MEMBER_EPOCH"]) {
     await fault(`offset-commit --group modern --error ${error}`);
   }
-  for (const groupId of ["classic", "modern"]) {
-    await wire.send(offsetCommit, 9, { groupId, memberId: "", topics });
-  }
+  const members = [
+    { groupId: "classic", memberId: classic.memberId, generationIdOrMemberEpoch: classic.generationId },
+    { groupId: "modern", memberId: "one", generationIdOrMemberEpoch: memberEpoch },
+  ];
+  for (const member of members) await wire.send(offsetCommit, 9, { ...member, topics });
   assert.deepEqual(await hits(), [0, 0, 0, 1]);
 });
 

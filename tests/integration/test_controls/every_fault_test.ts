@@ -9,10 +9,12 @@ import { errorVisitorOf } from "../../../src/protocol/response_errors.ts";
 import type { Api } from "../../../src/protocol/schema.ts";
 import { batch } from "../../harness/batches.ts";
 import { GroupMember } from "../../harness/group_member.ts";
+import { takeId } from "../../harness/open_transaction.ts";
 import { requestOf } from "../../harness/request_values.ts";
 import { createTopic } from "../../harness/requests.ts";
 import { ShareMember } from "../../harness/share_member.ts";
 import type { WireClient } from "../../harness/wire.ts";
+import { LONG_SESSION } from "../diagnostics/logged_broker.ts";
 import { testBroker } from "./test_broker.ts";
 
 const { shared, test } = testBroker();
@@ -31,10 +33,32 @@ Deno.test.beforeAll(async () => {
   topicId = await createTopic(member.wire, NAME);
 });
 
-function requestFor(api: Api, version: number, error: string) {
+/** Returns the fields of a member or producer that the broker accepts, because a real refusal takes precedence. */
+async function senderFor(client: WireClient, name: string): Promise<object> {
+  if (["heartbeat", "sync-group", "leave-group"].includes(name)) {
+    const member = new GroupMember(client, crypto.randomUUID(), { groupInstanceId: NAME });
+    await member.enter(LONG_SESSION);
+    const { groupId, memberId, generationId } = member;
+    return { groupId, memberId, generationId };
+  }
+  if (name === "join-group") return { memberId: "" };
+  const outsider = name.endsWith("commit") &&
+    { groupId: crypto.randomUUID(), memberId: "", generationIdOrMemberEpoch: -1 };
+  if (!/txn|produce/.test(name)) return { ...outsider };
+  const { producerId, producerEpoch } = await takeId(client, NAME);
+  return {
+    ...outsider,
+    producerId,
+    producerEpoch,
+    v3AndBelowProducerId: producerId,
+    v3AndBelowProducerEpoch: producerEpoch,
+    records: batch(["a"], { producerId, producerEpoch, baseSequence: 0 }),
+  };
+}
+
+function requestFor(api: Api, version: number, error: string, sender: object) {
   const values: Readonly<Record<string, unknown>> = {
     acks: -1,
-    records: batch(["a"], { producerId: 1, producerEpoch: 0, baseSequence: 0 }),
     topicId: api.name === "Metadata" ? undefined : topicId,
     replicaId: -1,
     isRepair: false,
@@ -46,6 +70,7 @@ function requestFor(api: Api, version: number, error: string) {
     shareSessionEpoch: 1,
     acknowledgementBatches: [],
     maxRecords: 1,
+    ...sender,
   };
   return requestOf(api.request, version, (_, path) => values[path.split(".").at(-1)!]);
 }
@@ -60,8 +85,9 @@ async function errorsWithRule(
   if (name.startsWith("share-") && name !== "share-group-heartbeat") {
     await new ShareMember(client, { topic: NAME, topicId, groupId: NAME }, NAME).fetchOnce();
   }
+  const sender = await senderFor(client, name);
   await client.send(alterFaults, 0, { action: "add", rule: { id: "one", api: name, error, count: 1 } });
-  const response = await client.send(api, version, requestFor(api, version, error) as never);
+  const response = await client.send(api, version, requestFor(api, version, error, sender) as never);
   const { rules } = await client.send(alterFaults, 0, { action: "clear" });
   const errors: string[] = [];
   errorVisitorOf(api.response)(response, (code) => errors.push(errorInfo(code).name));

@@ -60,6 +60,7 @@ export function formatResponse(request: GroupRequest, response: any & GroupRespo
     case "heartbeat":
     case "endTransaction":
     case "removeAllMembers":
+    case "startRebalance":
     case "shareHeartbeat":
     case "streamsHeartbeat":
     case "describeStreamsGroup":

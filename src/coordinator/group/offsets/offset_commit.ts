@@ -71,7 +71,7 @@ export function commitError(
   };
 }
 
-function validateCommit(shard: GroupShardState, commit: Commit): number {
+export function validateCommit(shard: GroupShardState, commit: Commit): number {
   const { type, request, context } = commit;
   const knowsErrors = context.apiVersion >= CONSUMER_ERRORS_FROM[type];
   const group = shard.groups.get(request.groupId);
