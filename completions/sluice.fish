@@ -1438,6 +1438,7 @@ complete -c sluice -n '__sluice_in cluster upgrade' -s o -l output -x -a 'table 
 complete -c sluice -n '__sluice_in cluster upgrade' -l heads -d 'Print table headers in a pipe'
 complete -c sluice -n '__sluice_in cluster upgrade' -s h -l help -d 'Show help for the command'
 complete -c sluice -n '__sluice_in cluster upgrade' -f
+complete -c sluice -n '__sluice_in cluster reset' -l keep-topics -d 'Remove only the records'
 complete -c sluice -n '__sluice_in cluster reset' -s y -l yes -d 'Delete without asking'
 complete -c sluice -n '__sluice_in cluster reset' -l dry-run -d 'Only show what would change'
 complete -c sluice -n '__sluice_in cluster reset' -l context -x -a '(__sluice_names context)' -d 'Use a saved context for this command'

@@ -82,13 +82,13 @@ export async function contentsOf(broker: ResetParts, scope: ResetScope): Promise
 /** Returns what was removed. Throws {@link ResetFailure}. */
 export async function reset(broker: ResetParts, scope: ResetScope): Promise<Partial<ResetContents>> {
   if (scope === "records") return { partitions: await emptyPartitions(broker) };
+  if (scope === "faults") return { faults: clearFaults(broker) };
   broker.logger.info("resetting the cluster at the request of a client");
-  const faults = broker.faults.clear().map(({ id }) => id);
   const deleted = scope === "all" ? await deleteResources(broker) : {};
   // The registry writes in a transaction, so transactions come last.
   const found = transactionsOf(broker);
   await Promise.all(found.map(({ runner, summary }) => endTransaction(broker, runner, summary)));
-  return { faults, ...deleted, transactions: found.map(({ summary }) => summary.transactionalId) };
+  return { ...deleted, transactions: found.map(({ summary }) => summary.transactionalId) };
 }
 
 async function checkPreconditions(broker: ResetParts, scope: ResetScope): Promise<void> {
@@ -125,11 +125,16 @@ async function checkPreconditions(broker: ResetParts, scope: ResetScope): Promis
   }
 }
 
+function clearFaults({ faults }: ResetParts): string[] {
+  return faults.clear().map(({ id }) => id);
+}
+
 async function deleteResources(broker: ResetParts): Promise<Partial<ResetContents>> {
+  const faults = clearFaults(broker);
   const topics = await deleteAllTopics(broker);
   const groups = groupsOf(broker);
   await Promise.all(groups.map((groupId) => deleteGroupWithMembers(broker, groupId)));
-  return { topics, groups, subjects: await resetSchemas(broker, { validateOnly: false }) };
+  return { faults, topics, groups, subjects: await resetSchemas(broker, { validateOnly: false }) };
 }
 
 /** A running stream application still needs the topic that describes it. */

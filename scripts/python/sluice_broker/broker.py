@@ -1,12 +1,14 @@
 """A broker or cluster for tests, with thin wrappers of the `sluice` commands and the node controls."""
 
 import json
+from base64 import b64decode
 from collections.abc import Sequence
 from http.client import HTTPConnection
 from typing import Any, TypedDict, cast
 from urllib.parse import quote
 
-from .process import Configs, FixtureProcess, SluiceError, config_flags, run_command
+from .durations import Duration, duration_text, seconds_of
+from .process import TIMEOUT_SECONDS, Configs, FixtureProcess, SluiceError, config_flags, run_command
 
 _TIMEOUT = "30s"
 """How long a command tries to reach a broker. The default of the commands is too short for a busy machine."""
@@ -22,7 +24,7 @@ class Fault(TypedDict):
 class Broker:
     """Starts `brokers` nodes on free ports. Call `stop`, or use it in a `with` statement.
 
-    Durations are strings with a unit, such as "2s". A failed call raises `SluiceError`.
+    A duration is a `timedelta`, or a string such as "2s". A failed call raises `SluiceError`.
     """
 
     def __init__(self, *, brokers: int = 1, configs: Configs | None = None) -> None:
@@ -33,6 +35,8 @@ class Broker:
         """The value for `bootstrap.servers`."""
         self.schema_registry: str = f"http://{self._http}"
         """The URL of the schema registry."""
+        self.log: Sequence[str] = self._process.log_lines
+        """The lines that the nodes have logged so far."""
 
     def __enter__(self) -> "Broker":
         return self
@@ -44,9 +48,10 @@ class Broker:
         """Stops all nodes, and deletes their data."""
         self._process.stop()
 
-    def run(self, *args: str, stdin: str = "") -> str:
+    def run(self, *args: str, stdin: str = "", timeout: Duration = f"{TIMEOUT_SECONDS}s") -> str:
         """Runs any `sluice` command against this broker, and returns its standard output."""
-        return run_command([*args, f"--bootstrap={self.bootstrap}"], stdin)
+        seconds = seconds_of(duration_text("timeout", timeout))
+        return run_command([*args, f"--bootstrap={self.bootstrap}"], stdin, seconds)
 
     def create_topic(
         self, topic: str, *, partitions: int | None = None, configs: Configs | None = None
@@ -56,10 +61,14 @@ class Broker:
             "topic", "create", topic, *config_flags("--config", configs or {}), partitions=partitions
         )
 
-    def values(self, topic: str) -> list[str | None]:
-        """Returns the committed values of a topic, in order within each partition. A tombstone is None."""
+    def values(self, topic: str) -> list[str | bytes | None]:
+        """Returns the committed values of a topic, in order within each partition.
+
+        Text is a `str`, binary data is `bytes`, and a tombstone is None.
+        """
         output = self._command("consume", topic, "--from=start", "--exit", "--committed", format="json")
-        return [json.loads(line)["value"] for line in output.split("\n") if line]
+        records = [json.loads(line) for line in output.split("\n") if line]
+        return [b64decode(one["valueBase64"]) if "valueBase64" in one else one["value"] for one in records]
 
     def add_fault(
         self,
@@ -74,7 +83,7 @@ class Broker:
         error: str | None = None,
         after_append: bool = False,
         lose_response: bool = False,
-        delay: str | None = None,
+        delay: Duration | None = None,
         count: int | None = None,
     ) -> Fault:
         """`sluice fault add`"""
@@ -91,7 +100,7 @@ class Broker:
             error=error,
             after_append=after_append,
             lose_response=lose_response,
-            delay=delay,
+            delay=None if delay is None else duration_text("delay", delay),
             count=count,
             output="json",
         )
@@ -116,20 +125,21 @@ class Broker:
         members: int | None = None,
         lag: int | None = None,
         topics: str | Sequence[str] = (),
-        timeout: str = _TIMEOUT,
+        timeout: Duration = _TIMEOUT,
     ) -> None:
         """`sluice group wait`"""
         flags = [f"--topic={topic}" for topic in ([topics] if isinstance(topics, str) else topics)]
+        timeout = duration_text("timeout", timeout)
         self._command("group", "wait", group, *flags, members=members, lag=lag, timeout=timeout)
 
     def clean_topic(self, topic: str) -> None:
         """`sluice topic clean`"""
         self._command("topic", "clean", topic)
 
-    def reset(self) -> None:
+    def reset(self, *, keep_topics: bool = False) -> None:
         """Undoes all node failures, and runs `sluice cluster reset`."""
         self._post("/demo/restore")
-        self._command("cluster", "reset", yes=True)
+        self._command("cluster", "reset", keep_topics=keep_topics, yes=True)
 
     def restart(self) -> None:
         """Restarts all nodes, one after another, with the same ports and data."""
@@ -158,15 +168,19 @@ class Broker:
             for name, value in {"timeout": _TIMEOUT, **options}.items()
             if value is not None and value is not False
         ]
-        return self.run(*args, *flags)
+        # The timeout of the command comes first, because its message has the cause.
+        seconds = seconds_of(str(options.get("timeout", _TIMEOUT))) + TIMEOUT_SECONDS
+        return self.run(*args, *flags, timeout=f"{seconds}s")
 
     def _post(self, path: str) -> Any:
         # Unlike urllib, http.client ignores the proxy variables.
-        connection = HTTPConnection(self._http)
+        connection = HTTPConnection(self._http, timeout=TIMEOUT_SECONDS)
         try:
             connection.request("POST", path)
             response = connection.getresponse()
             body = json.loads(response.read() or "null")
+        except OSError as error:
+            raise SluiceError(f"POST {path} failed: {error}") from error
         finally:
             connection.close()
         if response.status >= 400:

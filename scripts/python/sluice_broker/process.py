@@ -3,15 +3,18 @@
 import json
 import os
 import subprocess
-import tempfile
 from collections.abc import Mapping, Sequence
 from functools import cache
 from importlib import metadata
 from pathlib import Path
+from threading import Thread, Timer
 from typing import Any
 
 Configs = Mapping[str, str | int | bool]
 """Kafka configs by name."""
+
+TIMEOUT_SECONDS = 120
+"""How long the executable may take to start, to stop, or to finish a command."""
 
 
 class SluiceError(Exception):
@@ -42,11 +45,19 @@ def _environment() -> dict[str, str]:
     return {name: value for name, value in os.environ.items() if not name.startswith("SLUICE_")}
 
 
-def run_command(args: Sequence[str], stdin: str) -> str:
+def run_command(args: Sequence[str], stdin: str, timeout_seconds: float) -> str:
     """Runs `sluice ARGS...`, and returns its standard output."""
-    result = subprocess.run(
-        [executable(), *args], input=stdin, capture_output=True, encoding="utf-8", env=_environment()
-    )
+    try:
+        result = subprocess.run(
+            [executable(), *args],
+            input=stdin,
+            capture_output=True,
+            encoding="utf-8",
+            env=_environment(),
+            timeout=timeout_seconds,
+        )
+    except subprocess.TimeoutExpired as error:
+        raise SluiceError(f"sluice {' '.join(args)} did not finish within {timeout_seconds:g} s") from error
     if result.returncode != 0:
         raise SluiceError(result.stderr.strip() or f"sluice exited with code {result.returncode}")
     return result.stdout
@@ -59,32 +70,64 @@ class FixtureProcess:
     """
 
     def __init__(self, args: Sequence[str]) -> None:
-        # A pipe that nobody reads would block the process when it is full.
-        with tempfile.TemporaryFile() as errors:
-            self._process = subprocess.Popen(
-                [executable(), "demo", "--fixture", *args],
-                stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE,
-                stderr=errors,
-                env=_environment(),
-                # The process must survive a signal to the group of pytest, so that it can clean up.
-                start_new_session=True,
-            )
-            try:
-                assert self._process.stdout is not None
-                line = self._process.stdout.readline()
-                if not line:
-                    errors.seek(0)
-                    raise SluiceError(errors.read().decode(errors="replace").strip())
-                self.ready: dict[str, Any] = json.loads(line)
-            except BaseException:
-                self.stop()
-                raise
+        self.log_lines: list[str] = []
+        """The log of all nodes so far."""
+        self._process = subprocess.Popen(
+            [executable(), "demo", "--fixture", "--logs", *args],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+            encoding="utf-8",
+            errors="replace",
+            env=_environment(),
+            # The process must survive a signal to the group of pytest, so that it can clean up.
+            start_new_session=True,
+        )
+        self._log_reader = Thread(target=self._read_log, daemon=True)
+        self._log_reader.start()
+        try:
+            self.ready: dict[str, Any] = json.loads(self._read_ready_line())
+        except BaseException:
+            self.stop()
+            raise
+
+    def _read_log(self) -> None:
+        assert self._process.stderr is not None
+        with self._process.stderr as lines:
+            for line in lines:
+                self.log_lines.append(line.rstrip("\n"))
+
+    def _read_ready_line(self) -> str:
+        assert self._process.stdout is not None
+        watchdog = Timer(TIMEOUT_SECONDS, self._kill_at_timeout)
+        watchdog.start()
+        try:
+            line: str = self._process.stdout.readline()
+        finally:
+            watchdog.cancel()
+        if line:
+            return line
+        self._log_reader.join(TIMEOUT_SECONDS)
+        raise SluiceError("\n".join(self.log_lines))
+
+    def _kill_at_timeout(self) -> None:
+        self.log_lines.append(f"the broker did not start within {TIMEOUT_SECONDS} s")
+        self._process.kill()
 
     def stop(self) -> None:
         """Stops the process, and waits until it has deleted its data."""
-        if self._process.returncode is None:
-            # A forked child may hold the input open. On Windows, `terminate` would skip the cleanup.
-            if os.name == "posix":
-                self._process.terminate()
-            self._process.communicate()
+        assert self._process.stdin is not None
+        assert self._process.stdout is not None
+        self._process.stdin.close()
+        # A forked child may hold the input open. On Windows, `terminate` would skip the cleanup.
+        if os.name == "posix":
+            self._process.terminate()
+        try:
+            self._process.wait(TIMEOUT_SECONDS)
+        except subprocess.TimeoutExpired as error:
+            self._process.kill()
+            raise SluiceError(
+                f"the broker did not stop within {TIMEOUT_SECONDS} s, and was killed"
+            ) from error
+        finally:
+            self._process.stdout.close()

@@ -53,6 +53,7 @@ export const resetCluster = changeOperation({
     const run = async () => {
       await ask(cluster, keepTopics ? "transactions" : "all");
       await emptyPartitions(cluster, new Set(contents.flatMap(({ partitions }) => partitions)));
+      if (keepTopics) await ask(cluster, "faults");
       return changes.map((change) => ({ change, error: null }));
     };
     return planOf({ changes, run });

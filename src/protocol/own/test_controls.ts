@@ -124,11 +124,12 @@ const resetBrokerResponse = message("ResetBrokerResponse", {
 export const resetBroker = api(1032, "ResetBroker", resetBrokerRequest, resetBrokerResponse);
 
 /**
- * A reset that keeps the topics has two rounds, because an abort writes markers on other brokers:
- * - "transactions" removes the fault rules, and aborts the transactions.
+ * A reset that keeps the topics has three rounds, and each reaches all brokers before the next:
+ * - "transactions" aborts the transactions, which writes markers on other brokers.
  * - "records" empties the partitions that the broker leads.
+ * - "faults" removes the fault rules. A consumer that a rule has blocked then finds no old records.
  */
-export const RESET_SCOPES = ["all", "transactions", "records"] as const;
+export const RESET_SCOPES = ["all", "transactions", "records", "faults"] as const;
 
 export type ResetScope = (typeof RESET_SCOPES)[number];
 

@@ -71,6 +71,16 @@ requires(PYTHON_TOOLS).test(
       },
     );
 
+    await t.step("the report of a failed test has the broker's log lines of that test only", async () => {
+      const { stdout } = await new Deno.Command(`${bin}/pytest`, {
+        args: ["test_failure.py"],
+        cwd: pluginProject(),
+      }).output();
+      const report = new TextDecoder().decode(stdout);
+      assert.match(report, /Sluice log[^]*added a fault rule.*of-second/);
+      assert.doesNotMatch(report, /of-first/);
+    });
+
     await t.step("the README's pytest example passes with the installed wheel", async () => {
       const place = { cwd: projectOf("../../README"), env: {} };
       assert.match(await run([`${bin}/pytest`, "test_readme.py"], place), /= 1 passed in /);

@@ -1,6 +1,7 @@
 """The parts of the pytest plugin that the manual's examples do not use."""
 
 import json
+from datetime import timedelta
 from http.client import HTTPConnection
 
 import pytest
@@ -87,3 +88,24 @@ def test_a_reset_starts_the_nodes_that_a_test_has_stopped(sluice_cluster: Broker
     sluice_cluster.reset()
     sluice_cluster.create_topic("orders")
     assert sluice_cluster.values("orders") == []
+
+
+def test_a_duration_is_a_timedelta_or_has_a_unit(sluice: Broker) -> None:
+    assert dict(sluice.add_fault("produce", delay=timedelta(seconds=1.5)))["delayMs"] == 1500
+    with pytest.warns(DeprecationWarning, match="delay=2 means milliseconds") as caught:
+        assert dict(sluice.add_fault("produce", delay=2))["delayMs"] == 2  # type: ignore[arg-type]
+    assert caught[0].filename == __file__
+
+
+def test_values_returns_binary_data_as_bytes_until_a_reset(sluice: Broker) -> None:
+    sluice.create_topic("images", partitions=1)
+    sluice.run("produce", "images", "--format=json", stdin='{"valueBase64": "//4B"}\n{"value": "text"}\n')
+    assert sluice.values("images") == [b"\xff\xfe\x01", "text"]
+    sluice.reset(keep_topics=True)
+    assert sluice.values("images") == []
+
+
+def test_a_command_that_never_ends_times_out(sluice: Broker) -> None:
+    sluice.create_topic("orders")
+    with pytest.raises(SluiceError, match="did not finish within 1 s"):
+        sluice.run("consume", "orders", timeout="1s")
