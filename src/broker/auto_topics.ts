@@ -18,7 +18,6 @@ import type { LogFields, Logger } from "../core/logger.ts";
 import type { MetadataCache } from "./metadata/metadata_cache.ts";
 import { within } from "../platform/time/within.ts";
 import { EventLog } from "../core/event_log.ts";
-import { nearest } from "../core/input/suggest.ts";
 
 export interface TopicToCreate {
   readonly name: string;
@@ -78,9 +77,6 @@ const DELETION_REMEMBERED_MS = 5_000;
 /** How long the broker reports that it failed to create a topic of a streams group, before it tries again. */
 const RETRY_AFTER_MS = 10_000;
 
-/** The maximum number of name comparisons in the search for the topics that a client may have meant. */
-const MAX_COMPARISONS = 500;
-
 interface AutoTopicsParts extends Pick<Platform, "timers" | "clock"> {
   readonly config: BrokerConfig;
   readonly channel: ControllerChannel;
@@ -107,16 +103,12 @@ export class AutoTopics {
   /** Wraps `ask`, so that each topic that it creates is logged with the fields of `cause`. */
   logged(ask: AskController, cause: LogFields): AskController {
     return async (request) => {
-      const existing = this.#parts.metadata.image.topics.byName;
       const response = await ask(request);
-      const findsTypos = existing.size * response.topics.length <= MAX_COMPARISONS;
       for (const { name, errorCode, numPartitions } of response.topics) {
         if (errorCode !== ErrorCode.NONE) continue;
         this.#events.info("created a topic automatically", {
           topic: name,
           partitions: numPartitions > 0 ? numPartitions : undefined,
-          similarTo: (findsTypos && nearest(name, existing.keys(), Math.min(2, name.length >> 1))) ||
-            undefined,
           ...cause,
         }, { subject: name });
       }

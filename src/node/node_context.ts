@@ -173,10 +173,6 @@ export class NodeContext {
       ofIps: new IpLimits(this.platform, logger),
     });
     const topicNameOf = (topicId: string) => this.image().topics.byId.get(topicId as Uuid)?.name;
-    const cluster = {
-      isOnlyBroker: () => this.image().brokers.size === 1,
-      partitionCountOf: (topic: string) => this.image().topics.byName.get(topic)?.partitions.length ?? 0,
-    };
     const verifyNodeClaim = nodeClaimVerifier(this);
     const server = new Server({
       network,
@@ -185,7 +181,6 @@ export class NodeContext {
       logger,
       limits,
       topicNameOf,
-      cluster,
       verifyNodeClaim,
     });
     this.onFailure(() => server.stop(0));

@@ -26,7 +26,6 @@ import { RequestMemory } from "./limits/request_memory.ts";
 import { ServerStats } from "./stats.ts";
 import { UnsentResponses } from "./limits/unsent_responses.ts";
 import { isApiVersions, unavailableApis } from "./shared_apis/unavailable.ts";
-import { DisconnectLog, type DisconnectLogParts } from "./request_log/disconnect_log.ts";
 import { OpenConnectionsLog } from "./request_log/open_connections_log.ts";
 import { RequestLog } from "./request_log/request_log.ts";
 import type { SubjectOptions } from "../protocol/message_subjects.ts";
@@ -56,8 +55,6 @@ export interface ServerOptions extends SubjectOptions {
   readonly limits: ServerLimits;
   /** Without it, only the connections of `unlimited` listeners are internal. */
   readonly verifyNodeClaim?: VerifyNodeClaim;
-  /** Without it, the server logs nothing about how clients use their connections. */
-  readonly cluster?: Pick<DisconnectLogParts, "isOnlyBroker" | "partitionCountOf">;
 }
 
 /** How one listener is served. */
@@ -96,8 +93,7 @@ export class Server {
   readonly #buffers = new BufferPool();
   readonly #memory: RequestMemory;
   readonly #requestLog: RequestLog;
-  readonly #disconnects: DisconnectLog | undefined;
-  readonly #openConnectionsLog: OpenConnectionsLog | undefined;
+  readonly #openConnectionsLog: OpenConnectionsLog;
   readonly #newcomers: TurnGate;
   readonly #fairTurns: FairTurns;
   /** Limits the memory of unsent responses; null if there is no limit. */
@@ -125,9 +121,7 @@ export class Server {
     this.#options = options;
     this.#requestLog = new RequestLog(options);
     const openConnections = () => this.#connections;
-    this.#disconnects = options.cluster &&
-      new DisconnectLog({ ...options, ...options.cluster, openConnections });
-    this.#openConnectionsLog = options.cluster && new OpenConnectionsLog({ ...options, openConnections });
+    this.#openConnectionsLog = new OpenConnectionsLog({ ...options, openConnections });
     this.#memory = new RequestMemory(options.limits.maxQueuedBytes ?? -1, options);
     this.#newcomers = new TurnGate(NEWCOMERS_PER_TURN, () => options.timers.yield(true));
     this.#fairTurns = new FairTurns(options);
@@ -255,8 +249,7 @@ export class Server {
   async stop(graceMs: number): Promise<void> {
     this.#stopping = true;
     this.#sweep?.cancel();
-    this.#disconnects?.close();
-    this.#openConnectionsLog?.close();
+    this.#openConnectionsLog.close();
     this.#memory.close();
     this.#unsent?.close();
     for (const listener of this.#listeners.values()) listener.close();
@@ -348,7 +341,7 @@ export class Server {
       : this.#admitIfBroker(stream, identity, { shared, refuse: () => refuse(admission.limit) });
     this.#connections.add(connection);
     if (isLimited) this.#countPerListener.set(name, this.#countWith(name).overListener);
-    if (isLimited) this.#openConnectionsLog?.onOpened(fromIp);
+    if (isLimited) this.#openConnectionsLog.onOpened(fromIp);
     this.stats.connectionsOpened++;
     this.stats.connectionsOpen = this.#connections.size;
     void connection.run().then(() => this.#forget(connection, ip));
@@ -404,7 +397,6 @@ export class Server {
     const { listener } = connection;
     if (!this.#unlimited.has(listener)) {
       this.#countPerListener.set(listener, this.#countPerListener.get(listener)! - 1);
-      if (!this.#stopping) this.#disconnects?.onClosed(connection);
     }
     this.stats.connectionsOpen = this.#connections.size;
     const left = (this.#perIp.get(ip) ?? 1) - 1;

@@ -102,7 +102,7 @@ const groupEvent = named(
   struct({
     kind: string({
       description:
-        "`joined`, `left`, `removed`, `rebalancing`, `rebalanced`, `join-refused`, `commit-refused`, `never-committed`, `offsets-rewound` or `offsets-expired`.",
+        "`joined`, `resubscribed`, `left`, `removed`, `rebalancing`, `rebalanced`, `join-refused`, `commit-refused`, `never-committed`, `offsets-rewound` or `offsets-expired`.",
     }),
     ageMs: integer(),
     memberId: nullable(string()),

@@ -6,7 +6,7 @@
 import type { ClusterOverview } from "../../client/admin/overview.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { activitiesOf } from "../../client/group/activity.ts";
-import { describeGroups, type GroupListing, listGroups } from "../../client/group/group_admin.ts";
+import { describeGroups, listGroups } from "../../client/group/group_admin.ts";
 import { lagsOf } from "../../client/group/lag.ts";
 import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { messageOf } from "../../core/errors.ts";
@@ -14,9 +14,6 @@ import { diagnose } from "../groups/diagnosis/diagnose.ts";
 import { RECENT_MS } from "../groups/diagnosis/facts.ts";
 import { departuresWithoutCommit } from "../groups/diagnosis/members.ts";
 import { type Finding, shortened } from "./finding.ts";
-
-/** A UUID, a random hexadecimal number or a timestamp. */
-const GENERATED_PART = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|(?=[a-f]*\d)[0-9a-f]{8,}/gi;
 
 const note = (check: string, detail: string): Finding => ({ status: "note", check, detail });
 
@@ -53,23 +50,9 @@ async function checkGroups(cluster: Cluster): Promise<Finding[]> {
     partitions: lags.get(groupId) ?? [],
     activity: activities.get(groupId),
   }));
-  const findings = (await diagnose(cluster, groups)).flatMap((found, index) =>
+  return (await diagnose(cluster, groups)).flatMap((found, index) =>
     found.filter(({ mayBeNormal }) => !mayBeNormal).map(({ text }) =>
       note(`group ${groups[index]!.description.groupId}`, text)
     )
   );
-  return [...findings, ...generatedIds(all)];
-}
-
-/** Reports an application that has left groups behind, because it takes a new group id at each start. */
-function generatedIds(groups: readonly GroupListing[]): Finding[] {
-  const byPattern = Map.groupBy(groups, ({ groupId }) => groupId.replace(GENERATED_PART, "*"));
-  return [...byPattern].filter(([, same]) => same.length > 1 && same.some(({ state }) => state === "Empty"))
-    .map(([pattern, same]) =>
-      note(
-        `groups ${pattern}`,
-        `${same.length} group ids differ only in a generated part; a consumer with a new ` +
-          "group.id has no committed offsets, so it reads records again or skips them",
-      )
-    );
 }

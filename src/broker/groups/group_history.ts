@@ -16,6 +16,7 @@ const MAX_LOGGED_POSITIONS = 5;
 
 const MESSAGES: Readonly<Record<ActivityKind, string>> = {
   "joined": "a member joined a group",
+  "resubscribed": "a member changed its subscription",
   "left": "a member left a group",
   "removed": "removed a member from a group",
   "rebalancing": "a group began to rebalance",

@@ -43,7 +43,6 @@ type RequestedTopic = NonNullable<MetadataRequest["topics"]>[number];
 export function metadataHandler(broker: BrokerContext): Handler {
   return handler(metadata, function* (request, context): Steps<MetadataResponse> {
     const { topics: asked } = request;
-    context.connection.activity?.onMetadataRequest(asked);
     const hasUnsupportedIds = context.apiVersion < 12 &&
       asked?.some(({ name, topicId }) => name === null || topicId !== ZERO_UUID) === true;
     // Versions 10 and 11 have a field for ids but do not support requests by id.

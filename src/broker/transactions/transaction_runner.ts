@@ -39,7 +39,7 @@ export interface TransactionRunnerParts extends RunnerParts {
 
 const DECISION_MESSAGES: Readonly<Record<TransactionDecision["kind"], string>> = {
   aborted: "aborted a transaction",
-  fenced: "fenced the previous producer of a transactional id",
+  fenced: "started a new epoch of a transactional id",
   expired: "a transactional id expired",
 };
 

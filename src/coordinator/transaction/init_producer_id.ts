@@ -52,7 +52,7 @@ export function stepInitProducerId(state: TransactionShardState, request: InitPr
 
 function takeoverReason({ client = "a client", expected }: InitProducerIdRequest): string {
   return expected === null
-    ? `${client} started with the same transactional.id`
+    ? `${client} initialized this transactional.id`
     : `${client} recovers from an error`;
 }
 

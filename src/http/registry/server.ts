@@ -1,11 +1,13 @@
 /** Serves schema registry requests with the same content types and error codes as Confluent's registry. */
 
 import { messageOf } from "../../core/errors.ts";
+import { EventLog } from "../../core/event_log.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import { refusals, RegistryError } from "../../registry/errors.ts";
 import type { Registry } from "../../registry/registry.ts";
 import { parseSubject, subjectText } from "../../registry/subjects.ts";
 import { SchemaError } from "../../schemas/schema.ts";
+import { principalText } from "../../security/principal.ts";
 import type { HttpContext } from "../context.ts";
 import { pathOf } from "../origin/url.ts";
 import { jsonTextSteps } from "../json.ts";
@@ -27,17 +29,23 @@ const TYPES = [
 ] as const;
 const ACCEPTED_TYPES: readonly string[] = [...TYPES, "application/octet-stream", ""];
 
+/** Clients routinely look for the settings of a subject, which most subjects do not have. */
+const SETTINGS_PATH = /^\/+(contexts\/[^/]+\/+)?(config|mode)\b/;
+
 export class RegistryServer {
   readonly #http: HttpContext;
   readonly #bodies: BodyReader;
+  readonly #refusals: EventLog;
 
   constructor(http: HttpContext) {
     this.#http = http;
+    this.#refusals = new EventLog(http, { linesPerSubject: 1 });
     this.#bodies = new BodyReader(http);
     http.stopping.addEventListener("abort", () => this.#bodies.close());
   }
 
-  async handle(request: Request, sender: Sender): Promise<Response> {
+  /** `isStep` marks the lookups and changes of a plan. Only the outcome of the whole plan is logged. */
+  async handle(request: Request, sender: Sender, { isStep = false } = {}): Promise<Response> {
     const http = this.#http;
     const type = typeFor(request.headers.get("accept"));
     const reply = async (value: unknown, status: number) => {
@@ -55,8 +63,28 @@ export class RegistryServer {
       return result;
     } catch (error) {
       const { code, message } = this.#refusalOf(error, request);
-      return await reply({ error_code: code, message }, Number(String(code).slice(0, 3)));
+      const status = Number(String(code).slice(0, 3));
+      // The authorizer logs a denial, and an internal failure is logged as an error.
+      if (!isStep && status < 500 && status !== 403) this.#logRefusal(request, sender, { code, message });
+      return await reply({ error_code: code, message }, status);
     }
+  }
+
+  #logRefusal(
+    { method, url }: Request,
+    { client }: Sender,
+    { code, message }: Pick<RegistryError, "code" | "message">,
+  ): void {
+    const path = pathOf(url);
+    if (method === "GET" && SETTINGS_PATH.test(path)) return;
+    this.#refusals.info("the schema registry refused a request", {
+      method,
+      path,
+      error: code,
+      reason: message,
+      host: client?.remote.host,
+      user: client && principalText(client.principal),
+    }, { subject: `${method} ${path} ${code}` });
   }
 
   async #run(request: Request, sender: Sender): Promise<unknown> {
@@ -96,7 +124,7 @@ export class RegistryServer {
           headers: { "content-type": TYPES[0] },
           body: body === undefined ? null : printExact(body),
         };
-        const response = await this.handle(new Request(new URL(path, url), init), sender);
+        const response = await this.handle(new Request(new URL(path, url), init), sender, { isStep: true });
         const result = await response.json();
         if (!response.ok) throw new RegistryError(result.error_code, result.message);
         return result;

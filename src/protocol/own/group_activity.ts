@@ -7,6 +7,7 @@ import { api, array, arrayOf, bool, type Decoded, int16, int32, int64, message, 
 
 export type ActivityKind =
   | "joined"
+  | "resubscribed"
   | "left"
   | "removed"
   | "rebalancing"

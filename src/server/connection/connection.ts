@@ -13,7 +13,7 @@ import type { Timer } from "../../platform/platform.ts";
 import type { Api } from "../../protocol/schema.ts";
 import { ANONYMOUS, type Principal } from "../../security/principal.ts";
 import { type NodeClaim, nodeClaimOf, type VerifyNodeClaim } from "../access/node_claim.ts";
-import { ConnectionActivity, PREPARING_APIS } from "./connection_activity.ts";
+import { ConnectionActivity } from "./connection_activity.ts";
 import { type FailureTools, reportFailure, reportFault } from "./connection_failure.ts";
 import type { ConnectionTimes } from "./connection_times.ts";
 import { dispatch } from "../dispatcher.ts";
@@ -314,7 +314,6 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     activity.requests++;
     activity.receivedBytes += requestBytes;
     activity.lastApi = handler.api.name;
-    activity.isPreparing &&= PREPARING_APIS.has(handler.api.name);
     if (result === NO_RESPONSE) return call && this.#shared.requestLog.onNoResponse(call);
     const isAwaited = result instanceof Promise;
     const pending: PendingResponse = {

@@ -1,6 +1,7 @@
 /** The broker logs refusals, new topics, deletions and transaction aborts with their causes, and requests at `trace`. */
 
 import assert from "node:assert/strict";
+import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
 import { logKafkaClients } from "../../../src/http/listen.ts";
 import { http1 } from "../../../src/platform/adapters/http/http1_server.ts";
@@ -14,7 +15,7 @@ import { endTxn } from "../../../src/protocol/messages/26_end_txn.ts";
 import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
 import { batch } from "../../harness/batches.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";
-import { GroupMember } from "../../harness/group_member.ts";
+import { GroupMember, subscriptionTo } from "../../harness/group_member.ts";
 import { startNode } from "../../harness/node.ts";
 import { testPlatform } from "../../harness/platform.ts";
 import { openTransaction } from "../../harness/open_transaction.ts";
@@ -60,13 +61,11 @@ test("steady producing and consuming, doctor, group describe and export add no l
   assert.deepEqual(added.slice(0, -1), []);
 });
 
-test("an auto-created topic is logged with the name of a similar existing topic, as a hint at a typo", async (client) => {
-  await createTopic(client, "invoices");
+test("an auto-created topic is logged with its client", async (client) => {
   await client.send(metadata, 12, { topics: [{ name: "invoces" }], allowAutoTopicCreation: true });
   await logged({
     level: "info",
     topic: "invoces",
-    similarTo: "invoices",
     clientId: "wire-test",
     reason: /auto\.create/,
   });
@@ -161,7 +160,7 @@ test("when a client fences another client's transactional id, the broker log nam
   await createTopic(client, "fenced");
   await openTransaction(client, "fenced", { transactionalId: "shared" });
   await sluice("transaction abort shared");
-  for (const message of [/^aborted/, /^fenced/]) {
+  for (const message of [/^aborted/, /^started a new epoch/]) {
     await logged({ message, transactionalId: "shared", client: /^wire-test/, reason: /^sluice-cli/ });
   }
 });
@@ -286,4 +285,32 @@ Deno.test("a Kafka client that connects to the HTTP port is disconnected, and th
   } finally {
     await server.stop(0);
   }
+});
+
+test("a replaced subscription is logged with the added and the removed topics", async () => {
+  using member = await GroupMember.connect(shared.address, "resubscribers");
+  for (const topic of ["orders", "refunds"]) {
+    await member.enter({ protocols: [{ name: "range", metadata: subscriptionTo(topic) }] });
+  }
+  await logged({ group: "resubscribers", added: "refunds", removed: "orders" });
+  await logged({ group: "resubscribers", reason: /subscription changed/ });
+});
+
+Deno.test("the schema registry logs a missing subject and an incompatible schema, but no lookup of settings", async () => {
+  const address = `127.0.0.1:${freePort()}`;
+  await using node = await startNode({ "http.listen": address });
+  const post = async (path: string, type: string) => {
+    const body = JSON.stringify({ schema: `"${type}"` });
+    await (await fetch(`http://${address}${path}`, {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body,
+    })).text();
+  };
+  await post("/subjects/orders/versions", "int");
+  await (await fetch(`http://${address}/config/orders`)).text();
+  await post("/subjects/orders-value", "int");
+  await post("/subjects/orders/versions", "string");
+  const refusals = node.log.filter((line) => line.includes("registry refused"));
+  assert.match(refusals.join("\n"), /^.*orders-value.*40401.*\n.*409.*incompatible.*$/);
 });

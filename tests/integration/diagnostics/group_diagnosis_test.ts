@@ -184,9 +184,9 @@ test("group describe reports an open transaction for a share group only if share
   await commitTransaction(client, "submitter", open);
 });
 
-test("doctor reports several abandoned groups whose ids consist of the same prefix and a random UUID", async () => {
+test("doctor draws no conclusion from group ids that differ only in a UUID", async () => {
   for (const id of [crypto.randomUUID(), crypto.randomUUID()]) {
     await sluice(`group reset app-${id} --topic t --to end`);
   }
-  assert.match((await run("doctor")).stdout, /^note +groups app-\*: 2 group ids/m);
+  assert.doesNotMatch((await run("doctor")).stdout, /app-/);
 });

@@ -81,7 +81,7 @@ Deno.test("group diagnostics report recently refused commits and joins, except f
   assert.equal(found(event("join-refused", 9_000)), "refused-join");
   assert.equal(found(event("join-refused", 9_000), event("joined", 1_000)), "(refused-join)");
   assert.equal(found(event("join-refused", 400_000)), "");
-  assert.equal(found(...Array(5).fill(event("rebalanced", 1_000))), "(frequent-rebalances)");
+  assert.equal(found(...Array(5).fill(event("rebalanced", 1_000))), "");
 });
 
 Deno.test("group diagnostics report a member whose heartbeats are overdue or that a rebalance is waiting for", () => {

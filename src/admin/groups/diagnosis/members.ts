@@ -8,7 +8,6 @@ import { type GroupFinding, LASTING_MS, MAX_NAMES, RECENT_MS } from "./facts.ts"
 
 /** The errors of commits that an ordinary rebalance does not cause. */
 const NOT_A_MEMBER: ReadonlySet<string | null> = new Set(["UNKNOWN_MEMBER_ID", "FENCED_INSTANCE_ID"]);
-const MANY_REBALANCES = 5;
 const REMOVE_ADVICE = '"sluice group remove-member" removes a member whose process has exited';
 
 export function refusalText({ kind, clientId, ageMs, reason }: GroupActivity["events"][number]): string {
@@ -62,15 +61,6 @@ export function* memberFindings(activity: GroupActivity): Generator<GroupFinding
       } ago, ${rewound.reason}; ` +
       "it may seek backwards, or commit out of order";
     yield { kind: "rewound-offsets", text, mayBeNormal: false };
-  }
-  const rebalances = recent("rebalanced");
-  if (rebalances.length >= MANY_REBALANCES) {
-    const text =
-      `it rebalanced ${rebalances.length} times in the last ${
-        inWords(Math.max(1_000, rebalances[0]!.ageMs))
-      }; ` +
-      `the last reason was: ${rebalances.at(-1)!.reason}`;
-    yield { kind: "frequent-rebalances", text, mayBeNormal: true };
   }
 }
 

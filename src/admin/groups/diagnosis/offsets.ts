@@ -54,8 +54,7 @@ export function* offsetFindings(facts: GroupFacts): Generator<GroupFinding> {
     partitions.every(({ endOffset }) => endOffset === 0)
   ) {
     const topics = firstOf([...new Set(partitions.map(({ topic }) => topic))], MAX_NAMES);
-    const text =
-      `no record has been produced to ${topics} yet; check that the producers use the same topic name`;
+    const text = `no record has been produced to ${topics} yet`;
     yield { kind: "empty-topics", text, mayBeNormal: true };
   }
   if (description.protocolType === SHARE_PROTOCOL) return;

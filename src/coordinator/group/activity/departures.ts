@@ -31,6 +31,6 @@ export function leftBy(
   }
   return {
     kind: "left",
-    reason: reason || "the client closed, unsubscribed or exceeded max.poll.interval.ms",
+    reason: reason || "the client asked to leave",
   };
 }

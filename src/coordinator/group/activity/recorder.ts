@@ -97,6 +97,20 @@ export class ActivityRecorder {
     this.record({ kind: "joined", groupId: group.groupId, member, reason: "", details });
   }
 
+  /** Compares a member's subscription with its previous one. Records a difference, and returns whether there is one. */
+  onSubscribed(group: Group, member: AnyMember, previous: readonly string[]): boolean {
+    const topics = subscriptionOf(group, member);
+    const namesNotIn = (names: readonly string[], others: ReadonlySet<string>) =>
+      firstOf(names.filter((name) => !others.has(name)), MAX_NAMES) || undefined;
+    const details = {
+      added: namesNotIn(topics, new Set(previous)),
+      removed: namesNotIn(previous, new Set(topics)),
+    };
+    if (details.added === undefined && details.removed === undefined) return false;
+    this.record({ kind: "resubscribed", groupId: group.groupId, member, reason: "", details });
+    return true;
+  }
+
   /** The log fields that say where the first member of a group begins to read; null without committed offsets. */
   #resumptionOf({ groupId }: Group, topics: readonly string[]) {
     const offsets = this.#offsets.group(groupId);

@@ -69,6 +69,7 @@ function recordMemberChanges(
     } else if (isAway(after) && !isAway(before)) {
       activity.onDeparted(group, after, { kind: "left", reason: AWAY_REASON });
     } else if (!isSameList(subscriptionOf(group, before), subscriptionOf(group, after))) {
+      activity.onSubscribed(group, after, subscriptionOf(group, before));
       reasons.push(`${after.memberId}: subscription changed`);
     }
   }

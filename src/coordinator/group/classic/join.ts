@@ -11,6 +11,7 @@
 import { isSameList } from "../../../core/collections/lists.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { JoinGroupRequest } from "../../../protocol/messages/11_join_group.ts";
+import { subscriptionOf } from "../activity/members.ts";
 import {
   type ClassicGroup,
   type GroupTimer,
@@ -242,11 +243,14 @@ function rejoin(shard: GroupShardState, group: ClassicGroup, join: Join, member:
     const leads = group.state === "Stable" && group.isLeader(member.memberId);
     if (!changed && !leads) return shard.reply(join.waiting.token, joinedResponse(group, member));
   }
+  const previousTopics = changed ? subscriptionOf(group, member) : [];
   if (changed) group.setProtocols(member, join.protocols);
+  const hasOtherTopics = changed && shard.activity.onSubscribed(group, member, previousTopics);
   member.sessionTimeoutMs = join.request.sessionTimeoutMs;
   member.rebalanceTimeoutMs = join.rebalanceTimeoutMs;
   parkJoin(shard, group, member, join.waiting);
-  const reason = join.request.reason || (changed ? "metadata changed" : "rejoined");
+  const change = hasOtherTopics ? "subscription changed" : "metadata changed";
+  const reason = join.request.reason || (changed ? change : "rejoined");
   rebalanceOrCompleteJoin(shard, group, `${member.memberId}: ${reason}`);
 }
 
