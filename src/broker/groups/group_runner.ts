@@ -99,10 +99,11 @@ export class GroupRunner extends ShardRunner<GroupEvent, GroupRequest, GroupReco
       if (marker !== null) this.shard.replayMarker({ producerId, committed: !marker.aborted });
       return 0;
     }
+    const timestampMs = Number(batch.maxTimestamp);
     return visitRecords(batch, (key, value) => {
       const record = decodeGroupRecord(key, value);
       if (record === null) this.unknownTypes.add(new ByteReader(key).readInt16());
-      else this.shard.replay(record, batch.isTransactional ? producerId : -1);
+      else this.shard.replay(record, batch.isTransactional ? producerId : -1, timestampMs);
     }, this.#parts.logger);
   }
 

@@ -137,10 +137,10 @@ export class GroupShard {
     this.#state.topics = topics;
   }
 
-  /** Replays a record from the log; only before "loaded". `producerId` identifies the record's transaction. */
-  replay(record: GroupRecord, producerId: Long = -1): void {
+  /** Replays a record from the log; only before "loaded". `producerId` and `timestampMs` are those of its batch. */
+  replay(record: GroupRecord, producerId: Long = -1, timestampMs = -1): void {
     assert(this.#state.phase === "loading", "records are replayed before a shard is loaded");
-    applyRecord(this.#state, record, producerId);
+    applyRecord(this.#state, record, { producerId, timestampMs });
   }
 
   /** Replays a transaction marker from the log. It may be called only while the shard is loading. */
@@ -329,8 +329,8 @@ function onAppended(state: GroupShardState, appendId: number): void {
     append = state.inFlight.takeUpTo(appendId)
   ) {
     onSettled(append);
-    const producerId = append.transaction?.producerId ?? -1;
-    for (const record of append.records) applyRecord(state, record, producerId);
+    const origin = { producerId: append.transaction?.producerId ?? -1, timestampMs: state.now.wallMs };
+    for (const record of append.records) applyRecord(state, record, origin);
     if (append.marker !== undefined) applyMarker(state, append.marker);
     notify(append, ErrorCode.NONE);
     append.onFate?.();

@@ -17,18 +17,29 @@ import { isStreamsRecord, type StreamsGroupRecord } from "./streams/records.ts";
 import { StreamsGroup } from "./streams/streams_group.ts";
 import type { GroupRecord } from "./types.ts";
 
+/** The fields of a record's batch. */
+interface RecordOrigin {
+  /** -1 outside transactions. */
+  readonly producerId: Long;
+  readonly timestampMs: number;
+}
+
 /**
- * Applies a committed record to the in-memory state. `producerId` is -1 outside transactions.
+ * Applies a committed record to the in-memory state.
  *
  * The metadata record of a classic group is a special case: it is applied only while the shard loads. After loading, a
  * classic group is changed in memory before its record is written. Offset commits and group deletions are always
  * applied here.
  */
-export function applyRecord(shard: GroupShardState, record: GroupRecord, producerId: Long): void {
+export function applyRecord(
+  shard: GroupShardState,
+  record: GroupRecord,
+  { producerId, timestampMs }: RecordOrigin,
+): void {
   if (record.type === "offsetCommit") return applyOffset(shard, record, producerId);
-  if (isStreamsRecord(record)) return applyToStreamsGroup(shard, record);
+  if (isStreamsRecord(record)) return applyToStreamsGroup(shard, record, timestampMs);
   if (isShareRecord(record)) return applyToShareGroup(shard, record);
-  if (record.type !== "groupMetadata") return applyToConsumerGroup(shard, record);
+  if (record.type !== "groupMetadata") return applyToConsumerGroup(shard, record, timestampMs);
   const groupId = record.key.group;
   const group = shard.groupOf(groupId, "classic");
   if (record.value === null) {
@@ -42,7 +53,11 @@ export function applyRecord(shard: GroupShardState, record: GroupRecord, produce
  * Applies a record of a consumer group. Any record other than a tombstone creates the group if it is missing. A
  * tombstone for the group's epoch record deletes the group.
  */
-function applyToConsumerGroup(shard: GroupShardState, record: ConsumerGroupRecord): void {
+function applyToConsumerGroup(
+  shard: GroupShardState,
+  record: ConsumerGroupRecord,
+  timestampMs: number,
+): void {
   const { groupId } = record.key;
   let group = shard.groupOf(groupId, "consumer");
   if (record.type === "consumerGroup" && record.value === null) {
@@ -53,6 +68,7 @@ function applyToConsumerGroup(shard: GroupShardState, record: ConsumerGroupRecor
     shard.putGroup(group = new ConsumerGroup(groupId));
   }
   applyToGroup(group, record);
+  if (record.type === "consumerGroup") group.epochTimestampMs = timestampMs;
   if (shard.phase !== "serving") return;
   if (record.type === "member" || record.type === "current") {
     watchMember(shard, group, record.key.memberId, record.type === "current");
@@ -60,7 +76,7 @@ function applyToConsumerGroup(shard: GroupShardState, record: ConsumerGroupRecor
 }
 
 /** Applies a record of a streams group, in the same way as one of a consumer group. */
-function applyToStreamsGroup(shard: GroupShardState, record: StreamsGroupRecord): void {
+function applyToStreamsGroup(shard: GroupShardState, record: StreamsGroupRecord, timestampMs: number): void {
   const { groupId } = record.key;
   let group = shard.groupOf(groupId, "streams");
   if (record.type === "streamsGroup" && record.value === null) {
@@ -71,6 +87,7 @@ function applyToStreamsGroup(shard: GroupShardState, record: StreamsGroupRecord)
     shard.putGroup(group = new StreamsGroup(groupId));
   }
   group.apply(record);
+  if (record.type === "streamsGroup") group.epochTimestampMs = timestampMs;
   if (shard.phase !== "serving") return;
   if (record.type === "streamsMember" || record.type === "streamsCurrent") {
     watchMember(shard, group, record.key.memberId, record.type === "streamsCurrent");

@@ -215,6 +215,7 @@ export class Session {
       rebalanceTimeoutMs: options.rebalanceTimeoutMs,
       requiresPositions: true,
       autoCommitIntervalMs: null,
+      renewsOffsets: false,
       metadataMaxAgeMs: options.metadataMaxAgeMs,
       sessionTimeoutMs,
       heartbeatIntervalMs: Math.min(heartbeatIntervalMs, sessionTimeoutMs / 3),

@@ -36,6 +36,11 @@ interface CommitsParts {
  */
 const LAST_COMMIT_TIMEOUT_MS = 5_000;
 
+/** How often unchanged offsets are committed again. Kafka expires an old offset as soon as its group is empty. */
+export const RENEWAL_INTERVAL_MS = 3_600_000;
+/** A member that releases partitions renews offsets of this age, which is half of Kafka's shortest retention. */
+const LAST_RENEWAL_AGE_MS = 30_000;
+
 function notAMember(groupId: string): BrokerError {
   const why = "the consumer is no longer in the group, so its partitions may be reassigned; " +
     "it may have taken too long for a record";
@@ -48,9 +53,13 @@ export class Commits {
   #dueMs = 0;
   #last: Promise<unknown> = Promise.resolve();
   #isAutomaticRunning = false;
+  #renewedMs: number;
+  /** Whether the member has committed offsets in a transaction. */
+  usesTransactions = false;
 
   constructor(parts: CommitsParts) {
     this.#parts = parts;
+    this.#renewedMs = this.#nowMs();
     this.#warnings = new WarningLimiter(parts.cluster.options, ONCE_IF_LASTING);
   }
 
@@ -77,12 +86,31 @@ export class Commits {
     return this.#dueMs;
   }
 
+  /** When {@link renew} is due. A delayed renewal could undo a later transaction, so transactions end the renewals. */
+  get renewalDueMs(): number {
+    return this.#parts.options.renewsOffsets && !this.usesTransactions
+      ? this.#renewedMs + RENEWAL_INTERVAL_MS
+      : Infinity;
+  }
+
+  /** Commits the committed offsets again. Never rejects, because the next renewal is early enough. */
+  async renew(): Promise<void> {
+    const { positions, cluster: { options: { logger } } } = this.#parts;
+    this.#renewedMs = this.#nowMs();
+    this.#last = this.#last.then(() =>
+      this.#send(positions.commitOf(positions.committedOffsets()), { timeoutMs: LAST_COMMIT_TIMEOUT_MS })
+    ).catch((error) => logger.debug("failed to renew offsets", { reason: messageOf(error) }));
+    await this.#last;
+  }
+
   /**
-   * Commits all processed offsets one last time, before the member releases partitions. Never rejects. Does nothing if
-   * automatic commits are off.
+   * Commits all processed offsets one last time, before the member releases partitions. Never rejects. If automatic
+   * commits are off, it only renews the committed offsets.
    */
   async commitLast(): Promise<void> {
-    if (this.#parts.options.autoCommitIntervalMs === null) return;
+    const { renewsOffsets, autoCommitIntervalMs } = this.#parts.options;
+    if (renewsOffsets && this.#nowMs() - this.#renewedMs >= LAST_RENEWAL_AGE_MS) await this.renew();
+    if (autoCommitIntervalMs === null) return;
     // If the offset of a seek is not found, the other offsets can still be committed.
     await this.#parts.awaitSeeks(LAST_COMMIT_TIMEOUT_MS)?.catch((error) => this.#onRefusal(error));
     await this.#commit(undefined, { timeoutMs: LAST_COMMIT_TIMEOUT_MS }).catch((error) =>

@@ -238,6 +238,7 @@ export class GroupConsumer implements RecordSource {
         } was revoked before its processed records were committed, so the group reads them again`,
       );
     }
+    this.#commits.usesTransactions = true;
     return { committer, ...positions.commitOf(offsets) };
   }
 
@@ -319,8 +320,11 @@ export class GroupConsumer implements RecordSource {
   async #attendToGroup(): Promise<void> {
     this.#lastIdleMs = this.#nowMs();
     if (this.#membership.failure !== null) throw this.#membership.failure;
+    if (this.#isMember && this.#nowMs() >= this.#commits.renewalDueMs) await this.#commits.renew();
     await this.#followGroup();
-    if (this.#isMember) this.#wakeAt(Math.min(this.#commits.runIfDue(), this.#watchTopicsIfDue()));
+    if (this.#isMember) {
+      this.#wakeAt(Math.min(this.#commits.runIfDue(), this.#commits.renewalDueMs, this.#watchTopicsIfDue()));
+    }
   }
 
   /**

@@ -269,6 +269,7 @@ export class MemberReader {
     const { cluster, options } = this.#parts;
     const { topic } = progress;
     progress.committed = Math.max(-1, Number(committed?.offset ?? -1));
+    progress.committedMetadata = committed?.metadata ?? "";
     progress.committedTopicId = this.#fetcher.topicIdOf(progress);
     const lost = this.#lost.get(keyOf(progress));
     this.#lost.delete(keyOf(progress));

@@ -79,6 +79,8 @@ export interface GroupConsumerOptions extends MembershipOptions {
   readonly waitsForFirstJoin?: boolean;
   /** The interval of automatic commits, in milliseconds. With null, the caller must commit. */
   readonly autoCommitIntervalMs: number | null;
+  /** Whether unchanged offsets are committed again now and then. Turn it off if other code commits for the member. */
+  readonly renewsOffsets: boolean;
   /** How often the leader checks for new partitions, in milliseconds. */
   readonly metadataMaxAgeMs: number;
   readonly fetcher: Partial<FetcherOptions>;
@@ -91,6 +93,7 @@ export const defaultGroupConsumerOptions: Omit<GroupConsumerOptions, "groupId" |
   startAt: { at: "end" },
   requiresPositions: false,
   autoCommitIntervalMs: 5_000,
+  renewsOffsets: true,
   metadataMaxAgeMs: 60_000,
   fetcher: {},
   listener: {},

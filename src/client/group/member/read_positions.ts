@@ -21,6 +21,9 @@ export interface Progress extends TopicPartition {
   processed: number;
   /** The committed offset; -1 for none. */
   committed: number;
+  committedMetadata: string;
+  /** The offset of the last attempt to commit. It may be stored even if the attempt has failed. */
+  attempted: number | null;
   /** The id of the topic that `committed` belongs to; null before it is known. */
   committedTopicId: string | null;
   /** The leader epoch of the last record before the position; -1 when not known. */
@@ -56,6 +59,8 @@ export class ReadPositions {
       position: UNKNOWN_OFFSET,
       processed: UNKNOWN_OFFSET,
       committed: -1,
+      committedMetadata: "",
+      attempted: null,
       committedTopicId: null,
       leaderEpoch: -1,
       unsettled: null,
@@ -124,15 +129,33 @@ export class ReadPositions {
     const offsets = wanted.map((one) => ({ ...one, topicId: one.topicId ?? this.topicIdOf(one) }));
     // A response may come after a partition was revoked and assigned again. It must not touch the new progress.
     const owners = offsets.map((one) => this.of(one));
+    for (const [index, progress] of owners.entries()) {
+      if (progress !== undefined) progress.attempted = Number(offsets[index]!.offset);
+    }
     const onCommitted = (refused?: ReadonlySet<string>) =>
       owners.forEach((progress, index) => {
         if (progress === undefined || refused?.has(keyOf(progress))) return;
         progress.committed = Number(offsets[index]!.offset);
+        progress.committedMetadata = offsets[index]!.metadata ?? "";
         progress.committedTopicId = offsets[index]!.topicId;
         const isCovered = progress.committed >= Math.min(progress.unsettled ?? 0, progress.processed);
         if (isCovered) progress.unsettled = null;
       });
     return { offsets, onCommitted };
+  }
+
+  /** The offsets of the owned partitions, as they were last committed. Omits those with an open or failed attempt. */
+  committedOffsets(): OffsetToCommit[] {
+    return [...this.#partitions.values()].filter((one) =>
+      one.committed >= 0 && this.#isCommitted(one, one.attempted ?? one.committed)
+    )
+      .map(({ topic, partition, committed, committedMetadata, position, leaderEpoch }) => ({
+        topic,
+        partition,
+        offset: committed,
+        leaderEpoch: position === committed ? leaderEpoch : -1,
+        metadata: committedMetadata,
+      }));
   }
 
   #isCommitted(progress: Progress, offset: number): boolean {

@@ -41,6 +41,8 @@ export abstract class AssignedGroup<Key = string, Member extends AssignedMember<
   readonly revocations = new Map<string, Deadline<MemberTimer>>();
   readonly #members = new Map<string, Member>();
   readonly #instances = new Map<string, string>();
+  /** The time of the record with the current epoch. The departure of the last member writes such a record. */
+  epochTimestampMs = -1;
 
   constructor(groupId: string) {
     this.groupId = groupId;

@@ -7,7 +7,7 @@ import { assert } from "../../../core/assert.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { Deadline } from "../deadlines.ts";
 import type { MemberTimer } from "../assigned/assigned_group.ts";
-import { type Commit, type Group, type RetentionStart, sinceCommit } from "../group.ts";
+import { type Commit, type Group, type RetentionStart, sinceCommit, sinceCommitOr } from "../group.ts";
 import { groupTombstone } from "../records.ts";
 import type { ShareGroup } from "../share/share_group.ts";
 import { hasSameTopics, subscribedTopicsOf } from "./subscription.ts";
@@ -313,9 +313,7 @@ export class ClassicGroup implements Group {
     // A group with appends in flight does not expire now. The next retention sweep checks it again.
     if (this.state === "Dead" || this.appendsInFlight > 0) return null;
     if (this.protocolType === null) return sinceCommit;
-    if (this.state === "Empty") {
-      return this.stateTimestampMs === -1 ? sinceCommit : () => this.stateTimestampMs;
-    }
+    if (this.state === "Empty") return sinceCommitOr(this.stateTimestampMs);
     const knowsTopics = this.usesConsumerProtocol && this.subscribedTopics !== null;
     return this.state === "Stable" && knowsTopics ? sinceCommit : null;
   }

@@ -1,11 +1,10 @@
 /**
  * Expires committed offsets (`offsets.retention.minutes`, KIP-211).
  *
- * The start of the retention period depends on the group:
- * - In an empty classic group, it starts when the last member leaves.
- * - In a group that only stores offsets, a stable classic group of consumers, a consumer group (KIP-848) or a streams
- *   group, it starts at the commit.
- * - In any other group, nothing expires.
+ * In an empty group of any type, the retention period starts at the later of the commit and the departure of the last
+ * member. Kafka uses only one of the two, so a short stop can cost a consumer of a quiet topic its offsets.
+ *
+ * In a group with members, it starts at the commit, provided that the coordinator knows their subscriptions.
  *
  * An offset is kept while its topic is subscribed, or an open transaction has an offset for its partition. An empty
  * group is deleted together with its last offset.

@@ -4,6 +4,7 @@
  */
 
 import { trimPartitions } from "../../../client/admin/topics.ts";
+import { RENEWAL_INTERVAL_MS } from "../../../client/group/member/commits.ts";
 import { messageOf } from "../../../core/errors.ts";
 import type { StreamOptions } from "../options.ts";
 import type { Outbox } from "./outbox.ts";
@@ -28,6 +29,7 @@ export class Commits {
   readonly #repartitions: ReadonlySet<string>;
   #dueMs: number;
   #purgeDueMs: number;
+  #renewalDueMs: number;
   /**
    * True while periodic commits ({@link runIfDue}) are paused for a rebalance. The coordinator may reject a commit
    * during a rebalance, and a rejected commit would force the instance to restart from its last commit.
@@ -36,6 +38,7 @@ export class Commits {
 
   constructor(parts: CommitsParts) {
     this.#parts = parts;
+    this.#renewalDueMs = this.#nowMs() + RENEWAL_INTERVAL_MS;
     this.#dueMs = this.#nowMs() + parts.options.commitIntervalMs;
     this.#purgeDueMs = this.#nowMs() + PURGE_INTERVAL_MS;
     const { subtopologies } = parts.options.topology;
@@ -57,7 +60,9 @@ export class Commits {
     const running = tasks.ready();
     for (const one of running) await one.flush();
     await outbox.busy;
-    const advanced = running.filter((one) => one.hasAdvanced);
+    const renews = this.#nowMs() >= this.#renewalDueMs;
+    if (renews) this.#renewalDueMs = this.#nowMs() + RENEWAL_INTERVAL_MS;
+    const advanced = running.filter((one) => renews || one.hasAdvanced);
     if (advanced.length > 0 || outbox.isUsed) {
       outbox.isUsed = false;
       // Timers may have sent records although no task has consumed anything. In that case the offsets of all tasks are
