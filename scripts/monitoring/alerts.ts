@@ -1,6 +1,7 @@
 /** The alert rules for Prometheus. Each says what is wrong, for how long it may be, and what to do. */
 
 import { SERVER_ERRORS, THRESHOLDS } from "../../src/metrics/thresholds.ts";
+import { EXPIRY_WARNING_MS } from "../../src/security/reloading_tls.ts";
 
 interface Alert {
   readonly name: string;
@@ -32,6 +33,15 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
       severity: "critical",
       summary: "{{ $labels.instance }}: broker {{ $labels.core }} of the machine does not respond",
       description: "It hangs, keeps crashing or is still starting. See /health and the log of the machine.",
+    },
+    {
+      name: "SluiceCertificateExpires",
+      expr: `sluice_certificate_expiry_timestamp_seconds - time() < ${EXPIRY_WARNING_MS / 1000}`,
+      lasts: "1m",
+      severity: "warning",
+      summary:
+        "{{ $labels.instance }}: a certificate of listener {{ $labels.listener }} expires within two weeks",
+      description: "Renew it, or replace its CA. `sluice doctor` names the certificate.",
     },
     {
       name: "SluiceNoActiveController",

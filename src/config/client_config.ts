@@ -4,7 +4,7 @@
  */
 
 import { UsageError } from "../core/errors.ts";
-import { choice, type Definition, list, secret, text, type ValueOf } from "./definition.ts";
+import { boolean, choice, type Definition, list, secret, text, type ValueOf } from "./definition.ts";
 import { SECURITY_PROTOCOLS } from "./changes/rules.ts";
 import { nearest } from "../core/input/suggest.ts";
 import { definitionIn, type Table } from "./table.ts";
@@ -40,6 +40,10 @@ export const clientTable = {
     saslConfigs["sasl.oauthbearer.client.credentials.client.id"],
   "sasl.oauthbearer.client.credentials.client.secret":
     saslConfigs["sasl.oauthbearer.client.credentials.client.secret"],
+  "sasl.oauthbearer.header.urlencode": boolean(
+    "Whether the client id and secret are URL-encoded in the request for a token.",
+    false,
+  ),
   "sasl.oauthbearer.scope": saslConfigs["sasl.oauthbearer.scope"],
   "sasl.oauthbearer.token.command": text("A shell command that prints a token for OAUTHBEARER.", null),
   "sasl.oauthbearer.token.endpoint.url": saslConfigs["sasl.oauthbearer.token.endpoint.url"],

@@ -7,6 +7,7 @@
 
 import type {
   ApiSample,
+  CertificateSample,
   ClientSeries,
   ConnectionSample,
   ControllerSample,
@@ -419,6 +420,14 @@ export const quorumMetrics: Metrics<QuorumSample> = [
     read: ({ replicas }) =>
       replicas.map(({ id, isVoter, lag }) => [[id, isVoter ? "voter" : "observer"], lag]),
     labels: ["replica", "role"],
+  }),
+];
+
+export const certificateMetrics: Metrics<readonly CertificateSample[]> = [
+  gauge("sluice_certificate_expiry_timestamp_seconds", {
+    help: "The Unix time at which the first certificate in a listener's chain expires, including its CA.",
+    read: (all) => all.map(({ listener, atMs }) => [listener, atMs / 1000] as const),
+    labels: ["listener"],
   }),
 ];
 

@@ -72,6 +72,14 @@ export interface ThrottleSample {
   readonly bytes: number;
 }
 
+/** The certificate that expires first in the chain of a listener. */
+export interface CertificateSample {
+  readonly listener: string;
+  readonly subject: string;
+  /** In Unix milliseconds. */
+  readonly atMs: number;
+}
+
 /** The gossip traffic of a node. */
 export interface GossipSample {
   readonly received: number;
@@ -275,6 +283,8 @@ export interface MetricsSource {
   quorum(): QuorumSample | null;
   /** The gossip statistics; null if gossip is disabled. */
   gossip(): GossipSample | null;
+  /** Null on a node without certificates. */
+  certificates(): readonly CertificateSample[] | null;
   /** Null unless this node is the active controller. */
   controller(): ControllerSample | null;
   process(): ProcessSample;

@@ -17,14 +17,13 @@ import type { Platform } from "../platform/platform.ts";
 import {
   clientNetwork,
   credentialsLogin,
+  httpCredentials,
   jaasOf,
   protocolOf,
-  sslConfigsOf,
 } from "../security/client_security.ts";
 import type { ClientLogin } from "../security/sasl/client_login.ts";
 import { passwordOf } from "../security/sasl/login_choice.ts";
 import { bearerLogin, extensionsOf } from "../security/sasl/oauth/oauth_login.ts";
-import { tlsStores } from "../security/ssl_configs.ts";
 
 const CONNECT_TIMEOUT_MS = 5_000;
 const REQUEST_TIMEOUT_MS = 30_000;
@@ -35,7 +34,7 @@ export interface SourceSettings {
   readonly clientConfigs: Readonly<Record<string, string>>;
 }
 
-type Host = Pick<MirrorBroker, "platform" | "config">;
+type Host = Pick<MirrorBroker, "platform" | "config" | "logger">;
 
 /** Creates a client without connecting it. Throws {@link UsageError} for invalid or forbidden configs. */
 export async function openSource(
@@ -53,7 +52,7 @@ export async function openSource(
     clock,
     timers,
     random,
-    network: (await clientNetwork(config, restrictedPlatform(host))).network,
+    network: (await clientNetwork(config, restrictedPlatform(host), host.logger)).network,
     login: await loginOf(config, host),
     // The mirror reports its problems itself, once for all partitions.
     logger: silentLogger,
@@ -80,7 +79,7 @@ async function loginOf(config: ClientConfig, host: Host): Promise<ClientLogin | 
   if (command !== null) {
     mustAllow(host, "commands", "run a command on the broker");
     const { shellOutput } = await import("../platform/adapters/command_output.ts");
-    return bearerLogin(() => shellOutput(command), platform, extensionsOf(jaasOf(config)));
+    return bearerLogin(() => shellOutput(command), platform, { extensions: extensionsOf(jaasOf(config)) });
   }
   const login = credentialsLogin(config, jaasOf(config), { platform, isEncrypted: protocol.endsWith("SSL") });
   if (login === null) throw new UsageError(`${protocol} needs credentials in sasl.jaas.config`);
@@ -96,12 +95,11 @@ export async function openSourceRegistry(
   const config = new ClientConfig(forRegistry(new Map(Object.entries(clientConfigs))));
   const url = config.get("schema.registry.url")?.[0];
   if (url === undefined) return null;
-  const stores = await tlsStores(sslConfigsOf(config, restrictedPlatform(host)));
   const inherits = config.get("basic.auth.credentials.source").toUpperCase() === "SASL_INHERIT";
   const access = {
     url: parseUrl(url),
     login: inherits ? passwordOf(jaasOf(config)) : basicAuthOf(config),
-    credentials: stores.trusted === null && stores.chain === null ? null : stores,
+    credentials: await httpCredentials(config, restrictedPlatform(host), host.logger),
   };
   const registry = new HttpRegistry(access, host.platform, {
     refused: (message, code) => Object.assign(new Error(`${access.url}: ${message}`), { code }),

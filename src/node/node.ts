@@ -214,6 +214,7 @@ export class Node {
       controller: quorum.member.controller,
       peerServer: quorum.server,
       serving: broker,
+      tls: context.tls,
       gossip,
       schemas: context.schemas,
       usage: options.usage ?? null,

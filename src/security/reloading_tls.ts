@@ -4,18 +4,19 @@
  * certificate stays in use.
  */
 
-import { X509Certificate } from "node:crypto";
-import { messageOf, UsageError } from "../core/errors.ts";
+import { UsageError } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
 import type { Disk } from "../platform/disk.ts";
 import { every } from "../platform/time/every.ts";
 import type { Clock, Timer, Timers } from "../platform/platform.ts";
 import type { Tls, TlsContext } from "../platform/network/tls.ts";
+import { type CertificateExpiry, earliestExpiry, validityProblem } from "./certificates/validity.ts";
+import { CredentialFiles } from "./credential_files.ts";
 import { type SslConfigs, storeFiles, tlsMaterial } from "./ssl_configs.ts";
 
 const DAY_MS = 86_400_000;
 /** How long before a certificate expires the daily warnings begin, in milliseconds. */
-const EXPIRY_WARNING_MS = 14 * DAY_MS;
+export const EXPIRY_WARNING_MS = 14 * DAY_MS;
 /** How often the files are checked for changes, in milliseconds. */
 const CHECK_INTERVAL_MS = 2_000;
 
@@ -24,7 +25,8 @@ export interface ReloadingTlsOptions {
   readonly configs: SslConfigs;
   readonly disk: Pick<Disk, "modifiedMs" | "fileSize">;
   readonly clock: Clock;
-  readonly timers: Timers;
+  /** With timers, the files and the expiry are watched, as a server needs. A client calls `current` instead. */
+  readonly timers?: Timers;
   readonly logger: Logger;
   /** The name of this TLS context in log messages, such as "listener SSL". */
   readonly name: string;
@@ -32,10 +34,10 @@ export interface ReloadingTlsOptions {
 
 export class ReloadingTls {
   readonly #options: ReloadingTlsOptions;
-  #context: TlsContext;
-  /** The paths, modification times and sizes of the store files when they were last read. */
-  #fileFingerprint: string;
-  readonly #timer: Timer;
+  #files!: CredentialFiles<TlsContext>;
+  #context!: TlsContext;
+  #expiry: CertificateExpiry | null = null;
+  #timer: Timer | undefined;
   readonly #listeners: (() => void)[] = [];
   /** When the last expiry warning was logged, in wall-clock milliseconds. */
   #warnedMs = -Infinity;
@@ -44,29 +46,39 @@ export class ReloadingTls {
    */
   #pendingFromMs = Infinity;
 
-  private constructor(options: ReloadingTlsOptions, context: TlsContext, state: string) {
+  private constructor(options: ReloadingTlsOptions) {
     this.#options = options;
-    this.#context = context;
-    this.#fileFingerprint = state;
-    this.#warnOfExpiry();
-    this.#timer = every(options.timers, CHECK_INTERVAL_MS, () => {
-      if (
-        fileFingerprintOf(options) !== this.#fileFingerprint || options.clock.wallMs() >= this.#pendingFromMs
-      ) {
-        void this.renew();
-      }
-      this.#warnOfExpiry();
-    });
   }
 
-  /** Loads the certificates and starts to watch their files. Throws `UsageError` if the TLS configs are invalid. */
+  /** Loads the certificates. Throws `UsageError` if the TLS configs are invalid. */
   static async open(options: ReloadingTlsOptions): Promise<ReloadingTls> {
-    const state = fileFingerprintOf(options);
-    return new ReloadingTls(options, await options.tls.context(await tlsMaterial(options.configs)), state);
+    const { configs, disk, logger, name, timers } = options;
+    const tls = new ReloadingTls(options);
+    tls.#files = await CredentialFiles.open<TlsContext>({
+      what: "certificates",
+      disk,
+      logger: { error: (message, fields) => logger.error(message, { for: name, ...fields }) },
+      paths: () => storeFiles(configs),
+      load: (previous) => tls.#load(previous),
+    });
+    if (timers !== undefined) tls.#watch(timers);
+    return tls;
   }
 
+  /** The context that was loaded last. */
   get context(): TlsContext {
     return this.#context;
+  }
+
+  /** The certificate of the chain that expires first; null without a chain. */
+  get expiry(): CertificateExpiry | null {
+    return this.#expiry;
+  }
+
+  /** Loads the files again if they have changed. Never rejects. */
+  async current(): Promise<TlsContext> {
+    if (this.#options.clock.wallMs() >= this.#pendingFromMs) await this.renew();
+    return await this.#files.current();
   }
 
   /** Calls `listener` whenever the context has changed. */
@@ -74,75 +86,54 @@ export class ReloadingTls {
     this.#listeners.push(listener);
   }
 
-  /**
-   * Reloads the TLS configs and files. If that fails, logs an error and keeps the previous certificates. An expired or
-   * not yet valid certificate is refused only while the current one is valid.
-   */
-  async renew(): Promise<void> {
-    const { tls, configs, clock, logger, name } = this.#options;
-    this.#pendingFromMs = Infinity;
-    this.#fileFingerprint = fileFingerprintOf(this.#options);
-    try {
-      const material = await tlsMaterial(configs);
-      if (JSON.stringify(material) === JSON.stringify(this.#context.material)) return;
-      const nowMs = clock.wallMs();
-      const problem = validityProblem(material.chain, nowMs);
-      if (problem !== null && validityProblem(this.#context.material.chain, nowMs) === null) {
-        this.#pendingFromMs = problem.validFromMs;
-        throw new UsageError(problem.message);
-      }
-      this.#context = await tls.context(material);
-      this.#warnedMs = -Infinity;
-      for (const listener of this.#listeners) listener();
-      logger.info("loaded new certificates", { for: name });
-    } catch (error) {
-      logger.error("cannot use the new certificates; keeping the previous ones", {
-        for: name,
-        reason: messageOf(error),
-      });
-    }
+  /** Reloads the TLS configs and files. If that fails, logs an error and keeps the previous certificates. */
+  renew(): Promise<void> {
+    return this.#files.reload();
   }
 
   close(): void {
-    this.#timer.cancel();
+    this.#timer?.cancel();
+  }
+
+  #watch(timers: Timers): void {
+    this.#warnOfExpiry();
+    this.#timer = every(timers, CHECK_INTERVAL_MS, () => {
+      void this.current();
+      this.#warnOfExpiry();
+    });
+  }
+
+  /** An expired or not yet valid certificate is refused only while the previous one is valid. */
+  async #load(previous: TlsContext | undefined): Promise<TlsContext> {
+    const { tls, configs, clock, logger, name } = this.#options;
+    this.#pendingFromMs = Infinity;
+    const material = await tlsMaterial(configs);
+    if (previous !== undefined) {
+      if (JSON.stringify(material) === JSON.stringify(previous.material)) return previous;
+      const problem = validityProblem(material.chain, clock.wallMs());
+      if (problem !== null && validityProblem(previous.material.chain, clock.wallMs()) === null) {
+        this.#pendingFromMs = problem.validFromMs;
+        throw new UsageError(problem.message);
+      }
+    }
+    this.#context = await tls.context(material);
+    this.#expiry = earliestExpiry(material);
+    this.#warnedMs = -Infinity;
+    for (const listener of this.#listeners) listener();
+    if (previous !== undefined) logger.info("loaded new certificates", { for: name });
+    return this.#context;
   }
 
   #warnOfExpiry(): void {
     const { clock, logger, name } = this.#options;
-    const { chain } = this.#context.material;
+    if (this.#expiry === null) return;
+    const { subject, atMs } = this.#expiry;
     const nowMs = clock.wallMs();
-    if (chain === null || nowMs - this.#warnedMs < DAY_MS) return;
+    const hasJustExpired = this.#warnedMs <= atMs && atMs < nowMs;
+    if (atMs - nowMs >= EXPIRY_WARNING_MS || (nowMs - this.#warnedMs < DAY_MS && !hasJustExpired)) return;
     this.#warnedMs = nowMs;
-    const until = new X509Certificate(chain).validTo;
-    const leftMs = Date.parse(until) - nowMs;
-    if (leftMs < 0) {
-      logger.error("a certificate has expired; peers will reject it", { for: name, until });
-    } else if (leftMs < EXPIRY_WARNING_MS) logger.warn("a certificate expires soon", { for: name, until });
+    const fields = { for: name, subject, until: new Date(atMs).toISOString() };
+    if (atMs < nowMs) logger.error("a certificate has expired; peers will reject it", fields);
+    else logger.warn("a certificate expires soon", fields);
   }
-}
-
-/** Says why the first certificate of a chain is not valid now, and when it will be. Returns null if it is valid. */
-export function validityProblem(
-  chain: string | null,
-  nowMs: number,
-): { message: string; validFromMs: number } | null {
-  if (chain === null) return null;
-  const { validFrom, validTo } = new X509Certificate(chain);
-  if (nowMs > Date.parse(validTo)) {
-    return { message: `the certificate expired on ${validTo}`, validFromMs: Infinity };
-  }
-  const validFromMs = Date.parse(validFrom);
-  return nowMs < validFromMs
-    ? { message: `the certificate is not valid before ${validFrom}`, validFromMs }
-    : null;
-}
-
-function fileFingerprintOf({ configs, disk }: ReloadingTlsOptions): string {
-  return storeFiles(configs).map((path) => {
-    try {
-      return `${path} ${disk.modifiedMs(path)} ${disk.fileSize(path)}`;
-    } catch {
-      return path;
-    }
-  }).join();
 }

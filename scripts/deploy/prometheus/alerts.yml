@@ -18,6 +18,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: broker {{ $labels.core }} of the machine does not respond"
           description: "It hangs, keeps crashing or is still starting. See /health and the log of the machine."
+      - alert: SluiceCertificateExpires
+        expr: "sluice_certificate_expiry_timestamp_seconds - time() < 1209600"
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }}: a certificate of listener {{ $labels.listener }} expires within two weeks"
+          description: "Renew it, or replace its CA. `sluice doctor` names the certificate."
       - alert: SluiceNoActiveController
         expr: "sum by (job) (sluice_controller_active) == 0"
         for: 1m

@@ -8,6 +8,7 @@ import type { HttpCredentials } from "../../platform/http.ts";
 import { bodyOf } from "../../platform/http_body.ts";
 import type { Platform } from "../../platform/platform.ts";
 import type { ClientConfig } from "../../config/client_config.ts";
+import type { PasswordLogin } from "../../security/sasl/client_login.ts";
 import type { RegistryApi } from "./registry_api.ts";
 
 const RESPONSE_TIMEOUT_MS = 30_000;
@@ -29,15 +30,14 @@ export interface RegistryErrors {
   readonly loginAdvice: string;
 }
 
-type Login = { readonly user: string; readonly password: string };
-
 export interface RegistryAccess {
   /** The registry's base URL, without a trailing slash. */
   readonly url: string;
-  readonly login: Login | null;
+  readonly login: PasswordLogin | null;
   /** Supplies credentials after a 401, if `login` is null. Called at most once, with the WWW-Authenticate header. */
-  loginOnRequest?(challenge: string): Promise<Login>;
-  readonly credentials: HttpCredentials | null;
+  loginOnRequest?(challenge: string): Promise<PasswordLogin>;
+  /** Returns the certificates for the next request. */
+  readonly credentials: (() => Promise<HttpCredentials | null>) | null;
   /** The user's `--timeout`. It can only lengthen the wait for a response, since its default is for connecting. */
   readonly timeoutMs?: number | undefined;
 }
@@ -46,7 +46,7 @@ export class HttpRegistry implements RegistryApi {
   readonly #access: RegistryAccess;
   readonly #platform: Platform;
   readonly #errors: RegistryErrors;
-  #requestedLogin: Promise<Login> | null = null;
+  #requestedLogin: Promise<PasswordLogin> | null = null;
 
   constructor(access: RegistryAccess, platform: Platform, errors: RegistryErrors) {
     this.#errors = errors;
@@ -60,13 +60,14 @@ export class HttpRegistry implements RegistryApi {
     const headers = new Headers({ accept: JSON_TYPE });
     if (body !== undefined) headers.set("content-type", JSON_TYPE);
     if (login !== null) {
-      headers.set("authorization", `Basic ${toBase64(encodeUtf8(`${login.user}:${login.password}`))}`);
+      const password = await login.currentPassword?.() ?? login.password;
+      headers.set("authorization", `Basic ${toBase64(encodeUtf8(`${login.user}:${password}`))}`);
     }
     const content = body === undefined ? {} : { body: printExact(body) };
     const { status, text, challenge } = await this.#sendWithRetries(
       url + path,
       { method, headers, ...content },
-      credentials,
+      await credentials?.() ?? null,
     );
     if (status === 401 && login === null && loginOnRequest !== undefined) {
       await (this.#requestedLogin ??= loginOnRequest(challenge));
@@ -130,7 +131,7 @@ export function jsonOf(text: string): unknown {
 }
 
 /** Returns the registry credentials from `basic.auth.user.info`; null if the login for the brokers should be used. */
-export function basicAuthOf(config: ClientConfig): Login | null {
+export function basicAuthOf(config: ClientConfig): PasswordLogin | null {
   const text = config.get("basic.auth.user.info");
   if (text === null || config.get("basic.auth.credentials.source").toUpperCase() === "SASL_INHERIT") {
     return null;

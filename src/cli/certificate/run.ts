@@ -4,8 +4,16 @@
  */
 
 import { UsageError } from "../../core/errors.ts";
-import { type Identity, issue, makeAuthority } from "../../security/certificates/issue.ts";
-import { type CliContext, print } from "../context.ts";
+import {
+  DAY_MS,
+  type Identity,
+  issue,
+  makeAuthority,
+  type Validity,
+} from "../../security/certificates/issue.ts";
+import { pemContent } from "../../security/certificates/key_store.ts";
+import { earliestExpiry, expiryText } from "../../security/certificates/validity.ts";
+import { type CliContext, print, sayLine } from "../context.ts";
 import { readTextFile } from "../shared/terminal/files.ts";
 import { shellWord } from "../shared/values/shell_word.ts";
 import type { CertificateOptions } from "./command.ts";
@@ -13,8 +21,8 @@ import type { CertificateOptions } from "./command.ts";
 const CA_VALIDITY_DAYS = 3650;
 
 export async function makeCertificates(options: CertificateOptions, context: CliContext): Promise<void> {
-  const { nodes, clients, directory, days } = options;
-  const { disk, clock } = context.platform;
+  const { nodes, clients, directory } = options;
+  const { disk } = context.platform;
   if (nodes.length + clients.length === 0) {
     throw new UsageError(
       "missing node or client for the certificate; pass the hosts of a node (such as node-1,10.0.0.1), " +
@@ -30,14 +38,32 @@ export async function makeCertificates(options: CertificateOptions, context: Cli
   ];
   disk.makeDirectory(directory);
   const authority = await loadOrCreateCa(directory, context);
+  const validity = await validityWithin(authority, options, context);
   for (const holder of holders) {
-    const { key, certificate } = await issue(authority, holder, { fromMs: clock.wallMs(), days });
+    const { key, certificate } = await issue(authority, holder, validity);
     const path = `${directory}/${holder.commonName}.pem`;
     context.process.writeOwnFile(path, key + certificate + authority.certificate);
     const word = shellWord(path);
     const use = holder.hosts.length > 0 ? `sluice broker --tls ${word}` : `sluice topic list --cert ${word}`;
     await print(context, `${path}\t${use}\n`);
   }
+}
+
+/** Shortens the requested validity to that of the CA, because peers reject a certificate whose CA has expired. */
+async function validityWithin(
+  { certificate }: Identity,
+  { days, directory }: CertificateOptions,
+  context: CliContext,
+): Promise<Validity> {
+  const fromMs = context.platform.clock.wallMs();
+  const expiry = earliestExpiry({ chain: pemContent(certificate).certificates[0]!, trusted: null })!;
+  const daysLeft = (expiry.atMs - fromMs) / DAY_MS;
+  if (days <= daysLeft) return { fromMs, days };
+  const problem = `in ${directory}/ca.pem, ${expiryText(expiry, fromMs)}`;
+  const advice = 'to replace the CA, see "sluice help security"';
+  if (daysLeft <= 0) throw new UsageError(`cannot sign certificates: ${problem}; ${advice}`);
+  await sayLine(context, `warning: ${problem}, so the new certificates expire then too; ${advice}`);
+  return { fromMs, days: daysLeft };
 }
 
 /** Validates the name of a node or client, which is also used as a file name. */

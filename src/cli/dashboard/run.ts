@@ -8,10 +8,11 @@ import { listenHttp } from "../../http/listen.ts";
 import { RemoteServer } from "../../http/remote/server.ts";
 import { formatAddress, isLoopback } from "../../platform/network/address.ts";
 import type { HttpTls } from "../../platform/http.ts";
-import { ClientConfig, type ClientConfigName } from "../../config/client_config.ts";
-import { tlsMaterial } from "../../security/ssl_configs.ts";
-import { stderrLogger } from "../shared/connection/connect.ts";
+import { ClientConfig } from "../../config/client_config.ts";
+import { sslConfigsOf } from "../../security/client_security.ts";
+import { ReloadingTls } from "../../security/reloading_tls.ts";
 import { type CliContext, print, sayLine } from "../context.ts";
+import { stderrLogger } from "../shared/connection/loggers.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import { clustersOf } from "./clusters.ts";
 import type { DashboardOptions } from "./command.ts";
@@ -33,7 +34,11 @@ export async function runDashboard(options: DashboardOptions, context: CliContex
   if (hasLogin && options.user !== undefined) {
     throw new UsageError("--user has no effect, because visitors log in with their own credentials");
   }
-  const tls = options.httpTls === undefined ? undefined : await tlsOf(options.httpTls, context);
+  const certificates = options.httpTls === undefined ? undefined : await tlsOf(options.httpTls, context);
+  const tls: HttpTls | undefined = certificates && {
+    side: () => ({ context: certificates.context, clientAuth: "none" }),
+    onChange: (listener) => certificates.onChange(listener),
+  };
   const logger = stderrLogger(context);
   const remote = new RemoteServer(await clustersOf(options, context, { hasLogin }), {
     platform,
@@ -69,19 +74,23 @@ export async function runDashboard(options: DashboardOptions, context: CliContex
     );
     await stopped;
   } finally {
+    certificates?.close();
     remote.close();
     await server.stop(STOP_GRACE_MS);
     interrupts.release();
   }
 }
 
-async function tlsOf(file: string, { platform }: CliContext): Promise<HttpTls> {
+async function tlsOf(file: string, context: CliContext): Promise<ReloadingTls> {
+  const { platform } = context;
   if (platform.tls === undefined) throw new UsageError("--http-tls: TLS is not supported on this platform");
   const config = new ClientConfig(new Map([["ssl.keystore.location", file]]));
-  const material = await tlsMaterial({
-    get: (name) => config.get(name as ClientConfigName) as never,
-    readFile: (path) => platform.disk.readFile(path),
+  const configs = sslConfigsOf(config, platform);
+  return await ReloadingTls.open({
+    ...platform,
+    tls: platform.tls,
+    configs,
+    logger: stderrLogger(context),
+    name: file,
   });
-  const side = { context: await platform.tls.context(material), clientAuth: "none" } as const;
-  return { side: () => side, onChange: () => {} };
 }

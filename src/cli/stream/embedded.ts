@@ -25,8 +25,8 @@ import { topologyOf } from "../../stream/graph/subtopologies.ts";
 import { storedText, valueOfStored } from "../../stream/serdes/values.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { parseUrl } from "../../admin/schemas/registry_url.ts";
+import { warningLogger } from "../shared/connection/loggers.ts";
 import { checkedApplicationId, type InstanceOptions, withInstance, withStreamConfig } from "./instance.ts";
-import { warningLogger } from "../shared/connection/connect.ts";
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const QUERY_TIMEOUT_MS = 30_000;

@@ -16,9 +16,10 @@ import { checkedTopic } from "../../stream/steps/topics.ts";
 import { DEFAULT_LIMIT_BYTES } from "../../stream/stores/rows/memory.ts";
 import { hasStores, type Topology } from "../../stream/graph/topology.ts";
 import { clientSettings } from "../shared/connection/access.ts";
-import { stderrLogger, withClientConfig, withCluster } from "../shared/connection/connect.ts";
+import { withClientConfig, withCluster } from "../shared/connection/connect.ts";
 import type { ConnectionOptions } from "../shared/connection/flags.ts";
 import type { CliContext } from "../context.ts";
+import { stderrLogger } from "../shared/connection/loggers.ts";
 import type { ApplicationOptions } from "./run_command.ts";
 import { registryOf } from "./schemas.ts";
 

@@ -11,9 +11,9 @@ import { RecordFailure, StuckError } from "../../stream/runtime/output/failures.
 import { topologyOf } from "../../stream/graph/subtopologies.ts";
 import { endsTask } from "../../stream/task/task_error.ts";
 import { clientSettings } from "../shared/connection/access.ts";
-import { warningLogger } from "../shared/connection/connect.ts";
 import { type CliContext, complain, ExitCode, sayLine } from "../context.ts";
 import { CommandError } from "../exit.ts";
+import { warningLogger } from "../shared/connection/loggers.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import { checkedApplicationId, withInstance, withStreamConfig } from "./instance.ts";
 import { SupervisedApplication } from "../shared/applications/supervised_application.ts";

@@ -176,7 +176,13 @@ export class ClientConnection {
    * does not respond.
    */
   static open(address: Address, options: ClientConnectionOptions): Promise<ClientConnection> {
-    return ClientConnection.#open(address, options, apiVersions.request.versions.max);
+    return ClientConnection.#open(address, options, apiVersions.request.versions.max).catch((error) => {
+      // A server that rejects a certificate often just closes the connection.
+      const isRejected = error instanceof NetworkError &&
+        ["tls", "reset", "closed", "io"].includes(error.code);
+      const problem = isRejected && options.network.credentialProblem?.();
+      throw problem ? new NetworkError(error.code, `${error.message}; ${problem}`) : error;
+    });
   }
 
   static async #open(

@@ -95,6 +95,7 @@ class Page {
     );
     yield* this.#writeSample(catalog.quorumMetrics, metrics.quorum());
     yield* this.#writeSample(catalog.gossipMetrics, metrics.gossip());
+    yield* this.#writeSample(catalog.certificateMetrics, metrics.certificates());
     const controller = metrics.controller();
     yield* this.#writeSample(catalog.activeControllerMetrics, { isActive: controller !== null });
     yield* this.#writeSample(catalog.controllerMetrics, controller);

@@ -6,6 +6,7 @@ import type { SentHandler } from "../../http/sender.ts";
 import type { HttpHandler } from "../../platform/http.ts";
 import { ANONYMOUS } from "../../security/principal.ts";
 import { configuredListeners } from "../listeners/listeners.ts";
+import { jaasOf } from "../login/listener_login.ts";
 import type { NodeContext } from "../node_context.ts";
 import { tokenCheck } from "../login/oauth_tokens.ts";
 import { forwardedUser } from "./neighbours.ts";
@@ -69,6 +70,6 @@ async function authenticatorOf({ options: { config }, platform, logger, accounts
     refusalDelayMs: () => config.get("connection.failed.authentication.delay.ms"),
     checkPassword: (name, password) => accounts.check(name, password),
     digestOf: (name) => accounts.digestOf(name),
-    checkToken: hasKeys ? tokenCheck(config, scope, { platform, jaas: null }) : null,
+    checkToken: hasKeys ? tokenCheck(config, scope, { platform, jaas: jaasOf(config, scope) }) : null,
   });
 }

@@ -32,6 +32,7 @@ export const metricAreas: readonly (readonly [string, readonly Metric[]])[] = [
   ["Mirrors", mirrorMetrics],
   ["Stream applications", applicationMetrics],
   ["Metadata quorum", catalog.quorumMetrics],
+  ["Certificates", catalog.certificateMetrics],
   ["Gossip between nodes", catalog.gossipMetrics],
   ["Controller", [...catalog.activeControllerMetrics, ...catalog.controllerMetrics]],
   ["Schemas", catalog.schemaMetrics],

@@ -9,6 +9,7 @@ import type { Metric, Reading } from "../../metrics/catalog.ts";
 import { BrokerCounters } from "../../metrics/traffic.ts";
 import type { HttpCounters } from "../../http/gate.ts";
 import type {
+  CertificateSample,
   ClientSample,
   ControllerSample,
   DiskSample,
@@ -119,6 +120,11 @@ export class NodeMetrics implements MetricsSource {
   *broker(totals: PartitionTotals): Generator<readonly [Metric, Reading]> {
     const view = viewOf(this.#node.serving?.broker.metrics ?? null, totals);
     for (const metric of brokerMetrics) yield [metric, metric.read(view)];
+  }
+
+  certificates(): readonly CertificateSample[] | null {
+    const all = this.#node.tls.expiries();
+    return all.length === 0 ? null : all;
   }
 
   gossip(): GossipSample | null {

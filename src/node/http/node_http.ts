@@ -189,7 +189,8 @@ export class NodeHttp {
       const { broker } = node.serving;
       broker.nodeFindings = async () => {
         const { nodeFindings } = await import("./findings/node_findings.ts");
-        return await nodeFindings({ context, broker, trends, others: neighbours?.others ?? [] });
+        const findings = await nodeFindings({ context, broker, trends, others: neighbours?.others ?? [] });
+        return [...findings, ...this.#context.tls.findings()];
       };
       broker.metrics.remoteEnd = (topic, partition) => remoteEnds.find(topic, partition);
       broker.metrics.nextTimestamp = (place) =>

@@ -6,7 +6,7 @@ import type { Controller } from "../../controller/controller.ts";
 import type { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { DemoControl } from "../../http/demo.ts";
-import type { GossipSample, SchemaHelperSample } from "../../metrics/samples.ts";
+import type { CertificateSample, GossipSample, SchemaHelperSample } from "../../metrics/samples.ts";
 import type { Address } from "../../platform/network/network.ts";
 import type { Process } from "../../platform/process.ts";
 import type { HandlerTable } from "../../server/handlers.ts";
@@ -36,6 +36,7 @@ export interface ShownNode {
   readonly peerServer: Server;
   /** Null on a node without the broker role. */
   readonly serving: ShownBroker | null;
+  readonly tls: { expiries(): readonly CertificateSample[] };
   /** The gossip statistics; null if gossip is disabled. */
   readonly gossip: { readonly sample: GossipSample } | null;
   readonly schemas: { readonly helpers: SchemaHelperSample };

@@ -4,13 +4,15 @@ import type { BrokerConfig } from "../../config/broker_config.ts";
 import { listenerSetting, ownListenerSetting } from "../../config/listeners/listener_settings.ts";
 import { securityProtocolOf } from "../../config/listeners/security_protocol.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
+import type { CertificateSample, NodeFinding } from "../../metrics/samples.ts";
 import type { HttpTls } from "../../platform/http.ts";
 import type { ListenOptions, Network } from "../../platform/network/network.ts";
 import { secureNetwork } from "../../platform/network/secure_network.ts";
 import { subjectOf } from "../../security/certificates/distinguished_name.ts";
 import { NameRules } from "../../security/certificates/name_rules.ts";
 import type { ClientAuth } from "../../platform/network/tls.ts";
-import { ReloadingTls, validityProblem } from "../../security/reloading_tls.ts";
+import { expiryText, validityProblem } from "../../security/certificates/validity.ts";
+import { EXPIRY_WARNING_MS, ReloadingTls } from "../../security/reloading_tls.ts";
 import { ANONYMOUS } from "../../security/principal.ts";
 import { type SslConfigs, tlsMaterial } from "../../security/ssl_configs.ts";
 import type { NameCertificate } from "../../server/access/handshake.ts";
@@ -76,6 +78,24 @@ export class NodeTls {
     if (loaded === undefined) return {};
     if (loaded.context.material.key === null) throw missingKeyError(name);
     return { tls: () => ({ context: loaded.context, clientAuth: clientAuthOf(this.#config, name) }) };
+  }
+
+  /** The certificate that expires first in the chain of each listener. */
+  expiries(): CertificateSample[] {
+    return [...this.#byListener].flatMap(([listener, { expiry }]) =>
+      expiry === null ? [] : { listener, ...expiry }
+    );
+  }
+
+  /** The findings of `sluice doctor` about certificates. Listeners that share a certificate share a finding. */
+  findings(): NodeFinding[] {
+    const nowMs = this.#options.platform.clock.wallMs();
+    const expiring = this.expiries().filter(({ atMs }) => atMs - nowMs < EXPIRY_WARNING_MS);
+    return Array.from(Map.groupBy(expiring, (one) => expiryText(one, nowMs)), ([text, same]) => ({
+      status: same[0]!.atMs < nowMs ? "wrong" : "note",
+      check: "certificate",
+      detail: `${text}; renew it for the listeners ${same.map(({ listener }) => listener).join(", ")}`,
+    }));
   }
 
   /** The TLS settings for HTTP; undefined if HTTP does not use TLS. */

@@ -144,7 +144,7 @@ async function tokenLogin(sasl: TokenOptions, platform: Platform, timeoutMs: num
     if (typeof result.token === "string") return result.token;
     throw new Error(`sasl.token has returned a value of type ${typeof result.token}; expected a string`);
   };
-  return bearerLogin(retrieve, platform, new Map(Object.entries(sasl.extensions ?? {})));
+  return bearerLogin(retrieve, platform, { extensions: new Map(Object.entries(sasl.extensions ?? {})) });
 }
 
 /**

@@ -123,6 +123,8 @@ export interface ConnectOptions {
 }
 
 export interface Network {
+  /** A known reason why servers reject new connections, such as an expired client certificate; otherwise null. */
+  credentialProblem?(): string | null;
   listen(address: Address, options?: ListenOptions): Listener;
   connect(address: Address, options?: ConnectOptions): Promise<Connection>;
 }

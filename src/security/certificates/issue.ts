@@ -8,7 +8,7 @@ import { randomBytes, webcrypto } from "node:crypto";
 import * as x509 from "@peculiar/x509";
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
-const DAY_MS = 86_400_000;
+export const DAY_MS = 86_400_000;
 /**
  * A certificate's validity starts this long before it is issued, because the clocks of other machines may be behind.
  */

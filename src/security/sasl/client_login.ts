@@ -57,6 +57,8 @@ export interface RefusedMechanism {
 export interface PasswordLogin {
   readonly user: string;
   readonly password: string;
+  /** Returns the password for the next authentication, if it comes from a file that may be renewed. */
+  readonly currentPassword?: () => Promise<string>;
   /** Whether the name and password are the id and the HMAC of a delegation token (KIP-48). */
   readonly isToken?: boolean;
 }
@@ -81,12 +83,13 @@ export function withScramOnly(login: ClientLogin): ClientLogin {
 }
 
 export function plainLogin(who: PasswordLogin): ClientLogin {
-  const { user, password } = who;
+  const tokenOf = (password: string) => encodeUtf8(`\0${who.user}\0${password}`);
   return {
     mechanism: "PLAIN",
     who,
     begin: () => ({
-      step: (serverToken) => serverToken === null ? encodeUtf8(`\0${user}\0${password}`) : null,
+      step: (serverToken) =>
+        serverToken === null ? who.currentPassword?.().then(tokenOf) ?? tokenOf(who.password) : null,
     }),
   };
 }
@@ -106,7 +109,7 @@ export function scramLogin(
   randomBytes: (length: number) => Uint8Array,
 ): ClientLogin {
   const mechanism = scramMechanism(name)!;
-  const keys = new SaltedPasswords(mechanism, login.password);
+  const keys = new SaltedPasswords(mechanism);
   const begin = (): ClientExchange => {
     const nonce = toBase64(randomBytes(NONCE_BYTES));
     const bare = `n=${saslName(login.user)},r=${nonce}${login.isToken === true ? ",tokenauth=true" : ""}`;
@@ -124,7 +127,8 @@ export function scramLogin(
         if (first === null || !first.nonce.startsWith(nonce) || first.iterations > MAX_CLIENT_ITERATIONS) {
           throw new Error("cannot authenticate with SCRAM: invalid first message from the server");
         }
-        const salted = await keys.of(first.salt, first.iterations);
+        const password = login.currentPassword ? await login.currentPassword() : login.password;
+        const salted = await keys.of(password, first);
         const withoutProof = `c=biws,r=${first.nonce}`;
         const authMessage = `${bare},${text},${withoutProof}`;
         const clientKey = clientKeyOf(mechanism, salted);
@@ -140,20 +144,16 @@ export function scramLogin(
 /** Caches the last salted password. One entry is enough, because all brokers of a cluster use the same salt. */
 class SaltedPasswords {
   readonly #mechanism: ScramMechanism;
-  readonly #password: string;
-  #last: { readonly salt: string; readonly iterations: number; readonly key: Promise<Uint8Array> } | null =
-    null;
+  #last: { readonly inputs: string; readonly key: Promise<Uint8Array> } | null = null;
 
-  constructor(mechanism: ScramMechanism, password: string) {
+  constructor(mechanism: ScramMechanism) {
     this.#mechanism = mechanism;
-    this.#password = password;
   }
 
-  of(salt: Uint8Array, iterations: number): Promise<Uint8Array> {
-    const text = toBase64(salt);
-    if (this.#last?.salt !== text || this.#last.iterations !== iterations) {
-      const key = saltPassword(this.#mechanism, this.#password, { salt, iterations });
-      this.#last = { salt: text, iterations, key };
+  of(password: string, { salt, iterations }: { salt: Uint8Array; iterations: number }): Promise<Uint8Array> {
+    const inputs = `${toBase64(salt)} ${iterations} ${password}`;
+    if (this.#last?.inputs !== inputs) {
+      this.#last = { inputs, key: saltPassword(this.#mechanism, password, { salt, iterations }) };
     }
     return this.#last.key;
   }

@@ -10,6 +10,8 @@ export interface JaasEntry {
   /** The class name without its package, such as "PlainLoginModule". */
   readonly module: string;
   readonly options: ReadonlyMap<string, string>;
+  /** Returns the password for the next authentication, if it comes from a file that may be renewed. */
+  readonly currentPassword?: () => Promise<string>;
 }
 
 const FLAGS = ["required", "requisite", "sufficient", "optional"];

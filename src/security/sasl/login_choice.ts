@@ -46,5 +46,7 @@ export function passwordOf(jaas: JaasEntry | null): PasswordLogin | null {
   const user = jaas?.options.get("username");
   const password = jaas?.options.get("password");
   if (user === undefined || password === undefined) return null;
-  return { user, password, isToken: jaas?.options.get("tokenauth")?.toLowerCase() === "true" };
+  const { options, currentPassword } = jaas!;
+  const isToken = options.get("tokenauth")?.toLowerCase() === "true";
+  return { user, password, isToken, ...currentPassword && { currentPassword } };
 }

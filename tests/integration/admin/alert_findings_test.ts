@@ -4,7 +4,9 @@
  */
 
 import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
 import { alertRules } from "../../../scripts/monitoring/alerts.ts";
+import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { busyTopicFindings } from "../../../src/admin/health/busy_topics.ts";
 import type { Finding } from "../../../src/admin/health/finding.ts";
 import { storageFindings } from "../../../src/admin/health/storage_checks.ts";
@@ -13,9 +15,11 @@ import { nodeFindings } from "../../../src/node/http/findings/node_findings.ts";
 import { type EventCounts, Trends } from "../../../src/node/http/findings/trends.ts";
 import { NodeHealth } from "../../../src/node/http/health.ts";
 import { bootstrapOf, startBroker } from "../../harness/broker.ts";
+import { TestAuthority } from "../../harness/certificates.ts";
 import { startCluster } from "../../harness/cluster.ts";
 import { runCommand } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
+import { startNode } from "../../harness/node.ts";
 import { Rest } from "../../harness/rest.ts";
 import { fakeContext } from "../../unit/http/fake_context.ts";
 import { FakeNode } from "../../unit/node/http/shown_node.ts";
@@ -39,6 +43,7 @@ const EXPECTED = {
     SluiceMetricsLeftOut: /^note metrics of broker 1: metrics.max.partitions/m,
     SluiceMirrorStalled: /^wrong mirrors: .*stalled/m,
   },
+  certificate: { SluiceCertificateExpires: /^note +certificate of broker 1: .*CN=Test authority" expires/m },
   storage: {
     SluiceDiskFillsUp: /^wrong disk of broker 1: .* are free at filling/m,
     SluiceLogDirectoryFailed: /^wrong disk of broker 1: failed is offline/m,
@@ -202,4 +207,26 @@ Deno.test("doctor flags a high-throughput topic only if the topic has a single p
   };
   assert.deepEqual(checksOf({}), ["load of t"]);
   assert.deepEqual([{ brokers: 1 }, { partitions: 2 }, { bytesPerSecond: 1e5 }].flatMap(checksOf), []);
+});
+
+Deno.test("doctor and the metrics report a CA that expires before the node's certificate", async () => {
+  const authority = await TestAuthority.make();
+  const { key, certificate } = await authority.issue("node", { days: 300 });
+  const http = `127.0.0.1:${freePort()}`;
+  await using node = await startNode({
+    "listeners": "PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0",
+    "http.listen": http,
+    "ssl.keystore.key": key,
+    "ssl.keystore.certificate.chain": certificate,
+    "ssl.truststore.certificates": authority.identity.certificate,
+  });
+  assert.match(
+    (await runCommand(["doctor", "-b", bootstrapOf(node.address)])).stdout,
+    EXPECTED.certificate.SluiceCertificateExpires,
+  );
+  const seconds = Date.parse(new X509Certificate(authority.identity.certificate).validTo) / 1000;
+  assert.match(
+    await (await fetch(`http://${http}/metrics`)).text(),
+    new RegExp(`expiry_timestamp_seconds.listener="SSL". ${seconds}$`, "m"),
+  );
 });

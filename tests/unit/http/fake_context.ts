@@ -84,6 +84,7 @@ const nobody: MetricsSource = {
   disks: () => [],
   quorum: () => null,
   gossip: () => null,
+  certificates: () => null,
   controller: () => null,
   process: () => ({
     cpuUserSeconds: 0,

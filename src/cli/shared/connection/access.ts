@@ -11,6 +11,7 @@ import { pemContent } from "../../../security/certificates/key_store.ts";
 import type { AccessOptions } from "./access_flags.ts";
 import type { ClientLogin } from "../../../security/sasl/client_login.ts";
 import { unusedOptions } from "../../../security/sasl/login_choice.ts";
+import { warningLogger } from "./loggers.ts";
 import { jaasOfUser, loginOf } from "./login.ts";
 import { type CliContext, sayLine } from "../../context.ts";
 import { readTextFile } from "../terminal/files.ts";
@@ -48,7 +49,7 @@ export async function accessOf(
   if (unused.length > 0) {
     await warn(`sasl.jaas.config: authentication ignores these options: ${unused.join(", ")}`);
   }
-  return { ...await clientNetwork(config, platform), login, bootstrap };
+  return { ...await clientNetwork(config, platform, warningLogger(warn)), login, bootstrap };
 }
 
 async function clientConfig(options: AccessOptions, context: CliContext): Promise<ClientConfig> {

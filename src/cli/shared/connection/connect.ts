@@ -7,14 +7,14 @@
 import { Cluster, type ClusterOptions } from "../../../client/cluster.ts";
 import { unreachableBrokerText, UnreachableError } from "../../../client/errors.ts";
 import { UsageError } from "../../../core/errors.ts";
-import type { Logger } from "../../../core/logger.ts";
 import { VERSION } from "../../../core/version.ts";
 import { formatAddress, parseAddresses } from "../../../platform/network/address.ts";
 import { type Address, NetworkError } from "../../../platform/network/network.ts";
 import type { Access } from "./access.ts";
 import type { ConnectionOptions } from "./flags.ts";
-import { type CliContext, ExitCode, sayLine, steer, WIPE_LINE } from "../../context.ts";
+import { type CliContext, ExitCode } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
+import { stderrLogger } from "./loggers.ts";
 import { warnOfOverride } from "./variables.ts";
 
 const DEFAULT_BOOTSTRAP: readonly Address[] = [{ host: "127.0.0.1", port: 9092 }];
@@ -257,23 +257,4 @@ function unreachableBrokerLines({ brokerId, message }: UnreachableError): string
     unreachableBrokerText(brokerId, message),
     'Check that the broker is running. If its address is wrong, change it with "sluice broker --advertise HOST:PORT".',
   ];
-}
-
-/** Creates a logger that prints warnings and errors on standard error, and skips immediate repetitions. */
-export function stderrLogger(context: CliContext, prefix = ""): Logger {
-  let last = "";
-  return warningLogger((text) => {
-    if (text === last) return;
-    last = text;
-    // Clears the line first, because it may contain progress output.
-    steer(context.process.stderr, WIPE_LINE).then(() => sayLine(context, prefix + text)).catch(() => {});
-  });
-}
-
-/** Creates a logger that passes each warning and error to `onLine`, as one line with its reason. */
-export function warningLogger(onLine: (text: string) => void): Logger {
-  const warn: Logger["warn"] = (message, fields = {}) =>
-    onLine([message, fields["reason"]].filter((part) => part !== undefined).join(": "));
-  const logger: Logger = { debug() {}, info() {}, warn, error: warn, with: () => logger };
-  return logger;
 }

@@ -5,11 +5,13 @@
 
 import type { ClientConfig } from "../../../config/client_config.ts";
 import { UsageError } from "../../../core/errors.ts";
+import { CredentialFiles } from "../../../security/credential_files.ts";
 import type { ClientLogin } from "../../../security/sasl/client_login.ts";
 import { type JaasEntry } from "../../../security/sasl/jaas.ts";
 import { bearerLogin, extensionsOf } from "../../../security/sasl/oauth/oauth_login.ts";
 import type { AccessOptions } from "./access_flags.ts";
 import type { CliContext } from "../../context.ts";
+import { stderrLogger } from "./loggers.ts";
 import { passwordFromCommand, type PasswordPlace, readPassword } from "./password.ts";
 import { credentialsLogin, jaasOf } from "../../../security/client_security.ts";
 
@@ -57,7 +59,7 @@ export async function loginOf(
       );
     }
     const { shellOutput } = await import("../../../platform/adapters/command_output.ts");
-    return bearerLogin(() => shellOutput(command), platform, extensionsOf(jaasOf(config)));
+    return bearerLogin(() => shellOutput(command), platform, { extensions: extensionsOf(jaasOf(config)) });
   }
   const jaas = await jaasWithPassword(config, options, context);
   const login = credentialsLogin(config, jaas, { platform, isEncrypted });
@@ -73,7 +75,10 @@ export async function loginOf(
  * different passwords for the two logins, so the cache key includes `sasl.password.command` as well as the user name.
  * It also includes the config file, so that the password of one context is not sent to the cluster of another.
  */
-const knownPasswords = new WeakMap<CliContext["process"], Map<string, string>>();
+const knownPasswords = new WeakMap<CliContext["process"], Map<string, CredentialFiles<string>>>();
+
+/** Standard input, and the pipe of a process substitution. */
+const READ_ONCE = /^(-$|\/dev\/(stdin|fd\/))/;
 
 /** Parses `sasl.jaas.config`, and adds the password if it is missing. Prompts once for each user and config file. */
 export async function jaasWithPassword(
@@ -85,7 +90,7 @@ export async function jaasWithPassword(
   if (jaas === null) return null;
   const user = jaas.options.get("username");
   if (user === undefined || jaas.options.has("password")) return jaas;
-  const known = knownPasswords.get(context.process) ?? new Map<string, string>();
+  const known = knownPasswords.get(context.process) ?? new Map<string, CredentialFiles<string>>();
   const command = options.passwordFile === undefined ? config.get("sasl.password.command") : null;
   const key = JSON.stringify([user, command, options.clientConfig]);
   const place = placeOfPassword(user, options);
@@ -94,7 +99,18 @@ export async function jaasWithPassword(
     ? `Password of ${user} for ${options.clientConfig}: `
     : place.question;
   const password = known.get(key) ??
-    await (command === null ? readPassword({ ...place, question }, context) : passwordFromCommand(command));
+    await CredentialFiles.open({
+      what: "credentials",
+      disk: context.platform.disk,
+      logger: stderrLogger(context),
+      paths: () => place.file === undefined || READ_ONCE.test(place.file) ? [] : [place.file],
+      load: () =>
+        command === null ? readPassword({ ...place, question }, context) : passwordFromCommand(command),
+    });
   knownPasswords.set(context.process, known.set(key, password));
-  return { ...jaas, options: new Map([...jaas.options, ["password", password]]) };
+  return {
+    ...jaas,
+    options: new Map([...jaas.options, ["password", password.value]]),
+    currentPassword: () => password.current(),
+  };
 }

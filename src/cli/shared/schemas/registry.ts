@@ -17,18 +17,18 @@ import {
 import type { Address } from "../../../platform/network/network.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { passwordOf } from "../../../security/sasl/login_choice.ts";
-import { tlsStores } from "../../../security/ssl_configs.ts";
 import { clientSettings } from "../connection/access.ts";
 import type { AccessOptions } from "../connection/access_flags.ts";
 import { withClientConfig, withCluster } from "../connection/connect.ts";
 import type { ConnectionOptions } from "../connection/flags.ts";
 import { type CliContext, sayLine } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
+import { stderrLogger } from "../connection/loggers.ts";
 import { jaasWithPassword } from "../connection/login.ts";
 import { warnOfOverride } from "../connection/variables.ts";
 import { RegistryClient, RegistryRefusal } from "./registry_client.ts";
 import { basicAuthOf, type RegistryAccess } from "../../../admin/schemas/http_registry.ts";
-import { sslConfigsOf } from "../../../security/client_security.ts";
+import { httpCredentials } from "../../../security/client_security.ts";
 import { parseUrl } from "../../../admin/schemas/registry_url.ts";
 
 export interface RegistryOptions extends ConnectionOptions, Pick<AccessOptions, "isUnselected"> {
@@ -46,11 +46,11 @@ export async function openRegistry(given: RegistryOptions, context: CliContext):
   if (ignored.length > 0 && !given.isVisitor) {
     await sayLine(context, `the schema registry is queried without these configs: ${ignored.join(", ")}`);
   }
-  const credentials = await tlsStores(sslConfigsOf(config, context.platform));
+  const credentials = await httpCredentials(config, context.platform, stderrLogger(context));
   const access = {
     url: named ?? await registryOfCluster(given, context),
     ...await (isOtherRegistry(settings) ? loginOfFlags(settings, context) : loginOf(settings, context)),
-    credentials: credentials.trusted === null && credentials.chain === null ? null : credentials,
+    credentials,
     timeoutMs: given.timeout,
   };
   return new RegistryClient(access, context.platform);

@@ -1,11 +1,14 @@
 /** Requests to an identity provider over HTTP: for a token, or for the keys that verify tokens. */
 
 import { messageOf } from "../../../core/errors.ts";
+import { truncated } from "../../../core/event_log.ts";
 import type { HttpCredentials } from "../../../platform/http.ts";
 import type { Platform } from "../../../platform/platform.ts";
 import type { JaasEntry } from "../jaas.ts";
 
 const RESPONSE_TIMEOUT_MS = 10_000;
+/** How long an authentication waits for the provider while it can still use cached keys or a cached token. */
+export const REFRESH_WAIT_MS = 1_000;
 
 export interface ProviderQuestion {
   readonly url: string;
@@ -37,18 +40,33 @@ export async function askProvider(
       new Request(url, { ...request, signal: abort.signal, redirect: "error" }),
       await credentialsOf(jaas, disk),
     );
-    if (!response.ok) throw new Error(`the identity provider responded with status ${response.status}`);
     let text = "";
     const decoder = new TextDecoder();
     for await (const bytes of response.body ?? []) {
       text += decoder.decode(bytes, { stream: true });
-      if (text.length > maxBytes) throw new Error(`the response exceeds ${maxBytes} bytes`);
+      if (text.length > maxBytes) break;
     }
+    if (!response.ok) {
+      throw new Error(`the identity provider responded with status ${response.status}${reasonIn(text)}`);
+    }
+    if (text.length > maxBytes) throw new Error(`the response exceeds ${maxBytes} bytes`);
     return text;
   } catch (error) {
     throw new Error(`failed to get ${wanted} from ${url}: ${messageOf(error)}`);
   } finally {
     timer.cancel();
+  }
+}
+
+/** Returns the error and its description (RFC 6749, section 5.2) after a colon, or nothing if the body has none. */
+function reasonIn(body: string): string {
+  try {
+    const { error, error_description: description } = JSON.parse(body);
+    return [error, description].filter((part) => typeof part === "string").map((part) =>
+      `: ${truncated(part.replace(/\p{Cc}+/gu, " "))}`
+    ).join("");
+  } catch {
+    return "";
   }
 }
 

@@ -7,8 +7,10 @@
 
 import type { JSONWebKeySet, JWTPayload, JWTVerifyOptions } from "jose";
 import { messageOf } from "../../../core/errors.ts";
-import type { Clock } from "../../../platform/platform.ts";
+import type { Clock, Timers } from "../../../platform/platform.ts";
+import { within } from "../../../platform/time/within.ts";
 import type { SaslLogin } from "../exchange.ts";
+import { REFRESH_WAIT_MS } from "./identity_provider.ts";
 import type { CheckToken } from "./oauth_bearer.ts";
 
 /** The rules that the claims of a JWT must satisfy. */
@@ -27,10 +29,11 @@ export interface KeySource {
   /** Resolves with the text of the JWKS. */
   readonly fetch: () => Promise<string>;
   readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
+  readonly timers: Timers;
   readonly refreshMs: number;
   /**
    * The back-off after the first failed fetch of the keys, in milliseconds. It doubles with each failure, up to
-   * `maxBackoffMs`. `maxBackoffMs` is also the minimum pause after a successful fetch.
+   * `maxBackoffMs`.
    */
   readonly backoffMs: number;
   readonly maxBackoffMs: number;
@@ -61,12 +64,18 @@ export function signedTokens(rules: TokenRules, source: KeySource): CheckToken {
     const verify = async (set: JSONWebKeySet) => {
       return loginOf(await claimsOf(token, set, options), rules.subjectClaim);
     };
-    try {
-      return await verify(await keys.get());
-    } catch (error) {
-      // If no cached key matches the token, fetches the keys again, because the provider may have rotated them.
-      if (!(error instanceof errors.JWKSNoMatchingKey) || !keys.mayFetch) throw error;
-      return await verify(await keys.fetch());
+    const fetchesBefore = keys.fetches;
+    let set = await keys.get();
+    while (true) {
+      try {
+        return await verify(set.keys);
+      } catch (error) {
+        // The provider may have rotated its keys, so only keys that were fetched for this token can refuse it.
+        const lacksKey = error instanceof errors.JWKSNoMatchingKey ||
+          error instanceof errors.JWSSignatureVerificationFailed;
+        if (!lacksKey || set.number > fetchesBefore) throw error;
+        set = await keys.newerThan(set);
+      }
     }
   };
 }
@@ -124,58 +133,73 @@ function loginOf(payload: JWTPayload, subjectClaim: string): SaslLogin {
   return { principal: { type: "User", name }, expiresAtMs: Math.floor(payload.exp! * 1000) };
 }
 
-/** Caches the identity provider's public keys (JWKS), and limits how often they are fetched. */
+interface FetchedKeys {
+  readonly keys: JSONWebKeySet;
+  /** Counts the fetches from 1. */
+  readonly number: number;
+  readonly fetchedMs: number;
+}
+
+/** The minimum time between two fetches, so that tokens with unknown keys cannot flood the provider. */
+const FETCH_PAUSE_MS = 1_000;
+
+/**
+ * Caches the identity provider's public keys (JWKS), and limits how often they are fetched. The remote key set of jose
+ * would refuse a new key during its cooldown, and all tokens if a refresh fails.
+ */
 class Keys {
+  /** The number of fetches that have started. */
+  fetches = 0;
   readonly #source: KeySource;
-  #set: JSONWebKeySet | null = null;
-  #lastFetchStartMs = -Infinity;
-  #waitMs = 0;
-  #fetching: Promise<JSONWebKeySet> | null = null;
+  #known: FetchedKeys | null = null;
+  #failure: { readonly error: Error; readonly backoffMs: number } | null = null;
+  #nextFetchMs = -Infinity;
+  #fetching: Promise<FetchedKeys> | null = null;
 
   constructor(source: KeySource) {
     this.#source = source;
   }
 
-  /**
-   * Whether enough time has passed since the last fetch. This rate limit prevents a fetch for every token that names an
-   * unknown key.
-   */
-  get mayFetch(): boolean {
-    return this.#source.clock.monotonicMs() - this.#lastFetchStartMs >= this.#waitMs;
+  /** Returns the keys, after a refresh if one is due. The cached keys stay in use while the provider fails or is slow. */
+  async get(): Promise<FetchedKeys> {
+    const { clock, timers, refreshMs } = this.#source;
+    const known = this.#known;
+    if (known === null) return await this.#fetch();
+    if (clock.monotonicMs() - known.fetchedMs < refreshMs) return known;
+    const refreshed = this.#fetch().catch(() => known);
+    return this.#failure === null ? await within(timers, REFRESH_WAIT_MS, refreshed) ?? known : known;
   }
 
-  /**
-   * Returns the keys, and fetches them first if they are due for a refresh. If the fetch fails, the cached keys stay in
-   * use.
-   */
-  async get(): Promise<JSONWebKeySet> {
-    const { clock, refreshMs } = this.#source;
-    const known = this.#set;
-    if (known !== null && (clock.monotonicMs() - this.#lastFetchStartMs < refreshMs || !this.mayFetch)) {
-      return known;
+  async newerThan(outdated: FetchedKeys): Promise<FetchedKeys> {
+    return this.#known === outdated ? await this.#fetch() : this.#known!;
+  }
+
+  /** Concurrent callers share one fetch. */
+  #fetch(): Promise<FetchedKeys> {
+    return this.#fetching ??= this.#fetchAfterPause().finally(() => this.#fetching = null);
+  }
+
+  async #fetchAfterPause(): Promise<FetchedKeys> {
+    const { clock, timers, fetch, backoffMs, maxBackoffMs } = this.#source;
+    const pauseMs = this.#nextFetchMs - clock.monotonicMs();
+    if (this.#failure !== null && pauseMs > FETCH_PAUSE_MS) throw this.#failure.error;
+    if (pauseMs > 0) await timers.sleep(pauseMs);
+    const number = ++this.fetches;
+    const fetchedMs = clock.monotonicMs();
+    try {
+      this.#known = { keys: parseKeys(await fetch()), number, fetchedMs };
+      this.#failure = null;
+      return this.#known;
+    } catch (cause) {
+      const error = new Error(`cannot fetch the identity provider's keys: ${messageOf(cause)}`);
+      this.#failure = {
+        error,
+        backoffMs: Math.min(Math.max(backoffMs, 2 * (this.#failure?.backoffMs ?? 0)), maxBackoffMs),
+      };
+      throw error;
+    } finally {
+      this.#nextFetchMs = fetchedMs + (this.#failure?.backoffMs ?? FETCH_PAUSE_MS);
     }
-    return await this.fetch().catch((error) => {
-      if (known === null) throw error;
-      return known;
-    });
-  }
-
-  fetch(): Promise<JSONWebKeySet> {
-    if (this.#fetching !== null) return this.#fetching;
-    if (!this.mayFetch) return Promise.reject(new Error("the identity provider's keys are unavailable"));
-    this.#lastFetchStartMs = this.#source.clock.monotonicMs();
-    this.#fetching = this.#source.fetch()
-      .then((text) => {
-        this.#waitMs = this.#source.maxBackoffMs;
-        return this.#set = parseKeys(text);
-      })
-      .catch((error) => {
-        const { backoffMs, maxBackoffMs } = this.#source;
-        this.#waitMs = Math.min(Math.max(backoffMs, this.#waitMs * 2), maxBackoffMs);
-        throw new Error(`cannot fetch the identity provider's keys: ${messageOf(error)}`);
-      })
-      .finally(() => this.#fetching = null);
-    return this.#fetching;
   }
 }
 

@@ -9,8 +9,9 @@ import { pathOfFileUrl } from "../../../core/text/file_url.ts";
 import { savedText } from "../../../core/text/text_file.ts";
 import type { Address } from "../../../platform/network/network.ts";
 import type { Platform } from "../../../platform/platform.ts";
+import { within } from "../../../platform/time/within.ts";
 import type { ClientLogin } from "../client_login.ts";
-import { askProvider } from "./identity_provider.ts";
+import { askProvider, REFRESH_WAIT_MS } from "./identity_provider.ts";
 import type { JaasEntry } from "../jaas.ts";
 import { toBase64 } from "../scram/scram_messages.ts";
 
@@ -21,6 +22,8 @@ export interface TokenSettings {
   readonly clientId: string | null;
   readonly clientSecret: string | null;
   readonly scope: string | null;
+  /** Whether the id and the secret are URL-encoded in the Authorization header (KIP-1025). */
+  readonly encodesHeader?: boolean;
 }
 
 const MAX_RESPONSE_BYTES = 64 * 1024;
@@ -37,7 +40,10 @@ export function oauthLogin(
   platform: Platform,
 ): ClientLogin | null {
   const retrieve = retrieverOf(settings, jaas, platform);
-  return retrieve === null ? null : bearerLogin(retrieve, platform, extensionsOf(jaas));
+  const isCached = settings.url?.startsWith("file:") !== true;
+  return retrieve === null
+    ? null
+    : bearerLogin(retrieve, platform, { extensions: extensionsOf(jaas), isCached });
 }
 
 /** The SASL extensions in the options of a JAAS entry (KIP-342). */
@@ -66,6 +72,12 @@ function extensionsText(extensions: ReadonlyMap<string, string>): string {
   }).join("");
 }
 
+interface BearerOptions {
+  readonly extensions?: ReadonlyMap<string, string>;
+  /** False if each authentication retrieves the token again, as from a file that may have been renewed. */
+  readonly isCached?: boolean;
+}
+
 /**
  * Creates an OAUTHBEARER login that gets its tokens from `retrieve`. A JWT with an expiry time is reused for most of
  * its lifetime; any other token is used only once. Tokens are renewed when a connection authenticates, not in the
@@ -73,8 +85,8 @@ function extensionsText(extensions: ReadonlyMap<string, string>): string {
  */
 export function bearerLogin(
   retrieve: (server: Address | undefined) => Promise<string> | string,
-  platform: Pick<Platform, "clock">,
-  extensions: ReadonlyMap<string, string> = new Map(),
+  platform: Pick<Platform, "clock" | "timers">,
+  { extensions = new Map(), isCached = true }: BearerOptions = {},
 ): ClientLogin {
   const pairs = extensionsText(extensions);
   let token = "";
@@ -89,12 +101,13 @@ export function bearerLogin(
   };
   const current = async (server: Address | undefined) => {
     const nowMs = platform.clock.wallMs();
-    if (nowMs < renewMs) return token;
-    try {
-      await renew(nowMs, server);
-    } catch (error) {
-      if (nowMs >= expiryMs) throw error;
-      renewMs = Math.min(nowMs + RETRY_MS, expiryMs);
+    if (nowMs >= expiryMs) await renew(nowMs, server);
+    else if (nowMs >= renewMs || !isCached) {
+      // The old token stays in use while the provider fails or is slow. A lasting failure is reported at its expiry.
+      renewMs = nowMs + RETRY_MS;
+      const renewal = renew(nowMs, server);
+      await within(platform.timers, REFRESH_WAIT_MS, renewal.catch(() => {}));
+      if (platform.clock.wallMs() >= expiryMs) await renewal;
     }
     return token;
   };
@@ -114,7 +127,7 @@ export function bearerLogin(
 }
 
 function retrieverOf(
-  { url, clientId, clientSecret, scope }: TokenSettings,
+  { url, clientId, clientSecret, scope, encodesHeader }: TokenSettings,
   jaas: JaasEntry | null,
   platform: Platform,
 ): (() => Promise<string> | string) | null {
@@ -129,7 +142,9 @@ function retrieverOf(
   const secret = clientSecret ?? jaas?.options.get("clientSecret");
   if (id === undefined || secret === undefined) return null;
   const asked = scope ?? jaas?.options.get("scope") ?? null;
-  return () => fetchToken(url, { id, secret, scope: asked, jaas }, platform);
+  const encoded = (text: string) =>
+    encodesHeader ? new URLSearchParams({ "": text }).toString().slice(1) : text;
+  return () => fetchToken(url, { id: encoded(id), secret: encoded(secret), scope: asked, jaas }, platform);
 }
 
 async function fetchToken(

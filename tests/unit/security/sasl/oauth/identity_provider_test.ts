@@ -48,6 +48,11 @@ const answers: readonly [string, () => Response, RegExp][] = [
     () => new Response("x".repeat(100_000)),
     /^failed to get a token from http.*: the response exceeds 65536 bytes$/,
   ],
+  [
+    "an OAuth error",
+    () => Response.json({ error: "invalid_scope", error_description: "no\nscope" }, { status: 400 }),
+    /status 400: invalid_scope: no scope$/,
+  ],
   ["a page", () => new Response("<html>"), /^the response from http.*\/token has no access_token$/],
   ["null", () => new Response("null"), /^the response from http.*\/token has no access_token$/],
 ];
@@ -108,4 +113,19 @@ Deno.test("provider: during an outage, the last token is used until it expires",
   assert.ok((await said()).includes(token));
   time.nowMs = expiresMs;
   await assert.rejects(said, /token/);
+});
+
+Deno.test("provider: sasl.oauthbearer.header.urlencode encodes the client id and secret", async () => {
+  let credentials = "";
+  await using server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, ({ headers }) => {
+    credentials = atob(headers.get("authorization")!.split(" ")[1]!);
+    return Response.json({ access_token: "token" });
+  });
+  const url = `http://127.0.0.1:${server.addr.port}`;
+  await oauthLogin(
+    { url, clientId: "a:b", clientSecret: "c+d e", scope: null, encodesHeader: true },
+    null,
+    platform,
+  )!.begin().step(null);
+  assert.equal(credentials, "a%3Ab:c%2Bd+e");
 });

@@ -2,6 +2,8 @@
 
 import assert from "node:assert/strict";
 import { exportJWK, generateKeyPair, SignJWT, UnsecuredJWT } from "jose";
+import { denoPlatform } from "../../../../../src/platform/adapters/deno/deno.ts";
+import type { Timers } from "../../../../../src/platform/platform.ts";
 import { signedTokens, unsecuredTokens } from "../../../../../src/security/sasl/oauth/jwt.ts";
 import { oauthBearerExchange } from "../../../../../src/security/sasl/oauth/oauth_bearer.ts";
 
@@ -37,8 +39,22 @@ const rules = {
   subjectClaim: "sub",
 };
 
+/** A sleep advances the clock, and a timeout expires in the next event-loop iteration. */
+const timers: Timers = {
+  after: (_, task) => denoPlatform().timers.after(0, task),
+  sleep: (delayMs) => Promise.resolve(void (now.monotonicMs += delayMs)),
+  yield: () => Promise.resolve(),
+};
+
 function checkWith(fetch: () => Promise<string>) {
-  return signedTokens(rules, { fetch, clock, refreshMs: 3_600_000, backoffMs: 100, maxBackoffMs: 10_000 });
+  return signedTokens(rules, {
+    fetch,
+    clock,
+    timers,
+    refreshMs: 3_600_000,
+    backoffMs: 100,
+    maxBackoffMs: 10_000,
+  });
 }
 
 Deno.test("a signed token authenticates its user until it expires", async () => {
@@ -83,7 +99,7 @@ Deno.test("a token with an invalid claim, such as a wrong audience, or with an i
   for (const [what, token] of wrong) await assert.rejects(check(token), Error, what);
 });
 
-Deno.test("the JWKS is cached, and a token with an unknown key id triggers a refetch only after a minimum interval", async () => {
+Deno.test("the JWKS is cached, and concurrent tokens with a new key wait for one fetch after a minimum interval", async () => {
   let fetches = 0;
   let count = 1;
   const check = checkWith(() => {
@@ -93,11 +109,20 @@ Deno.test("the JWKS is cached, and a token with an unknown key id triggers a ref
   await Promise.all([check(await sign()), check(await sign())]);
   assert.equal(fetches, 1);
   count = 2;
-  await assert.rejects(check(await sign({}, keys[1])));
-  assert.equal(fetches, 1);
-  now.monotonicMs += 10_000;
-  await check(await sign({}, keys[1]));
-  assert.equal(fetches, 2);
+  const [token, beforeMs] = [await sign({}, keys[1]), now.monotonicMs];
+  await Promise.all(Array.from({ length: 10 }, () => check(token)));
+  assert.deepEqual([fetches, now.monotonicMs - beforeMs], [2, 1_000]);
+});
+
+Deno.test("the cached keys stay in use while the provider fails or does not respond", async () => {
+  for (const outage of [() => Promise.reject(new Error("down")), () => new Promise<string>(() => {})]) {
+    let fetches = 0;
+    const check = checkWith(() => fetches++ === 0 ? published(1) : outage());
+    await check(await sign());
+    now.monotonicMs += 3_600_000;
+    assert.equal((await check(await sign())).principal.name, "alice");
+    assert.equal(fetches, 2);
+  }
 });
 
 Deno.test("the unsecured token validator accepts an unsigned token, and rejects signed and expired ones", async () => {
