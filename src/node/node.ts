@@ -200,6 +200,7 @@ export class Node {
       controller: quorum.member.controller,
       quorum: quorum.member.quorum,
       broker: broker?.broker ?? null,
+      logs: broker?.logs ?? null,
       gossip,
     });
     quorum.start();

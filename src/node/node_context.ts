@@ -7,6 +7,7 @@ import type { Broker, NodeLogins } from "../broker/broker.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { ownListenerSetting } from "../config/listeners/listener_settings.ts";
 import { uuidFromRandom } from "../core/bytes/uuid.ts";
+import type { LogManager } from "../log/log_manager.ts";
 import type { MetadataQuorum } from "../quorum/metadata_quorum.ts";
 import type { Logger } from "../core/logger.ts";
 import type { DemoControl } from "../http/demo.ts";
@@ -73,6 +74,7 @@ export interface WatchedParts {
   readonly quorum: MetadataQuorum;
   /** Null on a node that is only a controller. */
   readonly broker: Broker | null;
+  readonly logs: LogManager | null;
   /** Null when gossip is disabled. */
   readonly gossip: GossipPart | null;
 }
