@@ -67,6 +67,8 @@ const kinds = Object.keys(checkpoints) as CheckpointKind[];
 
 /** The label under which metrics report the time spent on checkpoint files. */
 const CHECKPOINTS = "log: checkpoint files";
+/** Fewer names of removed logs are not worth a rewrite of the checkpoint files. */
+const MIN_UNUSED_NAMES = 256;
 /**
  * The number of attempts to remove the marker file `.sluice_running`. Several attempts are needed because the file is
  * sometimes removed right after a disk error, when the disk may still be failing.
@@ -324,6 +326,28 @@ export class LogDirectory {
   /** Notes that a log's directory was renamed as deleted or stray. The next log with its name is a namesake. */
   noteRetired(name: string): void {
     this.#checkpointedNames.add(name);
+  }
+
+  /**
+   * Forgets the names of removed logs, once they outnumber the other logs. A name is needed while a checkpoint file or
+   * a directory has it. Throws DiskError.
+   */
+  async forgetUnusedNames(): Promise<void> {
+    if (this.#checkpointedNames.size <= 2 * this.logs.size + MIN_UNUSED_NAMES) return;
+    await this.#disk.syncDirectory(this.path);
+    await this.writeCheckpoints();
+    const written = kinds.map((kind) => this.#written.get(kind));
+    // Another write is in progress. The next removal tries again.
+    if (written.includes(undefined)) return;
+    const names = this.#checkpointedNames;
+    const onDisk = new Set(
+      this.#disk.list(this.path).flatMap(({ name }) => [name, ...namesMarkedAs(name, names)]),
+    );
+    for (const name of names) {
+      if (!onDisk.has(name) && !this.logs.has(name) && !written.some((offsets) => offsets!.has(name))) {
+        names.delete(name);
+      }
+    }
   }
 
   /** The names of all logs that may have an entry in a checkpoint file. */

@@ -28,6 +28,7 @@
 
 import { assert } from "../core/assert.ts";
 import type { Uuid } from "../core/ids.ts";
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from "../core/topic_names.ts";
 import { LimitedRuns } from "../core/work/limited_runs.ts";
 import type { Long } from "../core/bytes/long.ts";
 import { runSteps } from "../core/work/runner.ts";
@@ -60,6 +61,12 @@ import { readLog } from "./read/log_reader.ts";
 import { LogTail, type RecentRecords } from "./read/tail_cache.ts";
 import type { Segment } from "./segments/segment.ts";
 
+/**
+ * A new coordinator reads its whole log, and the active segment is never compacted. Small segments keep that time in
+ * proportion to the live state.
+ */
+const COORDINATOR_SEGMENT_BYTES = 2 * 1024 * 1024;
+
 /** Bounds the size of the checkpoint file that holds {@link PartitionLog.committedEpochs} for all logs. */
 const MAX_COMMITTED_EPOCHS = 16;
 
@@ -68,6 +75,7 @@ export class PartitionLog {
   readonly directory: string;
   /** The name of the directory: topic and partition. */
   readonly name: string;
+  readonly #isCoordinatorLog: boolean;
   /**
    * Whether corruption in this log can be repaired. If so, an inventory file lists the log's segments and corrupt
    * offset ranges.
@@ -129,6 +137,7 @@ export class PartitionLog {
     this.context = context;
     this.directory = segments.directory;
     this.name = baseName(segments.directory);
+    this.#isCoordinatorLog = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC].includes(this.name.replace(/-\d+$/, ""));
     this.isRepairable = loaded.isRepairable;
     this.integrity = integrity;
     this.#topicId = loaded.topicId;
@@ -330,6 +339,11 @@ export class PartitionLog {
   /** Returns why {@link append} would refuse these batches, or null. The log does not change. */
   refusalOf(sent: Uint8Array, options: AppendOptions): AppendRefused | null {
     return this.#appender.refusalOf(sent, options);
+  }
+
+  /** The size at which the active segment rolls, if that comes before `segment.bytes`. */
+  get earlyRollBytes(): number {
+    return Math.min(this.segmentBytesLimit, this.#isCoordinatorLog ? COORDINATOR_SEGMENT_BYTES : Infinity);
   }
 
   get stagedBytes(): number {

@@ -339,6 +339,8 @@ export class ReplicaManager {
     this.#knowsStrays = true;
     this.logs.onStarted();
     for (const log of [...this.logs.logs()]) this.#setStrayAside(log);
+    const remaining = new Set(Array.from(this.logs.logs(), ({ topicId }) => topicId));
+    for (const id of this.deletedTopics) if (!remaining.has(id)) this.deletedTopics.delete(id);
   }
 
   #setStrayAside(log: PartitionLog): void {

@@ -186,7 +186,7 @@ export class ForwardLink {
   readonly #freeBytes = (id: number): number => {
     const log = this.#flows.get(id)?.followed.partition.log;
     if (log === undefined || log.isBusy) return 0;
-    return Math.min(log.config.segmentBytes, log.segmentBytesLimit) - log.active.sizeBytes;
+    return Math.min(log.config.segmentBytes, log.earlyRollBytes) - log.active.sizeBytes;
   };
 
   #append({ id, parts, highWatermark, logStartOffset }: ForwardedRun): void {

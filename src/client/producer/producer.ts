@@ -32,6 +32,10 @@ import type { Withdrawal } from "./withdrawal.ts";
 const MAX_SPARE_BUILDERS = 16;
 /** A partition with this many waiting batches has a backlog. */
 const BACKLOG_BATCHES = 8;
+/** Topics are forgotten after this time without records, as with `metadata.max.idle.ms` in Kafka's producer. */
+const TOPIC_IDLE_MS = 300_000;
+/** Forgetting topics costs a new producer id, so a few idle topics are kept. */
+const MAX_IDLE_TOPICS = 100;
 
 export class Producer {
   readonly #cluster: Cluster;
@@ -45,6 +49,7 @@ export class Producer {
   #bufferedBytes = 0;
   #pendingBatches = 0;
   #nextOrder = 0;
+  #nextSweepMs = 0;
   #closed = false;
 
   constructor(cluster: Cluster, options: Partial<ProducerOptions> = {}) {
@@ -61,15 +66,16 @@ export class Producer {
       },
       onDone: (batch, error, response) => this.#onDone(batch, error, response),
       onMetadata: () => this.#onMetadata(),
-      mayCreate: (topic) => this.#options.createsTopics && this.#topics.get(topic)!.isOfFormerCluster,
-      onTopicGone: (topic) => this.#topics.get(topic)!.exists = false,
+      mayCreate: (topic) =>
+        this.#options.createsTopics && this.#topics.get(topic)?.isOfFormerCluster === true,
+      onTopicGone: (topic) => {
+        const writer = this.#topics.get(topic);
+        if (writer !== undefined) writer.exists = false;
+      },
     });
   }
 
-  /**
-   * The number of topics that records were sent to. The sequence numbers of their partitions are kept for the
-   * producer's lifetime.
-   */
+  /** The number of topics whose sequence numbers the producer keeps. */
   get topicCount(): number {
     return this.#topics.size;
   }
@@ -224,7 +230,26 @@ export class Producer {
       new TopicWriter(name, this.#options, this.#cluster.options.random);
     this.#topics.set(name, writer);
     writer.exists = true;
+    writer.openedMs = this.#cluster.options.clock.monotonicMs();
     this.#update(writer, metadata);
+    this.#forgetIdleTopics(writer.openedMs);
+  }
+
+  /**
+   * A forgotten topic starts again at sequence 0, so topics that are opened from now on need a new producer id. The
+   * other partitions keep theirs. A transactional producer cannot change its id.
+   */
+  #forgetIdleTopics(nowMs: number): void {
+    if (nowMs < this.#nextSweepMs || this.#options.transaction !== undefined) return;
+    this.#nextSweepMs = nowMs + TOPIC_IDLE_MS;
+    const idle = [...this.#topics.values()].filter((writer) => writer.isIdleSince(nowMs - TOPIC_IDLE_MS));
+    if (idle.length <= MAX_IDLE_TOPICS) return;
+    for (const { name } of idle) {
+      this.#topics.delete(name);
+      this.#cluster.forget(name);
+      this.#options.onTopicForgotten?.(name);
+    }
+    this.#sender.renewIdentity();
   }
 
   #onMetadata(): void {

@@ -24,11 +24,21 @@ export class TopicWriter {
   readonly #options: ProducerOptions;
   /** Partitions that have a leader. */
   #usable: readonly number[] = [];
+  /** When the topic was last looked up for a record, on the monotonic clock. */
+  openedMs = 0;
 
   constructor(name: string, options: ProducerOptions, random: Random) {
     this.name = name;
     this.#options = options;
     this.sticky = new StickyPartitioner(random, options.batchBytes);
+  }
+
+  /** Whether the topic has no pending batch, and has not been used since `sinceMs`. */
+  isIdleSince(sinceMs: number): boolean {
+    return this.openedMs < sinceMs &&
+      this.queues.every(({ waiting, inFlight, storedMs }) =>
+        waiting.size + inFlight.length === 0 && storedMs < sinceMs
+      );
   }
 
   /** Takes over the topic's partitions. Their number shrinks only with a new topic id; otherwise the metadata is stale. */

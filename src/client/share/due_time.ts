@@ -6,6 +6,7 @@
  */
 
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
+import { RecentMap } from "../../core/collections/recent_map.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { within } from "../../platform/time/within.ts";
 import { DELIVER_AT_HEADER, dueTimeOf } from "../../protocol/records/queue_headers.ts";
@@ -22,10 +23,11 @@ const RETENTION_WAIT_MS = 2_000;
 export class Delays {
   readonly #cluster: Cluster;
   /** By topic: its retention (`ms`), and when that was read. After a warning, `ms` is Infinity to suppress repeats. */
-  readonly #retentions = new Map<string, { readonly readMs: number; ms: Promise<number> }>();
+  readonly #retentions: RecentMap<string, { readonly readMs: number; ms: Promise<number> }>;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
+    this.#retentions = new RecentMap(RETENTION_AGE_MS, () => cluster.options.clock.monotonicMs());
   }
 
   /** The time by the brokers' clock. */

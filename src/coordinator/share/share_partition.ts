@@ -83,6 +83,8 @@ export class SharePartition {
   #checkpointAt = CHECKPOINT_RANGES;
   #mustWrite = false;
   #isWriting = false;
+  /** The end of the offsets that were finished without a delivery, such as markers. No state batch stores them. */
+  #skippedEnd = 0;
   /** No lock expires and no back-off ends before this time. */
   #nextDueMs = Infinity;
 
@@ -153,6 +155,7 @@ export class SharePartition {
     // The state must also be written if the fetch acquired nothing but skipped offsets, such as aborted records.
     // Otherwise the group's reported lag would include the skipped offsets.
     this.#mustWrite ||= hasSkipped && count === 0;
+    if (hasSkipped) this.#skippedEnd = this.#window.endOffset;
     this.#takeDue(now);
   }
 
@@ -332,6 +335,10 @@ export class SharePartition {
       }
     }
     this.#window.finish(({ isSent }) => isSent);
+    // Only a later start offset shows that skipped offsets are finished. They would otherwise count as lost jobs when
+    // retention deletes them.
+    this.#mustWrite ||= isStored && write.startOffset < this.#skippedEnd &&
+      this.#skippedEnd <= this.startOffset;
     this.#window.forgetEarly(now.wallMs);
     this.#takeDue(now);
     return givenUp;

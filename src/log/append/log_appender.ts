@@ -247,10 +247,10 @@ export class LogAppender {
   /** Whether the active segment cannot take these batches after the staged ones. Throws DiskError. */
   #needsRoll(addedBytes: number, lastOffset: number, maxTimestamp: Long): boolean {
     const { active } = this.#parts.segments;
-    const { config, segmentBytesLimit } = this.#log;
+    const { config, earlyRollBytes } = this.#log;
     const bytes = this.#staged.sizeBytes + addedBytes;
     const indexEntries = this.#staged.parts.length + 1;
-    if (active.sizeBytes > 0 && active.sizeBytes + bytes > segmentBytesLimit) return true;
+    if (active.sizeBytes > 0 && active.sizeBytes + bytes > earlyRollBytes) return true;
     return mustRoll(active, config, { bytes, lastOffset, indexEntries }) ||
       this.#rollClock.isDue(active, maxTimestamp);
   }

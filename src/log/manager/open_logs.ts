@@ -276,6 +276,7 @@ export class OpenLogs {
         if (!await isDone(this.#context.disk.syncDirectory(directory.path))) continue;
         if (!await isDone(directory.forgetRemoved())) continue;
         await runSteps(mapInGroups(logs, ({ target }) => isDone(this.#removeFiles(target))), work);
+        if (!this.#scheduler.stopped) await isDone(directory.forgetUnusedNames());
       }
     }
     this.#isRemoving = false;

@@ -68,7 +68,14 @@ function clientOf(
   const { identity, events } = access;
   const formats = new ClientFormats(access);
   const settings = sendSettingsOf(options, cluster.options.requestTimeoutMs);
-  const producer = new Producer(cluster, { ...settings, acks: acks === "all" ? -1 : acks });
+  const producer = new Producer(cluster, {
+    ...settings,
+    acks: acks === "all" ? -1 : acks,
+    onTopicForgotten(topic): void {
+      partitions.forget(topic);
+      sender.schemaTopics.delete(topic);
+    },
+  });
   const partitions = new PartitionCounts(cluster);
   const { buffer, deliveryTimeoutMs } = settings;
   const { clock, clientId } = cluster.options;

@@ -44,6 +44,10 @@ export class PartitionCounts {
     return within(timers, LOOKUP_WAIT_MS, lookup);
   }
 
+  forget(topic: string): void {
+    this.#lookedUpMs.delete(topic);
+  }
+
   /** Expires the cached partition counts, so that the next send to each topic refreshes its metadata first. */
   expire(): void {
     for (const topic of this.#lookedUpMs.keys()) this.#lookedUpMs.set(topic, -Infinity);

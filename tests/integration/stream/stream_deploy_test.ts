@@ -1,6 +1,7 @@
 /** `sluice stream deploy`: brokers run the applications of users, each in a process of its own. */
 
 import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
 import { main } from "../../../src/cli/main.ts";
 import { bootstrapOf, type BrokerProcess, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
@@ -289,4 +290,33 @@ Deno.test("a failing deployed application is reported by doctor and in a metric,
   });
   const [pid] = Deno.readTextFileSync(pidFile).split(" ");
   await until(() => !isAlive(pid!), "the process of the program to end");
+});
+
+Deno.test("a deployed application outlives several delegation tokens", async () => {
+  await using broker = await startBroker({
+    configs: {
+      ...configs,
+      "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
+      "cluster.first.users": "admin:admin's",
+      "delegation.token.secret.key": "only the cluster knows",
+      "delegation.token.expiry.time.ms": 20_000,
+      "delegation.token.expiry.check.interval.ms": 1_000,
+    },
+  });
+  const admin = (...words: string[]) => done(sluice(broker, words, "admin"));
+  await admin("topic", "create", "numbers", "results");
+  await admin(
+    "stream",
+    "deploy",
+    fileWith("copy.ts", `import { stream } from "sluice/stream"; stream("numbers").to("results");`),
+  );
+  for (const count of [1, 2, 3, 4]) {
+    // Each token is replaced after 16 seconds.
+    if (count > 1) await sleep(15_000);
+    await admin("produce", "numbers", "--value", String(count));
+  }
+  assert.equal(
+    await admin("consume", "results", "--from", "start", "--committed", "--count", "4"),
+    "1\n2\n3\n4\n",
+  );
 });

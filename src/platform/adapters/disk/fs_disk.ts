@@ -28,7 +28,7 @@ import { RangeWriter } from "./range_writer.ts";
 import { rename, renameSync } from "./rename.ts";
 import { ScarceFiles } from "./scarce_files.ts";
 import { SharedFlush } from "./shared_flush.ts";
-import { SpareFiles } from "./spare_files.ts";
+import { spareFiles } from "./spare_files.ts";
 
 /** Takes the lock of a directory. Fails with "locked" if the lock is already held. */
 export type LockDirectory = (path: string) => DirectoryLock;
@@ -108,8 +108,7 @@ export class FsDisk implements Disk, FileTools {
    */
   #sharedDevices: readonly number[] = [];
   readonly #noSyncDirectories: string[] = [];
-  readonly #spare = new SpareFiles();
-  readonly #scarce = new ScarceFiles(this.#spare);
+  readonly #scarce = new ScarceFiles(spareFiles);
 
   constructor(
     lockDirectory: LockDirectory,
@@ -147,7 +146,7 @@ export class FsDisk implements Disk, FileTools {
   }
 
   reserveDescriptors(count: number): number {
-    return this.openFilesLimit === 0 ? 0 : this.#spare.fill(count, this.openFilesLimit);
+    return this.openFilesLimit === 0 ? 0 : spareFiles.fill(count, this.openFilesLimit);
   }
 
   open(path: string, options: OpenOptions = {}): DiskFile {

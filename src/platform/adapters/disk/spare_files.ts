@@ -32,3 +32,6 @@ export class SpareFiles {
     }
   }
 }
+
+/** The open-file limit belongs to the process, so all nodes of a process share one reserve. */
+export const spareFiles: SpareFiles = new SpareFiles();
