@@ -35,6 +35,8 @@ const RUNS: readonly (readonly string[])[] = [
   ["programs", "--from", String(from)],
   ["crash"],
   ["chaos"],
+  ["compile"],
+  ["soak"],
   ["mixed"],
   ["streams-groups"],
   ["platforms"],
