@@ -18,7 +18,9 @@ async function main(count) {
     await sleep(200);
     globalThis.gc();
     const { heapUsed, arrayBuffers, rss } = process.memoryUsage();
-    console.log(JSON.stringify({ brokers, heapUsed, arrayBuffers, rss, descriptors: readdirSync("/dev/fd").length }));
+    console.log(
+      JSON.stringify({ brokers, heapUsed, arrayBuffers, rss, descriptors: readdirSync("/dev/fd").length }),
+    );
   }
 }
 

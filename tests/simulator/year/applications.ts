@@ -14,7 +14,7 @@ interface Instance {
 /** Starts one instance, which passes each value to `process`. */
 type Launch = (cluster: Cluster, process: (value: Uint8Array | null) => void) => Instance;
 
-export class Application {
+class Application {
   readonly name: string;
   readonly topic: string;
   readonly processed: string[] = [];
