@@ -87,7 +87,9 @@ export async function listTransactions(
       })
     ),
   );
-  return found.flat().sort((a, b) => a.transactionalId < b.transactionalId ? -1 : 1);
+  // In kfake, every broker lists all transactions of the cluster.
+  const byId = new Map(found.flat().map((one) => [one.transactionalId, one]));
+  return [...byId.values()].sort((a, b) => a.transactionalId < b.transactionalId ? -1 : 1);
 }
 
 /** Filters transactions by their age, which brokers before Kafka 3.8 cannot do (KIP-994). */
