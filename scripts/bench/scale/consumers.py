@@ -8,6 +8,9 @@ from confluent_kafka import Consumer
 
 bootstrap, protocol, count, partitions = sys.argv[1:]
 config = {"bootstrap.servers": bootstrap, "group.id": f"librdkafka-{uuid.uuid4()}", "group.protocol": protocol}
+if protocol == "classic":
+    # The range assignor would give nothing to the members beyond the partition count of one topic.
+    config["partition.assignment.strategy"] = "roundrobin"
 members = [Consumer(config) for _ in range(int(count))]
 for member in members:
     member.subscribe(["^company.*"])
