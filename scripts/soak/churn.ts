@@ -59,7 +59,9 @@ async function useNewTopic({ bootstrap, client }: Target, topic: string): Promis
   for (const type of ["classic", "consumer", "share"]) {
     await client.admin.deleteGroup({ group: `${topic}-${type}` });
   }
-  await client.admin.deleteTopic({ topic, force: true });
+  for (const name of [topic, `dlq.${topic}-share`]) {
+    await client.admin.deleteTopic({ topic: name, force: true });
+  }
 }
 
 async function useNewSchema({ httpUrl }: Target, round: number): Promise<void> {
