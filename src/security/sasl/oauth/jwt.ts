@@ -182,8 +182,11 @@ class Keys {
   async #fetchAfterPause(): Promise<FetchedKeys> {
     const { clock, timers, fetch, backoffMs, maxBackoffMs } = this.#source;
     const pauseMs = this.#nextFetchMs - clock.monotonicMs();
-    if (this.#failure !== null && pauseMs > FETCH_PAUSE_MS) throw this.#failure.error;
-    if (pauseMs > 0) await timers.sleep(pauseMs);
+    if (pauseMs > 0) {
+      // A login waits for the end of a short pause, and is refused during a long one.
+      if (this.#failure !== null && this.#failure.backoffMs >= FETCH_PAUSE_MS) throw this.#failure.error;
+      await timers.sleep(pauseMs);
+    }
     const number = ++this.fetches;
     const fetchedMs = clock.monotonicMs();
     try {
