@@ -340,8 +340,8 @@ const groups: readonly Mutation[] = [
   {
     name: "groups: pass over tombstones when loading",
     in: "applyRecord",
-    find: "producerId: Long): void {",
-    replace: 'producerId: Long): void { if (record.value === null && shard.phase === "loading") return;',
+    find: "): void {",
+    replace: '): void { if (record.value === null && shard.phase === "loading") return;',
   },
 ];
 

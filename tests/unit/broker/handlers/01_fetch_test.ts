@@ -20,6 +20,7 @@ function brokerWithEmptyPartition() {
     fetches: { readers: watches },
     highWatermark: 0,
     lastStableOffset: 0,
+    offsetAfterReset: (offset: number) => offset,
     checkEpoch: () => ErrorCode.NONE,
     traffic: new Traffic(),
     log: {

@@ -18,6 +18,7 @@ Deno.test("a group's time lag does not decrease when a follower's segments move 
   const metrics = new BrokerMetrics({
     nodeId: 1,
     platform: { clock: { wallMs: () => nowMs } },
+    metadata: { topic: () => ({ partitions: [follower.state] }) },
     replicas: { find: () => follower, partitions: () => [follower] },
     groups: { shards: [{ isLoaded: true, shard: { summaries } }] },
   } as unknown as MeasuredParts);
