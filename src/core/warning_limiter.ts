@@ -6,6 +6,7 @@
  * `flush` serve a second kind of warning, which states a running total of events.
  */
 
+import { BoundedMap } from "./collections/bounded_map.ts";
 import type { LogFields, Logger } from "./logger.ts";
 
 /** How long a node retries before it warns, in milliseconds. A short pause and the failover after it take less. */
@@ -63,7 +64,7 @@ export function perSecond(lines: number): WarningPolicy {
 export class WarningLimiter {
   readonly #parts: WarningLimiterParts;
   readonly #policy: WarningPolicy;
-  readonly #conditions = new Map<string, Condition>();
+  readonly #conditions = new BoundedMap<string, Condition>(MAX_CONDITIONS);
 
   /** Without a policy, each condition is logged once until it has cleared. */
   constructor(parts: WarningLimiterParts, policy: WarningPolicy = {}) {
@@ -149,7 +150,6 @@ export class WarningLimiter {
     const conditions = this.#conditions;
     let condition = conditions.get(key);
     if (condition !== undefined) return condition;
-    if (conditions.size >= MAX_CONDITIONS) conditions.delete(conditions.keys().next().value!);
     condition = {
       sinceMs: this.#parts.clock.monotonicMs(),
       periodStartMs: -Infinity,

@@ -1,6 +1,7 @@
 /** Logs the events of a broker's groups, and keeps the most recent ones in memory. */
 
 import type { ActivityEvent } from "../../coordinator/group/activity/types.ts";
+import { BoundedMap } from "../../core/collections/bounded_map.ts";
 import { EventLog, truncated } from "../../core/event_log.ts";
 import { firstOf } from "../../core/text/amounts.ts";
 import type { WarningLimiterParts } from "../../core/warning_limiter.ts";
@@ -40,7 +41,7 @@ export class GroupHistory {
   readonly #readers: Pick<ReaderIndex, "receivedBy">;
   readonly #changes: EventLog;
   readonly #refusals: EventLog;
-  readonly #events = new Map<string, KeptEvent[]>();
+  readonly #events = new BoundedMap<string, KeptEvent[]>(MAX_GROUPS);
 
   constructor(parts: WarningLimiterParts, readers: Pick<ReaderIndex, "receivedBy">) {
     this.#readers = readers;
@@ -110,8 +111,6 @@ export class GroupHistory {
     );
     const ofKind = events.filter(({ kind }) => kind === event.kind);
     if (ofKind.length === MAX_EVENTS_PER_KIND) events.splice(events.indexOf(ofKind[0]!), 1);
-    this.#events.delete(groupId);
     this.#events.set(groupId, [...events, event]);
-    if (this.#events.size > MAX_GROUPS) this.#events.delete(this.#events.keys().next().value!);
   }
 }

@@ -3,6 +3,7 @@
  * its client id and host. This shows whether a member that commits nothing has received records.
  */
 
+import { BoundedMap } from "../../core/collections/bounded_map.ts";
 import { truncated } from "../../core/event_log.ts";
 import type { Clock } from "../../platform/platform.ts";
 import type { ConnectionInfo } from "../../server/handlers.ts";
@@ -46,7 +47,7 @@ export class ReaderIndex {
   readonly #byConnection = new Map<ConnectionInfo, Reader>();
   readonly #byClient = new Map<string, Set<Reader>>();
   /** The last closed connection of each client, oldest first. */
-  readonly #closed = new Map<string, PastReader>();
+  readonly #closed = new BoundedMap<string, PastReader>(MAX_CLOSED);
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -121,9 +122,7 @@ export class ReaderIndex {
       this.#byConnection.delete(connection);
       readers.delete(reader);
       if (readers.size === 0) this.#byClient.delete(key);
-      this.#closed.delete(key);
       this.#closed.set(key, pastOf(reader));
-      if (this.#closed.size > MAX_CLOSED) this.#closed.delete(this.#closed.keys().next().value!);
     });
     return reader;
   }

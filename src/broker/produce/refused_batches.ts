@@ -16,6 +16,7 @@
  */
 
 import type { Long } from "../../core/bytes/long.ts";
+import { BoundedMap } from "../../core/collections/bounded_map.ts";
 import { MAX_NAME_LENGTH } from "../../core/topic_names.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { BatchCursor } from "../../records/batch.ts";
@@ -71,12 +72,9 @@ export class RefusedBatches {
 
   onRefused(connection: Connection, batch: SentBatch | null, errorCode: number): void {
     if (batch === null || !RETRIED.has(errorCode) || batch.topic.length > MAX_NAME_LENGTH) return;
-    const refusals = this.#last.get(connection) ?? new Map<string, Refusal>();
+    const refusals = this.#last.get(connection) ?? new BoundedMap<string, Refusal>(MAX_REFUSALS);
     this.#last.set(connection, refusals);
-    const key = keyOf(batch);
-    refusals.delete(key);
-    refusals.set(key, { batch, errorCode });
-    if (refusals.size > MAX_REFUSALS) refusals.delete(refusals.keys().next().value!);
+    refusals.set(keyOf(batch), { batch, errorCode });
   }
 
   /**

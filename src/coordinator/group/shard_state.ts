@@ -8,6 +8,7 @@
  */
 
 import { assert } from "../../core/assert.ts";
+import { BoundedMap } from "../../core/collections/bounded_map.ts";
 import { Deque } from "../../core/collections/deque.ts";
 import type { PlainSteps } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -62,7 +63,7 @@ export class GroupShardState {
   /** The groups of all types, by id. */
   readonly groups = new Map<string, Group>();
   /** The last groups whose members were all removed by a reset of a test broker, oldest first. */
-  readonly #resetGroupIds = new Set<string>();
+  readonly #resetGroupIds = new BoundedMap<string, true>(MAX_RESET_GROUPS);
   /** The topics of the cluster; null until `GroupShard.useTopics` is first called. */
   topics: TopicsImage | null = null;
   readonly offsets = new OffsetStore();
@@ -269,11 +270,7 @@ export class GroupShardState {
   }
 
   noteReset(groupId: string): void {
-    this.#resetGroupIds.delete(groupId);
-    this.#resetGroupIds.add(groupId);
-    if (this.#resetGroupIds.size > MAX_RESET_GROUPS) {
-      this.#resetGroupIds.delete(this.#resetGroupIds.values().next().value!);
-    }
+    this.#resetGroupIds.set(groupId, true);
   }
 
   /**

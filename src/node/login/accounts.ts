@@ -4,6 +4,7 @@
  */
 
 import { createHmac } from "node:crypto";
+import { BoundedMap } from "../../core/collections/bounded_map.ts";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import { type MetadataImage, scramKey } from "../../metadata/image.ts";
 import { hasScramCredential } from "../../metadata/users.ts";
@@ -43,7 +44,7 @@ export class Accounts {
    * password digests.
    */
   readonly #secret: Uint8Array;
-  readonly #verifiedPasswords = new Set<string>();
+  readonly #verifiedPasswords = new BoundedMap<string, true>(MAX_CACHED_PASSWORDS);
   readonly #tokenSecret: () => string | null;
   /**
    * The SCRAM credentials of delegation tokens, cached by mechanism and token id, so that each is computed only once.
@@ -182,10 +183,7 @@ export class Accounts {
    * invalidates the entry.
    */
   #remember(known: string): void {
-    if (this.#verifiedPasswords.size >= MAX_CACHED_PASSWORDS) {
-      this.#verifiedPasswords.delete(this.#verifiedPasswords.values().next().value!);
-    }
-    this.#verifiedPasswords.add(known);
+    this.#verifiedPasswords.set(known, true);
   }
 
   #digest(text: string, more: Uint8Array = new Uint8Array(0)) {

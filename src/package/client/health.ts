@@ -3,6 +3,7 @@
  * sends, a consumer or a worker have made no progress for `stalledAfter`, or if a consumer or worker has failed.
  */
 
+import { BoundedMap } from "../../core/collections/bounded_map.ts";
 import type { Health, HealthOptions } from "./index.d.cts";
 import { messageOf } from "../../core/errors.ts";
 import { checkOptions } from "../../core/input/options.ts";
@@ -56,7 +57,7 @@ export class SendProgress implements Watched {
 /** The consumers and workers that have ended with an error, until the application starts them again. */
 export class Failures implements Iterable<Watched> {
   readonly #clock: Clock;
-  readonly #byKey = new Map<string, Watched>();
+  readonly #byKey = new BoundedMap<string, Watched>(MAX_FAILURES);
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -76,7 +77,6 @@ export class Failures implements Iterable<Watched> {
       this.#byKey.set(key, {
         stall: () => ({ part, topics, forMs: this.#clock.monotonicMs() - sinceMs, error }),
       });
-      if (this.#byKey.size > MAX_FAILURES) this.#byKey.delete(this.#byKey.keys().next().value!);
     };
   }
 

@@ -5,6 +5,7 @@
  * meter, and a client without a quota is not measured.
  */
 
+import { BoundedMap } from "../../core/collections/bounded_map.ts";
 import { ClientLimits, type QuotaEntity } from "./limits.ts";
 import { type QuotaWindows, SampledRate } from "./sampled_rate.ts";
 import { TokenBucket } from "./token_bucket.ts";
@@ -27,7 +28,7 @@ abstract class Meters<M> {
   heldBack = 0;
   protected readonly windows: QuotaWindows;
   readonly #kind: string;
-  readonly #meters = new Map<string, M>();
+  readonly #meters = new BoundedMap<string, M>(MAX_MEASURED);
   #limits: ClientLimits;
 
   /** `kind` is Kafka's name of the limit, such as `producer_byte_rate`. */
@@ -49,12 +50,7 @@ abstract class Meters<M> {
   protected find({ user, clientId }: MeasuredClient): { readonly limit: number; readonly meter: M } | null {
     const applied = this.#limits.isEmpty ? null : this.#limits.find(user, clientId);
     if (applied === null) return null;
-    let meter = this.#meters.get(applied.sharedBy);
-    if (meter === undefined) {
-      // Evicts the oldest meter when the limit is reached.
-      if (this.#meters.size >= MAX_MEASURED) this.#meters.delete(this.#meters.keys().next().value!);
-      this.#meters.set(applied.sharedBy, meter = this.newMeter());
-    }
+    const meter = this.#meters.use(applied.sharedBy, () => this.newMeter());
     return { limit: applied.limit, meter };
   }
 

@@ -1,5 +1,6 @@
 /** Limits how many connections per second each client address may open (KIP-612). */
 
+import { BoundedMap } from "../../core/collections/bounded_map.ts";
 import type { Logger } from "../../core/logger.ts";
 import { canonicalHost } from "../../security/acl/hosts.ts";
 import { hostsIn } from "../../security/quota/entities.ts";
@@ -20,7 +21,7 @@ export class ConnectionQuota {
   #quotas: QuotaMap | undefined;
   /** The connection rate limit of each address. The key null holds the default limit. */
   readonly #limits = new Map<string | null, number>();
-  readonly #rates = new Map<string, SampledRate>();
+  readonly #rates = new BoundedMap<string, SampledRate>(MAX_MEASURED);
 
   constructor(windows: QuotaWindows, tools: { readonly hosts: HostAddresses; readonly logger: Logger }) {
     this.#windows = windows;
@@ -71,11 +72,7 @@ export class ConnectionQuota {
     const address = canonicalHost(host);
     const limit = this.#limits.get(address) ?? this.#limits.get(null);
     if (limit === undefined) return 0;
-    let rate = this.#rates.get(address);
-    if (rate === undefined) {
-      if (this.#rates.size >= MAX_MEASURED) this.#rates.delete(this.#rates.keys().next().value!);
-      this.#rates.set(address, rate = new SampledRate(this.#windows));
-    }
+    const rate = this.#rates.use(address, () => new SampledRate(this.#windows));
     rate.record(1, nowMs);
     const waitMs = Math.min(rate.waitMs(limit, nowMs), this.#windows.sizeMs);
     if (waitMs === 0) return 0;
