@@ -34,7 +34,13 @@ export const terminologyCheck: Check = {
   hint: "Use the term that a Kafka user would search for. For a generated page, change its source.",
   run() {
     const pages = manualPages.map(({ name }) => `src/manual/${name}.md`);
-    const paths = ["README.md", ".github/CONTRIBUTING.md", ".github/CHANGELOG.md", ...pages];
+    const paths = [
+      "README.md",
+      ".github/ARCHITECTURE.md",
+      ".github/CONTRIBUTING.md",
+      ".github/CHANGELOG.md",
+      ...pages,
+    ];
     return {
       problems: paths.flatMap((path) => terminologyProblems(path, Deno.readTextFileSync(root + path))),
     };

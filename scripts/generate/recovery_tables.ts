@@ -1,4 +1,4 @@
-/** Writes the tables of log recovery into CONTRIBUTING.md. */
+/** Writes the tables of log recovery into ARCHITECTURE.md. */
 
 import {
   ACTIONS,
@@ -11,7 +11,7 @@ import {
 import { root } from "../checks/check.ts";
 import { formatted } from "./generated_files.ts";
 
-const PATH = ".github/CONTRIBUTING.md";
+const PATH = ".github/ARCHITECTURE.md";
 const SECTION = /(?<=<!-- generated: recovery tables -->\n).*(?=<!-- end of generated text -->)/s;
 
 const TABLES = {

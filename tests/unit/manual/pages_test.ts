@@ -12,9 +12,11 @@ const folder = new URL("../../../src/manual/", import.meta.url);
 const pages = new Map<string, readonly Block[]>();
 for (const page of manualPages) pages.set(page.name, await readPage(page));
 /** What else people read, by its path from the manual. */
-const others = new Map(["../../README.md", "../../.github/CONTRIBUTING.md"].map((path) => {
-  return [path, parseMarkdown(Deno.readTextFileSync(new URL(path, folder)))] as const;
-}));
+const others = new Map(
+  ["../../README.md", "../../.github/ARCHITECTURE.md", "../../.github/CONTRIBUTING.md"].map((path) => {
+    return [path, parseMarkdown(Deno.readTextFileSync(new URL(path, folder)))] as const;
+  }),
+);
 
 function blocksIn(blocks: readonly Block[]): Block[] {
   return blocks.flatMap((block) => [block, ...block.kind === "list" ? block.items.flatMap(blocksIn) : []]);
