@@ -12,8 +12,10 @@ import type { LogScheduler } from "./scheduler.ts";
 
 /** The interval of the check for logs that are due to be flushed or rolled, in milliseconds. */
 const FLUSH_CHECK_INTERVAL_MS = 1000;
-/** The active file of a log without new records is checked once in so many intervals. */
-const IDLE_FILE_CHECK_TURNS = 15;
+/** A log without new records is checked once in so many intervals. */
+const IDLE_CHECK_TURNS = 15;
+/** A roll after this time or more may be some seconds late. */
+const LONG_ROLL_MS = 86_400_000;
 /** New records may stay unsynced until this many milliseconds have passed since the last flush of their log. */
 const UNFLUSHED_MS = 60_000;
 
@@ -58,19 +60,22 @@ export function startUpkeep(
   const forEachLog = (task: (log: PartitionLog) => void) => async () => {
     await runSteps(eachLog(logs, task), { loop: context, what: "log: upkeep" });
   };
-  // The files of idle logs are checked in turns, so that an idle node with many logs stays idle.
+  // Idle logs are checked in turns, so that an idle node with many logs stays idle.
   let turn = 0;
-  let checks = 0;
   const checkedEnds = new WeakMap<PartitionLog, number>();
-  const checkFiles = forEachLog((log) => {
-    const isDue = checks++ % IDLE_FILE_CHECK_TURNS === turn % IDLE_FILE_CHECK_TURNS;
-    if (isDue || checkedEnds.get(log) !== log.logEndOffset) log.checkFiles([log.active]);
-    checkedEnds.set(log, log.logEndOffset);
-  });
-  const flushAndRoll = forEachLog((log) => {
-    log.rollIfOld();
-    if (unflushedMs(log, clock) >= log.config.flushMs) void log.flush();
-  });
+  function* checkLogs(): PlainSteps<void> {
+    let position = turn++;
+    for (const log of logs.values()) {
+      const isDue = position++ % IDLE_CHECK_TURNS === 0 || checkedEnds.get(log) !== log.logEndOffset;
+      if (!isDue && !hasDeadline(log)) continue;
+      log.rollIfOld();
+      if (unflushedMs(log, clock) >= log.config.flushMs) void log.flush();
+      if (isDue) log.checkFiles([log.active]);
+      checkedEnds.set(log, log.logEndOffset);
+      yield;
+    }
+  }
+
   // After many writes, the recovery points are saved before the next regular checkpoint. A busy node writes tens of
   // gigabytes between two checkpoints, and crash recovery would have to read all of it.
   let savedBytes = 0;
@@ -85,15 +90,17 @@ export function startUpkeep(
   scheduler.every(highWatermarkCheckpointIntervalMs, checkpoint("highWatermarks"));
   scheduler.every(checkpointIntervalMs, checkpoint("recoveryPoints"));
   scheduler.every(checkpointIntervalMs, () => saveLogStartOffsets(scheduler, directories), 0);
-  scheduler.every(FLUSH_CHECK_INTERVAL_MS, flushAndRoll);
-  scheduler.every(FLUSH_CHECK_INTERVAL_MS, () => {
-    turn++;
-    checks = 0;
-    return checkFiles();
+  scheduler.every(FLUSH_CHECK_INTERVAL_MS, async () => {
+    await runSteps(checkLogs(), { loop: context, what: "log: upkeep" });
   });
   scheduler.every(FLUSH_CHECK_INTERVAL_MS, saveRecoveryPointsEarly);
   scheduler.every(checkpointIntervalMs, () => flushOld(parts));
   scheduler.every(producerIdCheckIntervalMs, expireProducers);
+}
+
+/** Whether a log must be flushed or rolled on time, even without new records. */
+function hasDeadline({ flushedOffset, logEndOffset, config }: PartitionLog): boolean {
+  return flushedOffset < logEndOffset || Math.min(config.segmentMs, config.maxCompactionLagMs) < LONG_ROLL_MS;
 }
 
 function* eachLog(logs: OpenLogs, task: (log: PartitionLog) => void): PlainSteps<void> {
