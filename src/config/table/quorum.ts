@@ -99,7 +99,12 @@ export const quorumConfigs = {
   "metadata.max.idle.interval.ms": int(
     "How often the active controller writes a no-op record when nothing else happens; 0 means never.",
     500,
-    { min: 0, acts: true, differs: "A node without followers writes none." },
+    {
+      min: 0,
+      acts: true,
+      differs:
+        "A node without followers writes none. If it is not set, the interval doubles up to a minute while the log is idle.",
+    },
   ),
   "metadata.max.retention.bytes": long(
     "How many bytes of old metadata log and snapshots are kept.",

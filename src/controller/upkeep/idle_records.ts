@@ -6,18 +6,34 @@
 import type { ControllerContext } from "../context.ts";
 import type { UpkeepTask } from "./task.ts";
 
+/** Each no-op record makes every node sync its disk, so by default they become rare while the log stays idle. */
+const MAX_DEFAULT_INTERVAL_MS = 60_000;
+
 export function idleRecords(controller: ControllerContext): UpkeepTask {
+  const { config, platform: { clock } } = controller;
   let lastOffset = -1;
+  let changedMs = 0;
+  let writtenMs = 0;
+  const isDue = (nowMs: number) =>
+    config.statics.has("metadata.max.idle.interval.ms") ||
+    nowMs - writtenMs >= Math.min(writtenMs - changedMs, MAX_DEFAULT_INTERVAL_MS);
   return {
-    intervalMs: () => controller.config.get("metadata.max.idle.interval.ms") || Infinity,
+    intervalMs: () => config.get("metadata.max.idle.interval.ms") || Infinity,
     run: async () => {
       const { quorum } = controller;
-      const { voters, observers } = quorum.describe();
-      if (quorum.image.offset === lastOffset && voters.length + observers.length > 1) {
+      const nowMs = clock.monotonicMs();
+      if (quorum.image.offset !== lastOffset) changedMs = writtenMs = nowMs;
+      else if (isDue(nowMs) && hasFollowers(controller)) {
+        writtenMs = nowMs;
         await controller.write(() => ({ records: [{ type: "NoOpRecord", data: {} }], result: null }));
       }
       lastOffset = quorum.image.offset;
       return null;
     },
   };
+}
+
+function hasFollowers({ quorum }: ControllerContext): boolean {
+  const { voters, observers } = quorum.describe();
+  return voters.length + observers.length > 1;
 }
