@@ -103,7 +103,7 @@ export const quorumConfigs = {
       min: 0,
       acts: true,
       differs:
-        "A node without followers writes none. If it is not set, the interval doubles up to a minute while the log is idle.",
+        "A node without followers writes none. If it is not set, the interval is a minute after ten seconds without a change.",
     },
   ),
   "metadata.max.retention.bytes": long(

@@ -6,8 +6,9 @@
 import type { ControllerContext } from "../context.ts";
 import type { UpkeepTask } from "./task.ts";
 
-/** Each no-op record makes every node sync its disk, so by default they become rare while the log stays idle. */
-const MAX_DEFAULT_INTERVAL_MS = 60_000;
+/** Each no-op record makes every node sync its disk, so by default they become rare after this long without a change. */
+const QUIET_AFTER_MS = 10_000;
+const QUIET_INTERVAL_MS = 60_000;
 
 export function idleRecords(controller: ControllerContext): UpkeepTask {
   const { config, platform: { clock } } = controller;
@@ -16,13 +17,13 @@ export function idleRecords(controller: ControllerContext): UpkeepTask {
   let writtenMs = 0;
   const isDue = (nowMs: number) =>
     config.statics.has("metadata.max.idle.interval.ms") ||
-    nowMs - writtenMs >= Math.min(writtenMs - changedMs, MAX_DEFAULT_INTERVAL_MS);
+    nowMs - changedMs < QUIET_AFTER_MS || nowMs - writtenMs >= QUIET_INTERVAL_MS;
   return {
     intervalMs: () => config.get("metadata.max.idle.interval.ms") || Infinity,
     run: async () => {
       const { quorum } = controller;
       const nowMs = clock.monotonicMs();
-      if (quorum.image.offset !== lastOffset) changedMs = writtenMs = nowMs;
+      if (quorum.image.offset !== lastOffset) changedMs = nowMs;
       else if (isDue(nowMs) && hasFollowers(controller)) {
         writtenMs = nowMs;
         await controller.write(() => ({ records: [{ type: "NoOpRecord", data: {} }], result: null }));
