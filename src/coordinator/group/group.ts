@@ -25,9 +25,9 @@ export type RetentionStart = (value: OffsetCommitValue) => number;
 
 export const sinceCommit: RetentionStart = (value) => value.commitTimestamp;
 
-/** For an empty group: the later of the commit, and the time at which the group became empty. */
-export function sinceCommitOr(emptySinceMs: number): RetentionStart {
-  return (value) => Math.max(value.commitTimestamp, emptySinceMs);
+/** The later of the commit and the last change of the group's members or subscriptions. */
+export function sinceCommitOr(changedMs: number): RetentionStart {
+  return (value) => Math.max(value.commitTimestamp, changedMs);
 }
 
 /** The operations common to all group types. The `check` methods return an error code, or NONE. */

@@ -313,9 +313,9 @@ export class ClassicGroup implements Group {
     // A group with appends in flight does not expire now. The next retention sweep checks it again.
     if (this.state === "Dead" || this.appendsInFlight > 0) return null;
     if (this.protocolType === null) return sinceCommit;
-    if (this.state === "Empty") return sinceCommitOr(this.stateTimestampMs);
     const knowsTopics = this.usesConsumerProtocol && this.subscribedTopics !== null;
-    return this.state === "Stable" && knowsTopics ? sinceCommit : null;
+    const mayExpire = this.state === "Empty" || (this.state === "Stable" && knowsTopics);
+    return mayExpire ? sinceCommitOr(this.stateTimestampMs) : null;
   }
 
   tombstones(): GroupRecord[] {

@@ -4,7 +4,8 @@
  * In an empty group of any type, the retention period starts at the later of the commit and the departure of the last
  * member. Kafka uses only one of the two, so a short stop can cost a consumer of a quiet topic its offsets.
  *
- * In a group with members, it starts at the commit, provided that the coordinator knows their subscriptions.
+ * In a group with members, its last rebalance takes the place of that departure, because the only reader of one topic
+ * may be restarting. Nothing expires there unless the coordinator knows the subscriptions.
  *
  * An offset is kept while its topic is subscribed, or an open transaction has an offset for its partition. An empty
  * group is deleted together with its last offset.

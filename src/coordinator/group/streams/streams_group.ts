@@ -10,7 +10,7 @@ import type { StreamsGroupMetadataValue } from "../../../protocol/records/groups
 import { AssignedGroup, type AssignedGroupState } from "../assigned/assigned_group.ts";
 import { checkCommit, checkOffsetFetch } from "../assigned/commit_check.ts";
 import { holdsExactly, newMember, NOTHING_YET } from "../assigned/member.ts";
-import { type Commit, type Group, type RetentionStart, sinceCommit, sinceCommitOr } from "../group.ts";
+import { type Commit, type Group, type RetentionStart, sinceCommitOr } from "../group.ts";
 import type { OffsetFetchGroup } from "../types.ts";
 import { memberTombstones, readCurrent, type StreamsGroupRecord, type StreamsMember } from "./records.ts";
 import { fromLists, partsOf, ROLES, type TaskKey, taskKey, withoutEpochs } from "./tasks.ts";
@@ -111,7 +111,7 @@ export class StreamsGroup extends AssignedGroup<TaskKey, StreamsMember> implemen
   }
 
   retentionStart(): RetentionStart {
-    return this.members.size === 0 ? sinceCommitOr(this.epochTimestampMs) : sinceCommit;
+    return sinceCommitOr(this.epochTimestampMs);
   }
 
   tombstones(): StreamsGroupRecord[] {
