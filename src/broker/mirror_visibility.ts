@@ -69,7 +69,7 @@ class MirrorVisibility {
       partitions: mirror.partitions.filter(({ topic }) => this.#seesTopic(topic)).map((one) => ({
         ...one,
         problem: one.problem && this.#text(one.problem),
-        tombstoneProblem: one.tombstoneProblem && this.#text(one.tombstoneProblem),
+        doubt: one.doubt && this.#text(one.doubt),
       })),
       startOffsets: mirror.startOffsets.filter(({ topic }) => this.#seesTopic(topic)),
       promoted: mirror.promoted.filter(({ topic }) => this.#seesTopic(topic))

@@ -439,6 +439,34 @@ for (const values of [["x", "y"], ["x", "y", "z"]]) {
   );
 }
 
+for (
+  const { hasTopicIds, policy, doubt } of [
+    { hasTopicIds: true, policy: "compact,delete", doubt: /may include deleted keys/ },
+    { hasTopicIds: false, policy: "delete", doubt: /may belong to an earlier topic/ },
+  ]
+) {
+  mirrorTest(
+    `a mirror is not complete while its records before missed offsets ${doubt.source}`,
+    async (lab) => {
+      const topic = "orders-old";
+      lab.sourceFaults.hasTopicIds = hasTopicIds;
+      await lab.source.createTopic(topic, 1, { "cleanup.policy": policy });
+      await lab.source.produce(topic, ["a"]);
+      await lab.untilValues(topic, ["0:a"]);
+      await whilePaused(lab, async () => {
+        await lab.sleep(2_000);
+        for (const value of ["b", "c"]) await lab.source.produce(topic, [value]);
+        await trim(lab.source, topic, 2);
+      });
+      await lab.untilValues(topic, ["0:a", "2:c"]);
+      await assertIncomplete(lab, doubt);
+      await deleteTopics(lab.target.client, [topic]);
+      await promote(lab, { waitMs: 30_000 });
+      assert.deepEqual(await lab.target.values(topic), ["2:c"]);
+    },
+  );
+}
+
 /** Mirrors one key of a compacted topic. While the mirror is cut off, the source gets `value` for it, and compacts. */
 async function fallBehind(lab: MirrorLab, value: string | null, retentionMs = 1_000): Promise<void> {
   const topic = "orders-table";

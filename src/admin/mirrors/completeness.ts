@@ -79,7 +79,7 @@ export function gapsOf(mirror: MirrorDescription): string[] {
       ({ state, problem }) => state === "promoting" || state === "sealed" ? null : problem,
     ),
     ...mirror.notices.filter(({ blocksPromotion }) => blocksPromotion).map(noticeText),
-    ...tombstoneTexts(mirror.partitions),
+    ...doubtTexts(mirror.partitions),
     ...promotedGaps(mirror),
   ];
   if (mirror.isSynchronized || mirror.state === "promoted") return gaps;
@@ -135,9 +135,9 @@ export function partitionReasons(
     .flatMap(([reason, same]) => reason === null ? [] : `${firstOf(same.map(keyOf), 3)}: ${reason}`);
 }
 
-/** Names the partitions that may have keys which the source has deleted. */
-export function tombstoneTexts(partitions: readonly PartitionProgress[]): string[] {
-  return partitionReasons(partitions, ({ tombstoneProblem }) => tombstoneProblem);
+/** Names the partitions that may keep records which no longer hold at the source. */
+export function doubtTexts(partitions: readonly PartitionProgress[]): string[] {
+  return partitionReasons(partitions, ({ doubt }) => doubt);
 }
 
 export function missedTexts(partitions: readonly PartitionProgress[]): string[] {

@@ -16,6 +16,7 @@ import { OperationError } from "../errors.ts";
 import {
   type Compared,
   comparedOf,
+  doubtTexts,
   gapsOf,
   missedTexts,
   partitionReasons,
@@ -23,7 +24,6 @@ import {
   promotedGaps,
   scopeTexts,
   startOffsetTexts,
-  tombstoneTexts,
 } from "./completeness.ts";
 import { noticeText, queryMirror, sendChange } from "./requests.ts";
 
@@ -228,7 +228,7 @@ export function lossesOf({ partitions }: MirrorDescription, later?: MirrorDescri
   const aborted = "open transactions are aborted, although other partitions may have committed them";
   return [
     ...missing,
-    ...tombstoneTexts(partitions),
+    ...doubtTexts(partitions),
     ...partitionReasons(partitions, (one) => one.openTransactions > 0 ? aborted : null),
   ];
 }

@@ -135,7 +135,7 @@ function unreported(place: Pick<PartitionProgress, "topic" | "partition">): Part
     problem: "no local leader has responded",
     missed: [],
     firstOffset: 0,
-    tombstoneProblem: null,
+    doubt: null,
   };
 }
 

@@ -9,6 +9,7 @@ import { boolean, type Infer, integer, list, named, nullable, string, struct } f
 import {
   compared,
   comparedOf,
+  doubtTexts,
   gapsOf,
   missedTexts,
   nullIfNegative,
@@ -16,7 +17,6 @@ import {
   promotedGaps,
   scopeTexts,
   startDifferences,
-  tombstoneTexts,
 } from "./completeness.ts";
 import { progressOf, UNKNOWN_PROGRESS } from "./progress.ts";
 import { mirrorName, noticeText, queryMirror, queryMirrors } from "./requests.ts";
@@ -177,7 +177,7 @@ export function statusOf(mirror: MirrorDescription): MirrorStatus {
     problems: [
       ...partitionReasons(mirror.partitions, ({ problem }) => problem),
       ...missedTexts(mirror.partitions),
-      ...tombstoneTexts(mirror.partitions),
+      ...doubtTexts(mirror.partitions),
       ...mirror.notices.map(noticeText),
       ...promotedGaps(mirror, "missing"),
     ],

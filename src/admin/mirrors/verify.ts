@@ -57,6 +57,7 @@ async function verifyPartition(
   }
   try {
     const { records, lag, difference: reason } = await comparePartition(cluster, partition, policy);
+    if (reason === null && progress?.doubt) return failure("unknown", progress.doubt);
     return { ...partition, result: reason === null ? "equal" : "different", records, lag, reason };
   } catch (error) {
     const isDeleted = error instanceof BrokerError && error.code === ErrorCode.RESOURCE_NOT_FOUND;

@@ -104,6 +104,17 @@ export class MirroredLog {
     return this.replica.settings.mirror?.sourceTopicId === ZERO_UUID;
   }
 
+  /** Says why the records before missed offsets may be wrong. No comparison can tell, because the source has none. */
+  get doubtBeforeGap(): string | null {
+    const { replica, entry: { startOffset, missed = [] } } = this;
+    const gap = missed.findLast(({ from }) => from > Math.max(startOffset, replica.startOffset));
+    if (gap === undefined || !(this.lacksSourceId || replica.log.config.cleanupCompact)) return null;
+    const doubt = replica.log.config.cleanupCompact
+      ? "include deleted keys"
+      : "belong to an earlier topic with this name";
+    return `its records before the missed offset ${gap.from} may ${doubt}; delete the local topic to copy it again`;
+  }
+
   /**
    * Throws {@link DivergenceError} if the source now has other records in the place of the last local batch. Otherwise,
    * all that was fetched before this call belongs to the same topic.

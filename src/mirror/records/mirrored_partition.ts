@@ -104,7 +104,7 @@ export class MirroredPartition {
       problem: this.#problemIn(state),
       // An earlier release of the controller stores a report that it does not know as an empty range.
       missed: this.log.followsTrims ? [] : missed.filter(({ from, to }) => from < to),
-      tombstoneProblem: this.tombstones.problem,
+      doubt: this.log.doubtBeforeGap ?? this.tombstones.problem,
       firstOffset: startOffset,
     };
   }

@@ -200,8 +200,8 @@ export const describeMirrors = api(
           missed: array("0+", { from: int64("0+"), to: int64("0+") }),
           /** The offset at which the mirror has begun to copy. */
           firstOffset: int64("0+", { default: 0, tag: 0 }),
-          /** Why the partition may have keys that the source has deleted. */
-          tombstoneProblem: string("0+", { nullable: "0+", default: null, tag: 1 }),
+          /** Why the partition may keep records that no longer hold at the source. */
+          doubt: string("0+", { nullable: "0+", default: null, tag: 1 }),
         }),
         /** Patterns of the topics that follow the source's start offset. */
         followTrims: arrayOf(string, "0+", { tag: 0 }),
