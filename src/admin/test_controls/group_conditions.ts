@@ -64,6 +64,9 @@ export async function lagWithin(
   const withOffsets = lags.filter(({ committedOffset }) => committedOffset !== null);
   const unknown = withOffsets.filter(({ lag }) => lag === null);
   if (unknown.length > 0) return `the leader of ${namesOf(unknown)} does not respond`;
+  // Such an offset is usually from a deleted topic with the same name, and says nothing about the current records.
+  const ahead = withOffsets.filter((one) => one.endOffset !== null && one.committedOffset! > one.endOffset);
+  if (ahead.length > 0) return `its committed offset is beyond the end of ${namesOf(ahead)}`;
 
   // Only the client's auto.offset.reset says whether it will read a partition in which it has not committed.
   const hasOffset = new Set(withOffsets.map(keyOf));

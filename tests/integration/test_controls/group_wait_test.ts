@@ -2,7 +2,9 @@
 
 import assert from "node:assert/strict";
 import { encodeAssignment } from "../../../src/client/group/consumer_protocol.ts";
+import { GroupAdmin } from "../../../src/client/group/group_admin.ts";
 import { batch } from "../../harness/batches.ts";
+import { clientOf } from "../../harness/client.ts";
 import { GroupMember, subscriptionTo } from "../../harness/group_member.ts";
 import { commitTransaction, openTransaction } from "../../harness/open_transaction.ts";
 import { createTopic, freshTopic, produceTo, topicWith } from "../../harness/requests.ts";
@@ -64,6 +66,15 @@ test("group wait --lag does not treat a partition without a committed offset as 
   await sluice(`group reset lagging --topic ${topic}:1 --to 1`);
   await assertUnmet("lagging --lag 0", new RegExp(`its lag is 1 \\(${topic}-1\\), which is above 0`));
   assert.equal((await json("group wait lagging --lag 5")).lag, 1);
+});
+
+test("group wait --lag does not trust a committed offset beyond the end of the partition", async (client) => {
+  const topic = freshTopic();
+  await createTopic(client, topic);
+  await produceTo(client, { topic }, batch(["a"]));
+  using cluster = clientOf([shared.address]);
+  await new GroupAdmin(cluster, "ahead").commit([{ topic, partition: 0, offset: 3 }]);
+  await assertUnmet("ahead --lag 0", new RegExp(`its committed offset is beyond the end of ${topic}-0`));
 });
 
 test("group wait --lag covers the topics of --topic, and those that a member subscribes to", async (client) => {

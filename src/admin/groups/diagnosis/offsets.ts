@@ -74,7 +74,7 @@ export function* offsetFindings(facts: GroupFacts): Generator<GroupFinding> {
       `its committed offset is before the start of ${
         namesOf(overtaken)
       }, whose older records were deleted; ` +
-      "auto.offset.reset decides where it continues";
+      "auto.offset.reset decides where it continues, except after a cluster reset";
     yield { kind: "offset-before-start", text, mayBeNormal: true };
   }
 }
