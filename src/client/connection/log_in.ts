@@ -1,7 +1,7 @@
 /** Logs a client in over a new connection: SaslHandshake, then SaslAuthenticate until the login is complete. */
 
 import { messageOf } from "../../core/errors.ts";
-import type { Address } from "../../platform/network/network.ts";
+import { type Address, NetworkError } from "../../platform/network/network.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { saslHandshake } from "../../protocol/messages/17_sasl_handshake.ts";
 import { saslAuthenticate } from "../../protocol/messages/36_sasl_authenticate.ts";
@@ -17,7 +17,7 @@ export type SendFirst = <A extends Api>(
 
 /**
  * Performs the SASL login. Resolves with the session lifetime in milliseconds, where 0 means unlimited. Rejects with
- * {@link BrokerError}.
+ * {@link BrokerError}, or with {@link NetworkError} if a retry may help.
  */
 export async function logIn(login: ClientLogin, send: SendFirst, server?: Address): Promise<number> {
   // Another connection may switch the login to another mechanism, so both are read before the first wait.
@@ -80,6 +80,7 @@ async function attempt<T>(task: () => T | Promise<T>): Promise<T> {
   try {
     return await task();
   } catch (error) {
+    if (error instanceof NetworkError) throw error;
     throw new BrokerError(ACTION, ErrorCode.SASL_AUTHENTICATION_FAILED, messageOf(error));
   }
 }

@@ -24,6 +24,9 @@ export interface ProviderQuestion {
   readonly jaas?: JaasEntry | null;
 }
 
+/** The provider has not responded, or is overloaded or failing, so a later request may succeed. */
+export class ProviderOutage extends Error {}
+
 /** Resolves with the response body. Rejects with an `Error` that names the URL and the problem. */
 export async function askProvider(
   { url, wanted, maxBytes, request = {}, jaas = null }: ProviderQuestion,
@@ -35,6 +38,7 @@ export async function askProvider(
     RESPONSE_TIMEOUT_MS,
     () => abort.abort(new Error(`no response within ${RESPONSE_TIMEOUT_MS} ms`)),
   );
+  let isOutage = true;
   try {
     const response = await http.fetch(
       new Request(url, { ...request, signal: abort.signal, redirect: "error" }),
@@ -46,13 +50,15 @@ export async function askProvider(
       text += decoder.decode(bytes, { stream: true });
       if (text.length > maxBytes) break;
     }
+    isOutage = response.status === 429 || response.status >= 500;
     if (!response.ok) {
       throw new Error(`the identity provider responded with status ${response.status}${reasonIn(text)}`);
     }
     if (text.length > maxBytes) throw new Error(`the response exceeds ${maxBytes} bytes`);
     return text;
   } catch (error) {
-    throw new Error(`failed to get ${wanted} from ${url}: ${messageOf(error)}`);
+    const message = `failed to get ${wanted} from ${url}: ${messageOf(error)}`;
+    throw isOutage ? new ProviderOutage(message) : new Error(message);
   } finally {
     timer.cancel();
   }

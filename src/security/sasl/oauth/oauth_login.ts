@@ -7,11 +7,11 @@ import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { pathOfFileUrl } from "../../../core/text/file_url.ts";
 import { savedText } from "../../../core/text/text_file.ts";
-import type { Address } from "../../../platform/network/network.ts";
+import { type Address, NetworkError } from "../../../platform/network/network.ts";
 import type { Platform } from "../../../platform/platform.ts";
 import { within } from "../../../platform/time/within.ts";
 import type { ClientLogin } from "../client_login.ts";
-import { askProvider, REFRESH_WAIT_MS } from "./identity_provider.ts";
+import { askProvider, ProviderOutage, REFRESH_WAIT_MS } from "./identity_provider.ts";
 import type { JaasEntry } from "../jaas.ts";
 import { toBase64 } from "../scram/scram_messages.ts";
 
@@ -111,12 +111,16 @@ export function bearerLogin(
     }
     return token;
   };
+  // A client that has had a token retries during an outage of the provider, as it does during one of a broker.
+  const onFailure = (error: unknown) => {
+    throw token !== "" && error instanceof ProviderOutage ? new NetworkError("io", error.message) : error;
+  };
   return {
     mechanism: "OAUTHBEARER",
     begin: (server) => ({
       async step(serverMessage) {
         if (serverMessage === null) {
-          return encodeUtf8(`n,,\x01auth=Bearer ${await current(server)}\x01${pairs}\x01`);
+          return encodeUtf8(`n,,\x01auth=Bearer ${await current(server).catch(onFailure)}\x01${pairs}\x01`);
         }
         // An empty server message means success. Any other message is an error, which the client must acknowledge with
         // the byte 1 (RFC 7628).

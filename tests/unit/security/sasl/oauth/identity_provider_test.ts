@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
+import { logIn } from "../../../../../src/client/connection/log_in.ts";
 import { encodeUtf8 } from "../../../../../src/core/bytes/bytes.ts";
 import { denoPlatform } from "../../../../../src/platform/adapters/deno/deno.ts";
 import { askProvider } from "../../../../../src/security/sasl/oauth/identity_provider.ts";
@@ -70,6 +71,18 @@ for (const [name, answer, message] of answers) {
     }
   });
 }
+
+Deno.test("provider: an outage is a connection error once a client has had a token, and a refusal never is", async () => {
+  const statuses = [503, 200, 503, 429, 401];
+  const fetch = () =>
+    Promise.resolve(Response.json({ access_token: "opaque" }, { status: statuses.shift()! }));
+  const settings = { url: "http://127.0.0.1/token", clientId: "app", clientSecret: "s3cret", scope: null };
+  const login = oauthLogin(settings, null, { ...platform, http: { ...platform.http!, fetch } })!;
+  const send = () => Promise.resolve({ errorCode: 0, authBytes: new Uint8Array(0) } as never);
+  const results = [];
+  while (statuses.length > 0) results.push(await logIn(login, send).then(() => "ok", (error) => error.name));
+  assert.deepEqual(results, ["BrokerError", "ok", "NetworkError", "NetworkError", "BrokerError"]);
+});
 
 Deno.test("provider: the token endpoint's certificate is verified with the trust store in sasl.jaas.config, or else the runtime's", async () => {
   const authority = await TestAuthority.make();
