@@ -39,7 +39,7 @@ interface Fault extends FaultedRequest {
 const LEAVE_EPOCH = -1;
 /** The default of clients. It applies only if another broker coordinates the transaction. */
 const TRANSACTION_TIMEOUT_MS = 60_000;
-const COORDINATOR_TIMEOUT_MS = 10_000;
+const COORDINATOR_RETRIES = { timeoutMs: 10_000, maxBackoffMs: 100 };
 
 export class Consequences {
   readonly #broker: ConsequenceParts;
@@ -61,7 +61,8 @@ export class Consequences {
         // A leader also returns this error after a transaction timeout, from which a producer can recover (KIP-588).
         return yield* waitFor(this.#bumpEpoch(fault, api === produce ? producerOf(request) : null));
       case "INVALID_PRODUCER_ID_MAPPING":
-        return yield* waitFor(this.#bumpEpoch(fault, producerOf(request)));
+        yield* waitFor(this.#bumpEpoch(fault, producerOf(request)));
+        return yield* waitFor(this.#expireId(fault));
       case "INVALID_TXN_STATE":
         // For other requests it means that a partition is not part of the transaction, which stays open.
         if (api === endTxn) yield this.#bumpEpoch(fault, producerOf(request));
@@ -89,10 +90,7 @@ export class Consequences {
   async #bumpEpoch({ subjects, error }: Fault, recovering: Producer | null): Promise<void> {
     const { transactionalId } = subjects[0]!;
     if (transactionalId === undefined) return;
-    const retries = new Retries(this.#broker.platform, {
-      timeoutMs: COORDINATOR_TIMEOUT_MS,
-      maxBackoffMs: 100,
-    });
+    const retries = new Retries(this.#broker.platform, COORDINATOR_RETRIES);
     while (true) {
       const errorCode = await this.#initProducer(transactionalId, recovering);
       // PRODUCER_FENCED means that the producer's epoch has ended already.
@@ -102,6 +100,19 @@ export class Consequences {
       throw new Error(
         `cannot inject ${error}: the abort of transaction "${transactionalId}" failed with ${name}`,
       );
+    }
+  }
+
+  /** Only the coordinator can do this. A Produce request that another broker handles leaves the id in its new epoch. */
+  async #expireId({ subjects, error }: Fault): Promise<void> {
+    const { transactionalId = "" } = subjects[0]!;
+    const { transactions, platform } = this.#broker;
+    const retries = new Retries(platform, COORDINATOR_RETRIES);
+    while (typeof transactions.find(transactionalId) !== "number") {
+      transactions.shards.shardOf(transactionalId)!.expire(transactionalId, reasonFor(error));
+      if (!await retries.next()) {
+        throw new Error(`cannot inject ${error}: "${transactionalId}" is still in use`);
+      }
     }
   }
 

@@ -78,6 +78,11 @@ export class TransactionRunner
     this.notice({ type: "abort", transactionalId, reason });
   }
 
+  /** Begins to remove an id that has no open transaction. */
+  expire(transactionalId: string, reason: string): void {
+    this.notice({ type: "expire", transactionalId, reason });
+  }
+
   /**
    * Hides an id until its state changes. A reset cannot remove the id, because its producer would then fail with
    * INVALID_PRODUCER_ID_MAPPING, which is fatal for some clients.

@@ -62,6 +62,17 @@ export function forgetStale(state: TransactionShardState): void {
   }
 }
 
+/** Removes an id, unless it is in use. */
+export function expireNow(
+  state: TransactionShardState,
+  { transactionalId, reason }: { readonly transactionalId: string; readonly reason: string },
+): void {
+  const transaction = state.transactions.get(transactionalId);
+  const current = transaction && settledState(transaction);
+  if (!current || current.status === "Ongoing") return;
+  state.change(transaction, null, state.reporting(transaction, { kind: "expired", reason }));
+}
+
 /** Removes ids that have been idle for `transactional.id.expiration.ms`. */
 export function removeExpired(state: TransactionShardState): void {
   const { monotonicMs, wallMs } = state.now;
@@ -73,7 +84,7 @@ export function removeExpired(state: TransactionShardState): void {
     if (current === null || current.status === "Ongoing" || current.updatedMs > expiredMs) continue;
     if (left-- === 0) break;
     const reason = `it was unused for transactional.id.expiration.ms=${state.config.idExpirationMs}`;
-    state.change(transaction, null, state.reporting(transaction, { kind: "expired", reason }));
+    expireNow(state, { transactionalId: transaction.id, reason });
   }
   state.nextRemovalMs = monotonicMs + (left < 0 ? PAUSE_MS : state.config.removeIntervalMs);
 }

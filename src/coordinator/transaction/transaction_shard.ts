@@ -34,7 +34,7 @@ import { stepEndTransaction } from "./end_transaction.ts";
 import { stepInitProducerId } from "./init_producer_id.ts";
 import type { TopicPartitions } from "./partition_set.ts";
 import { TransactionShardState } from "./shard_state.ts";
-import { abortNow, abortOverdue, forgetStale, removeExpired } from "./sweeps.ts";
+import { abortNow, abortOverdue, expireNow, forgetStale, removeExpired } from "./sweeps.ts";
 import type {
   Moment,
   Producer,
@@ -162,6 +162,8 @@ function stepNotice(
       return stepMarkersWritten(state, event);
     case "abort":
       return abortNow(state, event);
+    case "expire":
+      return expireNow(state, event);
     case "tick":
       state.giveUp();
       completeOverdue(state);

@@ -120,7 +120,9 @@ export type TransactionEvent =
   | ShardNotice
   | MarkersWritten
   /** Aborts the open transaction of an id, as its timeout would. It does nothing while the id is changing state. */
-  | { readonly type: "abort"; readonly transactionalId: string; readonly reason: string };
+  | { readonly type: "abort"; readonly transactionalId: string; readonly reason: string }
+  /** Removes an id before its time. It does nothing while the id has an open transaction or is changing state. */
+  | { readonly type: "expire"; readonly transactionalId: string; readonly reason: string };
 
 /**
  * An event that lists the partitions that need no further marker. Each has received the transaction's marker or no

@@ -39,6 +39,15 @@ for (
   });
 }
 
+test("after an injected INVALID_PRODUCER_ID_MAPPING, the producer's abort gets that error too, and no fence", async (client) => {
+  const [transactionalId, error] = ["expiring", "INVALID_PRODUCER_ID_MAPPING"];
+  const producer = await openTransaction(client, await topicWith(client), { transactionalId });
+  await fault(`end-txn --error ${error} --count 1`);
+  for (const committed of [true, false]) {
+    assert.equal(errorName(await client.send(endTxn, 4, { transactionalId, ...producer, committed })), error);
+  }
+});
+
 for (const error of ["REBALANCE_IN_PROGRESS", "ILLEGAL_GENERATION"]) {
   test(`an injected ${error} starts a rebalance`, async () => {
     using member = await GroupMember.connect(shared.address, error);
