@@ -537,3 +537,20 @@ mirrorTest("a promotion that times out suggests --wait before --force", async (l
   await lab.source.produce("orders", ["c"]);
   await assert.rejects(promote(lab), { advice: /--wait.*--force/ });
 });
+
+mirrorTest("a mirror makes progress under a quota that one fetch uses up", async (lab) => {
+  // As in Kafka, a response of the quota's whole window passes only if no other has passed in that window.
+  const { clock } = lab.source.client.options;
+  let passedMs = 0;
+  lab.sourceFaults.onFetch = (bytes) => {
+    if (bytes > 100_000 && clock.monotonicMs() - passedMs < 11_000) return "throttle";
+    passedMs = clock.monotonicMs();
+    return null;
+  };
+  await whilePaused(lab, async () => {
+    for (let count = 0; count < 40; count++) await lab.source.produce("orders", ["x".repeat(15_000)]);
+    passedMs = clock.monotonicMs();
+  });
+  await lab.sleep(40_000);
+  assert.equal((await lab.target.values("orders")).length, 42);
+});

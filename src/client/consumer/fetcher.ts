@@ -88,6 +88,12 @@ export class Fetcher {
       ZERO_UUID;
   }
 
+  /** Whether the partition's leader has throttled the last fetch. */
+  isThrottled(place: TopicPartition): boolean {
+    const leaderId = this.#readings.get(keyOf(place))?.leaderId ?? -1;
+    return (this.#sessions.get(leaderId)?.throttledUntilMs ?? 0) > 0;
+  }
+
   #begin(reading: Reading, start: number | Position): void {
     if (typeof start === "number") reading.offset = start;
     else reading.wanted = start;

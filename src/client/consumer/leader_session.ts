@@ -46,7 +46,7 @@ export class LeaderSession {
   isFetching = false;
   /** When the last request was sent, on the monotonic clock. */
   askedMs = -Infinity;
-  /** The broker reads no request until its throttle time is over (KIP-219). */
+  /** The broker reads no request until its throttle time is over (KIP-219); 0 if the last response had none. */
   throttledUntilMs = 0;
   readonly #cluster: Cluster;
   readonly #sequence = new SessionSequence();
@@ -116,7 +116,7 @@ export class LeaderSession {
       const { errorCode, sessionId, throttleTimeMs } = response;
       if (errorCode === ErrorCode.NONE) this.#sequence.onResponse(sessionId);
       else this.#sequence.restart();
-      if (throttleTimeMs > 0) this.throttledUntilMs = clock.monotonicMs() + throttleTimeMs;
+      this.throttledUntilMs = throttleTimeMs > 0 ? clock.monotonicMs() + throttleTimeMs : 0;
       return { throttleTimeMs, results: this.#resultsOf(response, { listed, isIncremental }) };
     } catch (error) {
       // The broker may or may not have seen the request.

@@ -26,6 +26,8 @@ export class MirroredPartition {
   #waitingAt = -1;
   /** When the source was last asked why this partition gets no records, on the monotonic clock. */
   probedMs = -1;
+  /** The offset for which a probe has last received records. */
+  readableOffset = -1;
   #sourceEndOffset = -1;
   /** The last time at which the source had no further records, in Unix milliseconds. */
   #caughtUpMs = -1;

@@ -87,6 +87,8 @@ export class RecordCopier {
   async probe(partition: MirroredPartition, source: Cluster): Promise<void> {
     if (this.#quota.isExceeded) return;
     const { log, log: { position: offset } } = partition;
+    // A large fetch passes a low quota only if nothing else uses it, so repeated probes would starve the fetcher.
+    if (partition.readableOffset === offset && this.#fetcher?.isThrottled(partition)) return;
     try {
       const records = await fetchOnce(source, partition, {
         offset,
@@ -97,7 +99,10 @@ export class RecordCopier {
       });
       this.#quota.record(records.sizeBytes);
       if (partition.phase !== "fetching" || log.position !== offset) return;
-      if (!records.isWithheld) return;
+      if (!records.isWithheld) {
+        partition.readableOffset = offset;
+        return;
+      }
       const advice = log.replica.log.config.cleanupCompact
         ? "; if compaction has removed them all, write one record to this partition at the source"
         : "";

@@ -22,7 +22,7 @@ const READ_BYTES = 16_384;
 
 export class SourceFaults {
   /** Decides about each Fetch response that has records. */
-  onFetch: () => "throttle" | "empty" | null = () => null;
+  onFetch: (bytes: number) => "throttle" | "empty" | null = () => null;
   /** Selects the batches that arrive with a flipped bit. */
   isCorrupt: (batch: Uint8Array) => boolean = () => false;
   /** A newer ApiVersions request resets the connection. */
@@ -131,7 +131,8 @@ export class SourceFaults {
     const partitions = response.responses.flatMap((topic) => topic.partitions).filter(({ records }) =>
       records?.length
     );
-    const fault = partitions.length === 0 ? null : this.onFetch();
+    const bytes = partitions.reduce((total, { records }) => total + records!.length, 0);
+    const fault = bytes === 0 ? null : this.onFetch(bytes);
     if (fault !== null) this.hits[fault]++;
     if (fault === "throttle") return { ...response, throttleTimeMs: DELAY_MS, responses: [] };
     if (fault === "empty") await timers.sleep(DELAY_MS);
