@@ -55,8 +55,6 @@ export interface FetcherSettings {
   readonly maxBytes: number;
   readonly maxResponseBytes: number;
   readonly maxWaitMs: number;
-  /** Replaces `maxWaitMs` while no partition changes. */
-  readonly idleWaitMs?: number;
   readonly minBytes: number;
   readonly backoffMs: number;
   readonly isForwarding: boolean;
@@ -66,8 +64,6 @@ export interface FetcherSettings {
 const RETRY_MS = 10;
 /** How often a replica on a nearly full disk checks for free space, and for a new log start offset. */
 const SPACE_CHECK_MS = 500;
-
-const IDLE_RESPONSES = 10;
 
 export class LeaderFetcher {
   readonly #parts: LeaderFetcherParts;
@@ -88,8 +84,6 @@ export class LeaderFetcher {
   /** The broker epoch that this broker had when the fetch session started. */
   #sessionBrokerEpoch = -1;
   #failures = 0;
-  /** The number of consecutive responses without any partition. */
-  #emptyResponses = 0;
   readonly #warnings: WarningLimiter;
   #backoff: Timer | null = null;
   #closed = false;
@@ -233,7 +227,7 @@ export class LeaderFetcher {
     const request = {
       replicaId: id,
       replicaState: { replicaId: id, replicaEpoch: epoch },
-      maxWaitMs: this.#isIdle(connection) ? settings.idleWaitMs ?? settings.maxWaitMs : settings.maxWaitMs,
+      maxWaitMs: settings.maxWaitMs,
       minBytes: settings.minBytes,
       maxBytes: settings.maxResponseBytes,
       isolationLevel: 0,
@@ -243,16 +237,6 @@ export class LeaderFetcher {
       (response) => this.#onResponse(connection, response),
       (error) => this.#onLost(connection, error),
     );
-  }
-
-  /**
-   * Whether the next request may wait longer. Only a Sluice leader lets this follower end the wait, and a replica needs
-   * further fetches to join the ISR.
-   */
-  #isIdle(connection: ClientConnection): boolean {
-    if (this.#requests.hasNews) this.#emptyResponses = 0;
-    return this.#emptyResponses >= IDLE_RESPONSES && connection.versionsOf(forward) !== undefined &&
-      [...this.#ready()].every(({ partition }) => partition.state.isr.includes(partition.localId));
   }
 
   /** Ends the wait of the request in flight. Kafka and older releases let it wait to its end. */
@@ -314,7 +298,6 @@ export class LeaderFetcher {
     if (response.errorCode !== ErrorCode.NONE) return this.#onRefused(connection, response.errorCode);
     this.#failures = 0;
     this.#warnings.clear();
-    this.#emptyResponses = response.responses.length === 0 ? this.#emptyResponses + 1 : 0;
     this.#requests.onResponse(response.sessionId, () => this.#ready());
     for (const { topicId, partitions } of response.responses) {
       const ofTopic = this.#followed.get(topicId as Uuid);

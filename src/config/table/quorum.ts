@@ -99,12 +99,7 @@ export const quorumConfigs = {
   "metadata.max.idle.interval.ms": int(
     "How often the active controller writes a no-op record when nothing else happens; 0 means never.",
     500,
-    {
-      min: 0,
-      acts: true,
-      differs:
-        "A node without followers writes none. If it is not set, the interval is a minute after ten seconds without a change.",
-    },
+    { min: 0, acts: true, differs: "A node without followers writes none." },
   ),
   "metadata.max.retention.bytes": long(
     "How many bytes of old metadata log and snapshots are kept.",

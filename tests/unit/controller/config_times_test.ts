@@ -76,15 +76,3 @@ Deno.test("metadata.max.idle.interval.ms sets how often an idle controller write
   assert.ok(offset() - before >= 4 && offset() - before <= 10, `${offset() - before} records`);
   await cluster.stop();
 });
-
-Deno.test("by default, an idle controller soon writes only one no-op record a minute", async () => {
-  const cluster = await Cluster.start({});
-  const offsetAfter = async (durationMs: number) => {
-    const endMs = cluster.time.nowMs + durationMs;
-    await cluster.until(() => cluster.time.nowMs >= endMs, 2 * durationMs, 100);
-    return cluster.node(cluster.active!).quorum.image.offset;
-  };
-  const before = await offsetAfter(90_000);
-  assert.equal(await offsetAfter(180_000) - before, 3);
-  await cluster.stop();
-});

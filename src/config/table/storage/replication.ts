@@ -31,8 +31,6 @@ export const replicationConfigs = {
     { min: 0, acts: true },
   ),
   "replica.fetch.wait.max.ms": int("How long a leader lets a follower's fetch wait for new records.", 500, {
-    differs:
-      "If it is not set, an idle follower of a Sluice leader waits up to five seconds. New records end the wait.",
     acts: true,
   }),
   "replica.forwarding.enable": boolean(
