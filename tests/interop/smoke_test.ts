@@ -13,7 +13,8 @@ Deno.test({
   async fn() {
     const target = { topic: "orders", partition: 0 };
     const values = ["tea", "milk", "bread"];
-    await using broker = await startBroker();
+    // In a fresh clone, this start transpiles all sources while the static checks occupy the CPUs.
+    await using broker = await startBroker({ readyTimeoutMs: 240_000 });
     {
       using wire = await WireClient.connect(broker.address);
       await createTopic(wire, target.topic);
