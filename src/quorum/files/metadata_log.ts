@@ -147,6 +147,13 @@ export class MetadataLog {
       if (bytes.length === 0) throw missingBatchError();
       for (const batch of batches(bytes)) {
         if (batch.baseOffset > at) throw missingBatchError();
+        // No checksum covers the epoch. One that is too high would let this node win an election with an outdated log.
+        const last = epochStarts.at(-1);
+        if (last !== undefined && batch.partitionLeaderEpoch < last.epoch) {
+          throw new DecodeError(
+            `cannot read metadata log at ${at}: epoch ${batch.partitionLeaderEpoch} follows epoch ${last.epoch}`,
+          );
+        }
         if (batch.isControl) summarizeControlBatch(batch, control);
         noteEpoch(epochStarts, batch);
         at = batch.nextOffset;
