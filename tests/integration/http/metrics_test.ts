@@ -690,6 +690,7 @@ const unmoved: Readonly<Record<string, string>> = {
   sluice_node_info: "it is always 1",
   sluice_logins_total: "these nodes ask for no login: see the tests of SASL",
   sluice_failed_logins_total: "the same",
+  sluice_certificate_expiry_timestamp_seconds: "it takes TLS: see renewed_credentials_test.ts",
   process_start_time_seconds: "it never changes",
   sluice_http_requests_in_flight: "whoever looks is the one that is answered",
   sluice_disk_size_bytes: "disks do not grow",

@@ -8,11 +8,12 @@ import { silentLogger } from "../../../src/core/logger.ts";
 import { currentProcess } from "../../../src/platform/adapters/current.ts";
 import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
 import { clientNetwork } from "../../../src/security/client_security.ts";
-import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";
+import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { TestAuthority } from "../../harness/certificates.ts";
 import { clientOf } from "../../harness/client.ts";
 import { runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
+import { Scrape } from "../../harness/metrics.ts";
 import { startNode } from "../../harness/node.ts";
 import { startNodes } from "../../harness/node_cluster.ts";
 import { testPlatform } from "../../harness/platform.ts";
@@ -96,6 +97,21 @@ Deno.test("a command names its expired certificate as the cause of a refused con
     await fileOf("app", -1),
   ]);
   assert.match(stderr, /the certificate "CN=app" expired at /);
+});
+
+Deno.test("a metric has the earliest expiry in the certificate chain of a node", async () => {
+  const authority = await TestAuthority.make();
+  const { key, certificate } = await authority.issue("node", { days: 1 });
+  const chain = [certificate, authority.identity.certificate];
+  const path = `${temporaryDirectory()}/node.pem`;
+  replaceFile(path, key + chain.join(""));
+  await using broker = await startBroker({ configs: mutualTls(path), http: "127.0.0.1:0" });
+  assert.equal(
+    (await Scrape.of(broker.httpUrl)).value("sluice_certificate_expiry_timestamp_seconds", {
+      listener: "PLAINTEXT",
+    }),
+    Math.min(...chain.map((one) => Date.parse(new X509Certificate(one).validTo))) / 1000,
+  );
 });
 
 Deno.test("sluice certificate issues nothing that outlives its CA", async () => {
