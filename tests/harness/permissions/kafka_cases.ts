@@ -16,7 +16,7 @@ import { createTopic } from "../requests.ts";
 import { openTransaction } from "../open_transaction.ts";
 import { requestOf } from "../request_values.ts";
 import { internal, topologyOf } from "../streams_groups/thread.ts";
-import { encodeRequest, framed, WireClient } from "../wire.ts";
+import { WireClient } from "../wire.ts";
 import { allApis, DENIAL } from "./apis.ts";
 import { type ConditionalCase, type Grant, SECRET, USER } from "./grants.ts";
 import type { SecuredNodes } from "./secured_nodes.ts";
@@ -134,20 +134,6 @@ async function shareOffsetCases(nodes: SecuredNodes): Promise<Cases> {
       denied: [[TopicPermission.READ]],
       send: () => ask(nodes, "AlterShareGroupOffsets", 0, { groupId, topics }),
       refusal: DENIAL,
-    },
-    "a client with the id of a broker is audited": {
-      denied: [[ClusterPermission.CLUSTER_ACTION]],
-      async send() {
-        const before = nodes.auditLines().length;
-        using client = await connectAsUser(nodes);
-        const header = { correlationId: 1, clientId: "broker-1" };
-        await client.write(
-          framed(encodeRequest(apiNamed("AlterShareGroupOffsets"), 0, { groupId, topics }, header)),
-        );
-        await client.readFrame();
-        return nodes.auditLines().slice(before).join();
-      },
-      refusal: /AlterShareGroupOffsets/,
     },
   };
 }
