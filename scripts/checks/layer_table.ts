@@ -83,6 +83,20 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "admin",
     "mirror",
   ],
+  access: [...foundation, "platform/adapters", "client", "client/msk", "schemas", "registry", "admin"],
+  local_cluster: [...foundation, "platform/adapters", "client", "admin", "http", "node"],
+  "stream/launch": [
+    ...foundation,
+    "platform/adapters",
+    "client",
+    "schemas",
+    "registry",
+    "admin",
+    "access",
+    "stream",
+    "stream/runtime",
+    "stream/deploy",
+  ],
   cli: [
     ...foundation,
     "platform/adapters",
@@ -104,6 +118,9 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "stream",
     "stream/runtime",
     "stream/deploy",
+    "stream/launch",
+    "access",
+    "local_cluster",
   ],
   package: [
     ...foundation,
@@ -114,7 +131,9 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "admin",
     "node",
     "stream",
-    "cli",
+    "stream/launch",
+    "access",
+    "local_cluster",
   ],
   "platform/adapters": ["core", "platform"],
 };
@@ -123,7 +142,14 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
  * The layers through which people use a cluster. They import no administrative request, so that every way in has the
  * plans and guards of the operations in `admin`.
  */
-export const frontEnds: readonly string[] = ["cli", "http", "package"];
+export const frontEnds: readonly string[] = [
+  "cli",
+  "http",
+  "package",
+  "access",
+  "local_cluster",
+  "stream/launch",
+];
 
 /**
  * The administrative requests: `client/admin`, those of groups, and all messages but those of producers and consumers.

@@ -74,8 +74,8 @@ export function importProblem({ from, to, typeOnly }: Import): string | null {
     const isEntry = to.startsWith("src/cli/") || to.startsWith("src/platform/adapters/");
     return isEntry ? null : `main.ts imports ${to}: only the CLI and the adapters are its business`;
   }
-  // `start` of the library loads the command's way to connect, as main.ts loads the command.
-  if (from === "src/stream/service.ts" && to === "src/cli/stream/embedded.ts") return null;
+  // `start` of the library is an entry point: it loads the code that connects and runs an application.
+  if (from === "src/stream/service.ts" && to === "src/stream/launch/embedded.ts") return null;
   if (!inSrc(from)) return null;
   if (!inSrc(to)) return `src imports ${to}, which does not ship`;
   if (isHandler(from) && isHandler(to)) return `a handler imports another one (${to})`;

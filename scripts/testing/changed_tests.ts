@@ -30,7 +30,8 @@ const JUDGES: readonly (readonly [area: RegExp, tests: readonly string[]])[] = [
     "integration/admin/cluster_file",
   ]],
   [/^(client|package)\//, ["scenarios/client_seeds", "integration/client/client_library"]],
-  [/^cli\//, ["integration/cli/cli", "integration/cli/everyday_cli"]],
+  [/^local_cluster\//, ["integration/cli/demo_fixture"]],
+  [/^(cli|access)\//, ["integration/cli/cli", "integration/cli/everyday_cli"]],
   [/^http\//, ["integration/http/http", "integration/http/rest"]],
   [/^(registry|schemas)\//, ["integration/schemas/schema_registry", "integration/schemas/schema_records"]],
   [/^security\//, [

@@ -4,15 +4,15 @@
  * run commands without starting a process. It is unrelated to the saved connections of `sluice context`.
  */
 
+import { type Caller, printable, sayLine } from "../access/caller.ts";
 import type { ChangeResult } from "../admin/change.ts";
 import { encodeUtf8 } from "../core/bytes/utf8.ts";
-import type { Platform } from "../platform/platform.ts";
-import type { OutputStream, Process } from "../platform/process.ts";
-import { visible, visibleLines } from "../core/text/visible.ts";
+import { ExitCode } from "../core/command_error.ts";
 
-export interface CliContext {
-  readonly process: Process;
-  readonly platform: Platform;
+export { printable, say, sayLine, steer, warn, WIPE_LINE } from "../access/caller.ts";
+export { ExitCode } from "../core/command_error.ts";
+
+export interface CliContext extends Caller {
   /** The command, such as "sluice topic create". */
   readonly command: string;
   /** Whether tables are printed with headers even if the output is a pipe. */
@@ -33,28 +33,9 @@ export interface JsonReport {
   isPrinted: boolean;
 }
 
-/** The exit codes of the process. */
-export const ExitCode = {
-  DONE: 0,
-  FAILED: 1,
-  WRONG_USAGE: 2,
-  UNREACHABLE: 3,
-  INTERRUPTED: 130,
-} as const;
-
 /** Prints lines of text to standard output. */
 export function print({ process: { stdout } }: CliContext, text: string): Promise<void> {
   return stdout.write(encodeUtf8(printable(text, stdout)));
-}
-
-/** Prints a message on standard error. */
-export function say({ process: { stderr } }: CliContext, text: string): Promise<void> {
-  return stderr.write(encodeUtf8(printable(text, stderr)));
-}
-
-/** Prints a message as a single line, even if names in it contain line breaks. */
-export function sayLine(context: CliContext, text: string): Promise<void> {
-  return say(context, `${visible(text)}\n`);
 }
 
 /** Prints status lines on standard error if that is a terminal; otherwise prints nothing. */
@@ -69,30 +50,4 @@ export async function sayOnTerminal(context: CliContext, ...lines: readonly stri
 export async function complain(context: CliContext, ...errors: readonly string[]): Promise<number> {
   for (const error of errors) await sayLine(context, `${context.command}: ${error}`);
   return errors.length === 0 ? ExitCode.DONE : ExitCode.FAILED;
-}
-
-/** The escape sequences of the styles in style.ts. */
-// deno-lint-ignore no-control-regex
-const STYLES = /(\x1b\[(?:1|2|22|31|32|33|39)m)/;
-
-/**
- * Escapes the control characters in `text`. On a terminal, the escape sequences that Sluice uses for text styles, such
- * as bold, are kept.
- */
-export function printable(text: string, { isTerminal }: OutputStream): string {
-  if (!isTerminal) return visibleLines(text);
-  return text.split(STYLES).map((part, index) => index % 2 === 0 ? visibleLines(part) : part).join("");
-}
-
-/** Writes a control sequence to a terminal. */
-export function steer(stream: OutputStream, sequence: string): Promise<void> {
-  return stream.isTerminal ? stream.write(encodeUtf8(sequence)) : Promise.resolve();
-}
-
-/** Clears the last line of a terminal. */
-export const WIPE_LINE = "\r\x1b[K";
-
-/** Prints each text as a warning. */
-export async function warn(context: CliContext, texts: Iterable<string> = []): Promise<void> {
-  for (const text of texts) await sayLine(context, `warning: ${text}`);
 }

@@ -1,5 +1,6 @@
-/** Defines `CommandError`, and converts the error that ends a command to a message and an exit code, for main.ts. */
+/** Converts the error that ends a command to a message and an exit code, for main.ts. */
 
+import { CommandError } from "../core/command_error.ts";
 import { DecodeError, messageOf, UsageError } from "../core/errors.ts";
 import { visible } from "../core/text/visible.ts";
 import { DiskError } from "../platform/disk.ts";
@@ -7,21 +8,6 @@ import { NetworkError } from "../platform/network/network.ts";
 import { BrokenPipeError } from "../platform/process.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { type CliContext, ExitCode, say } from "./context.ts";
-
-/** An expected failure of a command. Its message is printed for the user, without a stack trace. */
-export class CommandError extends Error {
-  override readonly name = "CommandError";
-  readonly exitCode: number;
-
-  /**
-   * The first of `lines` states the error, and the others give advice. Control characters are escaped, so that a name
-   * in the text cannot start a new line.
-   */
-  constructor(lines: string | readonly string[], exitCode: number = ExitCode.FAILED) {
-    super([lines].flat().map(visible).join("\n"));
-    this.exitCode = exitCode;
-  }
-}
 
 /** Prints the error of a command and returns the exit code. */
 export async function exitCodeOf(error: unknown, context: CliContext): Promise<number> {

@@ -11,7 +11,7 @@ import { InvalidValue, isOptional, type Schema, type Shape } from "../admin/sche
 import { UsageError } from "../core/errors.ts";
 import { isFields, printExact } from "../core/text/exact_json.ts";
 import { type Command, defineCommand } from "./command.ts";
-import { readCluster } from "./shared/connection/connect.ts";
+import { readCluster } from "../access/connect.ts";
 import { resultFlags } from "./shared/connection/flags.ts";
 import { type CliContext, sayLine, warn } from "./context.ts";
 import { argument, message, multiple, option, optional, toggle, valueOf } from "./shared/values/options.ts";

@@ -1,7 +1,7 @@
 /** Runs the cluster of `startBroker({ brokers })`. It is the cluster of `sluice demo --fixture`. */
 
 import type { ClusterOptions, RunningCluster, RunningNode } from "./index.d.cts";
-import { DemoCluster } from "../cli/demo/demo_cluster.ts";
+import { DemoCluster } from "../local_cluster/demo_cluster.ts";
 import { encodeUtf8 } from "../core/bytes/bytes.ts";
 import { UsageError } from "../core/errors.ts";
 import { checkOptions, checkValue } from "../core/input/options.ts";

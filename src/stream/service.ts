@@ -108,6 +108,6 @@ const START_OPTIONS: readonly (keyof StartOptions)[] = [
 export async function start(declare: () => unknown, options: StartOptions): Promise<RunningStream> {
   checked("start", options, START_OPTIONS);
   const application = await declared(declare);
-  const { startApplication } = await import("../cli/stream/embedded.ts");
+  const { startApplication } = await import("./launch/embedded.ts");
   return await startApplication(application, options);
 }

@@ -28,7 +28,9 @@ export async function startApplication(small = new SmallCluster(SMALL_INTERNAL_T
     logger: { ...silentLogger, warn: (message: string) => void warnings.push(message) },
   };
   const onEvent = (event: ClientEvent) => void events.push(event);
-  const kafka = await small.until(connectWith({ cluster, flags: {} as ClientAccess["flags"] }, { onEvent }));
+  const kafka = await small.until(
+    connectWith({ cluster, settings: {} as ClientAccess["settings"] }, { onEvent }),
+  );
   const node = small.cluster.node(3)!;
   return {
     small,

@@ -38,7 +38,7 @@ async function newService() {
     };
     const access = {
       cluster: { ...options, bootstrap: cluster.addresses },
-      flags: {} as ClientAccess["flags"],
+      settings: {} as ClientAccess["settings"],
     };
     const kafka = await small.until(connectWith(access, { onEvent: (event) => events.push(event) }));
     return { kafka, sleep: (ms: number) => platform.timers.sleep(ms) };

@@ -175,7 +175,7 @@ Deno.test("a worker warns when close() is blocked by a running job that itself a
   const warnings: string[] = [];
   const logger = { ...silentLogger, warn: (message: string) => void warnings.push(message) };
   const cluster = { ...connect("10.0.3.1").client.options, logger };
-  const kafka = await small.until(connectWith({ cluster, flags: {} as ClientAccess["flags"] }, {}));
+  const kafka = await small.until(connectWith({ cluster, settings: {} as ClientAccess["settings"] }, {}));
   const closed = Promise.withResolvers<void>();
   let isRunning = false;
   const worker = kafka.work("jobs", { value: "bytes" }, () => (isRunning = true, closed.promise));

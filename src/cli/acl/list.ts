@@ -2,7 +2,7 @@
 
 import { listAcls } from "../../admin/access/acls.ts";
 import { defineCommand } from "../command.ts";
-import { readCluster } from "../shared/connection/connect.ts";
+import { readCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { message, option, optional, string } from "../shared/values/options.ts";
 import { anyResources, printRules } from "./values.ts";

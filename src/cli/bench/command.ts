@@ -1,5 +1,6 @@
 /** `sluice bench`. */
 
+import type { ConnectionOptions } from "../../access/options.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import {
   argument,
@@ -12,7 +13,7 @@ import {
   withDefault,
 } from "../shared/values/options.ts";
 import { producerFlags, recordRate } from "../shared/records/producer_flags.ts";
-import { type ConnectionOptions, resultFlags } from "../shared/connection/flags.ts";
+import { resultFlags } from "../shared/connection/flags.ts";
 
 const flags = {
   topic: argument(string({ metavar: "TOPIC" })),

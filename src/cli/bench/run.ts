@@ -5,7 +5,7 @@ import { Fetcher } from "../../client/consumer/fetcher.ts";
 import { startingPoints } from "../../client/consumer/positions.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { humanBytes, withCommas } from "../../core/text/amounts.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { type CliContext, complain, ExitCode } from "../context.ts";
 import { type Interrupts, withInterrupts } from "../shared/terminal/interrupt.ts";
 import { printResult } from "../shared/terminal/output.ts";

@@ -14,7 +14,7 @@ import {
 import { pemContent } from "../../security/certificates/key_store.ts";
 import { earliestExpiry, expiryText } from "../../security/certificates/validity.ts";
 import { type CliContext, print, sayLine } from "../context.ts";
-import { readTextFile } from "../shared/terminal/files.ts";
+import { readTextFile } from "../../access/files.ts";
 import { shellWord } from "../shared/values/shell_word.ts";
 import type { CertificateOptions } from "./command.ts";
 

@@ -1,7 +1,7 @@
 /** `sluice cluster balance`. */
 
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { ExitCode, sayOnTerminal } from "../context.ts";
 import { integer, message, option, optional, toggle } from "../shared/values/options.ts";

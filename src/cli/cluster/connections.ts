@@ -3,11 +3,11 @@
 import { listConnections } from "../../admin/access/connections.ts";
 import type { OutputOf } from "../../admin/operation.ts";
 import { shortMetricName } from "../../core/client_metric_names.ts";
+import { CommandError } from "../../core/command_error.ts";
 import { defineCommand } from "../command.ts";
 import { type CliContext, sayLine, warn } from "../context.ts";
-import { CommandError } from "../exit.ts";
 import { formatAddress } from "../../platform/network/address.ts";
-import { readCluster } from "../shared/connection/connect.ts";
+import { readCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { printResult, sizeCell } from "../shared/terminal/output.ts";
 import { integer, message, option, optional, string } from "../shared/values/options.ts";

@@ -4,7 +4,7 @@ import { describeLogDirs, type DirectoryMove, type LogDir } from "../../admin/cl
 import { UsageError } from "../../core/errors.ts";
 import { sum } from "../../core/collections/lists.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { ExitCode, warn } from "../context.ts";
 import { message, multiple, option, valueOf } from "../shared/values/options.ts";

@@ -4,7 +4,7 @@
  */
 
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { ExitCode, sayOnTerminal } from "../context.ts";
 import { message, toggle } from "../shared/values/options.ts";

@@ -1,7 +1,7 @@
 /** `sluice cluster log-level`: shows or sets the level of the brokers' root logger (KIP-412). */
 
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { argument, choice, integer, message, option, optional, string } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";

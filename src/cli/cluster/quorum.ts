@@ -3,7 +3,7 @@
 import { addVoter, describeQuorum, type Quorum, removeVoter } from "../../admin/cluster/quorum.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
-import { readCluster } from "../shared/connection/connect.ts";
+import { readCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { type CliContext, print } from "../context.ts";
 import { address, argument, choice, integer, message, option, optional } from "../shared/values/options.ts";

@@ -3,11 +3,12 @@
  * all running reassignments. That form and --cancel then remove all replication throttles, if no reassignment is left.
  */
 
+import type { ConnectionOptions } from "../../access/options.ts";
 import { savedText } from "../../core/text/text_file.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { withCluster } from "../shared/connection/connect.ts";
-import { type ConnectionOptions, resultFlags } from "../shared/connection/flags.ts";
+import { withCluster } from "../../access/connect.ts";
+import { resultFlags } from "../shared/connection/flags.ts";
 import { type CliContext, ExitCode, sayOnTerminal, warn } from "../context.ts";
 import { message, multiple, option, optional, string, toggle } from "../shared/values/options.ts";
 import { moveReplicas } from "./disk_moves.ts";

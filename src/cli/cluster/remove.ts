@@ -2,7 +2,7 @@
 
 import { readmitNode } from "../../admin/cluster/remove.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { connectionFlags } from "../shared/connection/flags.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { outputFlags } from "../shared/terminal/output.ts";

@@ -7,7 +7,7 @@ import { defineCommand } from "../command.ts";
 import { yesFlag } from "../confirm.ts";
 import { sayOnTerminal } from "../context.ts";
 import { confirmedPlan, dryRunFlag, runPlan } from "../shared/change.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { message, option } from "../shared/values/options.ts";
 

@@ -1,9 +1,10 @@
 /** `sluice cluster status`. */
 
+import type { ConnectionOptions } from "../../access/options.ts";
 import { type ClusterStatus, clusterStatus } from "../../admin/cluster/status.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { withCluster } from "../shared/connection/connect.ts";
-import { type ConnectionOptions, resultFlags } from "../shared/connection/flags.ts";
+import { withCluster } from "../../access/connect.ts";
+import { resultFlags } from "../shared/connection/flags.ts";
 import { type CliContext, ExitCode, steer } from "../context.ts";
 import { withInterrupts } from "../shared/terminal/interrupt.ts";
 import { duration, message, option, optional } from "../shared/values/options.ts";

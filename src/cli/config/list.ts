@@ -1,10 +1,10 @@
 /** `sluice config list` and `sluice config get`. */
 
+import { CommandError } from "../../core/command_error.ts";
 import { defineCommand } from "../command.ts";
-import { readCluster } from "../shared/connection/connect.ts";
+import { readCluster } from "../../access/connect.ts";
 import { connectionFlags, resultFlags } from "../shared/connection/flags.ts";
 import { print, warn } from "../context.ts";
-import { CommandError } from "../exit.ts";
 import { argument, message, string, toggle } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { chosenResource, resourceFlags } from "./resource.ts";

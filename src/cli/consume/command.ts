@@ -1,11 +1,12 @@
 /** The flags of `sluice consume`. */
 
+import type { ConnectionOptions } from "../../access/options.ts";
 import { parsePosition } from "../../admin/positions.ts";
 import { absolutePosition, type Position } from "../../client/consumer/positions.ts";
 import { parseDuration } from "../../config/units.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { connectionFlags, type ConnectionOptions } from "../shared/connection/flags.ts";
+import { connectionFlags } from "../shared/connection/flags.ts";
 import {
   durationWithUnit,
   integer,

@@ -15,7 +15,7 @@ import type { TopicPartition } from "../../client/leaders.ts";
 import { findOffsets, LATEST } from "../../client/offsets.ts";
 import { UsageError } from "../../core/errors.ts";
 import { isSameList } from "../../core/collections/lists.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { type CliContext, ExitCode, sayLine } from "../context.ts";
 import { shortPartitions } from "../shared/group_names.ts";
 import { type Interrupts, withInterrupts } from "../shared/terminal/interrupt.ts";

@@ -20,7 +20,7 @@ import type {
 } from "../../registry/reading/readable_records.ts";
 import type { RecordPart } from "../../schemas/wire_format.ts";
 import { type CliContext, complain, ExitCode, sayLine } from "../context.ts";
-import { openSchemasLazily } from "../shared/schemas/later_sources.ts";
+import { openSchemasLazily } from "../../access/schemas/later_sources.ts";
 import { readableRecordsOf } from "../shared/schemas/readable.ts";
 import type { ConsumeOptions } from "./command.ts";
 import type { LatestSelection } from "./latest_offsets.ts";

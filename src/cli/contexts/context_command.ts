@@ -1,12 +1,12 @@
 /** `sluice context list | set | use | remove`: manages saved, named cluster connections. */
 
+import type { AccessOptions } from "../../access/options.ts";
 import { ClientConfig } from "../../config/client_config.ts";
 import { formatProperties, parseProperties } from "../../config/sources/properties_file.ts";
 import { UsageError } from "../../core/errors.ts";
 import { formatAddress } from "../../platform/network/address.ts";
-import type { AccessOptions } from "../shared/connection/access_flags.ts";
 import { defineCommand } from "../command.ts";
-import { withClientConfig } from "../shared/connection/connect.ts";
+import { withClientConfig } from "../../access/connect.ts";
 import { connectionFlags } from "../shared/connection/flags.ts";
 import {
   contextFile,
@@ -15,13 +15,13 @@ import {
   mustExist,
   savedContext,
   useContext,
-} from "../shared/connection/context_files.ts";
+} from "../../access/context_files.ts";
 import type { CliContext } from "../context.ts";
-import { readTextFile } from "../shared/terminal/files.ts";
-import { forgetBrokers } from "../shared/connection/met_brokers.ts";
+import { readTextFile } from "../../access/files.ts";
+import { forgetBrokers } from "../../access/met_brokers.ts";
 import { argument, message, string } from "../shared/values/options.ts";
 import { outputFlags, printResult } from "../shared/terminal/output.ts";
-import { commandWords, hasPassword, readPassword } from "../shared/connection/password.ts";
+import { commandWords, hasPassword, readPassword } from "../../access/password.ts";
 
 const name = argument(string({ metavar: "CONTEXT" }));
 
@@ -53,7 +53,7 @@ export const listCommand = defineCommand({
  * absolute, so that they work from any directory.
  */
 async function settingsToSave(options: AccessOptions, context: CliContext): Promise<Map<string, string>> {
-  const { clientSettings } = await import("../shared/connection/access.ts");
+  const { clientSettings } = await import("../../access/access.ts");
   const settings = clientSettings(options, context);
   // Validates the settings: the constructor throws for invalid values.
   new ClientConfig(settings);
@@ -70,7 +70,7 @@ async function settingsToSave(options: AccessOptions, context: CliContext): Prom
     throw new UsageError("--password-file and sasl.password.command cannot be used together");
   }
   if (user === undefined) return settings;
-  const { jaasOfUser, placeOfPassword } = await import("../shared/connection/login.ts");
+  const { jaasOfUser, placeOfPassword } = await import("../../access/login.ts");
   const place = placeOfPassword(user, options);
   if (!hasPassword(place, context)) return settings;
   return settings.set("sasl.jaas.config", jaasOfUser(user, await readPassword(place, context)));

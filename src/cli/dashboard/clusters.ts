@@ -5,6 +5,7 @@
  */
 
 import { isSecretConfig } from "../../config/client_config.ts";
+import { CommandError } from "../../core/command_error.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { AccessFor } from "../../http/remote/logins.ts";
 import type { RemoteCluster } from "../../http/remote/server.ts";
@@ -12,16 +13,15 @@ import type { RemoteAccess } from "../../http/remote/site.ts";
 import { Problem } from "../../admin/problem.ts";
 import { RegistryError } from "../../registry/errors.ts";
 import { formatAddress } from "../../platform/network/address.ts";
-import { clientSettings } from "../shared/connection/access.ts";
-import { clientOf, setsBrokers, withClientConfig } from "../shared/connection/connect.ts";
+import { clientSettings } from "../../access/access.ts";
+import { clientOf, setsBrokers, withClientConfig } from "../../access/connect.ts";
 import { type CliContext, ExitCode, sayLine } from "../context.ts";
-import { contextFile, contextNames } from "../shared/connection/context_files.ts";
-import { CommandError } from "../exit.ts";
-import { jaasOfUser } from "../shared/connection/login.ts";
-import { MissingPassword } from "../shared/connection/password.ts";
-import { openSchemasLazily } from "../shared/schemas/later_sources.ts";
-import { HiddenRegistry, openRegistry, type RegistryOptions } from "../shared/schemas/registry.ts";
-import { type RegistryClient, RegistryRefusal } from "../shared/schemas/registry_client.ts";
+import { contextFile, contextNames } from "../../access/context_files.ts";
+import { jaasOfUser } from "../../access/login.ts";
+import { MissingPassword } from "../../access/password.ts";
+import { openSchemasLazily } from "../../access/schemas/later_sources.ts";
+import { HiddenRegistry, openRegistry, type RegistryOptions } from "../../access/schemas/registry.ts";
+import { type RegistryClient, RegistryRefusal } from "../../access/schemas/registry_client.ts";
 import type { DashboardOptions } from "./command.ts";
 
 /**

@@ -1,7 +1,8 @@
 /** The flags of `sluice dashboard`. */
 
+import type { ConnectionOptions } from "../../access/options.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { connectionFlags, type ConnectionOptions } from "../shared/connection/flags.ts";
+import { connectionFlags } from "../shared/connection/flags.ts";
 import {
   address,
   message,

@@ -12,7 +12,7 @@ import { ClientConfig } from "../../config/client_config.ts";
 import { sslConfigsOf } from "../../security/client_security.ts";
 import { ReloadingTls } from "../../security/reloading_tls.ts";
 import { type CliContext, print, sayLine } from "../context.ts";
-import { stderrLogger } from "../shared/connection/loggers.ts";
+import { stderrLogger } from "../../access/loggers.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import { clustersOf } from "./clusters.ts";
 import type { DashboardOptions } from "./command.ts";

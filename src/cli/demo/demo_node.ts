@@ -12,12 +12,13 @@ import { loadFlags } from "../shared/node/settings.ts";
 import { type CliContext, ExitCode } from "../context.ts";
 import { SupervisedProcess } from "../../node/cores/supervised_process.ts";
 import { linesOf } from "../../platform/lines.ts";
-import { type DemoNodeSettings, SETTINGS_VARIABLE } from "./node_settings.ts";
+import {
+  type DemoNodeSettings,
+  SETTINGS_VARIABLE,
+  type SupervisorCommand,
+} from "../../local_cluster/node_settings.ts";
 import { checkIsSample } from "./sample_application.ts";
 import { SeverableNetwork } from "./severable_network.ts";
-
-/** The commands that the parent process sends to a demo node. */
-export type SupervisorCommand = "isolate" | "heal";
 
 /** How long a node may take to stop after its parent process has exited, in milliseconds. */
 const STOP_TIMEOUT_MS = 5_000;

@@ -3,12 +3,12 @@
  */
 
 import type { Cluster } from "../../client/cluster.ts";
+import { CommandError } from "../../core/command_error.ts";
 import { formatAddress } from "../../platform/network/address.ts";
 import type { Http } from "../../platform/http.ts";
 import type { Address } from "../../platform/network/network.ts";
 import { type Application, deployment } from "../../stream/deploy/applications.ts";
 import { createApplicationTopics, storeApplications } from "../../stream/deploy/topic.ts";
-import { CommandError } from "../exit.ts";
 
 /** The name of the application, and of the topic that it writes. */
 export const REVENUE = "revenue";

@@ -13,7 +13,7 @@ import { silentLogger } from "../../core/logger.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Address } from "../../platform/network/network.ts";
 import type { Platform } from "../../platform/platform.ts";
-import { connectToNodes } from "./connect.ts";
+import { connectToNodes } from "../../local_cluster/connect.ts";
 import { deploySampleApplication, REVENUE } from "./sample_application.ts";
 import { sampleRecord, type SampleTopic, sampleTopics } from "./sample_records.ts";
 import { createTopic } from "../../admin/topics/change.ts";

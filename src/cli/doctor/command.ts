@@ -1,7 +1,8 @@
 /** `sluice doctor`. */
 
+import type { ConnectionOptions } from "../../access/options.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { type ConnectionOptions, resultFlags } from "../shared/connection/flags.ts";
+import { resultFlags } from "../shared/connection/flags.ts";
 import { message, option, optional, string } from "../shared/values/options.ts";
 
 const flags = {

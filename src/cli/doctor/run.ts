@@ -5,7 +5,7 @@
 
 import { VERSION } from "../../core/version.ts";
 import { visible } from "../../core/text/visible.ts";
-import { readCluster } from "../shared/connection/connect.ts";
+import { readCluster } from "../../access/connect.ts";
 import { type CliContext, ExitCode, print, sayLine } from "../context.ts";
 import { printJson } from "../shared/terminal/output.ts";
 import { styleFor } from "../shared/terminal/style.ts";

@@ -4,7 +4,7 @@ import { deleteGroup, deleteGroupOffsets } from "../../admin/groups/change.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { message, multiple, option, toggle } from "../shared/values/options.ts";
 import { chosenTopic, groupNames } from "../shared/group_names.ts";

@@ -7,7 +7,7 @@ import { BrokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { visible } from "../../core/text/visible.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { type CliContext, complain, print, sayLine, warn } from "../context.ts";
 import { mayMissTopics } from "../../admin/access/hidden_topics.ts";

@@ -4,7 +4,7 @@ import { totalLag } from "../../core/lag.ts";
 import { defineCommand } from "../command.ts";
 import { complain, sayLine } from "../context.ts";
 import { warnOfIncompleteLag, withHiddenLag } from "./describe.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { choice, message, multiple, option } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";

@@ -4,7 +4,7 @@ import { removeGroupMembers } from "../../admin/groups/remove_members.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { argument, message, multiple, string, toggle } from "../shared/values/options.ts";
 

@@ -1,9 +1,10 @@
 /** `sluice group export`, `import` and `clone`: the commands that copy the committed offsets of groups. */
 
 import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
+import { CommandError } from "../../core/command_error.ts";
 import { longOf, printExact } from "../../core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { connectionFlags, resultFlags } from "../shared/connection/flags.ts";
 import { ExitCode, print, sayLine, sayOnTerminal, warn } from "../context.ts";
 import { fileFlag, readImport } from "../shared/terminal/input.ts";
@@ -12,7 +13,6 @@ import { groupNames } from "../shared/group_names.ts";
 import { dryRunFlag, runChange } from "../shared/change.ts";
 import { cloneGroup, exportOffsets, importOffsets } from "../../admin/groups/transfer.ts";
 import { type OutputOf } from "../../admin/operation.ts";
-import { CommandError } from "../exit.ts";
 
 export const exportCommand = defineCommand({
   options: { names: groupNames },

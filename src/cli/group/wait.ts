@@ -3,7 +3,7 @@
 import { MAX_WAIT_MS, waitForGroup } from "../../admin/test_controls/wait_for_group.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
-import { readCluster } from "../shared/connection/connect.ts";
+import { readCluster } from "../../access/connect.ts";
 import { connectionFlagsWithTimeout } from "../shared/connection/flags.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import {

@@ -8,7 +8,7 @@ import { defineCommand } from "../command.ts";
 import { yesFlag } from "../confirm.ts";
 import { type CliContext, sayLine, sayOnTerminal, warn } from "../context.ts";
 import { confirmedPlan, dryRunFlag, runPlan, sayWarnings } from "../shared/change.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { printJson } from "../shared/terminal/output.ts";
 import { anyTopicNames } from "../shared/topic_names.ts";

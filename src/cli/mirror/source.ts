@@ -6,10 +6,10 @@ import { jaasOf, protocolOf, sslConfigsOf } from "../../security/client_security
 import { tlsStores } from "../../security/ssl_configs.ts";
 import type { ValuesOf } from "../command.ts";
 import { type CliContext, sayLine } from "../context.ts";
-import { clientSettings } from "../shared/connection/access.ts";
-import { contextFile, contextNames } from "../shared/connection/context_files.ts";
-import { jaasOfUser } from "../shared/connection/login.ts";
-import { passwordFromCommand, readPassword } from "../shared/connection/password.ts";
+import { clientSettings } from "../../access/access.ts";
+import { contextFile, contextNames } from "../../access/context_files.ts";
+import { jaasOfUser } from "../../access/login.ts";
+import { passwordFromCommand, readPassword } from "../../access/password.ts";
 import { parseUrl } from "../../admin/schemas/registry_url.ts";
 import { message, multiple, option, optional, pair, string, valueOf } from "../shared/values/options.ts";
 

@@ -9,7 +9,7 @@ import { keyOf } from "../../client/group/topic_partitions.ts";
 import { counted, firstOf } from "../../core/text/amounts.ts";
 import { defineCommand } from "../command.ts";
 import { complain, sayLine, sayOnTerminal, warn } from "../context.ts";
-import { readCluster, withCluster } from "../shared/connection/connect.ts";
+import { readCluster, withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { printJson, printResult } from "../shared/terminal/output.ts";
 import { showProgress } from "../shared/terminal/progress.ts";

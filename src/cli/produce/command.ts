@@ -1,9 +1,10 @@
 /** The flags of `sluice produce`. */
 
+import type { ConnectionOptions } from "../../access/options.ts";
 import { PARTITIONER_CHOICES } from "../../client/partitioner.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { connectionFlags, type ConnectionOptions } from "../shared/connection/flags.ts";
+import { connectionFlags } from "../shared/connection/flags.ts";
 import { fileFlag } from "../shared/terminal/input.ts";
 import { parseEscapes } from "../shared/values/escapes.ts";
 import {

@@ -7,6 +7,7 @@ import { encodeDrafts, type Encoding, SchemaMismatch } from "../../admin/records
 import type { InputRecord } from "../../admin/records/originals.ts";
 import { InvalidValue } from "../../admin/schema.ts";
 import { remoteSchema, type SchemaChoice } from "../../admin/records/schema_choice.ts";
+import { CommandError } from "../../core/command_error.ts";
 import { RegistryError } from "../../registry/errors.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
@@ -17,9 +18,8 @@ import type { CellTypes } from "../../schemas/cell_types.ts";
 import { SchemaError } from "../../schemas/schema.ts";
 import type { RecordPart, SchemaName } from "../../schemas/wire_format.ts";
 import { type CliContext, sayLine } from "../context.ts";
-import { CommandError } from "../exit.ts";
 import { schemaOfFile } from "../shared/schemas/file_schema.ts";
-import { openSchemasLazily } from "../shared/schemas/later_sources.ts";
+import { openSchemasLazily } from "../../access/schemas/later_sources.ts";
 import type { ProduceOptions } from "./command.ts";
 import type { Draft } from "../../admin/records/input/json_part.ts";
 import { fieldError, OPTION_NAMES } from "../shared/records/json_record.ts";
@@ -168,7 +168,7 @@ export class RecordWriter {
       await checkWriter(writer, PARTY);
       return writer;
     } catch (error) {
-      if (error instanceof (await import("../shared/schemas/registry.ts")).NoRegistry) return null;
+      if (error instanceof (await import("../../access/schemas/registry.ts")).NoRegistry) return null;
       return new Error(`cannot read the subject "${subject}": ${messageOf(error)}`);
     }
   }

@@ -2,7 +2,7 @@
 
 import { listQuotas } from "../../admin/access/quotas.ts";
 import { defineCommand } from "../command.ts";
-import { readCluster } from "../shared/connection/connect.ts";
+import { readCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { message } from "../shared/values/options.ts";
 import { printJson, printResult } from "../shared/terminal/output.ts";

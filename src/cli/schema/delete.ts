@@ -6,7 +6,7 @@ import { defineCommand } from "../command.ts";
 import { sayOnTerminal } from "../context.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { message, toggle } from "../shared/values/options.ts";
-import { openRegistry } from "../shared/schemas/registry.ts";
+import { openRegistry } from "../../access/schemas/registry.ts";
 import { registryFlags } from "../shared/schemas/registry_url.ts";
 import { subject, versionFlag } from "../shared/schemas/schemas.ts";
 import { outputFlags } from "../shared/terminal/output.ts";

@@ -4,7 +4,7 @@ import { schemasOf } from "../../admin/schemas/versions.ts";
 import { defineCommand } from "../command.ts";
 import { argument, message, optional, string, toggle } from "../shared/values/options.ts";
 import { outputFlags, printResult } from "../shared/terminal/output.ts";
-import { openRegistry } from "../shared/schemas/registry.ts";
+import { openRegistry } from "../../access/schemas/registry.ts";
 import { registryFlags } from "../shared/schemas/registry_url.ts";
 
 export const listCommand = defineCommand({

@@ -2,12 +2,12 @@
 
 import { planRegistration } from "../../admin/schemas/change.ts";
 import { incompatibilitiesOf } from "../../admin/schemas/registry_api.ts";
+import { CommandError } from "../../core/command_error.ts";
 import { defineCommand } from "../command.ts";
 import { print, sayOnTerminal } from "../context.ts";
-import { CommandError } from "../exit.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { message, toggle } from "../shared/values/options.ts";
-import { openRegistry } from "../shared/schemas/registry.ts";
+import { openRegistry } from "../../access/schemas/registry.ts";
 import { registryFlags } from "../shared/schemas/registry_url.ts";
 import { bodyOf, schemaFlags, subjectToRead } from "../shared/schemas/schemas.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";

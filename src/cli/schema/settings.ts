@@ -14,7 +14,7 @@ import { type CliContext, ExitCode, print, sayOnTerminal } from "../context.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { argument, choice, message, option, optional, string, toggle } from "../shared/values/options.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
-import { openRegistry, type RegistryOptions } from "../shared/schemas/registry.ts";
+import { openRegistry, type RegistryOptions } from "../../access/schemas/registry.ts";
 import { registryFlags } from "../shared/schemas/registry_url.ts";
 import { subjectToRead } from "../shared/schemas/schemas.ts";
 

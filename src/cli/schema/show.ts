@@ -7,7 +7,7 @@ import { defineCommand } from "../command.ts";
 import { print } from "../context.ts";
 import { argument, integer, message, option, optional, string } from "../shared/values/options.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
-import { openRegistry } from "../shared/schemas/registry.ts";
+import { openRegistry } from "../../access/schemas/registry.ts";
 import { registryFlags } from "../shared/schemas/registry_url.ts";
 import { subjectToRead, versionFlag } from "../shared/schemas/schemas.ts";
 

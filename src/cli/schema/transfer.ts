@@ -9,7 +9,7 @@ import { print, sayLine, sayOnTerminal, warn } from "../context.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { fileFlag, readImport } from "../shared/terminal/input.ts";
 import { argument, message, optional, string } from "../shared/values/options.ts";
-import { openRegistry } from "../shared/schemas/registry.ts";
+import { openRegistry } from "../../access/schemas/registry.ts";
 import { registryFlags } from "../shared/schemas/registry_url.ts";
 import { outputFlags } from "../shared/terminal/output.ts";
 

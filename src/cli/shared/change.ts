@@ -4,6 +4,7 @@
  * marked independent. A caveat is a reason why a real run may fail although its preview has passed.
  */
 
+import type { ConnectionOptions } from "../../access/options.ts";
 import { type Change, changeText, RISK_TEXTS } from "../../admin/change.ts";
 import type { ChangeOperation, GivenInput } from "../../admin/operation.ts";
 import {
@@ -18,13 +19,12 @@ import {
 } from "../../admin/plan.ts";
 import type { Shape } from "../../admin/schema.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import { CommandError } from "../../core/command_error.ts";
 import { messageOf } from "../../core/errors.ts";
 import { firstOf } from "../../core/text/amounts.ts";
 import { confirm } from "../confirm.ts";
 import { type CliContext, complain, ExitCode, sayLine, sayOnTerminal, warn } from "../context.ts";
-import { CommandError } from "../exit.ts";
-import { withCluster } from "./connection/connect.ts";
-import type { ConnectionOptions } from "./connection/flags.ts";
+import { withCluster } from "../../access/connect.ts";
 import { listenForInterrupts } from "./terminal/interrupt.ts";
 import { printResult } from "./terminal/output.ts";
 import { message, toggle } from "./values/options.ts";

@@ -1,5 +1,6 @@
 /** Loads a user's file that declares streams, in the same way for `run`, `test` and `deploy`. */
 
+import { CommandError } from "../../core/command_error.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { savedText } from "../../core/text/text_file.ts";
 import { bundleUserCode } from "../../platform/adapters/user_code/user_bundle.ts";
@@ -7,7 +8,6 @@ import { compileUserCode, userCalls } from "../../platform/adapters/user_code/us
 import * as library from "../../stream/index.ts";
 import { type Application, declared } from "../../stream/graph/application.ts";
 import type { CliContext } from "../context.ts";
-import { CommandError } from "../exit.ts";
 
 const LIBRARY = "sluice/stream";
 

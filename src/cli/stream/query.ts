@@ -2,11 +2,11 @@
 
 import { millisecondsOf, parseTime } from "../../admin/positions.ts";
 import { jsonOfRow, MAX_QUERY_ROWS, QueryError, queryStore } from "../../client/stream_queries.ts";
+import { CommandError } from "../../core/command_error.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { ExitCode, print, sayLine } from "../context.ts";
-import { CommandError } from "../exit.ts";
 import {
   argument,
   duration,

@@ -4,18 +4,18 @@
  */
 
 import { dirname, parse } from "node:path";
+import { CommandError } from "../../core/command_error.ts";
 import { messageOf } from "../../core/errors.ts";
 import { DatabaseError } from "../../platform/database.ts";
 import { withLocalRoutes } from "../../platform/network/local_routes.ts";
 import { RecordFailure, StuckError } from "../../stream/runtime/output/failures.ts";
 import { topologyOf } from "../../stream/graph/subtopologies.ts";
 import { endsTask } from "../../stream/task/task_error.ts";
-import { clientSettings } from "../shared/connection/access.ts";
+import { clientSettings } from "../../access/access.ts";
 import { type CliContext, complain, ExitCode, sayLine } from "../context.ts";
-import { CommandError } from "../exit.ts";
-import { warningLogger } from "../shared/connection/loggers.ts";
+import { warningLogger } from "../../access/loggers.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
-import { checkedApplicationId, withInstance, withStreamConfig } from "./instance.ts";
+import { checkedApplicationId, withInstance, withStreamConfig } from "../../stream/launch/instance.ts";
 import { SupervisedApplication } from "../shared/applications/supervised_application.ts";
 import { callsIn, loadApplication, placed } from "./load_application.ts";
 import type { StreamRunOptions } from "./run_command.ts";

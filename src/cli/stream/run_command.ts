@@ -1,7 +1,8 @@
 /** The flags of `sluice stream run`. */
 
+import type { ConnectionOptions } from "../../access/options.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { connectionFlags, type ConnectionOptions } from "../shared/connection/flags.ts";
+import { connectionFlags } from "../shared/connection/flags.ts";
 import {
   argument,
   choice,
@@ -59,8 +60,6 @@ export const applicationFlags = {
   })),
   registry: registryFlag,
 };
-
-export type ApplicationOptions = ValuesOf<typeof applicationFlags>;
 
 const flags = {
   file: argument(string({ metavar: "FILE" })),

@@ -3,6 +3,7 @@
  * output records. A failing record is reported, and the test continues. --order only analyzes the topology.
  */
 
+import type { ConnectionOptions } from "../../access/options.ts";
 import { ByteWriter } from "../../core/bytes/bytes.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { savedText } from "../../core/text/text_file.ts";
@@ -19,7 +20,7 @@ import {
   type Topology,
 } from "../../stream/graph/topology.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { connectionFlags, type ConnectionOptions } from "../shared/connection/flags.ts";
+import { connectionFlags } from "../shared/connection/flags.ts";
 import { recordPrinter } from "../shared/records/format.ts";
 import { template } from "../shared/records/format_values.ts";
 import { type CliContext, complain, ExitCode, print, sayLine, warn } from "../context.ts";

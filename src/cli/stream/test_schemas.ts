@@ -16,12 +16,12 @@ import { givenSchemas } from "../../stream/serdes/given_schemas.ts";
 import type { SchemaRegistry } from "../../stream/serdes/schemas.ts";
 import type { AnySerde, SchemaText } from "../../stream/serdes/serde.ts";
 import type { CliContext } from "../context.ts";
-import { clientOf, withClientConfig } from "../shared/connection/connect.ts";
+import { clientOf, withClientConfig } from "../../access/connect.ts";
 import { JsonPart } from "../../admin/records/input/json_part.ts";
 import { jsonRecord } from "../shared/records/json_record.ts";
-import { hasNamedRegistry, type RegistryOptions } from "../shared/schemas/registry.ts";
+import { hasNamedRegistry, type RegistryOptions } from "../../access/schemas/registry.ts";
 import { bodyOf } from "../shared/schemas/schemas.ts";
-import { registryOf } from "./schemas.ts";
+import { registryOf } from "../../stream/launch/schemas.ts";
 
 type Options = RegistryOptions & { readonly schemas: readonly (readonly [subject: string, file: string])[] };
 

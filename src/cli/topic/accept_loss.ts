@@ -1,7 +1,7 @@
 /** `sluice topic accept-loss`. */
 
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { argument, integer, message, multiple, option, string } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";

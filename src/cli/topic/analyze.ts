@@ -8,7 +8,7 @@ import { sum } from "../../core/collections/lists.ts";
 import type { BatchView } from "../../records/batch.ts";
 import { RecordCursor } from "../../records/record.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { duration, message, option, withDefault } from "../shared/values/options.ts";
 import { printResult, sizeCell } from "../shared/terminal/output.ts";

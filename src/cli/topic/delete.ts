@@ -4,7 +4,7 @@ import { deleteTopics } from "../../admin/topics/delete.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
 import { yesFlag } from "../confirm.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { sayLine } from "../context.ts";
 import { message, toggle } from "../shared/values/options.ts";

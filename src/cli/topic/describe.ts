@@ -1,11 +1,12 @@
 /** `sluice topic describe`. */
 
+import type { ConnectionOptions } from "../../access/options.ts";
 import { describeTopicConfigs } from "../../admin/configs/operations.ts";
 import type { OutputOf } from "../../admin/operation.ts";
 import { describeTopic } from "../../admin/topics/describe.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { withCluster } from "../shared/connection/connect.ts";
-import { type ConnectionOptions, resultFlags } from "../shared/connection/flags.ts";
+import { withCluster } from "../../access/connect.ts";
+import { resultFlags } from "../shared/connection/flags.ts";
 import { type CliContext, print, sayLine, warn } from "../context.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { printJson, printTable, sizeCell, tableOf } from "../shared/terminal/output.ts";

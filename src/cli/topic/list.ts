@@ -2,7 +2,7 @@
 
 import { listTopics } from "../../admin/topics/describe.ts";
 import { defineCommand } from "../command.ts";
-import { readCluster } from "../shared/connection/connect.ts";
+import { readCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";

@@ -6,7 +6,7 @@ import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { complain, sayOnTerminal, warn } from "../context.ts";
 import { argument, message, multiple, string, toggle } from "../shared/values/options.ts";

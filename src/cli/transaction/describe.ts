@@ -5,7 +5,7 @@ import { OperationError } from "../../admin/errors.ts";
 import { describeTransaction, isOpen } from "../../admin/transactions.ts";
 import { addTo } from "../../core/collections/lists.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { complain } from "../context.ts";
 import { shortPartitions } from "../shared/group_names.ts";

@@ -5,7 +5,7 @@ import type { Cluster } from "../../client/cluster.ts";
 import { UsageError } from "../../core/errors.ts";
 import { storedTransactionStates } from "../../protocol/records/transaction_states.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { type CliContext, warn } from "../context.ts";
 import { choice, duration, message, multiple, option, optional, toggle } from "../shared/values/options.ts";

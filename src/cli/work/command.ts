@@ -1,8 +1,9 @@
 /** The flags of `sluice work`. */
 
+import type { ConnectionOptions } from "../../access/options.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { connectionFlagsWithTimeout, type ConnectionOptions } from "../shared/connection/flags.ts";
+import { connectionFlagsWithTimeout } from "../shared/connection/flags.ts";
 import {
   argument,
   integer,

@@ -6,6 +6,7 @@
 
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { Delivery, Outcome } from "../../client/share/deliveries.ts";
+import { CommandError } from "../../core/command_error.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { sum } from "../../core/collections/lists.ts";
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
@@ -14,7 +15,6 @@ import { type RunningCommand, startCommand } from "../../platform/adapters/comma
 import { BrokenPipeError } from "../../platform/process.ts";
 import { within } from "../../platform/time/within.ts";
 import { type CliContext, warn } from "../context.ts";
-import { CommandError } from "../exit.ts";
 import type { WorkOptions } from "./command.ts";
 import { ACCEPTED, failure, fieldsOf, type Jobs, OPTIONAL_FIELD } from "./jobs.ts";
 

@@ -8,7 +8,7 @@ import { keyOf } from "../../client/group/topic_partitions.ts";
 import { ShareWorker } from "../../client/share/worker.ts";
 import { withCommas } from "../../core/text/amounts.ts";
 import { UsageError } from "../../core/errors.ts";
-import { withCluster } from "../shared/connection/connect.ts";
+import { withCluster } from "../../access/connect.ts";
 import { type CliContext, sayLine, sayOnTerminal, warn } from "../context.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import type { WorkOptions } from "./command.ts";

@@ -8,6 +8,7 @@ import type { Delivery, Outcome } from "../../client/share/deliveries.ts";
 import { type Deferral, MAX_PAUSE_MS } from "../../client/share/job_slots.ts";
 import { toBase64 } from "../../core/bytes/base64.ts";
 import { concatenate } from "../../core/bytes/byte_writer.ts";
+import { CommandError } from "../../core/command_error.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { encodeUtf8, textOf } from "../../core/bytes/utf8.ts";
 import { inWords } from "../../core/text/durations.ts";
@@ -17,7 +18,6 @@ import { NotSentError } from "../../platform/http.ts";
 import { checkEnd } from "../../platform/http_body.ts";
 import { Retries } from "../../platform/time/retries.ts";
 import { type CliContext, sayLine } from "../context.ts";
-import { CommandError } from "../exit.ts";
 import type { WorkOptions } from "./command.ts";
 import { ACCEPTED, failure, fieldsOf, type Jobs } from "./jobs.ts";
 

@@ -5,9 +5,9 @@
  * connection.
  */
 
+import type { Caller } from "../../access/caller.ts";
+import type { RegistryOptions } from "../../access/schemas/registry.ts";
 import type { ConnectOptions } from "./index.d.cts";
-import type { ConnectionOptions } from "../../cli/shared/connection/flags.ts";
-import type { CliContext } from "../../cli/context.ts";
 import type { ClusterOptions } from "../../client/cluster.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
@@ -69,8 +69,7 @@ const TLS_CONFIGS = {
 
 export interface ClientAccess {
   readonly cluster: ClusterOptions;
-  /** The connection options in the form of CLI flags, which the schema lookup code expects. */
-  readonly flags: ConnectionOptions & { readonly registry: string | undefined };
+  readonly settings: RegistryOptions;
 }
 
 /**
@@ -90,37 +89,31 @@ export async function clientAccess(
     registry,
     sasl,
   } = options;
-  const flags = {
+  const settings = {
     bootstrap: parseAddresses(String(brokers)),
     timeout: timeoutMsOf(timeout, "connect: timeout"),
     set: await configsOf(options),
     registry: registry && (await import("../../admin/schemas/registry_url.ts")).parseUrl(registry),
-    context: undefined,
-    clientConfig: undefined,
-    ca: undefined,
-    cert: undefined,
-    user: undefined,
-    passwordFile: undefined,
   };
   const platform = await currentPlatform();
   const logger = warningLogger(options, platform.clock);
-  const { network, login } = flags.set.length === 0
+  const { network, login } = settings.set.length === 0
     ? { network: platform.network, login: null }
-    : await (await import("../../cli/shared/connection/access.ts"))
-      .accessOf(flags, await commandContext(), (text) => logger.warn(text));
+    : await (await import("../../access/access.ts"))
+      .accessOf(settings, await currentCaller(), (text) => logger.warn(text));
   const cluster = {
     ...platform,
     network,
-    login: hasToken(sasl) ? await tokenLogin(sasl, platform, flags.timeout) : login,
+    login: hasToken(sasl) ? await tokenLogin(sasl, platform, settings.timeout) : login,
     logger,
-    bootstrap: flags.bootstrap,
+    bootstrap: settings.bootstrap,
     clientId,
     softwareVersion: VERSION,
     requestTimeoutMs: timeoutMsOf(requestTimeout, "connect: requestTimeout"),
-    connectTimeoutMs: flags.timeout,
+    connectTimeoutMs: settings.timeout,
   };
   // An empty `clientConfig` prevents the use of the file named in SLUICE_CLIENT_CONFIG.
-  return { cluster, flags: { ...flags, clientConfig: "" } };
+  return { cluster, settings: { ...settings, clientConfig: "" } };
 }
 
 type TokenOptions = Extract<ConnectOptions["sasl"], { token(): unknown }>;
@@ -147,13 +140,10 @@ async function tokenLogin(sasl: TokenOptions, platform: Platform, timeoutMs: num
   return bearerLogin(retrieve, platform, { extensions: new Map(Object.entries(sasl.extensions ?? {})) });
 }
 
-/**
- * Builds the context that the CLI code expects. The client starts no helper process, because a bundled application has
- * no `sluice` command beside it.
- */
-export async function commandContext(): Promise<CliContext> {
+/** The client starts no helper process, because a bundled application has no `sluice` command beside it. */
+export async function currentCaller(): Promise<Caller> {
   const { startHelper: _, ...platform } = await currentPlatform();
-  return { platform, process: await currentProcess(), command: "connect" };
+  return { platform, process: await currentProcess() };
 }
 
 async function configsOf({ tls = false, sasl, configs = {} }: ConnectOptions): Promise<[string, string][]> {
@@ -178,7 +168,7 @@ async function configsOf({ tls = false, sasl, configs = {} }: ConnectOptions): P
     for (const name of ["username", "password"] as const) {
       checkValue(`connect: sasl: ${name}`, sasl[name], TEXT);
     }
-    const { jaasOfUser } = await import("../../cli/shared/connection/login.ts");
+    const { jaasOfUser } = await import("../../access/login.ts");
     own.set("sasl.jaas.config", jaasOfUser(sasl.username, sasl.password));
     if (sasl.mechanism !== undefined) own.set("sasl.mechanism", sasl.mechanism);
   }

@@ -22,7 +22,7 @@ import {
 } from "../../stream/serdes/serde.ts";
 import { textOfBytes } from "../../stream/serdes/small_bytes.ts";
 import { exactValueOf } from "../../stream/serdes/values.ts";
-import { type ClientAccess, commandContext } from "./access.ts";
+import { type ClientAccess, currentCaller } from "./access.ts";
 import { UnreadableError } from "./calls.ts";
 import { headersWithSource } from "./source.ts";
 
@@ -74,10 +74,10 @@ export class ClientFormats {
   #closeRegistry = () => {};
   readonly #forgetRegistry: () => void;
 
-  constructor({ cluster, flags }: ClientAccess) {
+  constructor({ cluster, settings }: ClientAccess) {
     const connect = async () => {
-      const { registryOf } = await import("../../cli/stream/schemas.ts");
-      const registry = registryOf(new Cluster(cluster), flags, await commandContext());
+      const { registryOf } = await import("../../stream/launch/schemas.ts");
+      const registry = registryOf(new Cluster(cluster), settings, await currentCaller());
       this.#closeRegistry = registry.close;
       return registry;
     };

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Field } from "../../../src/admin/cluster_file/field.ts";
-import { CommandError } from "../../../src/cli/exit.ts";
+import { CommandError } from "../../../src/core/command_error.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { startRestNode } from "../../harness/rest.ts";

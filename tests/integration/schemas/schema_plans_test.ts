@@ -8,7 +8,7 @@ import type { ExportedSchema } from "../../../src/admin/schemas/export.ts";
 import { planImport } from "../../../src/admin/schemas/import.ts";
 import { type RegistryApi, settingPath, unlessMissing } from "../../../src/admin/schemas/registry_api.ts";
 import { versionsOf } from "../../../src/admin/schemas/versions.ts";
-import { RegistryClient } from "../../../src/cli/shared/schemas/registry_client.ts";
+import { RegistryClient } from "../../../src/access/schemas/registry_client.ts";
 import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
 import { holds } from "../../harness/plan_properties.ts";
 import { type RestNode, startRestNode } from "../../harness/rest.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
-import { jaasOfUser } from "../../../src/cli/shared/connection/login.ts";
+import { jaasOfUser } from "../../../src/access/login.ts";
 import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { startDashboard } from "../../harness/dashboard_process.ts";

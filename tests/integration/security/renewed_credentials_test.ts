@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { accessOf } from "../../../src/cli/shared/connection/access.ts";
+import { accessOf } from "../../../src/access/access.ts";
 import { ClientConfig } from "../../../src/config/client_config.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
 import { currentProcess } from "../../../src/platform/adapters/current.ts";

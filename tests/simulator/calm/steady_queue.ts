@@ -91,7 +91,7 @@ export class SteadyQueue {
       logger: { ...silentLogger, warn },
       requestTimeoutMs: 30_000,
     };
-    const kafka = await connectWith({ cluster, flags: {} as ClientAccess["flags"] }, {});
+    const kafka = await connectWith({ cluster, settings: {} as ClientAccess["settings"] }, {});
     return { kafka, timers: boot.platform.timers };
   }
 }

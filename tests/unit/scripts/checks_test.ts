@@ -184,6 +184,20 @@ Deno.test("the lint check allows src/cli to import the platform adapters, and re
   assert.match(importProblem(imported("src/platform/platform.ts", adapters)) ?? "", /platform imports/);
 });
 
+Deno.test("the lint check rejects imports of the CLI from the libraries and from the layers below both", () => {
+  for (
+    const from of [
+      "package/client/access",
+      "stream/service",
+      "stream/launch/embedded",
+      "access/login",
+      "local_cluster/front",
+    ]
+  ) {
+    assert.match(importProblem(imported(`src/${from}.ts`, "src/cli/context.ts")) ?? "", / imports cli /);
+  }
+});
+
 Deno.test("an import cycle is reported unless one of its imports is type-only", () => {
   const chain = [imported("a", "b"), imported("b", "c"), imported("c", "a")];
   assert.deepEqual(findCycle(chain), ["a", "b", "c", "a"]);

@@ -1,6 +1,7 @@
 /** `sluice cluster recover --from URL`: makes a data directory from the remote storage of a lost cluster. */
 
 import { brokerTable, definitionIn } from "../../../config/table.ts";
+import { CommandError } from "../../../core/command_error.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { nodeId as asNodeId } from "../../../core/ids.ts";
 import { rebuildDirectory } from "../../../tier/cluster/rebuild/data_directory.ts";
@@ -11,7 +12,6 @@ import { baseOffsetOf } from "../../../tier/catalogue/object_keys.ts";
 import { hasObject } from "../../../tier/store/object_store.ts";
 import { StoreNote } from "../../../tier/store/store_note.ts";
 import { type CliContext, ExitCode, print, say } from "../../context.ts";
-import { CommandError } from "../../exit.ts";
 import { shellWord } from "../../shared/values/shell_word.ts";
 import { openStoreAt } from "../../shared/connection/store_access.ts";
 import { describeFound, describeLost } from "./rebuild_report.ts";

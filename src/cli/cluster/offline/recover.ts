@@ -3,13 +3,13 @@
  * that controller the only voter. With --from, rebuild.ts creates a data directory from tiered storage instead.
  */
 
+import { CommandError } from "../../../core/command_error.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { silentLogger } from "../../../core/logger.ts";
 import { formatAddress } from "../../../platform/network/address.ts";
 import { isMajorityLost, readRemains, type Remains, voteAlone } from "../../../data_dir/quorum_recovery.ts";
 import { defineCommand, type ValuesOf } from "../../command.ts";
 import { type CliContext, ExitCode, print } from "../../context.ts";
-import { CommandError } from "../../exit.ts";
 import {
   argument,
   integer,

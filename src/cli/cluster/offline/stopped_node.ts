@@ -1,9 +1,9 @@
 /** Keeps a node from starting while a command works on its directories. */
 
+import { CommandError } from "../../../core/command_error.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { DiskError } from "../../../platform/disk.ts";
 import type { CliContext } from "../../context.ts";
-import { CommandError } from "../../exit.ts";
 
 /** Runs `task` while holding the locks of data directories. Throws when a directory is missing or a node uses it. */
 export async function whileStopped<T>(

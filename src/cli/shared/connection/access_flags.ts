@@ -1,6 +1,5 @@
 /** The connection and login flags of all commands that connect to a cluster. */
 
-import type { ValuesOf } from "../../command.ts";
 import { message, multiple, option, optional, pair, string } from "../values/options.ts";
 
 const file = string({ metavar: "FILE" });
@@ -36,15 +35,4 @@ export const accessFlags = {
 export const accessFlagsOfTopics = {
   ...accessFlags,
   clientConfig: optional(option("--command-config", file, { description })),
-};
-
-/** The parsed flags. */
-export type AccessOptions = ValuesOf<typeof accessFlags> & {
-  /** Returns true for a config that the command handles itself. Such configs are not passed to the client. */
-  readonly isOwnConfig?: (name: string) => boolean;
-  /**
-   * True for a context that the command opens although the user has not selected it. SLUICE_PASSWORD and
-   * SLUICE_REGISTRY belong to the selected cluster, so they do not apply.
-   */
-  readonly isUnselected?: boolean;
 };

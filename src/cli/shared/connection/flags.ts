@@ -1,7 +1,6 @@
-/** The connection flags of commands. They are separate from `connect.ts`, which `sluice/client` bundles. */
+/** The connection flags of commands. */
 
 import { parseAddresses } from "../../../platform/network/address.ts";
-import type { ValuesOf } from "../../command.ts";
 import { outputFlags } from "../terminal/output.ts";
 import { duration, message, option, optional, string, valueOf } from "../values/options.ts";
 import { accessFlags, accessFlagsOfTopics } from "./access_flags.ts";
@@ -37,5 +36,3 @@ export function connectionFlagsWithTimeout(name: `--${string}`) {
 export const resultFlags = { ...connectionFlags, ...outputFlags };
 /** The connection flags for commands in which --config sets a topic config. */
 export const connectionFlagsOfTopics = { ...clusterFlags, ...accessFlagsOfTopics };
-
-export type ConnectionOptions = ValuesOf<typeof connectionFlags>;

@@ -4,8 +4,8 @@
  */
 
 import type { TopicPartition } from "../../../client/leaders.ts";
+import { CommandError } from "../../../core/command_error.ts";
 import { ExitCode, sayOnTerminal } from "../../context.ts";
-import { CommandError } from "../../exit.ts";
 import { argument, integer, message, toggle } from "../values/options.ts";
 import { moveFlags } from "./flags.ts";
 import { movePartitions, type Moving } from "./move_partitions.ts";

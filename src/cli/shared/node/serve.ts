@@ -5,11 +5,11 @@
  */
 
 import type { BrokerConfig } from "../../../config/broker_config.ts";
+import { CommandError } from "../../../core/command_error.ts";
 import { Node, type NodeOptions } from "../../../node/node.ts";
 import { DiskError } from "../../../platform/disk.ts";
 import { NetworkError } from "../../../platform/network/network.ts";
 import { type CliContext, ExitCode, print } from "../../context.ts";
-import { CommandError } from "../../exit.ts";
 import { routesTo } from "../../../node/cores/routes.ts";
 import { readyLine } from "../../../node/ready.ts";
 import type { Run } from "./run.ts";

@@ -5,9 +5,9 @@
  */
 
 import type { BrokerConfig } from "../../../config/broker_config.ts";
+import { CommandError } from "../../../core/command_error.ts";
 import type { Process } from "../../../platform/process.ts";
 import { type CliContext, print } from "../../context.ts";
-import { CommandError } from "../../exit.ts";
 import { readyLine } from "../../../node/ready.ts";
 import { Machine, type MachineRun } from "../../../node/cores/machine.ts";
 import { MemberError } from "../../../node/cores/member.ts";

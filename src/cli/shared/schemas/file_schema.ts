@@ -1,9 +1,9 @@
 /** Schemas in local files. */
 
+import { CommandError } from "../../../core/command_error.ts";
 import type { Sandbox } from "../../../registry/sandbox/sandbox.ts";
 import { SandboxedSchema } from "../../../registry/sandbox/sandboxed_schema.ts";
 import type { CliContext } from "../../context.ts";
-import { CommandError } from "../../exit.ts";
 import { bodyOf } from "./schemas.ts";
 import type { SchemaBody } from "../../../registry/schema_finder.ts";
 

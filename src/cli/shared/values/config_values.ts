@@ -5,7 +5,7 @@
 
 import { misspelling, plainValue } from "../../../config/sources/human_values.ts";
 import { definitionIn, type Table } from "../../../config/table.ts";
-import { CommandError } from "../../exit.ts";
+import { CommandError } from "../../../core/command_error.ts";
 import { parsePair } from "./options.ts";
 
 /**

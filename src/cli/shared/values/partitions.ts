@@ -3,8 +3,8 @@
 import { listTopics } from "../../../admin/topics/describe.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
+import { CommandError } from "../../../core/command_error.ts";
 import { messageOf, UsageError } from "../../../core/errors.ts";
-import { CommandError } from "../../exit.ts";
 
 /**
  * Returns the named and the matching topics, each once. A pattern is either a regular expression that begins with `^`,

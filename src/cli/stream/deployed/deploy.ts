@@ -6,17 +6,17 @@
 import { join } from "node:path";
 import { planDeployment } from "../../../admin/applications.ts";
 import type { Cluster } from "../../../client/cluster.ts";
+import { CommandError } from "../../../core/command_error.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { APPLICATIONS_TOPIC } from "../../../protocol/records/stream_applications.ts";
 import type { ApplicationFlags } from "../../../stream/deploy/applications.ts";
 import { ApplicationsReader, MAX_APPLICATION_BYTES } from "../../../stream/deploy/topic.ts";
 import { topologyOf } from "../../../stream/graph/subtopologies.ts";
 import { runPlan } from "../../shared/change.ts";
-import { withCluster } from "../../shared/connection/connect.ts";
+import { withCluster } from "../../../access/connect.ts";
 import { type CliContext, sayOnTerminal } from "../../context.ts";
-import { CommandError } from "../../exit.ts";
 import type { DeployOptions } from "./deploy_command.ts";
-import { withStreamConfig } from "../instance.ts";
+import { withStreamConfig } from "../../../stream/launch/instance.ts";
 import { applicationText, loadApplication } from "../load_application.ts";
 import { applicationIdOf } from "../run.ts";
 

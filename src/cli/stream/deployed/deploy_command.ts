@@ -1,8 +1,9 @@
 /** The flags of `sluice stream deploy`. */
 
+import type { ConnectionOptions } from "../../../access/options.ts";
 import { defineCommand, type ValuesOf } from "../../command.ts";
 import { dryRunFlag } from "../../shared/change.ts";
-import { connectionFlags, type ConnectionOptions } from "../../shared/connection/flags.ts";
+import { connectionFlags } from "../../shared/connection/flags.ts";
 import { argument, message, option, optional, string } from "../../shared/values/options.ts";
 import { applicationFlags } from "../run_command.ts";
 

@@ -60,8 +60,8 @@ export class ApplicationHost {
       network: this.#watched(usual.network),
       logger: this.#logger(),
     };
-    // Only the schema registry needs the flags.
-    return connectWith({ cluster, flags: {} as ClientAccess["flags"] }, options);
+    // Only the schema registry needs the settings.
+    return connectWith({ cluster, settings: {} as ClientAccess["settings"] }, options);
   }
 
   /** Takes processor time without waiting for anything. */

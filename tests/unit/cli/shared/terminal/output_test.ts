@@ -3,10 +3,11 @@
 import assert from "node:assert/strict";
 import { BrokerError } from "../../../../../src/client/errors.ts";
 import { type CliContext, complain, print, say } from "../../../../../src/cli/context.ts";
-import { CommandError, exitCodeOf } from "../../../../../src/cli/exit.ts";
+import { exitCodeOf } from "../../../../../src/cli/exit.ts";
 import { printJson, printTable } from "../../../../../src/cli/shared/terminal/output.ts";
 import { shellWord } from "../../../../../src/cli/shared/values/shell_word.ts";
 import { styleFor } from "../../../../../src/cli/shared/terminal/style.ts";
+import { CommandError } from "../../../../../src/core/command_error.ts";
 import { unixTest } from "../../../../harness/systems.ts";
 import { FakeProcess, platformWith } from "../../fake_process.ts";
 import { ErrorCode } from "../../../../../src/protocol/error_codes.ts";
