@@ -1,9 +1,8 @@
 /** Corrupts the files of a log, and reads what a consumer gets of it afterwards. */
 
-import assert from "node:assert/strict";
 import { batches } from "../../src/records/batch.ts";
 import { batch } from "./batches.ts";
-import { runCommand } from "./command.ts";
+import { commands } from "./command.ts";
 
 /** The paths of the segments in a log's directory, ascending. */
 export function segmentsIn(directory: string): string[] {
@@ -39,16 +38,9 @@ export function numbers(from: number, to: number): string[] {
   return Array.from({ length: to - from }, (_, index) => String(from + index));
 }
 
-/** Runs a command against a cluster. It must succeed; resolves with its output. */
-export async function sluice(bootstrap: string, words: string, input = ""): Promise<string> {
-  const { code, stdout, stderr } = await runCommand([...words.split(" "), "-b", bootstrap], { input });
-  assert.equal(code, 0, `${words}: ${stderr}`);
-  return stdout;
-}
-
 /** All values of a topic. */
 export async function consumed(bootstrap: string, topic: string): Promise<string[]> {
-  return (await sluice(bootstrap, `consume ${topic} --from start --exit`)).split("\n").slice(0, -1);
+  return (await commands(bootstrap).output(`consume ${topic} --from start --exit`)).split("\n").slice(0, -1);
 }
 
 /** A batch of ten numbers. Its time is later than that of the numbers before, which {@link SMALL_SEGMENTS} needs. */

@@ -9,8 +9,7 @@ import type { RecordJson } from "../../src/http/rest/records/record_json.ts";
 import { valueFormats } from "../../src/http/rest/records/write/json_values.ts";
 import type { Address } from "../../src/platform/network/network.ts";
 import { batch, recordsIn, type TestRecord } from "./batches.ts";
-import { bootstrapOf } from "./broker.ts";
-import { runCommand } from "./command.ts";
+import { commands } from "./command.ts";
 import { holds } from "./plan_properties.ts";
 import { createTopic, freshTopic, produceTo, topicWith, tryFetch } from "./requests.ts";
 import type { Rest } from "./rest.ts";
@@ -87,17 +86,7 @@ const exported: fc.Arbitrary<TestRecord> = fc.record({
 /** The exports of the command, the dashboard and REST all give `produce` the same bytes in the same partition. */
 export async function checkExports(address: Address, rest: Rest, runs: number): Promise<void> {
   using client = await WireClient.connect(address);
-  const sluice = async (words: string[], input = "") => {
-    const { code, stdout, stderr } = await runCommand([
-      ...words,
-      "--format",
-      "json",
-      "-b",
-      bootstrapOf(address),
-    ], { input });
-    assert.equal(code, 0, stderr);
-    return stdout;
-  };
+  const sluice = commands({ address }, { flags: ["--format", "json"] }).output;
   const newTopic = async () => {
     const name = freshTopic();
     await createTopic(client, name, { partitions: 2 });

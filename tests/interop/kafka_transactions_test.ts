@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { javaProgram } from "../../scripts/testing/java.ts";
 import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
-import { runCommand } from "../harness/command.ts";
+import { commands } from "../harness/command.ts";
 import { kafkaTools } from "../harness/kafka_tools.ts";
 import { openTransaction } from "../harness/open_transaction.ts";
 import { createTopic, freshTopic, offsetOf } from "../harness/requests.ts";
@@ -51,13 +51,7 @@ async function leaveOpen(wire: WireClient, topic: string, transactionalId: strin
 const committedEnd = (wire: WireClient, topic: string) =>
   offsetOf(wire, { topic }, -1, { isolationLevel: 1 });
 
-async function sluice(...words: string[]): Promise<string> {
-  const { code, stdout, stderr } = await runCommand(["transaction", ...words], {
-    env: { SLUICE_BOOTSTRAP: bootstrapOf(broker.address) },
-  });
-  assert.equal(code, 0, stderr);
-  return stdout;
-}
+const sluice = commands(broker, { group: "transaction", usesVariable: true }).output;
 
 Deno.test("interop: the sluice transaction command finds and ends open and hanging transactions", async () => {
   using wire = await WireClient.connect(broker.address);
@@ -65,15 +59,15 @@ Deno.test("interop: the sluice transaction command finds and ends open and hangi
   for (const name of [topic, forgotten]) await createTopic(wire, name);
   await leaveOpen(wire, topic, topic);
   const hanging = await leaveOpen(wire, forgotten, null);
-  assert.match(await sluice("list", "--state", "ongoing"), new RegExp(`^${topic}\tOngoing\t`, "m"));
-  const found = await sluice("list", "--hanging");
+  assert.match(await sluice("list --state ongoing"), new RegExp(`^${topic}\tOngoing\t`, "m"));
+  const found = await sluice("list --hanging");
   assert.match(found, new RegExp(`^${forgotten}\t0\t0\t${hanging}\t`, "m"));
   assert.doesNotMatch(found, new RegExp(topic));
   assert.deepEqual([await committedEnd(wire, topic), await committedEnd(wire, forgotten)], [0, 0]);
-  await sluice("abort", topic);
-  await sluice("abort", "--hanging");
+  await sluice(["abort", topic]);
+  await sluice("abort --hanging");
   assert.deepEqual([await committedEnd(wire, topic), await committedEnd(wire, forgotten)], [2, 2]);
-  assert.equal(await sluice("list", "--hanging"), "");
+  assert.equal(await sluice("list --hanging"), "");
 });
 
 requires(KAFKA_TOOLS).test({

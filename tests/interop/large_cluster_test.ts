@@ -6,7 +6,7 @@ import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
 import { bootstrapOf, startBroker } from "../harness/broker.ts";
 import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
 import { clientOf } from "../harness/client.ts";
-import { runCommand } from "../harness/command.ts";
+import { commands } from "../harness/command.ts";
 import { createCompany } from "../harness/company.ts";
 import { eventually } from "../harness/eventually.ts";
 import { Scrape } from "../harness/metrics.ts";
@@ -41,7 +41,7 @@ requires(BROWSER).test({
     });
     mustSucceed("cannot create the last topic", created.topics[0]!);
     await second.stop();
-    const sluice = async (line: string) => (await runCommand([...line.split(" "), "-b", bootstrap])).stdout;
+    const sluice = async (line: string) => (await commands(bootstrap).run(line)).stdout;
     const step = (name: string, check: () => Promise<void>) =>
       t.step(name, () => eventually(check, PATIENCE_MS));
 

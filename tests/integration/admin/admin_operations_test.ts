@@ -1,8 +1,8 @@
 /** The operations of src/admin on Sluice, and the commands that follow from their declarations. */
 
 import assert from "node:assert/strict";
-import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { sharedBroker } from "../../harness/broker.ts";
+import { commands } from "../../harness/command.ts";
 import { checkOperations } from "../../harness/operations.ts";
 import { Rest } from "../../harness/rest.ts";
 
@@ -17,7 +17,7 @@ const shared = sharedBroker({
   },
 });
 
-const sluice = (line: string) => runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)]);
+const sluice = commands(shared).run;
 
 Deno.test("the admin operations return their expected results when called through the REST API", (t) =>
   checkOperations(t, new Rest(shared.broker.httpUrl)));

@@ -9,8 +9,8 @@ import * as recordOperations from "../../../src/admin/records/operations.ts";
 import { catalog } from "../../../src/cli/catalog.ts";
 import type { Group } from "../../../src/cli/command_tree.ts";
 import { routes } from "../../../src/http/rest/routes.ts";
-import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { sharedBroker } from "../../harness/broker.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
 
 const shared = sharedBroker({
@@ -23,11 +23,7 @@ const shared = sharedBroker({
   },
 });
 
-const sluice = (line: string, input = "") =>
-  runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)], {
-    input,
-    env: { SLUICE_NEW_PASSWORD: "secret" },
-  });
+const sluice = commands(shared, { env: { SLUICE_NEW_PASSWORD: "secret" } }).run;
 
 async function done(line: string, input = "") {
   const result = await sluice(line, input);

@@ -1,20 +1,11 @@
 /** The references between schemas in an exported cluster file. */
 
 import assert from "node:assert/strict";
-import { bootstrapOf } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
-import { type RestNode, startRestNode } from "../../harness/rest.ts";
+import { commands } from "../../harness/command.ts";
+import { startRestNode } from "../../harness/rest.ts";
 
 const base = (field: string) =>
   JSON.stringify({ type: "record", name: "A", fields: [{ name: field, type: "int", default: 0 }] });
-
-async function sluice({ address }: RestNode, line: string, input = "") {
-  const { code, stdout, stderr } = await runCommand([...line.split(" "), "-b", bootstrapOf(address)], {
-    input,
-  });
-  assert.equal(code, 0, stderr);
-  return stdout;
-}
 
 Deno.test("an exported schema reference resolves to the same schema in another registry, although versions were deleted", async () => {
   await using source = await startRestNode();
@@ -26,8 +17,8 @@ Deno.test("an exported schema reference resolves to the same schema in another r
     references: [{ name: "A", subject: "base", version: 2 }],
   });
   await source.rest.done("DELETE", "/subjects/base/versions/1");
-  const file = await sluice(source, "export --only schemas");
-  assert.equal(await sluice(source, "apply -", file), "");
+  const file = await commands(source).output("export --only schemas");
+  assert.equal(await commands(source).output("apply -", file), "");
 
   for (const deleted of [[], ["g1", "g2"]]) {
     await using target = await startRestNode();
@@ -35,9 +26,9 @@ Deno.test("an exported schema reference resolves to the same schema in another r
       await target.rest.done("POST", "/subjects/base/versions", { schema: base(field) });
     }
     if (deleted.length > 0) await target.rest.done("DELETE", "/subjects/base");
-    await sluice(target, "apply -", file);
+    await commands(target).output("apply -", file);
     const [{ version }] = (await target.rest.done("GET", "/subjects/a-user/versions/1")).references;
     assert.equal((await target.rest.done("GET", `/subjects/base/versions/${version}`)).schema, base("f2"));
-    assert.equal(await sluice(target, "apply -", file), "");
+    assert.equal(await commands(target).output("apply -", file), "");
   }
 });

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { startBroker as startInProcess } from "../../../src/package/start_broker.ts";
 import { bootstrapOf, startBroker, StartFailure, temporaryDirectory } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands } from "../../harness/command.ts";
 
 const AUTHORIZER = {
   "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -59,7 +59,7 @@ function saved(text: string): string {
 /** Runs commands against a broker, and checks that none prints a secret. */
 function commandsFor(bootstrap: string, ...more: string[]) {
   const run = async (...words: string[]) => {
-    const result = await runCommand([...words, "-b", bootstrap, ...more], { env });
+    const result = await commands(bootstrap, { flags: more, env }).run(words);
     assert.doesNotMatch(result.stdout + result.stderr, /s3cret/);
     return result;
   };

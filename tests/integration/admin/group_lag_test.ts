@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { totalLag } from "../../../src/core/lag.ts";
 import { batch } from "../../harness/batches.ts";
-import { bootstrapOf, startBroker } from "../../harness/broker.ts";
+import { startBroker } from "../../harness/broker.ts";
 import { startCluster } from "../../harness/cluster.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands } from "../../harness/command.ts";
 import { eventsOf, eventWhere } from "../../harness/events.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { GroupMember } from "../../harness/group_member.ts";
@@ -25,7 +25,7 @@ Deno.test("the CLI, REST and metrics report the same lag for a partition without
     configs: { "group.max.session.timeout.ms": HOUR_MS },
   });
   const rest = new Rest(broker.httpUrl);
-  const sluice = (line: string) => runCommand([...line.split(" "), "-b", bootstrapOf(broker.address)]);
+  const sluice = commands(broker).run;
   const json = async (line: string) => JSON.parse((await sluice(`${line} -o json`)).stdout)[0];
   await rest.done("POST", "/topics/t", { partitions: 1 });
   // One batch, so that no index knows the first timestamp.

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { connect } from "../../../src/package/client/client.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands } from "../../harness/command.ts";
 import { type RestNode, startRestNode } from "../../harness/rest.ts";
 
 let node: RestNode;
@@ -16,7 +16,7 @@ Deno.test.beforeAll(async () => {
 });
 Deno.test.afterAll(async () => await node[Symbol.asyncDispose]());
 
-const sluice = (line: string) => runCommand([...line.split(" "), "-b", bootstrapOf(node.address)]);
+const sluice = commands(() => node).run;
 
 async function done(line: string) {
   const { code, stdout, stderr } = await sluice(line);

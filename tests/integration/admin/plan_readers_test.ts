@@ -6,9 +6,9 @@ import assert from "node:assert/strict";
 import { alterTopic } from "../../../src/admin/topics/change.ts";
 import { changesIn } from "../../../src/admin/plan.ts";
 import { stream, table } from "../../../src/stream/index.ts";
-import { bootstrapOf, sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { asUser, clientOf } from "../../harness/client.ts";
-import { type CommandOptions, runCommand } from "../../harness/command.ts";
+import { commands } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { committedRecords, createStreamTopics, startInstance, store } from "../../harness/stream_world.ts";
 
@@ -22,11 +22,7 @@ const shared = sharedBroker({
   },
 });
 
-async function sluice(line: string, options: CommandOptions = {}) {
-  const result = await runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)], options);
-  assert.equal(result.code, 0, result.stderr);
-  return result;
-}
+const sluice = commands(shared).succeed;
 
 /** The warning in the plan of a user who has permissions only on the changed topic. */
 async function warningForStranger(input: Parameters<typeof alterTopic.plan>[1]): Promise<string | undefined> {

@@ -6,7 +6,7 @@ import { connect } from "../../../src/package/client/client.ts";
 import { currentPlatform } from "../../../src/platform/adapters/current.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { startCluster } from "../../harness/cluster.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { until } from "../../harness/eventually.ts";
 import { Rest } from "../../harness/rest.ts";
 import { patient } from "../../harness/sluice_command.ts";
@@ -14,8 +14,7 @@ import { FakeProcess } from "../../unit/cli/fake_process.ts";
 
 const shared = sharedBroker({ http: "127.0.0.1:0", configs: { "offsets.topic.num.partitions": 1 } });
 
-const sluice = (line: string, input = "") =>
-  runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)], { input });
+const sluice = commands(shared).run;
 
 /** Runs a change as a dry run and for real, and checks that both end with 0 and have this warning or none. */
 async function warns(line: string, warning: string | null, input = ""): Promise<string> {
@@ -251,7 +250,7 @@ Deno.test({
   sanitizeResources: false,
   async fn() {
     await using nodes = await startCluster();
-    const run = (line: string) => runCommand([...line.split(" "), "-b", nodes.bootstrap]);
+    const run = commands(nodes).run;
     await run("topic create own --replication-factor 3 -c retention.ms=5d");
     for (const id of [1, 2, 3]) {
       await run(`config set log.retention.ms=1d --broker ${id}`);
@@ -274,7 +273,7 @@ Deno.test({
   async fn() {
     await using nodes = await startCluster();
     await using kafka = await connect(nodes.bootstrap);
-    const run = (line: string) => runCommand([...line.split(" "), "-b", nodes.bootstrap]);
+    const run = commands(nodes).run;
     await run("topic create heir -p 1 -r 1");
     await run("topic create own -p 1 -r 1 -c retention.ms=5d -c cleanup.policy=delete");
     await run("cluster reassign -p heir:0=1 -p own:0=1 --execute --wait");
@@ -303,7 +302,7 @@ Deno.test({
       configs: { "rebalance.mode": "off" },
       node: (id) => ({ configs: files[id - 1]! }),
     });
-    const run = (line: string) => runCommand([...line.split(" "), "-b", nodes.bootstrap]);
+    const run = commands(nodes).run;
     await run("topic create heir -p 2 -r 1");
     await run("cluster reassign -p heir:0=1 -p heir:1=1 --execute --wait");
     assert.match((await run("cluster reassign -p heir:0=2")).stderr, /on broker 2, .* from 30d to 7d/);
@@ -321,7 +320,7 @@ Deno.test({
   sanitizeResources: false,
   async fn() {
     await using nodes = await startCluster({ nodes: 1, configs: { "rebalance.delay.ms": 500 } });
-    const run = (line: string) => runCommand([...line.split(" "), "-b", nodes.bootstrap]);
+    const run = commands(nodes).run;
     await run("topic create heir -p 4 -r 1");
     await run("topic create own -p 4 -r 1 -c retention.ms=5d");
     await nodes.add({ configs: { "log.retention.hours": 1 } });
@@ -342,8 +341,7 @@ Deno.test({
   sanitizeResources: false,
   async fn() {
     await using nodes = await startCluster();
-    const warningOf = async (line: string) =>
-      (await runCommand([...line.split(" "), "-b", bootstrapOf(nodes.node(1).address)])).stderr;
+    const warningOf = async (line: string) => (await commands(nodes.node(1)).run(line)).stderr;
     await warningOf("topic create own -r 3 -c retention.ms=5d");
     await nodes.stop(3);
     const unchecked = /not checked: whether this deletes data on broker 3, which is down/;
@@ -383,8 +381,7 @@ Deno.test({
   sanitizeResources: false,
   async fn() {
     await using nodes = await startCluster();
-    const said = async (line: string) =>
-      (await runCommand([...line.split(" "), "-b", nodes.bootstrap])).stderr;
+    const said = async (line: string) => (await commands(nodes.bootstrap).run(line)).stderr;
     await said("topic create mixed --replication-factor 3");
     await said("config set log.retention.ms=1h --broker 2");
     const own = /broker 2 has its own log.retention.ms, which stays in effect there/;
@@ -413,8 +410,7 @@ Deno.test({
     await using nodes = await startCluster({
       configs: { "rebalance.mode": "off", "auto.leader.rebalance.enable": false },
     });
-    const run = (line: string, input = "") =>
-      runCommand([...line.split(" "), "-b", nodes.bootstrap], { input });
+    const run = commands(nodes).run;
     await run("config set log.retention.disk.percent=0.0000000001 --broker 2");
     await run("topic create t -p 1 -r 1");
     await run("cluster reassign -p t:0=1 --execute --wait");

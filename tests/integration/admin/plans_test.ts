@@ -12,7 +12,7 @@ import { createPartitions } from "../../../src/protocol/messages/37_create_parti
 import { AclOperation } from "../../../src/security/acl/names.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { checkPlansOfFiles, checkResultsOfFailures } from "../../harness/plan_properties.ts";
 import { type RestNode, startRestNode } from "../../harness/rest.ts";
 import { alterQuota } from "../../../src/client/admin/access/quotas.ts";
@@ -32,8 +32,7 @@ Deno.test.beforeAll(async () => {
 });
 Deno.test.afterAll(async () => await node[Symbol.asyncDispose]());
 
-const sluice = (line: string, input = "") =>
-  runCommand([...line.split(" "), "-b", bootstrapOf(node.address)], { input });
+const sluice = commands(() => node).run;
 
 async function done(line: string, input = "") {
   const result = await sluice(line, input);

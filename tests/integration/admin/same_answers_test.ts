@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { startCluster } from "../../harness/cluster.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { startDashboard } from "../../harness/dashboard_process.ts";
 import { eventsOf } from "../../harness/events.ts";
 import { eventually } from "../../harness/eventually.ts";
@@ -82,8 +82,7 @@ Deno.test("the CLI, REST and metrics report the same offsets, lag and record cou
   });
   await using standalone = await startDashboard(["-b", cluster.bootstrap]);
   const nodes = cluster.ids.map((id) => cluster.node(id).httpUrl);
-  const sluice = async (line: string) =>
-    (await runCommand([...line.split(" "), "-b", cluster.bootstrap])).stdout;
+  const sluice = async (line: string) => (await commands(cluster.bootstrap).run(line)).stdout;
   const json = async (line: string) => JSON.parse(await sluice(`${line} -o json`));
   for (const topic of Object.keys(expected)) await fill(new Rest(nodes[0]!), topic);
 

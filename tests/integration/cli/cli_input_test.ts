@@ -3,12 +3,11 @@
 import assert from "node:assert/strict";
 import { loadConfig } from "../../../src/config/sources/load.ts";
 import { bootstrapOf, sharedBroker, startBroker, temporaryDirectory } from "../../harness/broker.ts";
-import { type CommandOptions, runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 
 const shared = sharedBroker({ configs: { "offsets.topic.num.partitions": 1 } });
 const folder = temporaryDirectory();
-const run = (words: readonly string[], options: CommandOptions = {}) =>
-  runCommand([...words, "-b", bootstrapOf(shared.address)], options);
+const run = commands(shared).run;
 
 async function done(...words: string[]): Promise<string> {
   const { code, stdout, stderr } = await run(words);

@@ -2,15 +2,13 @@
 
 import assert from "node:assert/strict";
 import { bootstrapOf, sharedBroker, startBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { commands } from "../../harness/command.ts";
 import { freshTopic } from "../../harness/requests.ts";
-import { runSluice, type SluiceResult, spawnCommand } from "../../harness/sluice_command.ts";
+import { runSluice, spawnCommand } from "../../harness/sluice_command.ts";
 
 const shared = sharedBroker();
 
-function sluice(words: readonly string[], input?: string): Promise<SluiceResult> {
-  const env = { SLUICE_BOOTSTRAP: bootstrapOf(shared.address) };
-  return runSluice(words, input === undefined ? { env } : { env, input });
-}
+const sluice = commands(shared, { usesVariable: true, isProcess: true }).run;
 
 /** Runs a command that must do well and gives what it prints. */
 async function done(words: readonly string[], input?: string): Promise<string> {

@@ -7,13 +7,12 @@ import { TransactionalProducer } from "../../../src/client/transactions/transact
 import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
-import { launchCommand, runCommand } from "../../harness/command.ts";
+import { commands, launchCommand } from "../../harness/command.ts";
 import { until } from "../../harness/eventually.ts";
 import { sized, TEST_SEED } from "../../harness/sample.ts";
 
 const shared = sharedBroker({ configs: { "offsets.topic.num.partitions": 1 } });
-const sluice = (line: string, input = "") =>
-  runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)], { input });
+const sluice = commands(shared).run;
 const sortedLines = (text: string) => text.split("\n").filter((line) => line !== "").sort();
 
 Deno.test("consume --latest-per-key prints the newest value of each key that is not deleted, across partitions", async () => {

@@ -5,21 +5,15 @@ import { setTimeout as sleep } from "node:timers/promises";
 import fc from "fast-check";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { bootstrapOf, sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
-import { type CommandOptions, runCommand } from "../../harness/command.ts";
+import { sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { commands } from "../../harness/command.ts";
 import { Rest } from "../../harness/rest.ts";
 import { sized } from "../../harness/sample.ts";
 
 const shared = sharedBroker({ http: "127.0.0.1:0" });
 const rest = () => new Rest(shared.broker.httpUrl);
 
-async function sluice(line: string, input: CommandOptions["input"] = ""): Promise<string> {
-  const { code, stdout, stderr } = await runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)], {
-    input,
-  });
-  assert.equal(code, 0, stderr);
-  return stdout;
-}
+const sluice = commands(shared).output;
 
 const KEYS = Array.from({ length: 30 }, (_, n) => `k${n}`);
 /** The producer of the source has chosen the partition of this key. */
@@ -127,7 +121,7 @@ Deno.test("produce from a fast or slow pipe, produce from a file and REST produc
     Deno.writeTextFileSync(file, text);
     const flags = `--format json${flag ? ` --partitioner ${flag}` : ""}`;
     const ways: Record<string, (topic: string) => Promise<unknown>> = {
-      pipe: (topic) => sluice(`produce ${topic} ${flags}`, piped(text, writes)),
+      pipe: (topic) => sluice(`produce ${topic} ${flags}`, { input: piped(text, writes) }),
       file: (topic) => sluice(`produce ${topic} ${flags} --file ${file}`),
       rest: (topic) =>
         rest().done("POST", `/topics/${topic}/produce${flag ? `?partitioner=${flag}` : ""}`, { records }),

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { commands } from "../../harness/command.ts";
 import { debianPackage } from "../../harness/requirements.ts";
 import { requires } from "../../harness/requires.ts";
 
@@ -15,11 +15,8 @@ requires(debianPackage("jq")).test(
   async () => {
     await using broker = await startBroker({ configs: { "offsets.topic.num.partitions": 1 } });
     const directory = temporaryDirectory();
-    const sluice = async (line: string, input = "") => {
-      const ran = await runCommand([...line.split(" "), "-b", bootstrapOf(broker.address)], { input });
-      assert.equal(ran.code, 0, ran.stderr);
-      return ran.stdout.split("\n").filter(Boolean);
-    };
+    const sluice = async (line: string, input = "") =>
+      (await commands(broker).output(line, input)).split("\n").filter(Boolean);
     const states = ["aborted", undefined, "aborted", "aborted", undefined, "pending", "aborted", "pending"];
     // The offsets begin after 0, and have gaps.
     const records = states.flatMap((transaction, index) =>

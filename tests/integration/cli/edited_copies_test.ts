@@ -1,13 +1,13 @@
 /** Commands and REST take the same records in JSON, and store an edit or nothing. */
 
 import assert from "node:assert/strict";
-import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { sharedBroker } from "../../harness/broker.ts";
+import { commands } from "../../harness/command.ts";
 import { Rest } from "../../harness/rest.ts";
 
 const shared = sharedBroker({ http: "127.0.0.1:0" });
 const sluice = (line: string, record?: object) =>
-  runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)], {
+  commands(shared).run(line, {
     input: JSON.stringify(record) ?? "",
     env: { SLUICE_REGISTRY: shared.broker.httpUrl },
   });

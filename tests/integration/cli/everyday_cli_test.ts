@@ -2,20 +2,15 @@
 
 import assert from "node:assert/strict";
 import { bootstrapOf, sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { freshTopic } from "../../harness/requests.ts";
-import { runSluice } from "../../harness/sluice_command.ts";
 
 const shared = sharedBroker();
 const home = temporaryDirectory();
 
 /** Runs a command that must do well, in a home directory of the test's own, and gives what it prints. */
-async function done(words: readonly string[], input?: string): Promise<string> {
-  const env = { HOME: home, XDG_CONFIG_HOME: "", SLUICE_BOOTSTRAP: "" };
-  const { code, stdout, stderr } = await runSluice(words, input === undefined ? { env } : { env, input });
-  assert.equal(code, 0, `${words.join(" ")}: ${stderr}`);
-  return stdout;
-}
+const done =
+  commands(null, { isProcess: true, env: { HOME: home, XDG_CONFIG_HOME: "", SLUICE_BOOTSTRAP: "" } }).output;
 
 Deno.test({
   name: "after context set, commands use that context until another context is selected",

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import fc from "fast-check";
-import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { sharedBroker } from "../../harness/broker.ts";
+import { commands } from "../../harness/command.ts";
 import { Rest } from "../../harness/rest.ts";
 import { sized, TEST_SEED } from "../../harness/sample.ts";
 
@@ -13,8 +13,7 @@ type Line = Fields & { offset: number; value?: unknown; valueText?: string; head
 
 const shared = sharedBroker({ http: "127.0.0.1:0" });
 const rest = () => new Rest(shared.broker.httpUrl);
-const sluice = (line: string, input = "") =>
-  runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)], { input });
+const sluice = commands(shared).run;
 
 const base64 = (text: string) => Buffer.from(text).toString("base64");
 /** A short Avro string with the schema id 1. */

@@ -2,17 +2,13 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { bootstrapOf } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands } from "../../harness/command.ts";
 import { holds } from "../../harness/plan_properties.ts";
 import { freshTopic } from "../../harness/requests.ts";
 import { type RestNode, startRestNode } from "../../harness/rest.ts";
 
-const cli = (node: RestNode, words: string, input = "") =>
-  runCommand(words.split(" "), { env: { SLUICE_BOOTSTRAP: bootstrapOf(node.address) }, input });
-
 const stored = async (node: RestNode, topic: string, format = "%k|%v|%h") =>
-  (await cli(node, `consume ${topic} --exit --format ${format}`)).stdout.trimEnd().split("\n");
+  (await commands(node).run(`consume ${topic} --exit --format ${format}`)).stdout.trimEnd().split("\n");
 
 async function post({ rest }: RestNode, path: string, text: string) {
   const { status, body } = await rest.ask("POST", path, { text });
@@ -42,17 +38,17 @@ Deno.test("JSON values keep their member order, digits and duplicate members whe
     await post(node, path, record);
     await post(node, path, `{"records":[${record}]}`);
     await post(node, "/transactions", `{"topics":{"${topic}":[${record}]}}`);
-    await cli(node, `produce ${topic} --format json`, record);
-    await cli(node, `produce ${topic} --format json`, `[\n${record}\n]`);
-    const line = (await cli(node, `consume ${topic} -n 1 --format json --json-values`)).stdout;
-    await cli(node, `produce ${topic} --format json`, line);
+    await commands(node).run(`produce ${topic} --format json`, record);
+    await commands(node).run(`produce ${topic} --format json`, `[\n${record}\n]`);
+    const line = (await commands(node).run(`consume ${topic} -n 1 --format json --json-values`)).stdout;
+    await commands(node).run(`produce ${topic} --format json`, line);
     const page = await (await node.rest.request("GET", `/topics/${topic}/records?format=json&limit=1`))
       .text();
     assert.ok(page.includes(`"value":${json}`));
     assert.deepEqual(await stored(node, topic), Array(6).fill(`${json}|${json}|z=${json},1=a,z=b`));
 
     const csv = `sku,2026,j\na,1,"${json.replaceAll('"', '""')}"\n`;
-    await cli(node, `produce ${topic}-csv --format csv --json-column j --key-column j`, csv);
+    await commands(node).run(`produce ${topic}-csv --format csv --json-column j --key-column j`, csv);
     assert.deepEqual(await stored(node, `${topic}-csv`), [`${json}|{"sku":"a","2026":"1","j":${json}}|`]);
   });
 });
@@ -65,8 +61,11 @@ Deno.test("importing an edited JSON value preserves member order and duplicate m
 
   const schema = '{"schema":"{}","type":"JSON"}';
   await post(node, "/topics/t/produce", `{"value":${before},"valueSchema":${schema}}`);
-  const line = (await cli(node, "consume t -n 1 --format json")).stdout.trim().replace(before, after);
-  await cli(node, "produce t --format json --schema t-value", line);
+  const line = (await commands(node).run("consume t -n 1 --format json")).stdout.trim().replace(
+    before,
+    after,
+  );
+  await commands(node).run("produce t --format json --schema t-value", line);
   for (const exact of [false, true]) {
     await post(node, "/topics/t/produce", `${line.slice(0, -1)},"valueSchema":{"id":1,"exact":${exact}}}`);
   }
@@ -84,7 +83,7 @@ Deno.test("an unpaired surrogate in produced JSON causes an error or a warning, 
     [`{"value":"a","headers":[{"key":${half},"value":"v"}]}`, 0],
   ];
   for (const [text, expected] of cases) {
-    const { code, stderr } = await cli(node, "produce t --format json", text);
+    const { code, stderr } = await commands(node).run("produce t --format json", text);
     assert.match(stderr, /unpaired surrogate/, text);
     assert.equal(code, expected, text);
     const { status, body } = await node.rest.ask("POST", "/topics/t/produce", { text });
@@ -110,10 +109,13 @@ Deno.test("an unpaired surrogate in produced JSON causes an error or a warning, 
       JSON.stringify('{"s":"\ud800"}'),
     ];
     const lines = values.map((value) => `{"value":${value}}\n`).join("");
-    await cli(node, `produce s --format json --schema s${index}`, lines);
+    await commands(node).run(`produce s --format json --schema s${index}`, lines);
     assert.doesNotMatch((await stored(node, "s", "%v{hex}")).join(), /efbfbd/, schema);
   }
-  const file = await cli(node, "apply -", `groups: { ${half}: { configs: { share.retry.backoff.ms: 2s } } }`);
+  const file = await commands(node).run(
+    "apply -",
+    `groups: { ${half}: { configs: { share.retry.backoff.ms: 2s } } }`,
+  );
   assert.match(file.stderr, /unpaired surrogate/);
 });
 
@@ -127,15 +129,15 @@ Deno.test("an import is refused if its schema id refers to a different schema in
     await source.rest.done("POST", `/topics/${topic}/produce`, { value: { [here!]: 1 }, valueSchema });
     if (there) await target.rest.done("POST", `/subjects/${topic}-value/versions`, { schema: avro(there) });
   }
-  const other = (await cli(source, "consume other --exit --format json")).stdout;
-  const refused = await cli(target, "produce other --format json", other);
+  const other = (await commands(source).run("consume other --exit --format json")).stdout;
+  const refused = await commands(target).run("produce other --format json", other);
   assert.equal(refused.code, 1);
   assert.match(refused.stderr, /schema id 2 names another schema/);
   assert.equal((await target.rest.ask("POST", "/topics/other/produce", { text: other })).status, 422);
   const expected = { same: /^$/, missing: /schema 3: .*no such schema/ };
   for (const [topic, warning] of Object.entries(expected)) {
-    const line = (await cli(source, `consume ${topic} --exit --format json`)).stdout;
-    const { code, stderr } = await cli(target, `produce ${topic} --format json`, line);
+    const line = (await commands(source).run(`consume ${topic} --exit --format json`)).stdout;
+    const { code, stderr } = await commands(target).run(`produce ${topic} --format json`, line);
     assert.equal(code, 0);
     assert.match(stderr, warning);
     assert.match((await post(target, `/topics/${topic}/produce`, line)).warning ?? "", warning);
@@ -150,8 +152,7 @@ Deno.test("schema show prints the members of a schema in their stored order", as
   await using node = await startRestNode();
   const schema = '{"properties":{"code":{},"200":{}}}';
   await node.rest.done("POST", "/subjects/s/versions", { schemaType: "JSON", schema });
-  const { stdout } = await cli(
-    node,
+  const { stdout } = await commands(node).run(
     `schema show s --registry http://127.0.0.1:${node.node.httpAddress!.port}`,
   );
   assert.equal(stdout.replace(/\s/g, ""), schema);

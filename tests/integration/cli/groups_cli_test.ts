@@ -3,21 +3,20 @@
 import assert from "node:assert/strict";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { batch } from "../../harness/batches.ts";
+import { commands } from "../../harness/command.ts";
 import { until } from "../../harness/eventually.ts";
 import { GroupMember, subscriptionTo } from "../../harness/group_member.ts";
 import { createTopic, freshTopic, produceTo } from "../../harness/requests.ts";
-import { runSluice, type SluiceResult, spawnCommand } from "../../harness/sluice_command.ts";
+import { runSluice, spawnCommand } from "../../harness/sluice_command.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 const shared = sharedBroker();
 
-function sluice(...words: string[]): Promise<SluiceResult> {
-  return runSluice(words, { env: { SLUICE_BOOTSTRAP: bootstrapOf(shared.address) } });
-}
+const sluice = commands(shared, { usesVariable: true, isProcess: true }).run;
 
 /** Runs a command that must do well and gives what it prints. */
 async function done(...words: string[]): Promise<string> {
-  const { code, stdout, stderr } = await sluice(...words);
+  const { code, stdout, stderr } = await sluice(words);
   assert.equal(code, 0, `${words.join(" ")}: ${stderr}`);
   return stdout;
 }
@@ -105,7 +104,7 @@ cliTest(
     using member = await GroupMember.connect(shared.address, group);
     const protocols = [{ name: "range", metadata: subscriptionTo(topic) }];
     await member.enter({ protocols });
-    const reading = sluice("consume", topic, "--group", group, "--exit");
+    const reading = sluice(["consume", topic, "--group", group, "--exit"]);
     await until(async () => await member.beat() === "REBALANCE_IN_PROGRESS", "the command joins");
     await member.join({ protocols });
     // The leader gives the command nothing of its topic.
@@ -176,7 +175,7 @@ cliTest(
     await done("topic", "trim", topic, "--before", "-1");
     const [trimmed] = JSON.parse(await done("group", "describe", group, "-o", "json"));
     assert.equal(trimmed.lag, 2, "what is deleted nobody has to read");
-    const missing = await sluice("group", "describe", "no-such-group", group);
+    const missing = await sluice(["group", "describe", "no-such-group", group]);
     assert.equal(missing.code, 1);
     assert.match(missing.stderr, /describe group "no-such-group": there is no such group/);
     assert.equal(rows(missing.stdout).length, 2, "those that are there are shown");
@@ -208,10 +207,10 @@ cliTest(
   async (topic, group) => {
     const reset = (to: string, ...more: string[]) =>
       done("group", "reset", group, ...(more.length > 0 ? more : ["--all-topics"]), "--to", to);
-    const dry = await sluice("group", "reset", group, "--topic", topic, "--to", "5", "--dry-run");
+    const dry = await sluice(["group", "reset", group, "--topic", topic, "--to", "5", "--dry-run"]);
     assert.deepEqual(moves(dry.stdout), ["0: - to 5 (new)", "1: - to 5 (new)"]);
     assert.match(dry.stderr, /dry run: nothing was changed/);
-    assert.equal((await sluice("group", "describe", group)).code, 1, "no group came of it");
+    assert.equal((await sluice(["group", "describe", group])).code, 1, "no group came of it");
 
     assert.deepEqual(moves(await reset("5", "--topic", topic)), ["0: - to 5 (new)", "1: - to 5 (new)"]);
     assert.deepEqual(moves(await reset("shift:-2", "--topic", `${topic}:1`)), ["1: 5 to 3 (-2)"]);
@@ -231,13 +230,13 @@ cliTest("group reset and delete refuse an active group, and list its members", a
   const child = spawnCommand(["consume", topic, "--group", group, "--from", "start"], env);
   const reader = child.stdout.getReader();
   await reader.read();
-  const reset = await sluice("group", "reset", group, "--topic", topic, "--to", "start");
+  const reset = await sluice(["group", "reset", group, "--topic", topic, "--to", "start"]);
   assert.equal(reset.code, 1);
   assert.match(
     reset.stderr,
     /is Stable with 1 member: sluice-cli \(127\.0\.0\.1\); .*stop its consumers first/,
   );
-  const deleted = await sluice("group", "delete", group, "no-such-group");
+  const deleted = await sluice(["group", "delete", group, "no-such-group"]);
   assert.equal(deleted.code, 1);
   assert.match(
     deleted.stderr,
@@ -250,7 +249,7 @@ cliTest("group reset and delete refuse an active group, and list its members", a
   assert.equal((await child.status).code, 130);
   assert.equal(await done("group", "delete", group), "");
   assert.equal(await done("group", "delete", group, "--if-exists"), "");
-  assert.equal((await sluice("group", "describe", group)).code, 1);
+  assert.equal((await sluice(["group", "describe", group])).code, 1);
 });
 
 cliTest(
@@ -265,12 +264,12 @@ cliTest(
       ["consume", topic, "--group", group, "--partition", "0"],
       ["consume", topic, "--group", group, "--assignor", "sticky"],
     ];
-    const results = await Promise.all(wrong.map((words) => sluice(...words)));
+    const results = await Promise.all(wrong.map((words) => sluice(words)));
     assert.deepEqual(results.map(({ code }) => code), wrong.map(() => 2));
-    const nothing = await sluice("group", "reset", group, "--to", "start", "--all-topics");
+    const nothing = await sluice(["group", "reset", group, "--to", "start", "--all-topics"]);
     assert.equal(nothing.code, 1);
     assert.match(nothing.stderr, /has no committed offsets/);
-    const unknown = await sluice("group", "reset", group, "--to", "shift:1", "--topic", topic);
+    const unknown = await sluice(["group", "reset", group, "--to", "shift:1", "--topic", topic]);
     assert.match(unknown.stderr, /cannot shift .*: the group has no committed offset/);
   },
 );

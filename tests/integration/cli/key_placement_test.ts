@@ -12,7 +12,7 @@ import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
-import { type CommandOptions, runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { testPlatform } from "../../harness/platform.ts";
 import { Rest } from "../../harness/rest.ts";
 import { patient } from "../../harness/sluice_command.ts";
@@ -20,14 +20,7 @@ import { FakeProcess } from "../../unit/cli/fake_process.ts";
 
 const shared = sharedBroker({ http: "127.0.0.1:0" });
 const rest = () => new Rest(shared.broker.httpUrl);
-async function sluice(line: string, input: CommandOptions["input"] = "", isTerminal = false) {
-  const ran = await runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)], {
-    input,
-    isTerminal,
-  });
-  assert.equal(ran.code, 0, ran.stderr);
-  return ran;
-}
+const sluice = commands(shared).succeed;
 
 const KEYS = Array.from({ length: 30 }, (_, n) => `c${n}`);
 const FOLLOWS_INPUT = "keys are partitioned by librdkafka's hash, like those of the input\n";
@@ -63,7 +56,7 @@ for (const name of PARTITIONER_NAMES) {
     await fill(name, partitionOf, "-p 3 -c cleanup.policy=compact");
     assert.equal(JSON.parse((await sluice(`topic describe ${name} -o json`)).stdout)[0].partitioner, name);
     assert.match(
-      (await sluice(`topic describe ${name}`, "", true)).stdout,
+      (await sluice(`topic describe ${name}`, { isTerminal: true })).stdout,
       new RegExp(`partitioned by ${name}`, "i"),
     );
     assert.match((await sluice(`topic describe ${name}`)).stdout, /^(\w+(\t\d+){7}\n){3}$/);
@@ -297,7 +290,7 @@ Deno.test("a continuous import stores its records while the pipe is still open",
     }
     assert.fail("nothing was stored");
   }
-  await sluice("produce live --format json", trickle());
+  await sluice("produce live --format json", { input: trickle() });
 });
 
 Deno.test("small follow-up imports put each key into the same partition as the initial import did", async () => {

@@ -1,12 +1,11 @@
 /** `sluice produce` copies most plain lines straight into a batch. That must not change what it stores or reports. */
 
 import assert from "node:assert/strict";
-import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { sharedBroker } from "../../harness/broker.ts";
+import { commands } from "../../harness/command.ts";
 
 const shared = sharedBroker({});
-const sluice = (line: string, input = "") =>
-  runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)], { input });
+const sluice = commands(shared).run;
 
 Deno.test("produce stores lines with LF or CRLF endings intact across batches, and reports the number of an oversized line", async () => {
   const lines = Array.from({ length: 6_000 }, (_, n) => `{${n}é`.padEnd(200, "x").slice(0, n % 200));

@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { Field } from "../../../src/admin/cluster_file/field.ts";
 import { CommandError } from "../../../src/core/command_error.ts";
-import { bootstrapOf } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands } from "../../harness/command.ts";
 import { startRestNode } from "../../harness/rest.ts";
 
 const schemaOf = (...names: string[]) =>
@@ -16,11 +15,7 @@ const schemaOf = (...names: string[]) =>
 
 Deno.test("apply, produce and group import refuse or warn about input that conflicts with the cluster's topics, schemas or groups", async (t) => {
   await using node = await startRestNode();
-  const run = (line: string, input = "") =>
-    runCommand(line.split(" "), {
-      env: { SLUICE_BOOTSTRAP: bootstrapOf(node.address), X: "hunter2" },
-      input,
-    });
+  const run = commands(node, { usesVariable: true, env: { X: "hunter2" } }).run;
 
   await t.step("apply does not re-register a soft-deleted schema version after a later version", async () => {
     const all = [schemaOf("a"), schemaOf("a", "b"), schemaOf("a", "b", "c")];

@@ -1,17 +1,16 @@
 /** A search misses nothing, in any order and in steps of any size, and `consume --filter` finds the same records. */
 
 import assert from "node:assert/strict";
-import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
+import { sharedBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands } from "../../harness/command.ts";
 import { Rest } from "../../harness/rest.ts";
 import { writeTransactions } from "../../harness/transaction_states.ts";
 import { checkExports, checkSearches } from "../../harness/record_properties.ts";
 
 const shared = sharedBroker({ http: "127.0.0.1:0", configs: { "transaction.state.log.num.partitions": 1 } });
 const rest = () => new Rest(shared.broker.httpUrl);
-const sluice = (words: string[], input = "") =>
-  runCommand([...words, "-b", bootstrapOf(shared.address)], { input });
+const sluice = commands(shared).run;
 
 interface Found {
   readonly partition: number;

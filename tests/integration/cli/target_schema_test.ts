@@ -1,13 +1,12 @@
 /** `sluice produce` encodes JSON objects and CSV rows with the schema of the target. */
 
 import assert from "node:assert/strict";
-import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { sharedBroker } from "../../harness/broker.ts";
+import { commands } from "../../harness/command.ts";
 import { Rest } from "../../harness/rest.ts";
 
 const shared = sharedBroker({ http: "127.0.0.1:0" });
-const sluice = (line: string, input = "") =>
-  runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)], { input });
+const sluice = commands(shared).run;
 const register = (subject: string, schema: string, schemaType = "AVRO") =>
   new Rest(shared.broker.httpUrl).done("POST", `/subjects/${subject}/versions`, { schema, schemaType });
 const avroRecord = (fields: readonly object[]) => JSON.stringify({ type: "record", name: "Row", fields });

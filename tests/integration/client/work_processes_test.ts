@@ -2,17 +2,13 @@
 
 import assert from "node:assert/strict";
 import { bootstrapOf, sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands } from "../../harness/command.ts";
 import { freshTopic } from "../../harness/requests.ts";
 import { programs } from "../../harness/runtimes.ts";
 
 const shared = sharedBroker();
 
-async function sluice(words: readonly string[], input = ""): Promise<string> {
-  const { code, stdout, stderr } = await runCommand([...words, "-b", bootstrapOf(shared.address)], { input });
-  assert.equal(code, 0, stderr);
-  return stdout;
-}
+const sluice = commands(shared).output;
 
 /** Runs a worker whose command is a file with the content `script`, in a directory of its own. */
 async function work(program: readonly string[], script: string, { input = "job\n", flags = [""] } = {}) {

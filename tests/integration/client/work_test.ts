@@ -5,17 +5,13 @@ import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { main } from "../../../src/cli/main.ts";
 import { currentPlatform } from "../../../src/platform/adapters/current.ts";
 import { bootstrapOf, sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { becomes, until } from "../../harness/eventually.ts";
 import { FakeProcess } from "../../unit/cli/fake_process.ts";
 
 const shared = sharedBroker();
 
-async function sluice(words: readonly string[], input = ""): Promise<string> {
-  const { code, stdout, stderr } = await runCommand([...words, "-b", bootstrapOf(shared.address)], { input });
-  assert.equal(code, 0, stderr);
-  return stdout;
-}
+const sluice = commands(shared).output;
 
 /** Starts a worker whose jobs may write to the file `$LOG`. */
 function startWork(...words: readonly string[]) {

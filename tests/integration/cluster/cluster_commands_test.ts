@@ -12,17 +12,13 @@ import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";
 import { overviewOf } from "../../harness/cluster_state.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { startCluster, type TestCluster } from "../../harness/cluster.ts";
-import { type CommandResult, runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { appendValues, untilValuesAre } from "../../harness/leader_records.ts";
 import { cancelReassignments } from "../../../src/admin/cluster/reassign.ts";
 import { clientOf } from "../../harness/client.ts";
 
 function cluster(name: string, fn: (t: Deno.TestContext) => Promise<void>): void {
   Deno.test({ name: `cluster commands: ${name}`, fn, sanitizeOps: false, sanitizeResources: false });
-}
-
-function run(nodes: TestCluster, words: string, isTerminal = false): Promise<CommandResult> {
-  return runCommand([...words.split(" "), "-b", nodes.bootstrap], { isTerminal });
 }
 
 /** What is left of bold and coloured text. */
@@ -32,7 +28,7 @@ function withoutStyle(text: string): string {
 
 /** Runs a command that must do well and gives what it prints. */
 async function done(nodes: TestCluster, words: string): Promise<string> {
-  const { code, stdout, stderr } = await run(nodes, words);
+  const { code, stdout, stderr } = await commands(nodes).run(words);
   assert.equal(code, 0, `${words}: ${stderr}`);
   return stdout;
 }
@@ -71,7 +67,7 @@ cluster(
     await done(nodes, "topic create orders -p 3 -r 3");
     await eventually(async () => {
       const { clusterId, quorum } = await overviewOf(nodes);
-      const terminal = await run(nodes, "cluster status", true);
+      const terminal = await commands(nodes).run("cluster status", { isTerminal: true });
       assert.equal(terminal.code, 0);
       const plain = withoutStyle(terminal.stdout);
       assert.match(plain, new RegExp(`^${clusterId}  3 brokers, 3 controllers$`, "m"));
@@ -228,15 +224,15 @@ cluster(
 
     const misplaced = [{ ...partitions[0], replicas: [2], log_dirs: ["/no/such/directory"] }];
     Deno.writeTextFileSync(file, JSON.stringify({ version: 1, partitions: misplaced }));
-    const refused = await run(nodes, `cluster reassign -f ${file} --execute --wait`);
+    const refused = await commands(nodes).run(`cluster reassign -f ${file} --execute --wait`);
     assert.equal(refused.code, 1);
     assert.match(refused.stderr, /cannot move orders-0: unknown directory/);
     assert.equal(await replicasOf(nodes, "orders"), "2,3", "a refused directory stops the whole move");
 
-    const unknown = await run(nodes, "cluster reassign -p orders:0=1,9 --execute");
+    const unknown = await commands(nodes).run("cluster reassign -p orders:0=1,9 --execute");
     assert.equal(unknown.code, 1);
     assert.match(unknown.stderr, /unknown broker 9; the brokers of the cluster are 1, 2, 3/);
-    const missing = await run(nodes, "cluster reassign -p orders:7=1");
+    const missing = await commands(nodes).run("cluster reassign -p orders:7=1");
     assert.match(missing.stderr, /topic "orders" has no partition 7; its last one is 0/);
   },
 );
@@ -258,7 +254,7 @@ cluster(
       assert.ok(move!.leaderBytes! > 100_000);
       assert.equal(totals.underReplicated, 0, "a replica on its way is not missing");
     });
-    const { stdout } = await run(nodes, "cluster status", true);
+    const { stdout } = await commands(nodes).run("cluster status", { isTerminal: true });
     assert.match(
       withoutStyle(stdout),
       /^TOPIC +PARTITION +REPLICAS +ADDING +REMOVING +MOVED$/m,
@@ -267,8 +263,11 @@ cluster(
     await done(nodes, `topic alter orders -c ${throttle}=0:1`);
     await done(nodes, "cluster reassign --cancel");
     assert.equal(await replicasOf(nodes, "orders"), "1");
-    assert.doesNotMatch((await run(nodes, "topic describe orders -o json")).stdout, new RegExp(throttle));
-    const again = await run(nodes, "cluster reassign --cancel -p orders:0");
+    assert.doesNotMatch(
+      (await commands(nodes).run("topic describe orders -o json")).stdout,
+      new RegExp(throttle),
+    );
+    const again = await commands(nodes).run("cluster reassign --cancel -p orders:0");
     assert.equal(again.code, 1);
     assert.match(again.stderr, /cannot cancel the reassignment of orders-0: no reassignment is in progress/);
   },
@@ -279,7 +278,7 @@ cluster("with a fenced broker, commands warn about incomplete results or refuse 
     configs: { ...STILL, "offsets.topic.replication.factor": 1, "offsets.topic.num.partitions": 1 },
   });
   const says = async (words: string, code: number, wanted: RegExp) => {
-    const result = await run(nodes, words);
+    const result = await commands(nodes).run(words);
     assert.match(result.stderr, wanted, words);
     assert.equal(result.code, code, `${words}: ${result.stderr}`);
     return result.stdout;
@@ -337,7 +336,7 @@ cluster("with a fenced broker, commands warn about incomplete results or refuse 
     );
   await eventually(async () => assert.equal((await throttles())?.length, 2));
   const before = await throttles();
-  const waiting = run(nodes, `${move} --execute`);
+  const waiting = commands(nodes).run(`${move} --execute`);
   await eventually(async () => assert.equal(await replicasOf(nodes, "moving"), "3,1"));
 
   await t.step(
@@ -358,7 +357,7 @@ cluster("with a fenced broker, commands warn about incomplete results or refuse 
     async () => {
       assert.match(await done(nodes, "topic list moving"), /^moving\t1\t1\t/);
       assert.match(await done(nodes, "topic clone moving --to cloned --dry-run"), /replicationFactor: 1/);
-      const again = await run(nodes, `${move} --execute --dry-run`);
+      const again = await commands(nodes).run(`${move} --execute --dry-run`);
       assert.match(again.stdout, /^moving\t0\t1\t3\t/);
       assert.doesNotMatch(again.stderr, /reduces its replicas/);
     },
@@ -390,7 +389,7 @@ cluster(
     for (const line of elected.trim().split("\n")) assert.match(line, /^orders\t\d\t2$/);
     await eventually(async () => assert.equal(await leadersOf(nodes, "orders"), before));
     assert.equal(await done(nodes, "cluster elect --preferred --all"), "");
-    const refused = await run(nodes, "cluster elect --unclean -p orders:9");
+    const refused = await commands(nodes).run("cluster elect --unclean -p orders:9");
     assert.equal(refused.code, 1);
     assert.match(refused.stderr, /elect a leader of orders-9/);
   },
@@ -410,7 +409,7 @@ cluster(
     assert.deepEqual(lines.filter(([, role]) => role === "leader").map(([id]) => Number(id)), [
       quorum!.leaderId,
     ]);
-    const { stdout } = await run(nodes, "cluster quorum", true);
+    const { stdout } = await commands(nodes).run("cluster quorum", { isTerminal: true });
     const plain = withoutStyle(stdout);
     assert.match(
       plain,
@@ -418,8 +417,8 @@ cluster(
     );
     assert.match(plain, / s ago /);
 
-    const preview = await run(nodes, "cluster remove 3 --fewer-replicas --dry-run");
-    const removed = await run(nodes, "cluster quorum remove 3");
+    const preview = await commands(nodes).run("cluster remove 3 --fewer-replicas --dry-run");
+    const removed = await commands(nodes).run("cluster quorum remove 3");
     for (const { code, stderr } of [preview, removed]) {
       assert.equal(code, 0, stderr);
       assert.match(
@@ -428,18 +427,18 @@ cluster(
       );
     }
     assert.equal(await voters(), "1,2");
-    const again = await run(nodes, "cluster quorum remove 3");
+    const again = await commands(nodes).run("cluster quorum remove 3");
     assert.equal(again.code, 1);
     assert.match(again.stderr, /node 3 is not a voter; the voters are 1, 2/);
-    const nowhere = await run(nodes, "cluster quorum add 3");
+    const nowhere = await commands(nodes).run("cluster quorum add 3");
     assert.match(nowhere.stderr, /the address of controller 3 is unknown; pass --address HOST:PORT/);
     await done(nodes, `cluster quorum add 3 --address ${host}:${port}`);
     assert.equal(await voters(), "1,2,3");
     assert.match(
-      (await run(nodes, "cluster quorum add 9")).stderr,
+      (await commands(nodes).run("cluster quorum add 9")).stderr,
       /node 9 is not an observer of the quorum/,
     );
-    assert.match((await run(nodes, "cluster quorum add 2")).stderr, /node 2 is already a voter/);
+    assert.match((await commands(nodes).run("cluster quorum add 2")).stderr, /node 2 is already a voter/);
   },
 );
 
@@ -449,7 +448,7 @@ cluster(
     await using nodes = await startCluster({ configs: STILL });
     await done(nodes, "topic create orders -p 6 -r 2");
     await done(nodes, "topic create wide -p 1 -r 3");
-    const stuck = await run(nodes, "cluster drain 3");
+    const stuck = await commands(nodes).run("cluster drain 3");
     assert.equal(stuck.code, 1);
     assert.match(
       stuck.stderr,
@@ -556,7 +555,7 @@ cluster(
     });
     await untilValuesAre(nodes, "orders", values);
 
-    const nobody = await run(nodes, "cluster remove 9");
+    const nobody = await commands(nodes).run("cluster remove 9");
     assert.equal(nobody.code, 1);
     assert.match(nobody.stderr, /unknown node 9/);
   },
@@ -573,16 +572,16 @@ cluster(
     await nodes.kill(3);
     await eventually(async () => assert.equal((await overviewOf(nodes)).brokers[2]!.state, "fenced"));
     await eventually(async () =>
-      assert.match((await run(nodes, "cluster drain 3 --cancel")).stderr, /broker 3 is not running/)
+      assert.match((await commands(nodes).run("cluster drain 3 --cancel")).stderr, /broker 3 is not running/)
     );
-    const refused = await run(nodes, "cluster remove 3");
+    const refused = await commands(nodes).run("cluster remove 3");
     assert.equal(refused.code, 1);
     assert.match(
       refused.stderr,
       /broker 3 is down and has the only replica of orders-0: the records would be lost\n.*--yes/,
     );
     for (const flag of [" --dry-run", ""]) {
-      const { code, stderr } = await run(nodes, `cluster remove 3 --yes${flag}`);
+      const { code, stderr } = await commands(nodes).run(`cluster remove 3 --yes${flag}`);
       assert.equal(code, 0, stderr);
       assert.match(stderr, /node 3: it has the only replica of orders-0/);
     }
@@ -665,16 +664,16 @@ cluster(
     nodes.node(3).args = [...nodes.node(3).args, "--advertise", advertised];
     await nodes.restart(3);
     await eventually(async () => {
-      const { code, stdout } = await run(nodes, "doctor");
+      const { code, stdout } = await commands(nodes).run("doctor");
       assert.equal(code, 1);
       assert.match(stdout, new RegExp(`^wrong +broker 3: .*${advertised}, but broker 2 responds`, "m"));
       assert.match(stdout, /^ok +broker 2: /m);
       assert.match(stdout, /^ok +clock: /m);
     });
-    await run(nodes, "topic create single -p 3 --replication-factor 1");
+    await commands(nodes).run("topic create single -p 3 --replication-factor 1");
     await nodes.kill(3);
     await eventually(async () => {
-      const { stdout } = await run(nodes, "doctor");
+      const { stdout } = await commands(nodes).run("doctor");
       assert.match(stdout, /no contact with 3$/m);
       assert.match(stdout, /^wrong +broker 3: .* run "sluice cluster remove 3"$/m);
       assert.match(stdout, /^wrong +leader of single-\d: none; its replicas on broker 3 /m);
@@ -711,7 +710,7 @@ cluster(
       ]
     ) {
       const input = "configs: { log.segment.bytes: 2000000 }";
-      const { code, stderr } = await runCommand([...line.split(" "), "-b", nodes.bootstrap], { input });
+      const { code, stderr } = await commands(nodes.bootstrap).run(line, { input });
       if (code !== 0 || !/broker 3.*down/.test(stderr)) said.push(`${line}: ${code} ${stderr}`);
     }
     assert.deepEqual(said, []);
@@ -721,7 +720,7 @@ cluster(
     );
 
     await stop3();
-    const { code, stderr } = await run(nodes, "cluster reassign --cancel");
+    const { code, stderr } = await commands(nodes).run("cluster reassign --cancel");
     assert.deepEqual([code, /broker 3.*down/.test(stderr)], [0, true], stderr);
     await nodes.start(3);
     await eventually(async () => assert.equal(await rateOf3(), undefined));
@@ -736,7 +735,7 @@ async function withStalledMove(nodes: TestCluster, topics: readonly string[]) {
   }
   await nodes.kill(3);
   await eventually(async () => assert.equal((await overviewOf(nodes)).brokers[2]!.state, "fenced"));
-  const moving = run(nodes, `cluster reassign -p ${topics[0]}:0=3 --execute --throttle 1MiB`);
+  const moving = commands(nodes).run(`cluster reassign -p ${topics[0]}:0=3 --execute --throttle 1MiB`);
   await eventually(async () => assert.equal((await listReassignments(nodes.client())).length, 1));
   return { moving };
 }
@@ -766,7 +765,7 @@ cluster("a reassignment from three replicas to one prints warnings, and keeps al
   await using nodes = await startCluster({ configs: STILL });
   await done(nodes, "topic create orders -p 1 -r 3");
   const values = await fill(nodes, "orders");
-  const { code, stderr } = await run(nodes, "cluster reassign -p orders:0=2");
+  const { code, stderr } = await commands(nodes).run("cluster reassign -p orders:0=2");
   assert.equal(code, 0, stderr);
   assert.equal(
     stderr,

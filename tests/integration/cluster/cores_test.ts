@@ -9,7 +9,7 @@ import {
   startBroker,
   temporaryDirectory,
 } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands } from "../../harness/command.ts";
 import { freePort, freePorts } from "../../../scripts/testing/free_ports.ts";
 import { patientKafkaJs, spareKafkaJsWorkers } from "../../harness/patient_clients.ts";
 import { overviewOf } from "../../harness/cluster_state.ts";
@@ -308,7 +308,7 @@ Deno.test("cores: brokers that require TLS and SASL form a cluster, and lowering
 
 Deno.test("cores: lowering --cores keeps a broker whose records would be deleted by the remaining broker's retention", async () => {
   await using broker = await startCores(2, { configs: { "rebalance.mode": "off" } });
-  const run = (line: string) => runCommand([...line.split(" "), "-b", bootstrapOf(broker.address)]);
+  const run = commands(broker).run;
   await run("topic create kept -p 1 -r 1");
   await run("cluster reassign -p kept:0=2 --execute --wait");
   await run("config set log.retention.bytes=2MiB --broker 1");

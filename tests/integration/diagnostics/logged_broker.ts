@@ -1,8 +1,8 @@
 /** A broker for the tests of one file, with access to its JSON log. */
 
 import assert from "node:assert/strict";
-import { bootstrapOf, type BrokerOptions, sharedBroker } from "../../harness/broker.ts";
-import { type CommandOptions, runCommand } from "../../harness/command.ts";
+import { type BrokerOptions, sharedBroker } from "../../harness/broker.ts";
+import { commands } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { wireTests } from "../../harness/wire_test_case.ts";
 
@@ -37,15 +37,7 @@ export function loggedBroker(configs: BrokerOptions["configs"] = {}) {
       )
     );
 
-  const run = (line: string, options?: CommandOptions) =>
-    runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)], options);
-
-  /** Runs a command that must succeed. */
-  async function sluice(line: string, options?: CommandOptions) {
-    const result = await run(line, options);
-    assert.equal(result.code, 0, `${line}: ${result.stderr}`);
-    return result;
-  }
+  const { run, succeed: sluice } = commands(shared);
 
   const describe = async (group: string) =>
     JSON.parse((await sluice(`group describe ${group} -o json`)).stdout)[0];

@@ -6,7 +6,7 @@ import { toBase64 } from "../../../src/core/bytes/base64.ts";
 import { connect } from "../../../src/package/client/client.ts";
 import { currentPlatform } from "../../../src/platform/adapters/current.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { createTopic, freshTopic, readAll, setConfigs } from "../../harness/requests.ts";
 import {
@@ -26,8 +26,7 @@ import { FakeProcess } from "../../unit/cli/fake_process.ts";
 const shared = sharedBroker({ configs: SHARE_CONFIGS });
 const test = wireTests(shared);
 const text = (bytes: Uint8Array | null) => bytes && new TextDecoder().decode(bytes);
-const run = (line: string, input = "") =>
-  runCommand(["group", ...line.split(" "), "-b", bootstrapOf(shared.address)], { input });
+const run = commands(shared, { group: "group" }).run;
 
 async function group(line: string, input = ""): Promise<string> {
   const { code, stdout, stderr } = await run(line, input);

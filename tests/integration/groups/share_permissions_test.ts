@@ -1,8 +1,8 @@
 /** The permissions around dead letters, and what a worker says when it lacks them. */
 
 import assert from "node:assert/strict";
-import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { sharedBroker } from "../../harness/broker.ts";
+import { commands } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { SHARE_CONFIGS } from "../../harness/share_member.ts";
 
@@ -15,11 +15,7 @@ const shared = sharedBroker({
   },
 });
 
-const sluice = (line: string, input = "") => {
-  const [command, ...words] = line.split(" ");
-  const at = command === "work" || command === "produce" ? 0 : 1;
-  return runCommand([command!, ...words.toSpliced(at, 0, "-b", bootstrapOf(shared.address))], { input });
-};
+const sluice = commands(shared, { usesVariable: true }).run;
 
 Deno.test("setting a share group's dead-letter topic is refused without WRITE on that topic, and a worker warns of dropped records", async () => {
   await sluice("acl add * describe,create topic:dlq.*");

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { clientAccess } from "../../../src/package/client/access.ts";
 import { connect, connectWith } from "../../../src/package/client/client.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { becomes, eventually, until } from "../../harness/eventually.ts";
 import { createTopic, freshTopic, readAll, setConfigs } from "../../harness/requests.ts";
 import {
@@ -163,7 +163,7 @@ test("group redrive warns if the source topic is compacted, and if dead-letter r
   await eventually(async () => assert.equal((await readAll(wire, { topic: `dlq.${group}` })).length, 1));
   await worker.close();
   const redrive = async (...words: string[]) =>
-    (await runCommand(["group", "redrive", group, ...words, "-b", bootstrapOf(shared.address)])).stderr;
+    (await commands(shared).run(["group", "redrive", group, ...words])).stderr;
   assert.match(await redrive("--from", "99"), /earlier ones remain for the next redrive/);
   assert.match(
     await redrive("--dry-run"),
@@ -218,8 +218,7 @@ test("a share group's lag includes the records of a new partition that no worker
   const topic = freshTopic("wider");
   const group = `${topic}-workers`;
   await createTopic(wire, topic);
-  const sluice = async (...words: string[]) =>
-    (await runCommand([...words, "-b", bootstrapOf(shared.address)])).stdout;
+  const sluice = async (...words: string[]) => (await commands(shared).run(words)).stdout;
   await using kafka = await client();
   await kafka.send(topic, { value: "first" });
   const worker = kafka.work(topic, {}, () => {});

@@ -5,7 +5,7 @@ import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
 import { updateFeatures } from "../../../src/protocol/messages/57_update_features.ts";
 import { bootstrapOf, sharedBroker, startBroker } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";
 import { createTopic, produceTo, setConfigs } from "../../harness/requests.ts";
 import { conversationConfigs, converse } from "../../harness/streams_groups/conversations.ts";
@@ -48,11 +48,7 @@ const shared = sharedBroker({
 const test = wireTests(shared);
 
 /** Runs `sluice group`, which must succeed. */
-async function sluice(line: string, input = "", address = shared.address) {
-  const result = await runCommand(["group", ...line.split(" "), "-b", bootstrapOf(address)], { input });
-  assert.equal(result.code, 0, result.stderr);
-  return result;
-}
+const sluice = commands(shared, { group: "group" }).succeed;
 
 const json = async (line: string) => JSON.parse((await sluice(`${line} -o json`)).stdout);
 
@@ -217,7 +213,10 @@ Deno.test("streams groups: internal topics are not created for a member without 
   );
   await eventually(async () => {
     await thread.beat(client);
-    assert.match((await sluice("describe rights", "", broker.address)).stderr, /Unauthorized to CREATE/);
+    assert.match(
+      (await commands(broker, { group: "group" }).succeed("describe rights")).stderr,
+      /Unauthorized to CREATE/,
+    );
   });
   const many = Array.from({ length: 400 }, (_, index) => internal(`denied-${"x".repeat(100)}-${index}`));
   const large = await threadOf(client, "large", {

@@ -6,7 +6,7 @@ import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
 import { compress, compressionId } from "../../../src/records/compression/codec.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { Scrape } from "../../harness/metrics.ts";
 import { otlp, subscribed } from "../../harness/telemetry.ts";
@@ -21,8 +21,7 @@ const test = wireTests(shared);
 const GAUGE = "sluice_client_reported";
 const COUNTER = "sluice_client_reported_events_total";
 const scrape = () => Scrape.of(shared.broker.httpUrl);
-const sluice = (line: string) =>
-  runCommand(["telemetry", ...line.split(" "), "-b", bootstrapOf(shared.address)]);
+const sluice = commands(shared, { group: "telemetry" }).run;
 
 async function done(line: string): Promise<string> {
   const { code, stdout, stderr } = await sluice(line);

@@ -2,15 +2,14 @@
 
 import assert from "node:assert/strict";
 import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands } from "../../harness/command.ts";
 import { startRestNode } from "../../harness/rest.ts";
 
 Deno.test("when --context and environment variables name different clusters, the context wins or a warning is printed", async (t) => {
   await using production = await startRestNode();
   await using test = await startRestNode();
   const home = temporaryDirectory();
-  const run = (line: string, env: Record<string, string> = {}, input = "") =>
-    runCommand(line.split(" "), { env: { XDG_CONFIG_HOME: home, ...env }, input });
+  const run = commands(null, { env: { XDG_CONFIG_HOME: home } }).run;
   const SLUICE_BOOTSTRAP = bootstrapOf(production.address);
   const SLUICE_REGISTRY = `http://127.0.0.1:${production.node.httpAddress!.port}`;
   const [file, SLUICE_CONTEXT] = [`${home}/client.properties`, "test"];
@@ -21,7 +20,7 @@ Deno.test("when --context and environment variables name different clusters, the
   save("test.properties", `${brokers}schema.registry.url=http://127.0.0.1:${test.node.httpAddress!.port}`);
   save("current", "test");
   const fill = async () => {
-    await run("topic create kept --if-not-exists", { SLUICE_BOOTSTRAP });
+    await run("topic create kept --if-not-exists", { env: { SLUICE_BOOTSTRAP } });
     await production.rest.done("POST", "/subjects/kept-value/versions", { schema: '"int"' });
   };
 
@@ -30,7 +29,7 @@ Deno.test("when --context and environment variables name different clusters, the
     async () => {
       await fill();
       const env = { SLUICE_BOOTSTRAP, SLUICE_REGISTRY };
-      const { code, stderr } = await run("apply - --context test --prune --yes", env, "schemas:");
+      const { code, stderr } = await run("apply - --context test --prune --yes", { env, input: "schemas:" });
       assert.deepEqual(await production.rest.done("GET", "/subjects"), ["kept-value"]);
       assert.equal(code, 0, stderr);
       assert.match(stderr, /warning: the context "test" overrides SLUICE_REGISTRY/);
@@ -52,7 +51,7 @@ Deno.test("when --context and environment variables name different clusters, the
       }, ${read} prints one override warning`,
       async () => {
         await fill();
-        const { stdout, stderr } = await run(read, env);
+        const { stdout, stderr } = await run(read, { env });
         assert.match(stdout, /kept/);
         assert.equal(stderr.match(/warning: SLUICE_\w+ overrides/g)?.length, 1, stderr);
       },
@@ -63,9 +62,9 @@ Deno.test("when --context and environment variables name different clusters, the
     "SLUICE_CONTEXT and SLUICE_BOOTSTRAP naming the same cluster cause no conflict warning, and -b overrides both",
     async () => {
       const same = { SLUICE_CONTEXT, SLUICE_BOOTSTRAP: bootstrapOf(test.address) };
-      assert.equal((await run("topic list", same)).stderr, "");
+      assert.equal((await run("topic list", { env: same })).stderr, "");
       await fill();
-      assert.equal((await run(`topic delete kept -b ${SLUICE_BOOTSTRAP}`, same)).code, 0);
+      assert.equal((await run(`topic delete kept -b ${SLUICE_BOOTSTRAP}`, { env: same })).code, 0);
     },
   );
 });

@@ -8,9 +8,10 @@ import { eventually } from "../../harness/eventually.ts";
 import { programs } from "../../harness/runtimes.ts";
 import { patient, runSluice, sluiceProgram } from "../../harness/sluice_command.ts";
 import { updateFeatures } from "../../../src/protocol/messages/57_update_features.ts";
+import { commands } from "../../harness/command.ts";
 
 function commandsFor({ address }: BrokerProcess) {
-  return (line: string) => runSluice([...line.split(" "), "-b", bootstrapOf(address)]);
+  return commands({ address }, { isProcess: true }).run;
 }
 
 // A shell sets the variable _ to the program that it starts.

@@ -15,11 +15,11 @@ import { addOffsetsToTxn } from "../../../src/protocol/messages/25_add_offsets_t
 import { endTxn } from "../../../src/protocol/messages/26_end_txn.ts";
 import { describeTransactions } from "../../../src/protocol/messages/65_describe_transactions.ts";
 import { batch, valuesIn } from "../../harness/batches.ts";
-import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
+import { sharedBroker } from "../../harness/broker.ts";
+import { commands } from "../../harness/command.ts";
 import { becomes, until } from "../../harness/eventually.ts";
 import { startNode } from "../../harness/node.ts";
 import { busyCodes, createTopic, freshTopic } from "../../harness/requests.ts";
-import { runSluice } from "../../harness/sluice_command.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 const shared = sharedBroker({
@@ -278,8 +278,7 @@ Deno.test({
     using wire = await WireClient.connect(shared.address);
     const topic = freshTopic("cli");
     await createTopic(wire, topic);
-    const sluice = (words: readonly string[], input = "") =>
-      runSluice([...words], { env: { SLUICE_BOOTSTRAP: bootstrapOf(shared.address) }, input });
+    const sluice = commands(shared, { usesVariable: true, isProcess: true }).run;
     const client = await new Client(wire, topic, 2).begin();
     assert.equal(await client.produce(topic, "left"), "NONE");
     const listed = await sluice(["transaction", "list", "--state", "ongoing"]);
@@ -320,8 +319,7 @@ Deno.test({
     using wire = await WireClient.connect(node.address);
     const topic = freshTopic("short");
     await createTopic(wire, topic);
-    const sluice = (words: readonly string[], input = "") =>
-      runSluice(words, { env: { SLUICE_BOOTSTRAP: bootstrapOf(node.address) }, input });
+    const sluice = commands(node, { usesVariable: true, isProcess: true }).run;
     const client = await new Client(wire, topic, 2).begin(15_000);
     assert.equal(await client.produce(topic, "left"), "NONE");
     const aborted = await sluice(["transaction", "abort", topic]);

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
-import { type CommandResult, runCommand } from "../../harness/command.ts";
+import { type CommandResult, commands } from "../../harness/command.ts";
 import { type RestNode, startRestNode } from "../../harness/rest.ts";
 
 interface Shell {
@@ -14,7 +14,7 @@ interface Shell {
 }
 
 function shellOf(env: Readonly<Record<string, string>>): Shell {
-  const run = (words: readonly string[], input = "") => runCommand(["schema", ...words], { env, input });
+  const run = commands(null, { group: "schema", env }).run;
   return {
     run,
     async done(words, input) {

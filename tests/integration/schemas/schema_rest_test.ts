@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { toBase64 } from "../../../src/core/bytes/base64.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { type RestNode, startRestNode } from "../../harness/rest.ts";
 import { guardedRegistry } from "../../../src/http/remote/guarded_registry.ts";
@@ -19,11 +19,8 @@ const schemas = {
 const register = ({ rest }: RestNode, subject: string, schemaType: keyof typeof schemas) =>
   rest.done("POST", `/subjects/${subject}/versions`, { schemaType, schema: schemas[schemaType] });
 
-async function produce(node: RestNode, words: string, input: string) {
-  const env = { SLUICE_BOOTSTRAP: bootstrapOf(node.address) };
-  const { code, stderr } = await runCommand(["produce", ...words.split(" ")], { env, input });
-  assert.equal(code, 0, stderr);
-}
+const produce = (node: RestNode, words: string, input: string) =>
+  commands(node).succeed(`produce ${words}`, input);
 
 Deno.test("rest: a record with a schema is returned with decodedValue and valueSchema in addition to its raw bytes", async () => {
   await using node = await startRestNode();

@@ -8,7 +8,7 @@ import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { withId } from "../../../src/schemas/wire_format.ts";
 import { batch } from "../../harness/batches.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { Scrape } from "../../harness/metrics.ts";
 import { createTopic, tryProduce } from "../../harness/requests.ts";
 import { startRestNode } from "../../harness/rest.ts";
@@ -93,8 +93,7 @@ Deno.test("cli: consume decodes keys as --key-as specifies, and does not mistake
   await using node = await startRestNode();
   const folder = Deno.makeTempDirSync();
   try {
-    const run = (line: string, input = "") =>
-      runCommand(line.split(" "), { env: { SLUICE_BOOTSTRAP: bootstrapOf(node.address) }, input });
+    const run = commands(node, { usesVariable: true }).run;
     Deno.writeTextFileSync(`${folder}/long.avsc`, `"long"`);
     Deno.writeTextFileSync(`${folder}/odd.avsc`, `{\n  "type": "array",\n  "items": "int",\n}\n`);
     assert.match(

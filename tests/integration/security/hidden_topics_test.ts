@@ -1,8 +1,8 @@
 /** A command that covers all topics says that it may be incomplete whenever ACLs hide topics from its user, and only then. */
 
 import assert from "node:assert/strict";
-import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { sharedBroker } from "../../harness/broker.ts";
+import { commands } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
 
 const shared = sharedBroker({
@@ -13,11 +13,7 @@ const shared = sharedBroker({
   },
 });
 
-async function done(line: string, input = "") {
-  const result = await runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)], { input });
-  assert.equal(result.code, 0, `${line}: ${result.stderr}`);
-  return result;
-}
+const done = commands(shared).succeed;
 
 const exportsWarn = (expected: boolean, why: string) =>
   eventually(async () => {

@@ -7,7 +7,7 @@ import { SCRAM_MECHANISMS } from "../../../src/security/sasl/scram/scram_keys.ts
 import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
 import { bootstrapOf, sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { startDashboard } from "../../harness/dashboard_process.ts";
 import { Rest } from "../../harness/rest.ts";
 
@@ -20,11 +20,7 @@ const shared = sharedBroker({
   },
 });
 
-const asAdmin = (words: string[], input = "") =>
-  runCommand([...words, "-b", bootstrapOf(shared.address), "--user", "admin"], {
-    env: { SLUICE_PASSWORD: "a" },
-    input,
-  });
+const asAdmin = commands(shared, { flags: ["--user", "admin"], env: { SLUICE_PASSWORD: "a" } }).run;
 
 /** A schema registry without logins, which keeps each request with the login that it had. */
 function mockRegistry(schemas: unknown = [{ subject: "mine-value", version: 1, id: 1, schema: '"int"' }]) {

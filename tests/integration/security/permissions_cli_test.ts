@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { createAcls } from "../../../src/protocol/messages/30_create_acls.ts";
 import { AclOperation, PatternType, PermissionType, ResourceType } from "../../../src/security/acl/names.ts";
-import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
+import { sharedBroker } from "../../harness/broker.ts";
 import { becomes } from "../../harness/eventually.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands } from "../../harness/command.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 const shared = sharedBroker({
@@ -15,13 +15,11 @@ const shared = sharedBroker({
   },
 });
 
-function sluice(...words: string[]) {
-  return runCommand([...words, "--bootstrap", bootstrapOf(shared.address)]);
-}
+const sluice = commands(shared).run;
 
 /** Runs a command that must do well, and gives the rows that it prints. */
 async function rows(...words: string[]): Promise<string[][]> {
-  const { code, stdout, stderr } = await sluice(...words);
+  const { code, stdout, stderr } = await sluice(words);
   assert.equal(code, 0, `${words.join(" ")}: ${stderr}`);
   return stdout.split("\n").filter((line) => line !== "").map((line) => line.split("\t"));
 }
@@ -40,7 +38,7 @@ Deno.test("acl: ACLs are added, filtered by resource and principal, and removed"
   assert.equal((await rows("acl", "list")).length, 6);
   assert.deepEqual(await rows("acl", "remove", "bob", "write", "topic:ord*"), [orders[2]]);
   assert.equal((await rows("acl", "remove", "alice", "any", "any")).length, 4);
-  const again = await sluice("acl", "remove", "alice", "any", "any");
+  const again = await sluice("acl remove alice any any");
   assert.equal(again.code, 1);
   assert.match(again.stderr, /no ACL matches/);
 });
@@ -50,7 +48,7 @@ Deno.test("acl: a principal name that contains a colon is a user name", async ()
   await rows("acl", "add", account, "all", "topic:colons", "--deny");
   const listed = ["acl", "list", "topic:colons"];
   assert.deepEqual(await rows(...listed), [[`User:${account}`, "deny", "all", "topic:colons", "*"]]);
-  const [rule] = JSON.parse((await sluice(...listed, "-o", "json")).stdout);
+  const [rule] = JSON.parse((await sluice([...listed, "-o", "json"])).stdout);
   assert.equal(rule.user, account);
   assert.equal(rule.principal, `User:${account}`);
   assert.equal((await rows("acl", "list", "--for", account)).length, 1);
@@ -103,7 +101,7 @@ const wrong: readonly [string[], RegExp][] = [
 
 for (const [words, message] of wrong) {
   Deno.test(`${words.join(" ")}: is refused with the reason`, async () => {
-    const { code, stderr } = await sluice(...words);
+    const { code, stderr } = await sluice(words);
     assert.notEqual(code, 0);
     assert.match(stderr, message);
   });
@@ -121,5 +119,5 @@ Deno.test("quota: quota add sets limits that quota list then shows, and quota re
   await rows("quota", "remove", "--for", "alice", "request_percentage");
   assert.deepEqual(await rows("quota", "list", "--for", "alice"), [alice]);
   await rows("quota", "remove", "--for", "alice");
-  assert.equal((await sluice("quota", "remove", "--for", "alice")).code, 1);
+  assert.equal((await sluice("quota remove --for alice")).code, 1);
 });

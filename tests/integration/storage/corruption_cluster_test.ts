@@ -3,14 +3,13 @@
 import assert from "node:assert/strict";
 import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
 import { startCluster, type TestCluster } from "../../harness/cluster.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import {
   consumed,
   flipBit,
   numbers,
   removeSegment,
   segmentsIn,
-  sluice,
   SMALL_SEGMENTS,
   tenFrom,
 } from "../../harness/corruption.ts";
@@ -54,13 +53,12 @@ async function fill(
   const configs = Object.entries({ ...SMALL_SEGMENTS, "min.insync.replicas": minIsr }).map(([key, value]) =>
     `-c ${key}=${value}`
   );
-  await sluice(
-    bootstrap,
+  await commands(bootstrap).output(
     `topic create ${topic} -p 1 --replication-factor ${replicas.length} ${configs.join(" ")}`,
   );
-  await sluice(bootstrap, `cluster reassign -p ${topic}:0=${replicas.join()} --execute --wait`);
+  await commands(bootstrap).output(`cluster reassign -p ${topic}:0=${replicas.join()} --execute --wait`);
   await eventually(async () => {
-    await sluice(bootstrap, `cluster elect --preferred ${topic}`);
+    await commands(bootstrap).output(`cluster elect --preferred ${topic}`);
     assert.equal((await stateOf(cluster, topic)).leaderId, replicas[0]);
   });
   await untilInSync(cluster, topic, replicas);
@@ -130,7 +128,7 @@ Deno.test("corruption: two replicas with a bit flip in different batches repair 
 Deno.test("corruption: a running leader whose segment has a bit flip copies the damaged batch from another replica, losing no records", async () => {
   await using cluster = await startBrokers({ "auto.leader.rebalance.enable": false });
   await fill(cluster, "t", [1, 2, 3], 2);
-  await sluice(cluster.bootstrap, "config set log.scrub.interval.ms=300 --all-brokers");
+  await commands(cluster.bootstrap).output("config set log.scrub.interval.ms=300 --all-brokers");
   flipBit(segment(cluster, 1, "t", 2));
   await eventually(() => assert.match(cluster.node(1).stderr, /copied offsets 60 to 69 from broker/));
   await assertWhole(cluster, "t", [1, 2, 3]);
@@ -143,7 +141,7 @@ Deno.test("corruption: a killed leader recovers its lost log end from a follower
   await eventually(() => assert.match(Deno.readTextFileSync(inventory), /"open":\{"baseOffset":150,/));
   const last = segment(cluster, 2, "t", -1);
   const { size } = Deno.statSync(last);
-  await sluice(cluster.bootstrap, "produce t", `${COUNT}\n`);
+  await commands(cluster.bootstrap).output("produce t", `${COUNT}\n`);
   await cluster.kill(3);
   await untilInSync(cluster, "t", [2]);
   await cluster.kill(2);
@@ -160,7 +158,7 @@ Deno.test("corruption: a killed leader recovers its lost log end from a follower
 Deno.test("corruption: a leader that lost its log restores it from a replica, even if the log start offset is inside a batch", async () => {
   await using cluster = await startBrokers();
   await fill(cluster, "t", [2, 3]);
-  await sluice(cluster.bootstrap, "topic trim t --before 165");
+  await commands(cluster.bootstrap).output("topic trim t --before 165");
   await cluster.kill(3);
   await untilInSync(cluster, "t", [2]);
   const { stderr } = await runCommand([
@@ -201,11 +199,11 @@ Deno.test("corruption: lost records that an offline broker may still have are no
   assert.deepEqual(preview.stderr.match(/broker \d is down and may have these records/g), [
     "broker 3 is down and may have these records",
   ]);
-  await sluice(bootstrap, "topic accept-loss inside end");
+  await commands(bootstrap).output("topic accept-loss inside end");
   assert.deepEqual(await consumed(bootstrap, "inside"), [...numbers(0, 30), ...numbers(60, COUNT)]);
-  await sluice(bootstrap, "produce end", "next\n");
+  await commands(bootstrap).output("produce end", "next\n");
   assert.deepEqual(await consumed(bootstrap, "end"), [...numbers(0, 150), "next"]);
-  assert.equal(await sluice(bootstrap, `consume end --from ${COUNT} --exit`), "next\n");
+  assert.equal(await commands(bootstrap).output(`consume end --from ${COUNT} --exit`), "next\n");
   assert.doesNotMatch((await runCommand(["doctor", "-b", bootstrap])).stdout, /records of/);
   await cluster.start(3);
   for (const topic of ["inside", "end"]) await untilInSync(cluster, topic, [2, 3]);
@@ -217,10 +215,12 @@ Deno.test("corruption: a leader whose log goes offline gives up leadership, and 
   const directory = logOf(cluster, 1, "t");
   Deno.renameSync(directory, `${directory}.aside`);
   // The next segment cannot be made.
-  for (const value of numbers(COUNT, COUNT + 3)) await sluice(cluster.bootstrap, "produce t", `${value}\n`);
+  for (const value of numbers(COUNT, COUNT + 3)) {
+    await commands(cluster.bootstrap).output("produce t", `${value}\n`);
+  }
   await untilInSync(cluster, "t", [2, 3]);
   Deno.renameSync(`${directory}.aside`, directory);
   await untilInSync(cluster, "t", [1, 2, 3]);
-  await sluice(cluster.bootstrap, "cluster elect --preferred t");
+  await commands(cluster.bootstrap).output("cluster elect --preferred t");
   assert.deepEqual(await consumed(cluster.bootstrap, "t"), numbers(0, COUNT + 3));
 });

@@ -4,14 +4,13 @@ import assert from "node:assert/strict";
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { batch } from "../../harness/batches.ts";
 import { bootstrapOf, type BrokerProcess, startBroker, temporaryDirectory } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import {
   consumed,
   flipBit,
   numbers,
   removeSegment,
   segmentsIn,
-  sluice,
   SMALL_SEGMENTS,
   tenFrom,
 } from "../../harness/corruption.ts";
@@ -88,7 +87,7 @@ Deno.test("corruption: without another replica, doctor, health check and metrics
     200,
   );
   const accepted = JSON.parse(
-    await sluice(bootstrap, `topic accept-loss ${Object.keys(lost).join(" ")} -o json`),
+    await commands(bootstrap).output(`topic accept-loss ${Object.keys(lost).join(" ")} -o json`),
   );
   assert.equal(accepted.length, 5);
   await broker.restart();
@@ -127,7 +126,7 @@ Deno.test("corruption: a sole controller that lost committed metadata starts onl
 Deno.test("corruption: a wrong checkpointed log start offset deletes no records, and a missing checkpoint is logged", async () => {
   await using broker = await startBroker();
   await fill(broker, ["whole", "trimmed"]);
-  await sluice(bootstrapOf(broker.address), "topic trim trimmed --before 40");
+  await commands(broker).output("topic trim trimmed --before 40");
   await broker.stop();
   const path = `${broker.dataDir}/log-start-offset-checkpoint`;
   Deno.writeTextFileSync(path, "0\n2\nwhole 0 70\ntrimmed 0 90\n");

@@ -11,8 +11,8 @@ import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts
 import { alterReplicaLogDirs } from "../../../src/protocol/messages/34_alter_replica_log_dirs.ts";
 import { electLeaders } from "../../../src/protocol/messages/43_elect_leaders.ts";
 import { batch } from "../../harness/batches.ts";
-import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { createTopic, produceTo, readAll, tryProduce } from "../../harness/requests.ts";
 import { WireClient } from "../../harness/wire.ts";
@@ -138,15 +138,7 @@ Deno.test("log directories: a deleted meta.properties is recreated with the same
 Deno.test("log directories: moving a replica to another log directory during writes loses no records, even if the broker is killed", async () => {
   const [first, second] = [temporaryDirectory(), temporaryDirectory()];
   await using broker = await startBroker({ dataDir: `${first},${second}` });
-  const run = async (words: string) => {
-    const { code, stdout, stderr } = await runCommand([
-      ...words.split(" "),
-      "-b",
-      bootstrapOf(broker.address),
-    ]);
-    assert.equal(code, 0, stderr);
-    return stdout;
-  };
+  const run = commands(broker).output;
   const place = { topic: "t", partition: 0 };
   const write = async (count: number) => {
     using client = await WireClient.connect(broker.address);

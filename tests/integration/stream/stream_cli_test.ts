@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { bootstrapOf, sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
+import { commands } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { freshTopic } from "../../harness/requests.ts";
 import { runSluice, spawnCommand } from "../../harness/sluice_command.ts";
@@ -117,11 +118,7 @@ Deno.test("an application reads and writes records with schemas from the cluster
     folder,
   );
   const env = { SLUICE_BOOTSTRAP: bootstrapOf(shared.address), SLUICE_REGISTRY: shared.broker.httpUrl };
-  const done = async (words: readonly string[], input = "") => {
-    const { code, stdout, stderr } = await runSluice(words, { env, input });
-    assert.equal(code, 0, stderr);
-    return stdout;
-  };
+  const done = commands(null, { isProcess: true, env }).output;
   await done(["schema", "register", "spent-value", spent]);
   await done(
     ["produce", "purchases", "--schema", purchase],

@@ -13,7 +13,7 @@ import { GroupMember } from "../../harness/group_member.ts";
 import { tryProduce } from "../../harness/requests.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { startNode, type TestNode } from "../../harness/node.ts";
 import { startNodes } from "../../harness/node_cluster.ts";
 import { WireClient } from "../../harness/wire.ts";
@@ -47,11 +47,7 @@ Deno.test("on three brokers, fault rules do not affect replication, topic clean 
   await using cluster = await startNodes(3, TEST_BROKER);
   const { nodes, bootstrap } = cluster;
   using client = clientOf(nodes.map(({ address }) => address));
-  const sluice = async (line: string, input = "") => {
-    const { code, stdout, stderr } = await runCommand([...line.split(" "), "-b", bootstrap], { input });
-    assert.equal(code, 0, stderr);
-    return stdout;
-  };
+  const sluice = commands(bootstrap).output;
   const configs = { "cleanup.policy": "compact", "min.insync.replicas": 3 };
   await createTopic.run(client, { topic: "prices", replicationFactor: 3, configs });
   await addFault.run(client, { api: "fetch", loseResponse: true });

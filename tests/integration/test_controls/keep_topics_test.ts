@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { batch } from "../../harness/batches.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands } from "../../harness/command.ts";
 import { GroupMember } from "../../harness/group_member.ts";
 import { startNodes } from "../../harness/node_cluster.ts";
 import { openTransaction } from "../../harness/open_transaction.ts";
@@ -57,13 +57,7 @@ test("a reset that cannot delete the topics changes nothing", async (client) => 
 
 Deno.test("every replica of a compacted topic is emptied, and compaction still works", async () => {
   await using cluster = await startNodes(3, { "test.controls.enable": true });
-  const command = async (line: string, input = "") => {
-    const { code, stdout, stderr } = await runCommand([...line.split(" "), "-b", cluster.bootstrap], {
-      input,
-    });
-    assert.equal(code, 0, stderr);
-    return stdout;
-  };
+  const command = commands(cluster.bootstrap).output;
   await command("topic create state -p 3 --replication-factor 3 -c cleanup.policy=compact");
   for (const partition of [0, 1, 2]) await command(`produce state -p ${partition} --key old`, "1\n2\n");
   await command("cluster reset --keep-topics --yes");

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { batch } from "../../harness/batches.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands } from "../../harness/command.ts";
 import { eventually, until } from "../../harness/eventually.ts";
 import { offsetOf, produceTo } from "../../harness/requests.ts";
 import {
@@ -46,7 +46,7 @@ Deno.test("tiered: consumers wait at records lost from object storage until an o
   await until(async () => await offsetOf(client, place, EARLIEST_LOCAL) === 30, "the copies");
   Deno.removeSync(storedFiles(folder, ".log")[1]!);
   await assert.rejects(readTiered(client, place, 0), /from 10: KAFKA_STORAGE_ERROR/);
-  const sluice = (...words: string[]) => runCommand([...words, "-b", bootstrapOf(node.address)]);
+  const sluice = commands(node).run;
   const page = async (path: string) =>
     await (await fetch(`http://${bootstrapOf(node.node.httpAddress!)}${path}`)).text();
   await eventually(async () => {
@@ -57,7 +57,7 @@ Deno.test("tiered: consumers wait at records lost from object storage until an o
     assert.match(await page("/health"), /orders-0 has lost offsets 10 to 19/);
     assert.match(await page("/metrics"), /sluice_broker_damaged_records.*first_offset="10",last_offset="19"/);
   });
-  const accepted = await sluice("topic", "accept-loss", place.topic);
+  const accepted = await sluice(["topic", "accept-loss", place.topic]);
   assert.equal(accepted.code, 0, accepted.stderr);
   await eventually(async () =>
     assert.deepEqual(await readTiered(client, place, 0), [...filled(0, 10), ...filled(20, 40)])

@@ -1,7 +1,7 @@
 /** `sluice apply` and `sluice export` against any Kafka that has an authorizer and a listener with SCRAM. */
 
 import assert from "node:assert/strict";
-import { runCommand } from "../../harness/command.ts";
+import { commands } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
 
 const file = (partitions: number, password: string) =>
@@ -16,7 +16,7 @@ quotas: [{ user: filed, clientId: "*", limits: { producer_byte_rate: 1MiB } }]
 
 /** `login` has the flags of an administrator. Brokers learn of changes a little after the controller. */
 export async function checkClusterFile(login: readonly string[], env: Record<string, string>): Promise<void> {
-  const run = (words: string[], input = "") => runCommand([...words, ...login], { env, input });
+  const { run } = commands(null, { flags: login, env });
   const applied = async (input: string, ...flags: string[]) => {
     const { code, stdout, stderr } = await run(["apply", "-", ...flags], input);
     assert.equal(code, 0, stderr);

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { BROWSER, findBrowser, TestBrowser } from "../../harness/browser.ts";
 import { startCluster } from "../../harness/cluster.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { startDashboard } from "../../harness/dashboard_process.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { Rest } from "../../harness/rest.ts";
@@ -291,11 +291,7 @@ requires(BROWSER).test(
   "a retried bulk send in the dashboard reports a recreated target topic and a source record deleted meanwhile",
   async () => {
     await using broker = await startBroker({ http: "127.0.0.1:0" });
-    const sluice = async (line: string, input = "") => {
-      const ran = await runCommand([...line.split(" "), "-b", bootstrapOf(broker.address)], { input });
-      assert.equal(ran.code, 0, ran.stderr);
-      return ran.stdout;
-    };
+    const sluice = commands(broker).output;
     await sluice("produce from", `${"x".repeat(3_000)}\n1\n2\n`);
     await sluice("topic create to -c max.message.bytes=2000");
     const { page } = await browser.show();
