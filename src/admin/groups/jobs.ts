@@ -3,7 +3,7 @@
  * delivery state in the group. Only Sluice brokers support these requests.
  */
 
-import { askAboutJobs } from "../../client/admin/jobs.ts";
+import { askAboutJobs, mustServeJobs } from "../../client/admin/jobs.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { GroupAdmin } from "../../client/group/group_admin.ts";
@@ -181,9 +181,12 @@ function jobChange<const Name extends string>(
 /** The partitions that a share group has begun to read. */
 async function groupPartitions(cluster: Cluster, group: string): Promise<TopicPartition[]> {
   const admin = new GroupAdmin(cluster, group);
-  if ((await admin.describe()).protocolType !== SHARE_PROTOCOL) {
+  const { protocolType, coordinator } = await admin.describe();
+  if (protocolType !== SHARE_PROTOCOL) {
+    const failure = `cannot find the jobs of group "${group}"`;
+    await mustServeJobs(cluster, { brokerId: coordinator, failure });
     const reason = "there is no share group with this id; its first worker creates it";
-    throw new BrokerError(`cannot find the jobs of group "${group}"`, ErrorCode.GROUP_ID_NOT_FOUND, reason);
+    throw new BrokerError(failure, ErrorCode.GROUP_ID_NOT_FOUND, reason);
   }
   return (await admin.committed(SHARE_PROTOCOL)).map(({ topic, partition }) => ({ topic, partition })).sort(
     comparePlaces,

@@ -34,11 +34,15 @@ export async function callController<A extends Api>(
   api: A,
   request: Encodable<A["request"]>,
 ): Promise<Decoded<A["response"]>> {
-  const retries = new Retries(cluster.options, { timeoutMs: cluster.options.requestTimeoutMs });
+  let retries: Retries | undefined;
   if (cluster.controllerId < 0) await cluster.refresh([]);
   while (true) {
     const response = await cluster.sendToController(api, request);
-    if (!hasMoved(response) || !await retries.next()) return response;
+    if (!hasMoved(response)) return response;
+    // A request that has timed out at the controller goes to another broker, which with ZooKeeper refuses it. The time
+    // for retries therefore begins only now.
+    retries ??= new Retries(cluster.options, { timeoutMs: cluster.options.requestTimeoutMs });
+    if (!await retries.next()) return response;
     // The old controller may have committed the change before it resigned, so the outcome is unknown.
     cluster.lostResponses++;
     await cluster.refresh([]);

@@ -19,6 +19,17 @@ const VERBS: Readonly<Record<string, string>> = {
   runNow: "run a job",
 };
 
+/** Throws a `BrokerError` that begins with `failure` if a broker does not support the request. */
+export async function mustServeJobs(
+  cluster: Cluster,
+  { brokerId, failure }: { readonly brokerId: number; readonly failure: string },
+): Promise<void> {
+  if ((await cluster.connectionTo(brokerId)).versionsOf(shareJobs) !== undefined) return;
+  const need =
+    "this requires Sluice 0.2.0 or later on the brokers; no Kafka version has requests for single jobs";
+  throw new BrokerError(failure, ErrorCode.UNSUPPORTED_VERSION, need);
+}
+
 /** Throws `BrokerError` if the leader refuses. */
 export async function askAboutJobs(
   cluster: Cluster,
@@ -30,13 +41,7 @@ export async function askAboutJobs(
   const [response] = await askLeaders(cluster, [place], {
     action,
     async ask(brokerId) {
-      if ((await cluster.connectionTo(brokerId)).versionsOf(shareJobs) === undefined) {
-        throw new BrokerError(
-          failure,
-          ErrorCode.UNSUPPORTED_VERSION,
-          "this requires Sluice 0.2.0 or later on the brokers",
-        );
-      }
+      await mustServeJobs(cluster, { brokerId, failure });
       const { topicId } = await cluster.topic(place.topic);
       const result = await cluster.send(brokerId, shareJobs, {
         ...question,

@@ -1,6 +1,7 @@
 /** How a client finds brokers, and what it says when it cannot. */
 
 import assert from "node:assert/strict";
+import { listReassignments } from "../../../src/client/admin/moves/reassignments.ts";
 import { BrokerError, NotServedError, UnreachableError } from "../../../src/client/errors.ts";
 import { findOffsets, LATEST } from "../../../src/client/offsets.ts";
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
@@ -9,6 +10,7 @@ import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
 import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
 import { createTopics as create, listTopics } from "../../../src/client/admin/topics.ts";
 import { systemRandom } from "../../../src/platform/adapters/system_random.ts";
+import { listPartitionReassignments } from "../../../src/protocol/messages/46_list_partition_reassignments.ts";
 import { until } from "../../harness/eventually.ts";
 import { runningTime } from "../../harness/running_time.ts";
 import { FakeCluster } from "./fake_cluster.ts";
@@ -174,6 +176,22 @@ Deno.test("a CreateTopics request is retried until it succeeds when the controll
   ]);
   assert.equal(outcome!.errorCode, ErrorCode.NONE);
   assert.equal(asked, 3);
+  cluster.close();
+  fake.close();
+});
+
+Deno.test("a request that the controller does not answer, and that another broker then refuses, is retried", async () => {
+  const fake = new FakeCluster(2);
+  const errorCodes = [ErrorCode.NOT_CONTROLLER];
+  fake.handle(listPartitionReassignments, () => ({
+    errorCode: errorCodes.pop() ?? ErrorCode.NONE,
+    errorMessage: null,
+    topics: [],
+  }));
+  let asked = 0;
+  fake.onRequest = (api) => api === listPartitionReassignments && ++asked === 1 ? "never answer" : undefined;
+  const cluster = fake.client({ requestTimeoutMs: 1_000 });
+  assert.deepEqual(await listReassignments(cluster), []);
   cluster.close();
   fake.close();
 });
