@@ -54,7 +54,7 @@ export interface MirroredPartitionImage {
   readonly failoverOffset?: number;
   /** After a promotion: the offset up to which the source was mirrored. Earlier releases did not store it. */
   readonly endOffset?: number;
-  /** Below this offset, tombstones may have expired at the source before they were copied. */
+  /** Below this offset, the source's log had gaps when it was copied. They may have held tombstones. */
   readonly lateTo?: number;
   /** Up to this offset, a comparison has found the same keys on both sides. */
   readonly comparedTo?: number;

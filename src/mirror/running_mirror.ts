@@ -41,12 +41,12 @@ export class RunningMirror {
   /** Created on first use. It outlives the coordinator, which ends with the promotion of the whole mirror. */
   #promoted: PromotedTopics | null = null;
   #openedLocal: Cluster | null = null;
-  readonly #comparisons = new SharedRuns(() => this.#partitions.compareRecords(this.#local));
+  readonly #confirmations = new SharedRuns(() => this.#partitions.confirmTopics());
 
   constructor(context: MirrorContext, node: MirrorNode) {
     this.context = context;
     this.#node = node;
-    this.#partitions = new LedPartitions(context);
+    this.#partitions = new LedPartitions(context, () => this.#local);
   }
 
   /** Follows a change of the local metadata. The live broker with the lowest id is the coordinator. */
@@ -74,8 +74,19 @@ export class RunningMirror {
     return this.#promoted.compare();
   }
 
-  async #checkSource({ comparesRecords }: { readonly comparesRecords: boolean }): Promise<true> {
-    if (comparesRecords) await this.#comparisons.run();
+  async #checkSource({ synchronize, purpose, sourceTimeoutMs }: DescribeMirrorsRequest): Promise<true> {
+    if (synchronize) {
+      const isRequested = purpose !== "status";
+      // A long comparison continues after the response, which reports its partition as unknown.
+      await Promise.all([
+        within(
+          this.context.broker.platform.timers,
+          sourceTimeoutMs / 2,
+          this.#partitions.checkGaps({ isRequested }),
+        ),
+        isRequested && this.#confirmations.run(),
+      ]);
+    }
     await this.#partitions.checkSource();
     return true;
   }
@@ -84,15 +95,12 @@ export class RunningMirror {
    * Reports settings and progress. With a positive `sourceTimeoutMs`, first reads the source's end offsets. With
    * `synchronize`, the coordinator first copies all metadata, and compares the topics that are no longer copied.
    */
-  async describe(
-    { sourceTimeoutMs, synchronize, purpose }: DescribeMirrorsRequest,
-  ): Promise<DescribedMirror> {
+  async describe(request: DescribeMirrorsRequest): Promise<DescribedMirror> {
+    const { sourceTimeoutMs, synchronize, purpose } = request;
     const inTime = <T>(task: Promise<T>) =>
       within(this.context.broker.platform.timers, sourceTimeoutMs, task);
     const [isCurrent, report, ended] = await Promise.all([
-      sourceTimeoutMs > 0
-        ? inTime(this.#checkSource({ comparesRecords: synchronize && purpose !== "status" }))
-        : false,
+      sourceTimeoutMs > 0 ? inTime(this.#checkSource(request)) : false,
       synchronize && this.#coordinator !== null
         ? inTime(this.#coordinator.synchronize(purpose as SyncPurpose))
         : null,

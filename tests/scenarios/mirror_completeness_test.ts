@@ -11,10 +11,12 @@ import { GroupAdmin } from "../../src/client/group/group_admin.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
 import { storeRecords } from "../../src/client/producer/store_records.ts";
 import { TransactionalProducer } from "../../src/client/transactions/transactional_producer.ts";
+import { ConfigResourceType } from "../../src/metadata/image.ts";
 import { createPartitions } from "../../src/protocol/messages/37_create_partitions.ts";
 import { uncleanMark } from "../../src/broker/replica/unclean_election.ts";
 import { mirrorClientId } from "../../src/metadata/mirrors.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
+import { incrementalAlterConfigs } from "../../src/protocol/messages/44_incremental_alter_configs.ts";
 import {
   MIRROR as mirror,
   type MirrorLab,
@@ -468,10 +470,23 @@ for (
 }
 
 /** Mirrors one key of a compacted topic. While the mirror is cut off, the source gets `value` for it, and compacts. */
-async function fallBehind(lab: MirrorLab, value: string | null, retentionMs = 1_000): Promise<void> {
+async function fallBehind(
+  lab: MirrorLab,
+  value: string | null,
+  { retentionMs = 1_000, policyBefore = "compact", policyAfter = "compact", trimTo = 0 } = {},
+): Promise<void> {
   const topic = "orders-table";
+  const setPolicy = (value: string) =>
+    lab.source.client.sendToController(incrementalAlterConfigs, {
+      validateOnly: false,
+      resources: [{
+        resourceType: ConfigResourceType.TOPIC,
+        resourceName: topic,
+        configs: [{ name: "cleanup.policy", configOperation: 0, value }],
+      }],
+    });
   await lab.source.createTopic(topic, 1, {
-    "cleanup.policy": "compact",
+    "cleanup.policy": policyBefore,
     "segment.ms": "1000",
     "min.cleanable.dirty.ratio": "0",
     "delete.retention.ms": String(retentionMs),
@@ -481,12 +496,16 @@ async function fallBehind(lab: MirrorLab, value: string | null, retentionMs = 1_
   await storeRecords(producer, topic, [recordOf("old", { key: "user" })]);
   await lab.untilValues(topic, ["0:old"]);
   lab.setCut(true);
+  await setPolicy("compact");
   await lab.sleep(2_000);
   await storeRecords(producer, topic, [recordOf(value, { key: "user" })]).finally(() => producer.abort());
   for (let round = 0; round < 10; round++) {
     await lab.source.produce(topic, ["filler"]);
     await lab.sleep(2_000);
   }
+  await setPolicy(policyAfter);
+  await lab.sleep(2_000);
+  if (trimTo > 0) await trim(lab.source, topic, trimTo);
   lab.setCut(false);
   await lab.eventually(async () => assert.equal((await lab.status()).lag, 0));
 }
@@ -505,17 +524,19 @@ mirrorTest(
 );
 
 mirrorTest(
-  "a mirror that fell behind without missing a tombstone is complete again after verify",
+  "a mirror that fell behind without missing a tombstone compares itself, and stays complete when the source is trimmed later",
   async (lab) => {
-    await fallBehind(lab, "new");
-    assert.equal((await lab.status()).isComplete, false);
+    await fallBehind(lab, "new", { policyAfter: "compact,delete" });
+    await lab.sleep(10_000);
+    await trim(lab.source, "orders-table", 5);
+    const { isComplete, problems, notCompared } = await lab.status();
+    assert.deepEqual([isComplete, problems, notCompared], [true, [], []]);
     assert.equal((await verify(lab)).isEqual, true);
-    assert.equal((await lab.status()).isComplete, true);
   },
 );
 
 mirrorTest("a mirror that is behind by less than delete.retention.ms stays complete", async (lab) => {
-  await fallBehind(lab, null, 3_600_000);
+  await fallBehind(lab, null, { retentionMs: 3_600_000 });
   assert.equal((await lab.status()).isComplete, true);
 });
 
@@ -553,4 +574,31 @@ mirrorTest("a mirror makes progress under a quota that one fetch uses up", async
   });
   await lab.sleep(40_000);
   assert.equal((await lab.target.values("orders")).length, 42);
+});
+
+for (const policyAfter of ["compact", "delete"]) {
+  mirrorTest(
+    `a mirror notices a lost tombstone of a topic that became compacted in an outage, and ends as "${policyAfter}"`,
+    async (lab) => {
+      await fallBehind(lab, null, { policyBefore: "delete", policyAfter });
+      await assertIncomplete(lab, /only the mirror has the record at offset 0/);
+    },
+  );
+}
+
+mirrorTest(
+  "records before a gap that the source has trimmed prevent a promotion until they are trimmed here too",
+  async (lab) => {
+    await fallBehind(lab, null, { policyAfter: "compact,delete", trimTo: 1 });
+    await assertIncomplete(lab, /records before offset 1 cannot be compared/);
+    await trim(lab.target, "orders-table", 1);
+    await promote(lab, { waitMs: 30_000 });
+  },
+);
+
+mirrorTest("the first copy of a topic with compaction gaps is promoted without a warning", async (lab) => {
+  await fallBehind(lab, null);
+  await deleteTopics(lab.target.client, ["orders-table"]);
+  const { topics, warnings } = await promote(lab, { waitMs: 30_000 });
+  assert.deepEqual([topics, warnings], [["orders", "orders-table"], undefined]);
 });

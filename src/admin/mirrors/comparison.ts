@@ -18,6 +18,8 @@ export interface ComparedLog {
   readonly endOffset: number;
   /** Returns committed data batches from an offset on, and the offset at which to continue. */
   read(offset: number): Promise<{ readonly batches: readonly BatchView[]; readonly nextOffset: number }>;
+  /** Returns the same log with its current offsets. */
+  reopen(): Promise<ComparedLog>;
 }
 
 export interface Comparison {
@@ -156,6 +158,7 @@ export function* compareLogs(
       yield* side.nextRecord();
     }
   }
+  if (unmatched.byKey.size > 0) yield* removeRewrittenKeys(unmatched, logs.source, work);
   const last = [...unmatched.byKey.values()];
   let decisive = last.find(({ isTombstone }) => !isTombstone);
   for (const side of new Set(last.map(({ side }) => side))) {
@@ -166,6 +169,24 @@ export function* compareLogs(
     );
   }
   return { records, difference: decisive === undefined ? null : onlyIn(decisive) };
+}
+
+/** Compaction may have replaced a record with one that the source received during the comparison. */
+function* removeRewrittenKeys(unmatched: UnmatchedKeys, source: ComparedLog, work: Work): Steps<void> {
+  const cursor = new LogCursor(yield* waitFor(source.reopen()), source.endOffset, work);
+  for (yield* cursor.nextBatch(); cursor.batch !== undefined; yield* cursor.nextRecord()) {
+    yield;
+    const key = cursor.record && keyTextOf(cursor.record);
+    if (key !== null) unmatched.remove(key);
+  }
+}
+
+/** Returns Infinity for a log without records. */
+export function* firstRecordOffset(log: ComparedLog, work: Work): Steps<number> {
+  const cursor = new LogCursor(log, log.startOffset, work);
+  yield* cursor.nextBatch();
+  while (cursor.batch !== undefined && cursor.record === null) yield* cursor.nextRecord();
+  return cursor.offset;
 }
 
 /**

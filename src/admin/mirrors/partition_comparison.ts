@@ -60,7 +60,7 @@ async function sourceLog(cluster: Cluster, partition: TopicPartition): Promise<C
     const fetched = { records: records!, fromOffset, highWatermark: endOffset, abortedTransactions: null };
     return { batches: new FetchedRecords(partition, fetched).batches, nextOffset };
   };
-  return { startOffset, endOffset, read };
+  return { startOffset, endOffset, read, reopen: () => sourceLog(cluster, partition) };
 }
 
 /** The committed records of a partition of `cluster` itself. */
@@ -68,6 +68,7 @@ export async function committedLog(cluster: Cluster, partition: TopicPartition):
   const [range] = await startingPoints(cluster, [partition], { at: "start" }, isolation);
   return {
     ...range!,
+    reopen: () => committedLog(cluster, partition),
     read: async (from) =>
       (await new RangeReader(cluster, partition, {
         from,

@@ -143,7 +143,8 @@ export class Promotion {
         : [...new Set([...obstaclesOf(mirror, quietEnds), ...gapsOf(mirror)])];
       if (reasons.length === 0 && quietEnds !== null) {
         // The comparison may have taken long, so the end offsets are read once more.
-        reasons.push(...obstaclesOf(await this.query({ sourceTimeoutMs: SOURCE_TIMEOUT_MS }), quietEnds));
+        const latest = await this.query({ sourceTimeoutMs: SOURCE_TIMEOUT_MS });
+        reasons.push(...obstaclesOf(latest, quietEnds), ...doubtTexts(latest.partitions));
         if (reasons.length === 0) return mirror;
       }
       quietEnds = reasons.length > 0

@@ -1,7 +1,12 @@
 /** The operations that show the state and the lag of mirrors. */
 
 import { sum } from "../../core/collections/lists.ts";
-import { isFailure, type MirrorDescription, type PartitionProgress } from "../../protocol/own/mirrors.ts";
+import {
+  isFailure,
+  type MirrorDescription,
+  type PartitionProgress,
+  UNCOMPARED_GAP,
+} from "../../protocol/own/mirrors.ts";
 import { ClusterPermission } from "../../security/acl/permissions.ts";
 import { partitionIndex } from "../fields.ts";
 import { operation } from "../operation.ts";
@@ -95,7 +100,7 @@ const mirrorStatus = named(
     }),
     notCompared: list(string(), {
       description:
-        "What could not be compared after a promotion, for example because the source is switched off.",
+        "What is not compared yet, or could not be after a promotion, for example because the source is switched off.",
     }),
     notMirrored: list(string(), { description: "The kinds of data that this mirror never copies." }),
   }),
@@ -177,11 +182,15 @@ export function statusOf(mirror: MirrorDescription): MirrorStatus {
     problems: [
       ...partitionReasons(mirror.partitions, ({ problem }) => problem),
       ...missedTexts(mirror.partitions),
-      ...doubtTexts(mirror.partitions),
+      ...doubtTexts(mirror.partitions.filter(({ doubt }) => doubt !== UNCOMPARED_GAP)),
       ...mirror.notices.map(noticeText),
       ...promotedGaps(mirror, "missing"),
     ],
-    notCompared: [...promotedGaps(mirror, "unknown"), ...scopeTexts(mirror)],
+    notCompared: [
+      ...doubtTexts(mirror.partitions.filter(({ doubt }) => doubt === UNCOMPARED_GAP)),
+      ...promotedGaps(mirror, "unknown"),
+      ...scopeTexts(mirror),
+    ],
     notMirrored: [...registry === null ? ["schemas"] : [], ...NEVER_MIRRORED],
   };
 }

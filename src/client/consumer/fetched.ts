@@ -136,12 +136,12 @@ export class FetchedRecords implements TopicPartition {
 
   /** Whether the fetched offsets have no gaps, and none of the records is transactional. */
   get isDense(): boolean {
-    return !this.isEmpty && !this.hasGapsFrom(this.fromOffset) &&
+    return !this.isEmpty && !this.#hasGapsFrom(this.fromOffset) &&
       !this.#batches.some((batch) => batch.isTransactional);
   }
 
   /** Whether compaction has removed records between `offset` and {@link nextOffset}, or from a batch in that range. */
-  hasGapsFrom(offset: number): boolean {
+  #hasGapsFrom(offset: number): boolean {
     let next = offset;
     for (const batch of this.#batches) {
       if (batch.nextOffset <= offset) continue;

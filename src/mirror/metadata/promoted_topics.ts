@@ -23,9 +23,13 @@ import {
   topicsOfMirror,
 } from "../../metadata/mirrors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import { type MirrorNotice, type PromotedPartition, withCause } from "../../protocol/own/mirrors.ts";
+import {
+  type MirrorNotice,
+  type PromotedPartition,
+  UNCOMPARED_GAP,
+  withCause,
+} from "../../protocol/own/mirrors.ts";
 import { isRecreated, type MirrorContext } from "../context.ts";
-import { LATE_COPY } from "../records/tombstone_watch.ts";
 import { noticeOf } from "./notices.ts";
 import { committedOrNone, matchingGroups } from "./offset_sync.ts";
 
@@ -137,7 +141,7 @@ export class PromotedTopics {
     if (range.to < endOffset && sourceId === ZERO_UUID) {
       return unknown("the source has become shorter, so it may have recreated the topic");
     }
-    return mayLackTombstones(stored) ? unknown(LATE_COPY) : COMPLETE;
+    return mayLackTombstones(stored) ? unknown(UNCOMPARED_GAP) : COMPLETE;
   }
 
   /** For the promotions of earlier releases. Copying is in order, so all before that batch was mirrored too. */

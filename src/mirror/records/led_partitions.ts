@@ -20,13 +20,14 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { type PartitionProgress, withCause } from "../../protocol/own/mirrors.ts";
 import { isRecreated, type MirrorContext } from "../context.ts";
 import { repeat } from "../repeat.ts";
+import { GapChecks } from "./gap_checks.ts";
 import { MirroredPartition } from "./mirrored_partition.ts";
 import { ProgressMeter } from "./progress_meter.ts";
 import { RecordCopier } from "./record_copier.ts";
 
 const CHECK_INTERVAL_MS = 5_000;
 const PROBES_PER_CHECK = 10;
-const COMPARISONS_AT_ONCE = 8;
+const CONFIRMATIONS_AT_ONCE = 8;
 const SEAL_RETRY_MS = 200;
 
 export class LedPartitions {
@@ -34,6 +35,7 @@ export class LedPartitions {
   readonly progress: ProgressMeter;
   readonly #mirror: MirrorContext;
   readonly #copier: RecordCopier;
+  readonly #gaps: GapChecks;
   readonly #warnings: WarningLimiter;
   readonly #starts = new SharedRuns(() => this.#startIdle());
   readonly #checks = new SharedRuns(async () => {
@@ -47,7 +49,8 @@ export class LedPartitions {
   /** This broker's fraction of the mirror's partitions, and so of its rate limit. */
   #share = 1;
 
-  constructor(mirror: MirrorContext) {
+  /** `local` returns a client of this cluster. */
+  constructor(mirror: MirrorContext, local: () => Cluster) {
     const { broker: { platform }, logger, settings } = mirror;
     this.#mirror = mirror;
     this.#warnings = new WarningLimiter({ clock: platform.clock, logger }, { afterMs: NODE_GRACE_MS });
@@ -56,6 +59,7 @@ export class LedPartitions {
       onIdle: (delayMs) => this.#startAfter(delayMs),
       onCopied: (bytes) => this.copiedBytes += bytes,
     });
+    this.#gaps = new GapChecks(mirror, { local, pace: (bytes) => this.#copier.pace(bytes) });
     this.#startAlarm = new Alarm(platform, () => void this.#starts.run());
     this.#sealAlarm = new Alarm(platform, () => this.#seal());
     this.progress = new ProgressMeter(platform.clock, logger);
@@ -93,19 +97,20 @@ export class LedPartitions {
     return this.#checks.run();
   }
 
-  /**
-   * Compares the records of the partitions whose end offsets prove too little: those without a topic id at the source,
-   * and those that may have missed tombstones.
-   */
-  async compareRecords(local: Cluster): Promise<void> {
-    const runs = new LimitedRuns(COMPARISONS_AT_ONCE);
-    await Promise.all([...this.#partitions.values()].map((partition) =>
+  /** Checks that the source has not recreated the topics that have no id there. */
+  async confirmTopics(): Promise<void> {
+    const runs = new LimitedRuns(CONFIRMATIONS_AT_ONCE);
+    const withoutId = [...this.#partitions.values()].filter(({ log }) => log.lacksSourceId);
+    await Promise.all(withoutId.map((partition) =>
       runs.run(async () => {
-        if (!this.#mirror.isRunning || !partition.isMirroring) return;
-        if (partition.log.lacksSourceId) await this.#copier.confirm(partition);
-        if (partition.tombstones.problem !== null) await partition.tombstones.compare(local);
+        if (this.#mirror.isRunning && partition.isMirroring) await this.#copier.confirm(partition);
       })
     ));
+  }
+
+  /** Compares the partitions that have skipped source offsets; see {@link GapChecks.run}. */
+  checkGaps(options: { readonly isRequested: boolean }): Promise<void> {
+    return this.#gaps.run(this.#partitions.values(), options);
   }
 
   describe({ isCurrent = false } = {}): PartitionProgress[] {
@@ -195,7 +200,6 @@ export class LedPartitions {
         } else {
           partition.sourceProblem = null;
           partition.onSourceEnd(end, askedMs);
-          partition.tombstones.onSourceEnd(end, askedMs);
         }
       }
     } catch (error) {
@@ -208,6 +212,7 @@ export class LedPartitions {
   async #monitor(): Promise<void> {
     if (!this.#mirror.isRunning) return;
     await this.checkSource();
+    void this.checkGaps({ isRequested: false });
     await this.#probeStalled();
     const described = this.describe();
     this.progress.log(described, {

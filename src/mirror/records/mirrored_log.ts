@@ -7,8 +7,10 @@
 
 import type { Partition } from "../../broker/replica/partition.ts";
 import { isUncleanMark } from "../../broker/replica/unclean_election.ts";
+import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import { BRIEF_RETRY_MS, RangeReader } from "../../client/consumer/range_reader.ts";
 import { BrokerError } from "../../client/errors.ts";
+import { assert } from "../../core/assert.ts";
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import { followsTrims, mirroredPartition, mirrorsOf, PRODUCER_IDS } from "../../metadata/mirrors.ts";
@@ -17,7 +19,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { BatchView } from "../../records/batch.ts";
 import type { MirrorContext } from "../context.ts";
 import { type Abort, abortsOf, gapBatch, markerBatches, resetsOf } from "./local_batches.ts";
-import { appendableRanges, firstDifference } from "./source_batches.ts";
+import { appendableRanges, coverageOf, firstDifference } from "./source_batches.ts";
 
 /** How long all partitions of a mirror wait for the followers of one. After that, only this one backs off. */
 const FOLLOWER_WAIT_MS = 2_000;
@@ -45,6 +47,7 @@ export class MirroredLog {
   /** The last local batch, until it has been compared with the source. */
   #uncompared: BatchView | null = null;
   #unreplicatedBytes = 0;
+  #rewinds = 0;
 
   constructor(replica: Partition, mirror: MirrorContext) {
     this.replica = replica;
@@ -70,6 +73,7 @@ export class MirroredLog {
    * log is first moved to the mirror's start offset.
    */
   async rewind(): Promise<void> {
+    this.#rewinds++;
     this.position = -1;
     await this.#moveToStart();
     await this.#untilReplicated();
@@ -104,15 +108,16 @@ export class MirroredLog {
     return this.replica.settings.mirror?.sourceTopicId === ZERO_UUID;
   }
 
-  /** Says why the records before missed offsets may be wrong. No comparison can tell, because the source has none. */
-  get doubtBeforeGap(): string | null {
-    const { replica, entry: { startOffset, missed = [] } } = this;
-    const gap = missed.findLast(({ from }) => from > Math.max(startOffset, replica.startOffset));
-    if (gap === undefined || !(this.lacksSourceId || replica.log.config.cleanupCompact)) return null;
-    const doubt = replica.log.config.cleanupCompact
-      ? "include deleted keys"
-      : "belong to an earlier topic with this name";
-    return `its records before the missed offset ${gap.from} may ${doubt}; delete the local topic to copy it again`;
+  /**
+   * The end of the last gap, unless a comparison has found it harmless. Missed offsets are reported as lost records.
+   * They count as a gap too where they can hide a tombstone, or that the topic was recreated.
+   */
+  get uncomparedTo(): number | null {
+    const { lateTo = 0, comparedTo = 0, missed } = this.entry;
+    const countsMissed = missed !== undefined &&
+      (this.lacksSourceId || this.replica.log.config.cleanupCompact);
+    const gapEnd = Math.max(lateTo, countsMissed ? missed.at(-1)!.to : 0);
+    return gapEnd > comparedTo ? gapEnd : null;
   }
 
   /**
@@ -144,7 +149,8 @@ export class MirroredLog {
   }
 
   /** Appends the batches that the source has from {@link position} on. Resolves with the number of appended bytes. */
-  async copy(batches: readonly BatchView[]): Promise<number> {
+  async copy({ storedBatches: batches, nextOffset, highWatermark }: FetchedRecords): Promise<number> {
+    const rewinds = this.#rewinds;
     const { platform } = this.#mirror.broker;
     const work = { loop: platform, what: "mirror" };
     if (this.#uncompared !== null) {
@@ -160,7 +166,18 @@ export class MirroredLog {
     if (this.#unreplicatedBytes >= MAX_UNREPLICATED_BYTES) await this.#untilReplicated();
     const delayMs = this.replica.producerDelayMs;
     if (delayMs > 0) await platform.timers.sleep(delayMs);
-    const ranges = await runSteps(appendableRanges(batches, this.endOffset, work), work);
+    const from = this.endOffset;
+    const ranges = await runSteps(appendableRanges(batches, from, work), work);
+    const { batchCount, gapEnd } = coverageOf(ranges, from);
+    assert(
+      batchCount === batches.filter(({ nextOffset }) => nextOffset > from).length,
+      "a mirror appends every fetched batch beyond its end",
+    );
+    // One report also covers the further gaps of the source's current log.
+    if (gapEnd > (this.entry.lateTo ?? 0)) await this.report({ lateTo: Math.max(gapEnd, highWatermark) });
+    // The partition has restarted meanwhile, and fetches these batches again.
+    if (this.#rewinds !== rewinds) return 0;
+    if (this.endOffset !== from) throw new Error("the local log has lost its last records");
     let bytes = 0;
     this.#mustBeContinuous();
     for (const range of ranges) {
@@ -168,7 +185,7 @@ export class MirroredLog {
       bytes += range.length;
     }
     this.lastTimestampMs = Number(batches.at(-1)!.maxTimestamp);
-    this.#moveTo(batches.at(-1)!.nextOffset);
+    this.#moveTo(nextOffset);
     return bytes;
   }
 
@@ -190,6 +207,7 @@ export class MirroredLog {
     if (!this.followsTrims) await this.report({ missedFrom: from, missedTo: to });
     this.#mustBeContinuous();
     this.#appendMarkers(aborts, "mirroring");
+    assert(producers.ongoingTxns === 0, "no transaction of a mirror stays open across missed offsets");
     if (to > this.endOffset) this.#append(gapBatch({ from: this.endOffset, to }, this.#nowMs), "mirroring");
     this.#moveTo(to);
     if (this.followsTrims) return;
@@ -209,6 +227,7 @@ export class MirroredLog {
     const { log } = this.replica;
     this.#appendMarkers(abortsOf(log.producers.entries()), "promoting");
     this.#appendMarkers(this.#pendingResets(), "promoting");
+    assert(log.producers.ongoingTxns === 0, "a sealed partition has no open transaction");
     if (log.flushedOffset < log.logEndOffset) void log.flush();
   }
 
@@ -229,6 +248,8 @@ export class MirroredLog {
   }
 
   #moveTo(position: number): void {
+    assert(position >= this.position, "the position of a mirror moves back only when the partition restarts");
+    assert(position <= this.endOffset, "the position of a mirror is never beyond its log");
     this.position = position;
     if (position >= this.endOffset) this.#uncompared = null;
   }

@@ -1,17 +1,16 @@
 /** The progress of one partition that this broker leads and copies from another cluster, the source. */
 
 import type { Partition } from "../../broker/replica/partition.ts";
+import { InvariantError } from "../../core/assert.ts";
 import { isWallClockTime } from "../../core/lag.ts";
-import { type PartitionProgress, withCause } from "../../protocol/own/mirrors.ts";
+import { type PartitionProgress, UNCOMPARED_GAP, withCause } from "../../protocol/own/mirrors.ts";
 import type { MirrorContext } from "../context.ts";
 import { MirroredLog } from "./mirrored_log.ts";
-import { TombstoneWatch } from "./tombstone_watch.ts";
 
 export class MirroredPartition {
   readonly topic: string;
   readonly partition: number;
   readonly log: MirroredLog;
-  readonly tombstones: TombstoneWatch;
   /** An "idle" partition is started at the next check of the source. A "busy" one has a task that must not overlap. */
   phase: "idle" | "busy" | "fetching" = "idle";
   /** The newest leader epoch of the source that was known when the last local batch was compared. */
@@ -22,6 +21,8 @@ export class MirroredPartition {
   blockage: { readonly offset: number; readonly reason: string } | null = null;
   /** Why the last check of the source has failed. */
   sourceProblem: string | null = null;
+  /** Why the last comparison has not found the partition's gaps harmless. */
+  finding: string | null = null;
   /** The position at the last check if the source had more records then; otherwise -1. */
   #waitingAt = -1;
   /** When the source was last asked why this partition gets no records, on the monotonic clock. */
@@ -36,7 +37,6 @@ export class MirroredPartition {
     this.topic = replica.topic;
     this.partition = replica.index;
     this.log = new MirroredLog(replica, mirror);
-    this.tombstones = new TombstoneWatch(this.log, mirror);
   }
 
   /** Whether the partition should get records from the source. */
@@ -80,6 +80,7 @@ export class MirroredPartition {
       this.copyProblem = null;
       this.log.seal();
     } catch (error) {
+      if (error instanceof InvariantError) throw error;
       this.copyProblem = withCause("cannot prepare it for producers", error);
     }
   }
@@ -106,7 +107,7 @@ export class MirroredPartition {
       problem: this.#problemIn(state),
       // An earlier release of the controller stores a report that it does not know as an empty range.
       missed: this.log.followsTrims ? [] : missed.filter(({ from, to }) => from < to),
-      doubt: this.log.doubtBeforeGap ?? this.tombstones.problem,
+      doubt: this.log.uncomparedTo === null ? null : this.finding ?? UNCOMPARED_GAP,
       firstOffset: startOffset,
     };
   }

@@ -114,6 +114,13 @@ export class RecordCopier {
     }
   }
 
+  /** Counts bytes that were read from the source, and waits until the rate limit allows more. */
+  async pace(bytes: number): Promise<void> {
+    const { timers } = this.#mirror.broker.platform;
+    this.#quota.record(bytes);
+    while (this.#quota.isExceeded && this.#mirror.isRunning) await timers.sleep(this.#quota.waitMs);
+  }
+
   close(): void {
     for (const partition of this.#fetching.values()) partition.phase = "idle";
     this.#fetching.clear();
@@ -151,13 +158,11 @@ export class RecordCopier {
   }
 
   async #copyFrom(fetcher: Fetcher, source: Cluster): Promise<void> {
-    const { timers } = this.#mirror.broker.platform;
     try {
       for (let records = await fetcher.next(); records !== null; records = await fetcher.next()) {
         this.#mirror.mustBeSource(source);
         await this.#copy(records);
-        this.#quota.record(records.sizeBytes);
-        while (this.#quota.isExceeded && this.#fetcher === fetcher) await timers.sleep(this.#quota.waitMs);
+        await this.pace(records.sizeBytes);
       }
     } catch (error) {
       if (error instanceof InvariantError) throw error;
@@ -176,8 +181,7 @@ export class RecordCopier {
       return this.#events.onIdle(0);
     }
     try {
-      await partition.tombstones.beforeCopy(records);
-      this.#events.onCopied(await partition.log.copy(records.storedBatches));
+      this.#events.onCopied(await partition.log.copy(records));
       partition.copyProblem = null;
       partition.onSourceEnd(records.highWatermark, this.#mirror.broker.platform.clock.wallMs());
     } catch (error) {

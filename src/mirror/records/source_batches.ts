@@ -7,7 +7,7 @@ import { isUncleanMark } from "../../broker/replica/unclean_election.ts";
 import type { Work } from "../../core/work/runner.ts";
 import { outcomeOf, type Steps } from "../../core/work/steps.ts";
 import { MAX_RELATIVE_OFFSET } from "../../log/segments/offset_index.ts";
-import { BatchView, NO_SEQUENCE } from "../../records/batch.ts";
+import { batches, BatchView, NO_SEQUENCE } from "../../records/batch.ts";
 import { BatchBuilder, emptyBatchOf, headerOf } from "../../records/batch_builder.ts";
 import { compressPayload } from "../../records/compression/in_slices.ts";
 import { payloadOf } from "../../records/payload.ts";
@@ -68,6 +68,29 @@ export function* appendableRanges(
     } else runs.push({ first: batch, end: batch.at + batch.sizeBytes });
   }
   return runs.map(({ first, end }) => first.bytes.subarray(first.at, end));
+}
+
+/**
+ * Counts the batches of `ranges`, which continue a log at `endOffset`. `gapEnd` is the end of the last batch that follows
+ * or contains an offset without a record, or 0.
+ */
+export function coverageOf(
+  ranges: readonly Uint8Array[],
+  endOffset: number,
+): { readonly batchCount: number; readonly gapEnd: number } {
+  let batchCount = 0;
+  let gapEnd = 0;
+  let nextOffset = endOffset;
+  for (const range of ranges) {
+    for (const batch of batches(range)) {
+      // The offset of an election's mark never had a record.
+      const usedOffsets = isUncleanMark(batch) ? 1 : batch.recordsCount;
+      if (nextOffset + usedOffsets < batch.nextOffset) gapEnd = batch.nextOffset;
+      nextOffset = batch.nextOffset;
+      batchCount++;
+    }
+  }
+  return { batchCount, gapEnd };
 }
 
 /** Rebuilds a batch in the current format, without the records below `from`. */

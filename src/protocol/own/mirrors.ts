@@ -124,7 +124,7 @@ export const updateMirror = api(
         stopReason: optionalText,
         missedFrom: int64("0+", { default: -1 }),
         missedTo: int64("0+", { default: -1 }),
-        /** Below this offset, tombstones may have expired at the source before they were copied. */
+        /** Below this offset, the source's log had gaps when it was copied. They may have held tombstones. */
         lateTo: int64("0+", { default: -1, tag: 0 }),
         /** Up to this offset, a comparison has found the same keys on both sides. */
         comparedTo: int64("0+", { default: -1, tag: 1 }),
@@ -287,3 +287,7 @@ export const CAUSE_SEPARATOR = ": ";
 export function withCause(summary: string, cause: unknown): string {
   return summary + CAUSE_SEPARATOR + messageOf(cause);
 }
+
+/** The `doubt` of a partition whose comparison has no result. That is normal during the first copy. */
+export const UNCOMPARED_GAP =
+  "it has skipped source offsets, and no comparison has yet ruled out that it may keep deleted keys";

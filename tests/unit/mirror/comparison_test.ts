@@ -28,7 +28,12 @@ function logOf(text: string): ComparedLog {
     const batch = batches.find(({ nextOffset }) => nextOffset > offset)!;
     return Promise.resolve({ batches: [batch], nextOffset: batch.nextOffset });
   };
-  return { startOffset: 0, endOffset: batches.at(-1)!.nextOffset, read };
+  return {
+    startOffset: 0,
+    endOffset: batches.at(-1)!.nextOffset,
+    read,
+    reopen: () => Promise.resolve(logOf(text)),
+  };
 }
 
 const CASES = [
@@ -50,6 +55,12 @@ Deno.test("comparing a mirror with its source tolerates lag and compaction, but 
     const steps = compareLogs({ source: logOf(source), mirror: logOf(mirror) }, { isCompacted, work });
     assert.equal((await runSteps(steps, work)).difference, expected, `${source} against ${mirror}`);
   }
+});
+
+Deno.test("a key that the source rewrites and compacts during the comparison is no difference", async () => {
+  const work = { loop: testPlatform(), what: "test" };
+  const logs = { source: { ...logOf("1:b=1 | 2:a=2"), endOffset: 2 }, mirror: logOf("0:a=1 | 1:b=1") };
+  assert.equal((await runSteps(compareLogs(logs, { isCompacted: true, work }), work)).difference, null);
 });
 
 interface ModelRecord {
