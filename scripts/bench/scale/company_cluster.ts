@@ -3,6 +3,7 @@
 import { addAcls } from "../../../src/client/admin/access/acls.ts";
 import { mustSucceed } from "../../../src/client/errors.ts";
 import { GroupAdmin } from "../../../src/client/group/group_admin.ts";
+import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
 import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
 import { TopicPermission } from "../../../src/security/acl/permissions.ts";
 import { createApplicationTopics } from "../../../src/stream/deploy/topic.ts";
@@ -10,12 +11,14 @@ import { bootstrapOf, startBroker } from "../../../tests/harness/broker.ts";
 import { asUser, clientOf } from "../../../tests/harness/client.ts";
 import { startCluster } from "../../../tests/harness/cluster.ts";
 import { createCompany, partitionsOf } from "../../../tests/harness/company.ts";
+import { eventually } from "../../../tests/harness/eventually.ts";
 import { aclsOf, EVERYTHING, SECRET, SECRETS, USER } from "../../../tests/harness/permissions/grants.ts";
 import { Rest } from "../../../tests/harness/rest.ts";
 import { WireClient } from "../../../tests/harness/wire.ts";
 import { HeartbeatGroup } from "./heartbeat_group.ts";
 
 const DAY_MS = 86_400_000;
+const KEY_TYPES = { group: 0, transaction: 1, share: 2 };
 const CONFIGS = {
   "http.login": true,
   "cluster.first.users": `admin:admin\n${USER}:${USER}`,
@@ -82,7 +85,7 @@ export async function startCompanyCluster(
     await admin.done("POST", `/topics/${name}/produce`, { value: "job" });
     await admin.done("POST", `/consumer-groups/${name}/topics/${name}/partitions/0/commit`, { offset: 0 });
   };
-  for (const name of [SECRET, "sample", "orders", "readers"]) await createResources(name);
+  for (const name of [SECRET, "sample"]) await createResources(name);
   const source = stack.use(await startBroker({ program }));
   await stack.use(clientOf([source.address])).topic(SECRET, { allowAutoCreate: true });
   const restricted = stack.use(clientOf([address], { impersonation: asUser(USER) }));
@@ -95,6 +98,10 @@ export async function startCompanyCluster(
     wire,
     admin,
     createResources,
+    async deleteResources(name: string) {
+      for (const kind of ["consumer-groups", "topics"]) await admin.ask("DELETE", `/${kind}/${name}`);
+    },
+    ...namesOnFirstNode(wire),
     nodes: [...started.nodes.values()],
     bootstrap: started.bootstrap,
     /** A small cluster for the operations on mirrors. */
@@ -105,5 +112,36 @@ export async function startCompanyCluster(
       restricted: { cluster: restricted, rest: new Rest(httpUrl, `${USER}:${USER}`) },
     },
     [Symbol.asyncDispose]: () => resources.disposeAsync(),
+  };
+}
+
+/** Finds ids whose coordinator is the node behind `wire`, which gets all sample requests. */
+function namesOnFirstNode(wire: WireClient) {
+  let count = 0;
+  const isOnFirstNode = async (keyType: number, key: string) => {
+    let nodeId = -1;
+    await eventually(async () => {
+      const { coordinators } = await wire.send(findCoordinator, 6, { keyType, coordinatorKeys: [key] });
+      mustSucceed(`cannot find the coordinator of "${key}"`, coordinators[0]!);
+      nodeId = coordinators[0]!.nodeId;
+    });
+    return nodeId === 1;
+  };
+  return {
+    /** A new name for a topic, which is also the id of a group or transaction on that node. */
+    async unusedName(kind: "group" | "transaction" = "group"): Promise<string> {
+      while (true) {
+        const name = `sample-${++count}`;
+        if (await isOnFirstNode(KEY_TYPES[kind], name)) return name;
+      }
+    },
+    /** For the state of a topic's first partition. */
+    async shareGroupOnFirstNode(prefix: string, topicId: string): Promise<string> {
+      for (let index = 0;; index++) {
+        if (await isOnFirstNode(KEY_TYPES.share, `${prefix}-${index}:${topicId}:0`)) {
+          return `${prefix}-${index}`;
+        }
+      }
+    },
   };
 }

@@ -1,58 +1,83 @@
 /** A workload for each Kafka API, HTTP endpoint and admin operation, with the sample requests of the permission tests. */
 
 import { operations } from "../../../src/admin/operations.ts";
-import { errorIn } from "../../../src/client/group/coordinator_client.ts";
 import { nodeEndpoints } from "../../../src/http/login/needs.ts";
 import { registryRoutes } from "../../../src/http/registry/routes/routes.ts";
 import { ErrorCode, errorInfo } from "../../../src/protocol/error_codes.ts";
+import type { Api } from "../../../src/protocol/schema.ts";
 import { allApis } from "../../../tests/harness/permissions/apis.ts";
 import { sampleInputOf } from "../../../tests/harness/permissions/sample_inputs.ts";
 import { SAMPLES } from "../../../tests/harness/permissions/samples.ts";
 import { ID_OF, permissionsCases } from "../../../tests/harness/permissions_cases.ts";
 import type { CompanyCluster } from "./company_cluster.ts";
 import type { Workload } from "./meter.ts";
+import { REQUEST_SAMPLES } from "./request_samples.ts";
 
 type User = CompanyCluster["users"]["admin"];
 
 /** These would take the cluster apart, so they are only previewed. */
 const PREVIEWED_ROUTES = ["POST /cluster/reset", "POST /brokers/{broker}/drain"];
 
-let sampleCount = 0;
-
 export async function declaredWorkloads(company: CompanyCluster, user: User): Promise<Workload[]> {
   return [
-    ...await kafkaRequests(user),
+    ...await kafkaRequests(company, user),
     ...otherOperations(user),
     ...registryReads(company, user),
     ...endpoints(company, user),
   ];
 }
 
-/** An API without a sample is reported as not measured. */
-async function kafkaRequests({ cluster }: User): Promise<Workload[]> {
+/** An API without a sample that succeeds is reported as not measured. */
+async function kafkaRequests(company: CompanyCluster, { cluster }: User): Promise<Workload[]> {
   const connection = await cluster.connectionTo(1);
-  const { topicId } = await cluster.topic("orders");
-  const withIds = (value: unknown): unknown => {
-    if (typeof value === "string" && value.startsWith(ID_OF)) return topicId;
-    if (Array.isArray(value)) return value.map(withIds);
-    if (value?.constructor !== Object) return value;
-    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, withIds(one)]));
-  };
   return allApis.filter((api) => connection.versionsOf(api) !== undefined).map((api) => ({
     name: api.name,
-    prepare() {
-      const sample = permissionsCases.find((one) => one.api === api.key && !one.onController);
-      if (sample === undefined) throw new Error("it has no sample request");
-      const body = typeof sample.body === "function" ? sample.body("admin") : sample.body;
-      const version = sample.versions?.[1] ?? api.request.versions.max;
+    async prepare() {
+      const prepare = REQUEST_SAMPLES[api.name];
+      if (prepare === undefined && permissionSample(api) === undefined) {
+        throw new Error("it has no sample request");
+      }
+      const name = await company.unusedName();
+      await company.createResources(name);
+      const { topicId } = await cluster.topic(name);
+      const send = async <Response>(apiName: string, fields: object) => {
+        const sent = allApis.find((one) => one.name === apiName)!;
+        const body = { ...withNames(permissionSample(sent), { name, topicId }) as object, ...fields };
+        const response = await cluster.send(1, sent, body as never);
+        mustHaveNoError(response);
+        return response as Response;
+      };
+      const fields = await prepare?.({ company, name, topicId, groupId: await company.unusedName(), send });
       return {
-        async act() {
-          const errorCode = errorIn(await cluster.send(1, api, withIds(body) as never, { version }));
-          return errorCode === ErrorCode.NONE ? "" : errorInfo(errorCode).name;
-        },
+        act: async () => void await send(api.name, fields ?? {}),
+        cleanUp: () => company.deleteResources(name),
       };
     },
   }));
+}
+
+function permissionSample({ key }: Api): object | undefined {
+  const body = permissionsCases.find((one) => one.api === key && !one.onController)?.body;
+  return typeof body === "function" ? body("admin") : body;
+}
+
+/** Replaces the topic and the group of the permission tests. */
+function withNames(value: unknown, own: { readonly name: string; readonly topicId: string }): unknown {
+  if (value === "orders" || value === "readers") return own.name;
+  if (typeof value === "string" && value.startsWith(ID_OF)) return own.topicId;
+  if (Array.isArray(value)) return value.map((one) => withNames(one, own));
+  if (value?.constructor !== Object) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, withNames(one, own)]));
+}
+
+function mustHaveNoError(part: unknown): void {
+  if (typeof part !== "object" || part === null || ArrayBuffer.isView(part)) return;
+  for (const [name, value] of Object.entries(part)) {
+    if (/errorCode$/i.test(name) && value !== ErrorCode.NONE) {
+      throw new Error(`its sample is refused with ${errorInfo(value).name}`);
+    }
+    mustHaveNoError(value);
+  }
 }
 
 function otherOperations({ cluster }: User): Workload[] {
@@ -84,7 +109,9 @@ function endpoints(company: CompanyCluster, { rest }: User): Workload[] {
     name: `${method} ${path}`,
     async prepare() {
       const prepare = SAMPLES[`${method} ${path}`];
-      const name = method === "GET" && prepare === undefined ? "sample" : `sample-${++sampleCount}`;
+      const name = method === "GET" && prepare === undefined
+        ? "sample"
+        : await company.unusedName(path.startsWith("/transactions") ? "transaction" : "group");
       if (name !== "sample") await company.createResources(name);
       const { query = "", body = {}, params: own } = await prepare?.(name, company) ?? {};
       const params: Record<string, string> = { broker: "1", partition: "0", ...own };
@@ -99,9 +126,7 @@ function endpoints(company: CompanyCluster, { rest }: User): Workload[] {
           if (name === "sample") return;
           if (path.startsWith("/mirrors")) await company.admin.ask("DELETE", `/mirrors/${name}`);
           if (path.startsWith("/faults")) await company.admin.ask("DELETE", "/faults");
-          for (const kind of ["consumer-groups", "topics"]) {
-            await company.admin.ask("DELETE", `/${kind}/${name}`);
-          }
+          await company.deleteResources(name);
         },
       };
     },
