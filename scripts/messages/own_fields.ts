@@ -115,10 +115,14 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
   MetadataRequest: [
     "/** Sluice extension: asks for `clockMs`. */",
     'wantsClock: bool("9+", { tag: OWN_TAGS }),',
+    "/** Sluice extension: asks for `visibleTopics`. */",
+    'wantsVisibility: bool("9+", { tag: OWN_TAGS + 1 }),',
   ],
   MetadataResponse: [
     "/** Sluice extension: the broker's time in Unix milliseconds, from which delays count; 0 unless requested. */",
     'clockMs: int64("9+", { tag: OWN_TAGS }),',
+    "/** Sluice extension: `all` if the ACLs let the client describe any topic, else `some`; empty unless requested. */",
+    'visibleTopics: string("9+", { tag: OWN_TAGS + 1 }),',
   ],
   "ReadShareGroupStateRequest.topics.partitions": [
     "/** Sluice extension: the leader's log. The state forgets the offsets that the log has lost. */",

@@ -6,35 +6,32 @@ import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError, NotServedError } from "../../client/errors.ts";
 import { isValidTopicName } from "../../core/topic_names.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import { AclOperation, PatternType, ResourceType } from "../../security/acl/names.ts";
+import { metadata } from "../../protocol/messages/03_metadata.ts";
+import { representativeNames, UNNAMED_RESOURCE } from "../../security/acl/acl.ts";
+import { AclOperation, ResourceType } from "../../security/acl/names.ts";
 import { ANY_ACL } from "./acls.ts";
 
-/** A made-up topic name, to probe access to topics that no ACL names. Appended to a prefix, it probes that prefix. */
-const ANY_TOPIC = "-.any";
-
 /**
- * Whether brokers may leave topics out of their responses to this client. The brokers are asked about one name for each
- * pattern of the ACLs, because only they know the user's principal, its address and the super users.
+ * Whether brokers may leave topics out of their responses to this client. Sluice states that. Other brokers are asked
+ * about one name for each pattern of the ACLs, because only they know the user's principal and the super users.
  */
 export async function mayMissTopics(cluster: Cluster): Promise<boolean> {
-  // This probe detects most restricted users. Stopping here saves requests, and denials in the brokers' logs.
-  if (await hidesAny(cluster, [ANY_TOPIC, "_schemas"])) return true;
+  const { topics, visibleTopics } = await cluster.sendToAny(metadata, {
+    topics: [{ name: UNNAMED_RESOURCE }, { name: "_schemas" }],
+    allowAutoTopicCreation: false,
+    wantsVisibility: true,
+  });
+  if (visibleTopics) return visibleTopics !== "all";
+  // The two names detect most restricted users. Stopping here saves requests, and denials in the brokers' logs.
+  if (topics.some(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED)) return true;
   try {
     const acls = await listAcls(cluster, { ...ANY_ACL, resourceType: ResourceType.TOPIC });
-    const names = acls.map(({ resourceName, patternType }) =>
-      patternType === PatternType.PREFIXED ? resourceName + ANY_TOPIC : resourceName
-    );
-    return await hidesAny(cluster, names.filter(isValidTopicName));
+    const permissions = await topicPermissions(cluster, representativeNames(acls).filter(isValidTopicName));
+    return [...permissions.values()].some((allows) => allows(AclOperation.DESCRIBE) === false);
   } catch (error) {
     if (error instanceof NotServedError) return false;
     // An ACL that the user may not read could deny any topic.
     if (error instanceof BrokerError) return error.code !== ErrorCode.SECURITY_DISABLED;
     throw error;
   }
-}
-
-async function hidesAny(cluster: Cluster, topics: readonly string[]): Promise<boolean> {
-  if (topics.length === 0) return false;
-  const permissions = await topicPermissions(cluster, topics);
-  return [...permissions.values()].some((allows) => allows(AclOperation.DESCRIBE) === false);
 }

@@ -160,7 +160,15 @@ function respondWith(
       ? clusterOperations(broker.access, context)
       : OPERATIONS_NOT_ASKED,
     clockMs: request.wantsClock ? Math.floor(broker.platform.clock.wallMs()) : 0,
+    visibleTopics: request.wantsVisibility ? visibleTopics(broker, context) : "",
   };
+}
+
+/** A client that may not read the ACLs learns nothing about them here. */
+function visibleTopics({ access }: BrokerContext, context: RequestContext): "all" | "some" {
+  const seesAll = access.has(context, ClusterPermission.DESCRIBE) &&
+    access.hasAll(context, TopicPermission.DESCRIBE);
+  return seesAll ? "all" : "some";
 }
 
 function withOperations({ access }: BrokerContext, topic: Topic, context: RequestContext): Topic {

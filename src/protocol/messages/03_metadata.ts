@@ -35,6 +35,8 @@ export const metadataRequest = message("MetadataRequest", {
     includeTopicAuthorizedOperations: bool("8+", { default: false }),
     /** Sluice extension: asks for `clockMs`. */
     wantsClock: bool("9+", { tag: OWN_TAGS }),
+    /** Sluice extension: asks for `visibleTopics`. */
+    wantsVisibility: bool("9+", { tag: OWN_TAGS + 1 }),
   },
 });
 
@@ -71,6 +73,8 @@ export const metadataResponse = message("MetadataResponse", {
     errorCode: int16("13+", { default: 0 }),
     /** Sluice extension: the broker's time in Unix milliseconds, from which delays count; 0 unless requested. */
     clockMs: int64("9+", { tag: OWN_TAGS }),
+    /** Sluice extension: `all` if the ACLs let the client describe any topic, else `some`; empty unless requested. */
+    visibleTopics: string("9+", { tag: OWN_TAGS + 1 }),
   },
 });
 

@@ -37,3 +37,15 @@ export function aclText(acl: Acl): string {
   const pattern = nameOf(PatternType, acl.patternType);
   return `${permission} ${principal} from ${host} to ${operation} ${type}:${pattern}:${resourceName}`;
 }
+
+/** A made-up name that stands for the resources which no ACL names. Appended to a prefix, it stands for that prefix. */
+export const UNNAMED_RESOURCE = "-.any";
+
+/** One name for each pattern of `acls`, and one for the rest. A permission on all of them holds for every name. */
+export function representativeNames(acls: Iterable<Pick<Acl, "resourceName" | "patternType">>): string[] {
+  const names = new Set([UNNAMED_RESOURCE]);
+  for (const { resourceName, patternType } of acls) {
+    names.add(patternType === PatternType.PREFIXED ? resourceName + UNNAMED_RESOURCE : resourceName);
+  }
+  return [...names];
+}

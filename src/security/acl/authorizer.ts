@@ -7,7 +7,7 @@
 
 import type { Principal } from "../principal.ts";
 import { principalText } from "../principal.ts";
-import type { Acl } from "./acl.ts";
+import { type Acl, representativeNames } from "./acl.ts";
 import { AclIndex, type AclMap, type IndexedAcl } from "./acl_index.ts";
 import { canonicalHost, matchesHost } from "./hosts.ts";
 import { AclOperation as Op, PatternType, PermissionType, WILDCARD } from "./names.ts";
@@ -35,6 +35,8 @@ interface Subject {
   readonly principal: string;
   readonly host: string;
   readonly decisions: (Map<string, boolean> | undefined)[];
+  /** The decisions of {@link Authorizer.allowsAll}, by `Permission.id`. */
+  readonly onAll: Map<number, boolean>;
 }
 
 /**
@@ -98,6 +100,19 @@ export class Authorizer {
     return decisions.get(key) ?? this.#cacheDecision(decisions, key, this.#decideAny(subject, permission));
   }
 
+  /** Whether `client` has `permission` on every resource that could exist. */
+  allowsAll(client: Client, permission: Permission): boolean {
+    const subject = this.#subjectOf(client);
+    if (subject.isSuper) return true;
+    let decision = subject.onAll.get(permission.id);
+    if (decision === undefined) {
+      const names = representativeNames(this.index.ofType(permission.resourceType));
+      decision = names.every((name) => this.#decide(subject, permission, name));
+      subject.onAll.set(permission.id, decision);
+    }
+    return decision;
+  }
+
   #cacheDecision(decisions: Map<string, boolean>, name: string, decision: boolean): boolean {
     if (++this.#cacheSize > MAX_DECISIONS) this.#clearCache();
     else decisions.set(name, decision);
@@ -117,7 +132,7 @@ export class Authorizer {
   #newSubject(principal: Principal, host: string): Subject {
     const text = principalText(principal);
     const isSuper = this.#rules.superUsers.has(text);
-    const subject = { isSuper, principal: text, host: canonicalHost(host), decisions: [] };
+    const subject = { isSuper, principal: text, host: canonicalHost(host), decisions: [], onAll: new Map() };
     if (++this.#cacheSize > MAX_DECISIONS) this.#clearCache();
     const byType = entryOf(this.#subjects, principal.name, () => new Map<string, Map<string, Subject>>());
     entryOf(byType, principal.type, () => new Map<string, Subject>()).set(host, subject);

@@ -129,6 +129,12 @@ export class Access {
       this.#authorizer.allowsAny(connection, permission);
   }
 
+  /** Whether the client has `permission` on every resource that could exist. */
+  hasAll({ connection }: Asker, permission: Permission): boolean {
+    return this.#authorizer === null || connection.principal === NODE ||
+      this.#authorizer.allowsAll(connection, permission);
+  }
+
   /**
    * Whether the client may act as any user. That needs CLUSTER_ACTION, as an Envelope does. It also needs ALTER on the
    * cluster, with which the client could grant itself the permissions of that user anyway.
