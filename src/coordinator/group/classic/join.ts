@@ -70,7 +70,8 @@ export function stepJoinGroup(shard: GroupShardState, event: RequestOf<"joinGrou
   }
   const consumerGroup = shard.groupOf(request.groupId, "consumer");
   if (consumerGroup !== undefined && consumerGroup.members.size > 0) {
-    return joinConsumerGroup(shard, consumerGroup, event, join.protocols);
+    const start = () => joinConsumerGroup(shard, consumerGroup, event, join.protocols);
+    return shard.runInSlices(request.groupId, event, start);
   }
   const other = consumerGroup ?? shard.groupOf(request.groupId, "streams");
   if (other?.members.size === 0) {

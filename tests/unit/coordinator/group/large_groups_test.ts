@@ -9,6 +9,7 @@ import { sum } from "../../../../src/core/collections/lists.ts";
 import type { Uuid } from "../../../../src/core/ids.ts";
 import { finish } from "../../../../src/core/work/steps.ts";
 import type { TopicsImage } from "../../../../src/metadata/image.ts";
+import { subscriptionTo } from "../../../harness/group_member.ts";
 import { ShardDriver } from "./driver.ts";
 
 /** Each topic's id is its name. */
@@ -59,7 +60,7 @@ function largeGroup(kind: "names" | "pattern" | "share") {
     const done = response.initialize?.partitions;
     if (done) ask({ type: "shareState", change: { type: "initialized", done, failed: [] } });
   };
-  return { driver, counts, epochs, beat };
+  return { driver, counts, epochs, beat, ask };
 }
 
 for (const kind of ["names", "pattern", "share"] as const) {
@@ -79,6 +80,27 @@ for (const kind of ["names", "pattern", "share"] as const) {
     assert.equal(counts.pauses, 1);
   });
 }
+
+Deno.test("a classic member that joins a large consumer group lets other requests run", () => {
+  const { driver, counts, beat, ask } = largeGroup("names");
+  for (const member of MEMBERS) beat(member);
+  driver.advance(2_000);
+  counts.pauses = 0;
+  ask({
+    type: "joinGroup",
+    context: { clientId: "c", clientHost: "h", apiVersion: 3 },
+    request: {
+      groupId: "g",
+      memberId: "",
+      groupInstanceId: null,
+      sessionTimeoutMs: 30_000,
+      rebalanceTimeoutMs: 60_000,
+      protocolType: "consumer",
+      protocols: [{ name: "range", metadata: subscriptionTo(...TOPICS) }],
+    },
+  });
+  assert.equal(counts.pauses, 1);
+});
 
 Deno.test("the uniform assignor moves only the partitions that a new member gets", () => {
   const topicIds = new Set(TOPICS);

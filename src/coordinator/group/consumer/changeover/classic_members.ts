@@ -4,7 +4,7 @@
  * change.
  */
 
-import { finish } from "../../../../core/work/steps.ts";
+import type { PlainSteps } from "../../../../core/work/steps.ts";
 import { ErrorCode } from "../../../../protocol/error_codes.ts";
 import type { HeartbeatRequest } from "../../../../protocol/messages/12_heartbeat.ts";
 import { appendErrorToResponse } from "../../../append_error.ts";
@@ -27,12 +27,12 @@ import { recordRefusedJoin } from "../../activity/refusals.ts";
  * Handles a classic JoinGroup request for a consumer group. `protocols` is the request's protocol list without
  * duplicates.
  */
-export function joinConsumerGroup(
+export function* joinConsumerGroup(
   shard: GroupShardState,
   group: ConsumerGroup,
   { token, context, request }: RequestOf<"joinGroup">,
   protocols: readonly MemberProtocol[],
-): void {
+): PlainSteps<void> {
   const { groupId, groupInstanceId: instanceId } = request;
   const respond = (errorCode: number, memberId = request.memberId) =>
     shard.reply(token, joinError({ token, apiVersion: context.apiVersion }, errorCode, memberId));
@@ -77,12 +77,12 @@ export function joinConsumerGroup(
     rebalanceTimeoutMs: context.apiVersion < 1 ? request.sessionTimeoutMs : request.rebalanceTimeoutMs,
     classic: { sessionTimeoutMs: request.sessionTimeoutMs, protocols },
   };
-  const { records, member } = finish(planStep(shard, { ...admitted, group, begins: [] }, {
+  const { records, member } = yield* planStep(shard, { ...admitted, group, begins: [] }, {
     updated,
     held,
     topics,
     matches: new Map(),
-  }));
+  });
   const onSettled = (errorCode: number) => {
     if (errorCode !== ErrorCode.NONE) return respond(appendErrorToResponse(errorCode));
     keepAlive(shard, group, member);
