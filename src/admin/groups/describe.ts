@@ -43,7 +43,7 @@ import { diagnose } from "./diagnosis/diagnose.ts";
 import { groupFinding } from "./diagnosis/facts.ts";
 import { uncommittedPartitions } from "./diagnosis/offsets.ts";
 import { refusalText } from "./diagnosis/members.ts";
-import { recordFindings } from "../topics/record_findings.ts";
+import { isSampled, recordFindings } from "../topics/record_findings.ts";
 
 const MAX_SAMPLED_TOPICS = 10;
 
@@ -298,6 +298,9 @@ export const describeGroup = operation({
     findings: list(groupFinding, {
       description: "The known reasons why its consumers may receive no records.",
     }),
+    unsampledTopics: optional(
+      integer({ description: "With `records`: the number of topics that the limit has left out, if any." }),
+    ),
     events: optional(
       list(groupEvent, {
         description: "The recent events, oldest first. Apache Kafka does not report them.",
@@ -336,10 +339,13 @@ export const describeGroup = operation({
       ? { ...reported, events: reported.events.filter(({ error }) => error !== null) }
       : reported;
     const [findings = []] = await diagnose(cluster, [{ description, partitions, activity }]);
+    const sampled = partitions.filter(({ topic, endOffset }) =>
+      records && endOffset !== 0 && isSampled(topic)
+    );
     const topics = [
-      ...new Set(partitions.toSorted((a, b) => (b.lag ?? 0) - (a.lag ?? 0)).map(({ topic }) => topic)),
+      ...new Set(sampled.sort((a, b) => (b.lag ?? 0) - (a.lag ?? 0)).map(({ topic }) => topic)),
     ];
-    const ofRecords = records ? await recordFindings(cluster, topics.slice(0, MAX_SAMPLED_TOPICS)) : [];
+    const ofRecords = await recordFindings(cluster, topics.slice(0, MAX_SAMPLED_TOPICS));
     const { lag, isLagComplete } = totalLag({
       lags,
       lacksOffsets: findings.some(({ kind }) => kind === "no-offsets"),
@@ -359,6 +365,7 @@ export const describeGroup = operation({
         ...findings.map(({ kind, text }) => ({ kind, text })),
         ...ofRecords.map(({ topic, kind, text }) => ({ kind, text: `in topic "${topic}", ${text}` })),
       ],
+      ...topics.length > MAX_SAMPLED_TOPICS && { unsampledTopics: topics.length - MAX_SAMPLED_TOPICS },
       ...activity &&
         {
           events: activity.events.map(({ lastFetch: _lastFetch, ...one }) => ({

@@ -3,12 +3,13 @@
 import type { Cluster } from "../../client/cluster.ts";
 import { boundsOf, type PartitionLag } from "../../client/group/lag.ts";
 import { isWallClockTime } from "../../core/lag.ts";
+import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import { nextTimestamp } from "./next_timestamp.ts";
 import { topicsAllowing } from "../../client/admin/access/permissions.ts";
 import { AclOperation } from "../../security/acl/names.ts";
 
-/** Each partition costs a fetch, so only those with the largest lags are measured. */
-const MAX_MEASURED = 200;
+/** Each partition with a lag costs a fetch. */
+const FETCHES_AT_ONCE = 8;
 
 /** Returns the lag of each partition in milliseconds; null where it is unknown or the user may not read the topic. */
 export async function lagTimes(
@@ -17,18 +18,19 @@ export async function lagTimes(
 ): Promise<(number | null)[]> {
   // Asks for the permission first, because a broker logs each denial.
   const readable = await topicsAllowing(cluster, partitions.map(({ topic }) => topic), AclOperation.READ);
-  const measured = partitions.filter((one) => one.lag && readable.has(one.topic))
-    .sort((a, b) => b.lag! - a.lag!).slice(0, MAX_MEASURED);
+  const measured = partitions.filter((one) => one.lag && readable.has(one.topic));
   const boundsAt = await boundsOf(cluster, measured);
   const times = new Map<PartitionLag, number>();
-  for (const one of measured) {
+  const measure = async (one: PartitionLag) => {
     const bounds = boundsAt(one);
-    if (bounds === undefined) continue;
+    if (bounds === undefined) return;
     const offset = Math.max(bounds.start, Number(one.committedOffset ?? 0));
     const { timestamp } = await nextTimestamp(cluster, one, { offset, endOffset: bounds.end });
     if (timestamp !== null && isWallClockTime(timestamp)) {
       times.set(one, Math.max(0, Math.round(cluster.options.clock.wallMs() - timestamp)));
     }
-  }
+  };
+  const runs = new LimitedRuns(FETCHES_AT_ONCE);
+  await Promise.all(measured.map((one) => runs.run(() => measure(one))));
   return partitions.map((one) => one.lag === 0 ? 0 : times.get(one) ?? null);
 }

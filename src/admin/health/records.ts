@@ -5,7 +5,7 @@ import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
 import { boundsOf } from "../../client/group/lag.ts";
 import { sum } from "../../core/collections/lists.ts";
 import { messageOf } from "../../core/errors.ts";
-import { recordFindings } from "../topics/record_findings.ts";
+import { isSampled, recordFindings } from "../topics/record_findings.ts";
 import type { Finding } from "./finding.ts";
 
 const MAX_TOPICS = 50;
@@ -15,7 +15,7 @@ export async function checkRecords(cluster: Cluster): Promise<Finding[]> {
   try {
     const names = await largestFirst(
       cluster,
-      (await listTopics(cluster)).filter(({ name }) => !name.startsWith("_")),
+      (await listTopics(cluster)).filter(({ name }) => isSampled(name)),
     );
     const findings = (await recordFindings(cluster, names.slice(0, MAX_TOPICS)))
       .map(({ topic, text }): Finding => ({ status: "note", check: `topic ${topic}`, detail: text }));

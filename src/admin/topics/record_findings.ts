@@ -44,10 +44,15 @@ interface Sample extends Partitioning {
   readonly partitionCount: number;
 }
 
+/** Whether {@link recordFindings} applies to a topic. */
+export function isSampled(topic: string): boolean {
+  return !SPECIAL_TOPIC.test(topic);
+}
+
 /** Topics that the user may not read get no findings. The cluster must have the metadata of `topics`. */
 export async function recordFindings(cluster: Cluster, topics: readonly string[]): Promise<RecordFinding[]> {
   const runs = new LimitedRuns(TOPICS_AT_ONCE);
-  const checked = topics.filter((topic) => !SPECIAL_TOPIC.test(topic));
+  const checked = topics.filter(isSampled);
   return (await Promise.all(checked.map((topic) => runs.run(() => findingsIn(cluster, topic))))).flat();
 }
 

@@ -9,13 +9,10 @@ import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import type { MemberClient } from "../groups/reader_index.ts";
 
-/** Bounds the work for a large group. */
-const MAX_MEMBERS_WITH_READERS = 100;
-
 export function describeGroupActivityHandler(broker: BrokerContext): Handler {
   return handler(describeGroupActivity, function* ({ groupIds, maxAgeMs }, context) {
     const mayDescribe = (topic: string) => broker.access.has(context, TopicPermission.DESCRIBE, topic);
-    const groups = yield* mapSteps(eachOnce(groupIds), (groupId) => {
+    function* describe(groupId: string) {
       if (!broker.access.allows(context, GroupPermission.DESCRIBE, groupId)) {
         return { groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
       }
@@ -27,26 +24,33 @@ export function describeGroupActivityHandler(broker: BrokerContext): Handler {
         groupId,
         errorCode: ErrorCode.NONE,
         ...activity,
-        ...readersOf(broker, activity?.members ?? [], mayDescribe),
+        ...yield* readersOf(broker, activity?.members ?? [], mayDescribe),
         events: broker.groups.history.of(groupId).filter(({ ageMs }) => maxAgeMs < 0 || ageMs <= maxAgeMs)
           .map((event) => ({
             ...event,
             lastFetch: event.lastFetch.filter(({ topic }) => mayDescribe(topic)),
           })),
       };
-    });
+    }
+    const groups = [];
+    for (const groupId of eachOnce(groupIds)) {
+      if (groups.length > 0) yield;
+      groups.push(yield* describe(groupId));
+    }
     return { groups };
   }, { isOwn: true });
 }
 
-function readersOf(
+function* readersOf(
   broker: BrokerContext,
   members: readonly MemberClient[],
   mayDescribe: (topic: string) => boolean,
 ) {
-  if (members.length > MAX_MEMBERS_WITH_READERS) return {};
   const clients = new Map(members.map((one) => [`${one.clientHost} ${one.clientId}`, one]));
-  const found = [...clients.values()].map((client) => broker.groups.readers.describe(client, mayDescribe));
+  const found = yield* mapSteps(
+    [...clients.values()],
+    (client) => broker.groups.readers.describe(client, mayDescribe),
+  );
   return {
     readers: found.flatMap((readers) => readers ?? []),
     hasAllReaders: broker.metadata.image.brokers.size === 1 && !found.includes(null),

@@ -63,8 +63,15 @@ export const describeCommand = defineCommand({
       groups.filter(({ partitions }) => partitions.some(({ lag }) => lag === null)),
     );
     await warn(context, groups.flatMap((group) => [...problemTexts(group), ...throttleText(group)]));
-    for (const { groupId, findings } of context.isJson ? [] : groups) {
+    for (const { groupId, findings, unsampledTopics } of context.isJson ? [] : groups) {
       for (const { text } of findings) await sayLine(context, `note: group "${groupId}": ${text}`);
+      if (unsampledTopics === undefined) continue;
+      await sayLine(
+        context,
+        `note: group "${groupId}": the records of its ${
+          counted(unsampledTopics, "topic")
+        } with the least lag were not sampled`,
+      );
     }
     return await complain(context, ...missing);
   },

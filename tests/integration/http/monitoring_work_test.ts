@@ -1,6 +1,7 @@
-/** The requests that a node sends for its own history and time lags, with a clock that the test advances. */
+/** The requests that a node sends for its own history and time lags, and those that describe a large group. */
 
 import assert from "node:assert/strict";
+import { describeGroup } from "../../../src/admin/groups/describe.ts";
 import { ClientConnection } from "../../../src/client/connection/connection.ts";
 import { GroupAdmin } from "../../../src/client/group/group_admin.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
@@ -9,7 +10,7 @@ import type { HttpContext } from "../../../src/http/context.ts";
 import { NextTimestamps } from "../../../src/node/http/next_timestamps.ts";
 import { batch } from "../../harness/batches.ts";
 import { clientOf } from "../../harness/client.ts";
-import { createCompany } from "../../harness/company.ts";
+import { createCompany, partitionsOf } from "../../harness/company.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { startNode } from "../../harness/node.ts";
 import { produceTo } from "../../harness/requests.ts";
@@ -95,4 +96,23 @@ Deno.test("one scrape reads a time lag for each of many groups, which keep it wh
   assert.deepEqual(scrape(1), new Set([timestamp + 15_000]));
   await timestamps.readMissing(0);
   assert.deepEqual(scrape(1), new Set([timestamp]));
+});
+
+Deno.test("describing a large group measures every lag, counts the unsampled topics, and reads no ACLs", async () => {
+  await using node = await startRestNode();
+  using cluster = clientOf([node.address]);
+  const { topics } = await createCompany(cluster, { size: 0.25 });
+  const timestamp = Date.now() - 3_600_000;
+  for (const topic of topics) {
+    const records = partitionsOf([topic]).map(({ partition }) => ({ value: "v", partition, timestamp }));
+    await node.rest.done("POST", `/topics/${topic}/produce`, { records });
+  }
+  await new GroupAdmin(cluster, "all").commit(partitionsOf(topics).map((place) => ({ ...place, offset: 0 })));
+  const requests = await requestsDuring(async () => {
+    const group = await describeGroup.run(cluster, { group: "all", times: true, records: true });
+    assert.equal(group.partitions.filter(({ lagMs }) => lagMs! >= 3_000_000).length, 250);
+    assert.deepEqual([group.unsampledTopics, group.isLagComplete], [40, true]);
+    assert.deepEqual(group.findings.map(({ kind }) => kind), ["lag-of-one"]);
+  });
+  assert.deepEqual(requests.filter(({ name }) => name === "DescribeAcls"), []);
 });

@@ -12,7 +12,6 @@ import { type CompressionName, compressionName } from "../../../records/compress
 import { AclOperation } from "../../../security/acl/names.ts";
 
 /** Each position costs a fetch. */
-const MAX_POSITIONS = 200;
 const FETCHES_AT_ONCE = 4;
 const FETCH_BYTES = 65_536;
 
@@ -39,10 +38,7 @@ export async function readNextBatches(
   cluster: Cluster,
   positions: readonly Position[],
 ): Promise<NextBatches> {
-  const distinct = [...new Map(positions.map((one) => [positionText(one), one])).values()].slice(
-    0,
-    MAX_POSITIONS,
-  );
+  const distinct = [...new Map(positions.map((one) => [positionText(one), one])).values()];
   const readable = await topicsAllowing(
     cluster,
     [...new Set(distinct.map(({ topic }) => topic))],

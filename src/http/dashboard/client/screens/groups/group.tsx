@@ -172,7 +172,8 @@ function GroupBody({ group }: { group: GroupView }) {
   const { groupId, members, assignor, coordinator } = group;
   const address = `${path("consumer-groups", groupId)}?times=true`;
   const { response, problem } = useResponse<Described>(address, {
-    everyMs: AGES_MS + 2 * group.lags.length,
+    // Each partition with a lag costs a fetch.
+    everyMs: AGES_MS + 20 * group.lags.length,
     after: `${group.state} ${members.length} ${group.lag > 0}`,
   });
   const isLagUnknown = response?.findings.some(({ kind }) => kind === "no-offsets") ?? false;
