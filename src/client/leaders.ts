@@ -166,8 +166,13 @@ export function partitionsByTopic(places: readonly TopicPartition[]) {
 export function partitionFinder<PartitionResponse extends { readonly partitionIndex: number }>(
   topics: readonly { readonly name: string; readonly partitions: readonly PartitionResponse[] }[],
 ): (place: TopicPartition) => PartitionResponse | undefined {
-  const byName = new Map(
-    topics.map(({ name, partitions }) => [name, new Map(partitions.map((one) => [one.partitionIndex, one]))]),
-  );
-  return ({ topic, partition }) => byName.get(topic)?.get(partition);
+  const byName = new Map(topics.map(({ name, partitions }) => [name, partitions]));
+  const indexed = new Map<string, Map<number, PartitionResponse>>();
+  return ({ topic, partition }) => {
+    const partitions = byName.get(topic) ?? [];
+    // A response usually has all partitions of a topic, in order.
+    if (partitions[partition]?.partitionIndex === partition) return partitions[partition];
+    if (!indexed.has(topic)) indexed.set(topic, new Map(partitions.map((one) => [one.partitionIndex, one])));
+    return indexed.get(topic)!.get(partition);
+  };
 }

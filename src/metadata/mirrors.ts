@@ -91,14 +91,17 @@ export type Mirrors = { readonly [Kind in keyof Entries]: ReadonlyMap<string, En
 export const PRODUCER_IDS = "producer-ids";
 
 const parsed = new WeakMap<ReadonlyMap<string, string>, Mirrors>();
+/** Saves the search for the configs, because the loops over partitions look their entries up one by one. */
+const byImage = new WeakMap<MetadataImage["configs"], Mirrors>();
 
 /** Parses all mirror entries of an image. Returns the same cached object for as long as no entry changes. */
 export function mirrorsOf(image: MetadataImage): Mirrors {
-  const configs = brokerConfigs(image, RESOURCE);
-  let mirrors = parsed.get(configs);
+  let mirrors = byImage.get(image.configs);
   if (mirrors === undefined) {
-    mirrors = parseEntries(configs);
+    const configs = brokerConfigs(image, RESOURCE);
+    mirrors = parsed.get(configs) ?? parseEntries(configs);
     parsed.set(configs, mirrors);
+    byImage.set(image.configs, mirrors);
   }
   return mirrors;
 }

@@ -138,17 +138,25 @@ export class OffsetSync {
     });
   }
 
+  /** Requests only the offsets that this broker does not know as the leader. */
   async #localRanges(places: readonly TopicPartition[]): Promise<Pass["ranges"]> {
-    await this.#local.refresh([...new Set(places.map(({ topic }) => topic))]);
-    const starts = await reachableOffsets(this.#local, places, EARLIEST);
-    const ends = await reachableOffsets(this.#local, places, LATEST);
-    return new Map(
-      places.map(keyOf).map((key) => {
-        const from = starts.get(key);
-        const to = ends.get(key);
-        return [key, from === undefined || to === undefined ? null : { from, to }];
-      }),
-    );
+    const ranges = new Map<string, Range | null>();
+    const others: TopicPartition[] = [];
+    for (const place of places) {
+      const replica = this.#mirror.broker.replicas.find(place.topic, place.partition);
+      // The high watermark of a new leader may still be too low (KIP-207).
+      if (replica?.isLeader && replica.tier === null && replica.highWatermark >= replica.epochStartOffset) {
+        ranges.set(keyOf(place), { from: replica.startOffset, to: replica.highWatermark });
+      } else others.push(place);
+    }
+    await this.#local.refresh([...new Set(others.map(({ topic }) => topic))]);
+    const starts = await reachableOffsets(this.#local, others, EARLIEST);
+    const ends = await reachableOffsets(this.#local, others, LATEST);
+    for (const key of others.map(keyOf)) {
+      const [from, to] = [starts.get(key), ends.get(key)];
+      ranges.set(key, from === undefined || to === undefined ? null : { from, to });
+    }
+    return ranges;
   }
 
   /** Returns whether the group has offsets in mirrored topics. */

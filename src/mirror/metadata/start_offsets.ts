@@ -60,10 +60,14 @@ export class StartOffsetSync {
   /** Offsets before the mirror's first one, and those that it has not reached yet, are no difference. */
   async #compare({ source, places, ranges }: StartOffsetPass): Promise<Difference[]> {
     const starts = await reachableOffsets(source, places, EARLIEST);
+    const unequal = places.filter((place) => {
+      const key = keyOf(place);
+      return starts.get(key) !== ranges.get(key)?.from;
+    });
     // ListOffsets identifies topics by name, so the offsets could be those of a recreated topic or another cluster.
-    await this.#mirror.refreshedSource("metadata", [...new Set(places.map(({ topic }) => topic))]);
+    await this.#mirror.refreshedSource("metadata", [...new Set(unequal.map(({ topic }) => topic))]);
     const { image } = this.#mirror;
-    return places.flatMap((place) => {
+    return unequal.flatMap((place) => {
       const range = ranges.get(keyOf(place));
       const start = starts.get(keyOf(place));
       const entry = mirroredTopic(image, place.topic);
@@ -86,6 +90,8 @@ export class StartOffsetSync {
     const trims = differences
       .map((one) => ({ ...one, offset: Math.min(one.source, lowestCommits.get(keyOf(one)) ?? Infinity) }))
       .filter(({ offset, local }) => offset > local);
+    // The topic may have got more partitions.
+    this.#local.expire(topic);
     await trimPartitions(this.#local, trims);
   }
 

@@ -167,7 +167,7 @@ export class LedPartitions {
   #onLocated(partition: MirroredPartition, source: Cluster, errorCode: number | undefined): boolean {
     const topic = source.known(partition.topic);
     const entry = partition.log.replica.settings.mirror;
-    if (entry === undefined || this.#partitions.get(keyOf(partition)) !== partition) return false;
+    if (entry === undefined || this.#partitions.get(partition.key) !== partition) return false;
     const mayChange = this.#mirror.isRunning && partition.isMirroring && partition.phase !== "busy";
     if (topic !== undefined && isRecreated(entry, topic.topicId)) {
       partition.sourceProblem = "the topic was deleted and recreated at the source";
@@ -192,7 +192,7 @@ export class LedPartitions {
     try {
       const ends = await reachableOffsets(await this.#mirror.source("progress"), partitions, LATEST);
       for (const [index, partition] of partitions.entries()) {
-        const end = ends.get(keyOf(partition));
+        const end = ends.get(partition.key);
         if (end === undefined || end < 0) {
           partition.sourceProblem = "the partition has no reachable leader at the source";
         } else if (end < endsBefore[index]! && partition.isMirroring) {

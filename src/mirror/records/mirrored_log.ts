@@ -13,7 +13,14 @@ import { BrokerError } from "../../client/errors.ts";
 import { assert } from "../../core/assert.ts";
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { runSteps } from "../../core/work/runner.ts";
-import { followsTrims, mirroredPartition, mirrorsOf, PRODUCER_IDS } from "../../metadata/mirrors.ts";
+import {
+  followsTrims,
+  mirroredPartition,
+  type MirroredPartitionImage,
+  type Mirrors,
+  mirrorsOf,
+  PRODUCER_IDS,
+} from "../../metadata/mirrors.ts";
 import { within } from "../../platform/time/within.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { BatchView } from "../../records/batch.ts";
@@ -48,6 +55,8 @@ export class MirroredLog {
   #uncompared: BatchView | null = null;
   #unreplicatedBytes = 0;
   #rewinds = 0;
+  /** Caches {@link entry}, which each check of the source reads several times. */
+  #stored: { readonly mirrors: Mirrors; readonly entry: MirroredPartitionImage } | null = null;
 
   constructor(replica: Partition, mirror: MirrorContext) {
     this.replica = replica;
@@ -55,8 +64,13 @@ export class MirroredLog {
     this.#mirror = mirror;
   }
 
-  get entry() {
-    return mirroredPartition(this.#mirror.image, this.replica.topicId, this.replica.index);
+  get entry(): MirroredPartitionImage {
+    const { image } = this.#mirror;
+    const mirrors = mirrorsOf(image);
+    if (this.#stored?.mirrors !== mirrors) {
+      this.#stored = { mirrors, entry: mirroredPartition(image, this.replica.topicId, this.replica.index) };
+    }
+    return this.#stored.entry;
   }
 
   /** If so, offsets that the source has deleted are not missed, because the mirror would delete them too. */

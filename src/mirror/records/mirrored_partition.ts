@@ -1,6 +1,7 @@
 /** The progress of one partition that this broker leads and copies from another cluster, the source. */
 
 import type { Partition } from "../../broker/replica/partition.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
 import { InvariantError } from "../../core/assert.ts";
 import { isWallClockTime } from "../../core/lag.ts";
 import { type PartitionProgress, UNCOMPARED_GAP, withCause } from "../../protocol/own/mirrors.ts";
@@ -10,6 +11,8 @@ import { MirroredLog } from "./mirrored_log.ts";
 export class MirroredPartition {
   readonly topic: string;
   readonly partition: number;
+  /** The result of `keyOf`. */
+  readonly key: string;
   readonly log: MirroredLog;
   /** An "idle" partition is started at the next check of the source. A "busy" one has a task that must not overlap. */
   phase: "idle" | "busy" | "fetching" = "idle";
@@ -36,6 +39,7 @@ export class MirroredPartition {
   constructor(replica: Partition, mirror: MirrorContext) {
     this.topic = replica.topic;
     this.partition = replica.index;
+    this.key = keyOf(this);
     this.log = new MirroredLog(replica, mirror);
   }
 
@@ -106,7 +110,7 @@ export class MirroredPartition {
       openTransactions: replica.log.producers.ongoingTxns,
       problem: this.#problemIn(state),
       // An earlier release of the controller stores a report that it does not know as an empty range.
-      missed: this.log.followsTrims ? [] : missed.filter(({ from, to }) => from < to),
+      missed: missed.filter(({ from, to }) => from < to && !this.log.followsTrims),
       doubt: this.log.uncomparedTo === null ? null : this.finding ?? UNCOMPARED_GAP,
       firstOffset: startOffset,
     };

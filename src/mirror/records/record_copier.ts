@@ -74,8 +74,8 @@ export class RecordCopier {
   }
 
   remove(partition: MirroredPartition): void {
-    if (this.#fetching.get(keyOf(partition)) !== partition) return;
-    this.#fetching.delete(keyOf(partition));
+    if (this.#fetching.get(partition.key) !== partition) return;
+    this.#fetching.delete(partition.key);
     this.#fetcher?.remove(partition);
     partition.phase = "idle";
   }
@@ -132,7 +132,7 @@ export class RecordCopier {
     const { replica, leaderEpoch, position } = partition.log;
     if (!this.#mirror.isRunning || !replica.isLeader || replica.leaderEpoch !== leaderEpoch) return;
     partition.phase = "fetching";
-    this.#fetching.set(keyOf(partition), partition);
+    this.#fetching.set(partition.key, partition);
     this.#fetcher ??= this.#newFetcher(source);
     this.#fetcher.add(partition, position);
   }
