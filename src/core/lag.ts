@@ -40,8 +40,10 @@ export function unlistedPartitions(
   if (protocolType === "share") return [];
   const unlisted: TopicPartition[] = [];
   for (const [topic, ofTopic] of Map.groupBy(partitions, (one) => one.topic)) {
+    const count = countOf(topic);
+    if (ofTopic.length === count && ofTopic.every((one, index) => one.partition === index)) continue;
     const listed = new Set(ofTopic.map((one) => one.partition));
-    for (let partition = 0, count = countOf(topic); partition < count; partition++) {
+    for (let partition = 0; partition < count; partition++) {
       if (!listed.has(partition)) unlisted.push({ topic, partition });
     }
   }

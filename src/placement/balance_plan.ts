@@ -87,8 +87,7 @@ export function* balanceSteps(
   cluster: BalanceInput,
   options: BalanceOptions = {},
 ): Generator<void, readonly PartitionMove[]> {
-  const state = new BalanceState(cluster);
-  yield;
+  const state = yield* BalanceState.of(cluster);
   for (const partition of state.partitions) {
     evacuate(state, partition, (id) => state.isLeaving(id));
     yield;
@@ -111,7 +110,7 @@ export function* balanceSteps(
  */
 export function planDrain(cluster: BalanceInput, brokerId: number): readonly PartitionMove[] {
   const brokers = cluster.brokers.map((broker) => broker.id === brokerId ? { ...broker, weight: 0 } : broker);
-  const state = new BalanceState({ ...cluster, brokers });
+  const state = finish(BalanceState.of({ ...cluster, brokers }));
   for (const partition of state.partitions) evacuate(state, partition, (id) => id === brokerId);
   return movesOf(state);
 }
@@ -124,7 +123,7 @@ export function planGrowth(
   cluster: BalanceInput,
   factors: ReadonlyMap<string, number>,
 ): readonly PartitionMove[] {
-  const state = new BalanceState(cluster);
+  const state = finish(BalanceState.of(cluster));
   for (const partition of state.partitions) {
     const factor = factors.get(partition.source.topic) ?? 0;
     while (partition.source.isFixed !== true && partition.replicas.length < factor) {

@@ -1,6 +1,7 @@
 /** The state of the cluster during planning: where each replica is now, and what a further move would change. */
 
 import { assert, present } from "../core/assert.ts";
+import type { PlainSteps } from "../core/work/steps.ts";
 import type { BalanceBroker, BalanceInput, BalancePartition } from "./balance_plan.ts";
 
 /** A broker with the replicas that the plan has assigned to it so far. */
@@ -56,7 +57,18 @@ export class BalanceState {
   readonly #hosts = new Domains();
   readonly #hasOneFailureDomain: boolean;
 
-  constructor({ brokers, partitions }: BalanceInput) {
+  static *of(cluster: BalanceInput): PlainSteps<BalanceState> {
+    const state = new BalanceState(cluster);
+    yield;
+    for (const partition of shuffled(state.partitions)) {
+      for (const id of partition.replicas) state.#count(partition, id, 1);
+      state.#countLeader(partition.replicas[0], 1);
+      yield;
+    }
+    return state;
+  }
+
+  private constructor({ brokers, partitions }: BalanceInput) {
     for (const broker of brokers) {
       this.#brokers.set(broker.id, broker);
       this.#racks.set(broker.id, broker.rack === null ? `host ${broker.host}` : `rack ${broker.rack}`);
@@ -72,10 +84,6 @@ export class BalanceState {
       .sort(byName);
     const ids = this.receivers.map(({ id }) => id);
     this.#hasOneFailureDomain = this.#racks.count(ids) <= 1 && this.#hosts.count(ids) <= 1;
-    for (const partition of shuffled(this.partitions)) {
-      for (const id of partition.replicas) this.#count(partition, id, 1);
-      this.#countLeader(partition.replicas[0], 1);
-    }
   }
 
   /** Returns true if the broker is alive and the plan may place replicas on it. */

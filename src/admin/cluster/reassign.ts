@@ -83,6 +83,6 @@ export const listReassignments = operation({
     if (moves.length === 0) return { reassignments: [] };
     const topics = await listTopics(cluster);
     const sizes = replicasByBroker(await describeLogDirs(cluster, moves));
-    return { reassignments: moves.map((one) => reassignmentOf(progressOf(one, topics, sizes))) };
+    return { reassignments: progressOf(moves, topics, sizes).map(reassignmentOf) };
   },
 });

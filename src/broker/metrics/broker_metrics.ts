@@ -217,12 +217,8 @@ export class BrokerMetrics {
     for (const [topic, byIndex] of offsets) {
       for (const [partition, { offset }] of byIndex) {
         const committedOffset = Number(offset);
-        yield {
-          topic,
-          partition,
-          committedOffset,
-          ...this.#lag({ groupId, topic, partition }, committedOffset, nowMs),
-        };
+        const { lag, lagSeconds } = this.#lag({ groupId, topic, partition }, committedOffset, nowMs);
+        yield { topic, partition, committedOffset, lag, lagSeconds };
       }
     }
     const seen = new Set<string>();

@@ -62,7 +62,8 @@ export class RoleDriver {
 
   /** Whether the replica was elected, and still does not serve after the time that a handover may take. */
   get isHandoverOverdue(): boolean {
-    return this.#context.clock.monotonicMs() - this.#waitingSinceMs > HANDOVER_MS;
+    return this.#waitingSinceMs !== Infinity &&
+      this.#context.clock.monotonicMs() - this.#waitingSinceMs > HANDOVER_MS;
   }
 
   /** Whether a truncation or a repair has exclusive access to the log, which blocks other appends. */

@@ -1,6 +1,8 @@
 /** Admin queries about the brokers: their addresses, log directories, replica sizes, clock skew and versions. */
 
 import { messageOf } from "../../core/errors.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import { mapSteps } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { describeLogDirs as describeLogDirsApi } from "../../protocol/messages/35_describe_log_dirs.ts";
 import { describeCluster as describeClusterApi } from "../../protocol/messages/60_describe_cluster.ts";
@@ -201,12 +203,14 @@ async function logDirsOf(
 ): Promise<LogDirDescription[]> {
   const response = await cluster.send(brokerId, describeLogDirsApi, request);
   mustSucceed(`cannot describe the log directories of broker ${brokerId}`, response);
-  return response.results.map((result): LogDirDescription => {
+  const work = { loop: cluster.options, what: "describing log directories" };
+  return await Promise.all(response.results.map(async (result): Promise<LogDirDescription> => {
     const { logDir, totalBytes, usableBytes, isSlow, isCordoned, topics } = result;
-    const found = topics.flatMap(({ name, partitions }) =>
-      partitions.map((one) => ({
-        isFuture: one.isFutureKey,
-        replica: {
+    const replicas: ReplicaSize[] = [];
+    const futures: ReplicaSize[] = [];
+    const steps = mapSteps(topics, ({ name, partitions }) => {
+      for (const one of partitions) {
+        (one.isFutureKey ? futures : replicas).push({
           topic: name,
           partition: one.partitionIndex,
           brokerId,
@@ -215,9 +219,10 @@ async function logDirsOf(
           offsetLag: one.offsetLag,
           storage: storageOf(one),
           remote: remoteOf(one),
-        },
-      }))
-    );
+        });
+      }
+    });
+    await runSteps(steps, work);
     return {
       brokerId,
       path: logDir,
@@ -229,10 +234,10 @@ async function logDirsOf(
       isCordoned,
       ...(result.unopened?.length ? { unopened: result.unopened } : {}),
       ...(request.strays && { strays: result.strays ?? [] }),
-      replicas: found.filter(({ isFuture }) => !isFuture).map(({ replica }) => replica),
-      futures: found.filter(({ isFuture }) => isFuture).map(({ replica }) => replica),
+      replicas,
+      futures,
     };
-  });
+  }));
 }
 
 type DescribedPartition = Decoded<

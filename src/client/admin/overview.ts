@@ -4,6 +4,7 @@ import { runSteps } from "../../core/work/runner.ts";
 import { within } from "../../platform/time/within.ts";
 import type { Cluster, TopicMetadata } from "../cluster.ts";
 import { BrokerError, NotServedError, UnreachableError } from "../errors.ts";
+import { keyOf } from "../group/topic_partitions.ts";
 import {
   type BrokerDescription,
   buildOf,
@@ -115,8 +116,7 @@ export async function describeOverview(cluster: Cluster): Promise<ClusterOvervie
   const sizes = replicasByBroker(dirs);
   // The controller also lists the reassignments of topics that ACLs hide from the user.
   const names = new Set(topics.map(({ name }) => name));
-  const progress =
-    moves?.filter(({ topic }) => names.has(topic)).map((one) => progressOf(one, topics, sizes)) ?? null;
+  const progress = moves && progressOf(moves.filter(({ topic }) => names.has(topic)), topics, sizes);
   const { totals, byBroker } = await runSteps(countPartitions(topics, minIsr, moves ?? []), {
     loop: cluster.options,
     what: "cluster overview",
@@ -196,21 +196,24 @@ function* countPartitions(
   return { totals: { topics: topics.length, ...totals, reassigning: moves.length }, byBroker };
 }
 
-/** Estimates the progress of a move by comparing the sizes of the new replicas with the leader's (KIP-113). */
+/** Estimates the progress of moves by comparing the sizes of the new replicas with the leader's (KIP-113). */
 export function progressOf(
-  move: Reassignment,
+  moves: readonly Reassignment[],
   topics: readonly TopicMetadata[],
   sizes: ReadonlyMap<number, readonly ReplicaSize[]>,
-): ReassignmentProgress {
-  const metadata = topics.find((one) => one.name === move.topic)?.partitions[move.partition];
-  const bytesOn = (brokerId: number) =>
-    sizes.get(brokerId)?.find((one) => one.topic === move.topic && one.partition === move.partition)
-      ?.sizeBytes ?? null;
-  const leaderBytes = metadata === undefined ? null : bytesOn(metadata.leaderId);
-  const isKnown = move.adding.every((id) => sizes.has(id));
-  return {
-    ...move,
-    leaderBytes,
-    movedBytes: isKnown ? move.adding.reduce((sum, id) => sum + (bytesOn(id) ?? 0), 0) : null,
-  };
+): ReassignmentProgress[] {
+  if (moves.length === 0) return [];
+  const partitionsOf = new Map(topics.map(({ name, partitions }) => [name, partitions]));
+  const replicasOf = Map.groupBy([...sizes.values()].flat(), keyOf);
+  return moves.map((move) => {
+    const leaderId = partitionsOf.get(move.topic)?.[move.partition]?.leaderId ?? -1;
+    const bytesOn = (id: number) =>
+      replicasOf.get(keyOf(move))?.find(({ brokerId }) => brokerId === id)?.sizeBytes ?? null;
+    const isKnown = move.adding.every((id) => sizes.has(id));
+    return {
+      ...move,
+      leaderBytes: bytesOn(leaderId),
+      movedBytes: isKnown ? move.adding.reduce((sum, id) => sum + (bytesOn(id) ?? 0), 0) : null,
+    };
+  });
 }

@@ -27,7 +27,10 @@ function reassignmentsIn(image: MetadataImage, asked: ListPartitionReassignments
   const { byName } = image.topics;
   const wanted =
     asked?.map(({ name, partitionIndexes }) => ({ topic: byName.get(name), indexes: partitionIndexes })) ??
-      [...byName.values()].map((topic) => ({ topic, indexes: [...topic.partitions.keys()] }));
+      [...byName.values()].filter(({ partitions }) => partitions.some(isReassigning)).map((topic) => ({
+        topic,
+        indexes: [...topic.partitions.keys()],
+      }));
   return wanted.flatMap(({ topic, indexes }) => {
     const partitions = indexes.flatMap((partitionIndex) => {
       const partition = topic?.partitions[partitionIndex];

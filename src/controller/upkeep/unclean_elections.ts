@@ -1,11 +1,16 @@
 /**
  * Runs unclean leader elections for leaderless partitions, if `unclean.leader.election.enable` allows it (KIP-966,
- * KAFKA-12670). A leader elected this way may lack records. The task runs right after any config change, and also
+ * KAFKA-12670). A leader elected this way may lack records. The task runs right after a config change that may allow one, and also
  * periodically.
  */
 
 import { UNASSIGNED_DIRECTORY } from "../../metadata/directories.ts";
-import type { TopicImage } from "../../metadata/image.ts";
+import {
+  type ConfigResource,
+  ConfigResourceType,
+  type MetadataImage,
+  type TopicImage,
+} from "../../metadata/image.ts";
 import type { ClusterView } from "../partitions/cluster_view.ts";
 import type { ControllerContext } from "../context.ts";
 import { partitionChange } from "../partitions/partition_change.ts";
@@ -15,11 +20,14 @@ import type { UpkeepTask } from "./task.ts";
 const MAX_ELECTIONS = 1_000;
 
 export function uncleanElections(controller: ControllerContext): UpkeepTask {
+  const mayAllowElection = ({ type, name }: ConfigResource, image: MetadataImage) =>
+    type !== ConfigResourceType.TOPIC ||
+    image.topics.byName.get(name)?.partitions.some(({ leader }) => leader < 0);
   return {
     // Runs at once, because unclean elections may have been enabled just before this controller became active.
     firstMs: 0,
     intervalMs: () => controller.config.get("unclean.leader.election.interval.ms"),
-    onChange: ({ configs }) => configs.length > 0 ? 0 : null,
+    onChange: ({ configs }, image) => configs.some((one) => mayAllowElection(one, image)) ? 0 : null,
     run: async () => {
       let count = 0;
       await controller.write(({ view }) => {

@@ -53,6 +53,7 @@ class Page {
       ({ groupId, partitions }) => partitions.map((sample) => ({ groupId, sample })),
     )).flat();
     const lagging = heaviest(groupPartitions, { limit: groupLimit, weightOf: ({ sample }) => sample.lag });
+    yield;
     yield* this.#writeSample(catalog.nodeMetrics, {
       ...node,
       checks: this.#context.health.checks(),

@@ -41,6 +41,8 @@ export class NodeHealth implements HealthSource {
   checks(isVisible: TopicFilter = () => true): readonly HealthCheck[] {
     const { serving } = this.#node;
     const nameOf: NameOf = ({ topic, index }) => isVisible(topic) ? `${topic}-${index}` : "a partition";
+    // One pass over all partitions finds the few that the checks below have something to say about.
+    const notable = [...serving?.broker.partitions() ?? []].filter(isNotable);
     return [
       this.#running(),
       this.#metadata(),
@@ -48,10 +50,10 @@ export class NodeHealth implements HealthSource {
         this.#registration(serving),
         ...storage(serving),
         logs(serving),
-        replicas(serving, nameOf),
-        records(serving, nameOf),
-        partitions(serving, nameOf),
-        ...remoteStorage(serving, nameOf),
+        replicas(notable, nameOf),
+        records(serving, notable, nameOf),
+        partitions(notable, nameOf),
+        ...remoteStorage(notable, nameOf),
         ...mirrors(serving),
       ]),
       this.#quorum(),
@@ -133,6 +135,11 @@ export class NodeHealth implements HealthSource {
   }
 }
 
+function isNotable(partition: Partition): boolean {
+  return partition.isCatchingUp || partition.tier !== null || partition.log.offline !== null ||
+    writeProblem(partition) !== null || reportedMissing(partition).length > 0;
+}
+
 /**
  * Checks the log directories and their free space. The node is unready only if all directories have failed or all are
  * full.
@@ -175,8 +182,8 @@ function logs({ broker }: CheckedBroker): HealthCheck {
  * Checks that the broker's replicas have caught up since its start. Until then a rolling restart must not stop another
  * broker. A replica that falls behind later does not make the broker unready.
  */
-function replicas({ broker }: CheckedBroker, nameOf: NameOf): HealthCheck {
-  const behind = [...broker.partitions()].filter(({ isCatchingUp }) => isCatchingUp);
+function replicas(notable: readonly Partition[], nameOf: NameOf): HealthCheck {
+  const behind = notable.filter(({ isCatchingUp }) => isCatchingUp);
   const detail = behind.length === 0
     ? "No replica is catching up after the start."
     : `${behind.length} replicas have not caught up since the start, such as ${nameOf(behind[0]!)}.`;
@@ -184,8 +191,8 @@ function replicas({ broker }: CheckedBroker, nameOf: NameOf): HealthCheck {
 }
 
 /** Checks for offline logs, and for corrupt or lost records. The node stays ready, because it can serve the rest. */
-function records({ broker }: CheckedBroker, nameOf: NameOf): HealthCheck {
-  const ranges = [...broker.partitions()].flatMap((partition) => [
+function records({ broker }: CheckedBroker, notable: readonly Partition[], nameOf: NameOf): HealthCheck {
+  const ranges = notable.flatMap((partition) => [
     ...partition.log.offline === null ? [] : [`${nameOf(partition)} is offline`],
     ...reportedMissing(partition).map((range) =>
       `${nameOf(partition)} ${range.isLost ? "has lost" : "lacks"} ${rangeText(range)}`
@@ -200,8 +207,8 @@ function records({ broker }: CheckedBroker, nameOf: NameOf): HealthCheck {
 /**
  * Checks that the partitions of this broker accept writes. The node stays ready, because the cause may be elsewhere.
  */
-function partitions({ broker }: CheckedBroker, nameOf: NameOf): HealthCheck {
-  const problems = [...broker.partitions()].flatMap((partition) => {
+function partitions(notable: readonly Partition[], nameOf: NameOf): HealthCheck {
+  const problems = notable.flatMap((partition) => {
     const problem = writeProblem(partition);
     return problem === null ? [] : `${nameOf(partition)} ${problem}`;
   });
@@ -216,8 +223,8 @@ function writeProblem({ state, role, isLeader, hasEnoughInSync, tier }: Partitio
 }
 
 /** Checks remote storage, if this broker leads a tiered partition. The node stays ready, because it serves its disks. */
-function remoteStorage({ broker }: CheckedBroker, nameOf: NameOf): HealthCheck[] {
-  const tiered = [...broker.partitions()].filter(({ tier }) => tier !== null);
+function remoteStorage(notable: readonly Partition[], nameOf: NameOf): HealthCheck[] {
+  const tiered = notable.filter(({ tier }) => tier !== null);
   if (tiered.length === 0) return [];
   const problems = tiered.filter(({ tier }) => tier!.failure !== null)
     .map((partition) => `remote storage is failing for ${nameOf(partition)}`);

@@ -1,11 +1,13 @@
 /** Collects the input of the balance planner from a cluster. */
 
+import { runSteps } from "../../../core/work/runner.ts";
+import { mapSteps, type PlainSteps } from "../../../core/work/steps.ts";
 import type { BalanceBroker, BalanceInput, BalancePartition } from "../../../placement/balance_plan.ts";
 import type { Cluster, TopicMetadata } from "../../cluster.ts";
 import { keyOf } from "../../group/topic_partitions.ts";
 import { cordonedBrokers } from "../brokers.ts";
 import { describeCluster, describeLogDirs, type ReplicaSize } from "../cluster.ts";
-import { listReassignments } from "./reassignments.ts";
+import { listReassignments, type Reassignment } from "./reassignments.ts";
 import { listTopics } from "../topics.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { AclOperation } from "../../../security/acl/names.ts";
@@ -49,7 +51,7 @@ export async function balanceFacts(cluster: Cluster): Promise<BalanceFacts> {
   const sizes = dirs.flatMap((one) => one.replicas);
   await mustSeeAll(cluster, { topics, replicas: [...sizes, ...moves] });
   const moving = new Map([...earlierMoves, ...moves].map((one) => [keyOf(one), one]));
-  const stored = new Map(sizes.map((one) => [`${one.brokerId} ${keyOf(one)}`, one]));
+  const work = { loop: cluster.options, what: "planning reassignments" };
   return {
     topics,
     sizes,
@@ -61,7 +63,19 @@ export async function balanceFacts(cluster: Cluster): Promise<BalanceFacts> {
       // moved only by `sluice cluster drain`.
       isAlive: !isFenced && !cordoned.has(id),
     })),
-    partitions: topics.flatMap(({ name, partitions }) =>
+    partitions: await runSteps(balancePartitions({ topics, sizes }, moving), work),
+  };
+}
+
+function* balancePartitions(
+  { topics, sizes }: Pick<BalanceFacts, "topics" | "sizes">,
+  moving: ReadonlyMap<string, Reassignment>,
+): PlainSteps<BalancePartition[]> {
+  const stored = new Map<string, ReplicaSize>();
+  yield* mapSteps(sizes, (one) => stored.set(`${one.brokerId} ${keyOf(one)}`, one));
+  const byTopic = yield* mapSteps(
+    topics,
+    ({ name, partitions }) =>
       partitions.map(({ index, replicas, leaderId }): BalancePartition => {
         const key = keyOf({ topic: name, partition: index });
         const move = moving.get(key);
@@ -75,7 +89,7 @@ export async function balanceFacts(cluster: Cluster): Promise<BalanceFacts> {
           ...(bytesPerSecond === null ? {} : { bytesPerSecond }),
           ...(move === undefined ? {} : { isFixed: true }),
         };
-      })
-    ),
-  };
+      }),
+  );
+  return byTopic.flat();
 }

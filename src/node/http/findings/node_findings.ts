@@ -36,6 +36,8 @@ export async function nodeFindings(sources: FindingSources): Promise<NodeFinding
   const groups = await sampleGroups(context);
   const failed = context.health.checks(() => false)
     .filter(({ name, status }) => status === "down" && !CHECKED_BY_DOCTOR.includes(name));
+  // The checks above and the search for transactions each examine all partitions.
+  await context.timers.yield();
   return [
     {
       status: "ok",
