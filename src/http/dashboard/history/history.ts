@@ -9,6 +9,7 @@
  */
 
 import { lagGauge } from "../../../core/lag.ts";
+import { finish, type PlainSteps } from "../../../core/work/steps.ts";
 import type { NodeTraffic } from "../../live/live.ts";
 import type { GroupOffsets } from "../group_offsets.ts";
 import type { Layout, Past, Pulse } from "../snapshot.ts";
@@ -86,34 +87,45 @@ export class History {
 
   /** Adds a sample from a live update. If the update has no group data, the lag series keep their last values. */
   add(layout: Layout, pulse: ChartedValues): void {
+    finish(this.addInSteps(layout, pulse));
+  }
+
+  /** Like {@link add}, for a node that must serve its clients meanwhile. */
+  *addInSteps(layout: Layout, pulse: ChartedValues): PlainSteps<void> {
     const lastSeconds = this.times.at(-1);
     const seconds = pulse.atMs / 1_000;
     if (lastSeconds !== undefined && seconds <= lastSeconds) return;
     if (lastSeconds !== undefined && pulse.atMs - lastSeconds * 1_000 > this.#maxGapMs) {
-      this.#push(lastSeconds + 1, []);
+      yield* this.#push(lastSeconds + 1, []);
       this.#produceRates.reset();
       this.#consumeRates.reset();
     }
     const { offsets, groups } = pulse;
     const ends = offsets === null || pulse.version !== layout.version
       ? new Map<string, number>()
-      : this.#countersOf(offsets, () => endsOf(layout, offsets));
+      : yield* this.#countersOf(offsets, () => endsOf(layout, offsets));
     const sample = gaugesOf(pulse);
-    if (ends.size > 0) this.#produceRates.add(pulse.offsetsAtMs, ends);
+    if (ends.size > 0) yield* this.#produceRates.add(pulse.offsetsAtMs, ends);
     if (groups === null) this.#repeatLastValues("lag:", sample);
-    else this.#consumeRates.add(pulse.atMs, this.#countersOf(groups, () => committedOffsetsOf(groups)));
+    else {yield* this.#consumeRates.add(
+        pulse.atMs,
+        yield* this.#countersOf(groups, () => committedOffsetsOf(groups)),
+      );}
     // A rate needs two samples. Until the second sample arrives, the chart repeats the last known rates.
     if (ends.size > 0 && this.#produceRates.rates.size === 0) this.#repeatLastValues("in", sample);
     if (ends.size > 0 && this.#consumeRates.rates.size === 0) this.#repeatLastValues("out", sample);
     // Also stores the end offsets. {@link ageOf} later uses them to convert a committed offset to a time lag.
-    this.#push(
+    yield* this.#push(
       seconds,
       ends.size > 0 ? [sample, this.#produceRates.rates, this.#consumeRates.rates, ends] : [sample],
     );
   }
 
-  #countersOf(source: object, convert: () => ReadonlyMap<string, number>): ReadonlyMap<string, number> {
-    if (!this.#counters.has(source)) this.#counters.set(source, convert());
+  *#countersOf(
+    source: object,
+    convert: () => PlainSteps<ReadonlyMap<string, number>>,
+  ): PlainSteps<ReadonlyMap<string, number>> {
+    if (!this.#counters.has(source)) this.#counters.set(source, yield* convert());
     return this.#counters.get(source)!;
   }
 
@@ -181,8 +193,8 @@ export class History {
     }
   }
 
-  #push(seconds: number, sample: Values): void {
-    this.#admit(sample);
+  *#push(seconds: number, sample: Values): PlainSteps<void> {
+    yield* this.#admit(sample);
     this.#newest = sample;
     this.times.push(seconds);
     for (const [name, values] of this.#series) values.push(valueIn(sample, name));
@@ -194,7 +206,7 @@ export class History {
   }
 
   /** Starts the series that are new in a sample. At the limit, a value that has changed may replace a lighter series. */
-  #admit(sample: Values): void {
+  *#admit(sample: Values): PlainSteps<void> {
     const start = (name: string) => this.#series.set(name, this.times.map(() => null));
     const candidates: { name: string; weight: number }[] = [];
     const consider = (value: number, name: string) => {
@@ -203,7 +215,9 @@ export class History {
       if (isFull) candidates.push({ name, weight: weightOf(name, [value]) });
       else start(name);
     };
-    for (const part of sample) if (!this.#newest.includes(part)) part.forEach(consider);
+    for (const part of sample.filter((one) => !this.#newest.includes(one))) {
+      for (const [name, value] of part) yield consider(value, name);
+    }
     if (candidates.length === 0) return;
     const kept = Array.from(
       this.#series,
@@ -251,25 +265,30 @@ function isOfPartition(name: string): boolean {
 }
 
 /** End offsets by the name of their series, without partitions whose leader does not respond. */
-function endsOf({ topics }: Layout, offsets: NonNullable<Pulse["offsets"]>): Map<string, number> {
+function* endsOf(
+  { topics }: Layout,
+  offsets: NonNullable<Pulse["offsets"]>,
+): PlainSteps<Map<string, number>> {
   const ends = new Map<string, number>();
   for (const [index, { name }] of topics.entries()) {
     for (const [partition, end] of (offsets[index]?.ends ?? []).entries()) {
       if (end >= 0) ends.set(`end:${name}/${partition}`, end);
     }
+    yield;
   }
   return ends;
 }
 
 /** Returns the committed offsets of the groups, keyed by `topic/partition/group`. */
-function committedOffsetsOf(groups: readonly GroupOffsets[]): Map<string, number> {
-  return new Map(
-    groups.flatMap(({ groupId, committed }) =>
-      committed.filter(({ offset }) => offset >= 0).map(({ topic, partition, offset }) =>
-        [`${topic}/${partition}/${groupId}`, offset] as const
-      )
-    ),
-  );
+function* committedOffsetsOf(groups: readonly GroupOffsets[]): PlainSteps<Map<string, number>> {
+  const offsets = new Map<string, number>();
+  for (const { groupId, committed } of groups) {
+    for (const { topic, partition, offset } of committed) {
+      if (offset >= 0) offsets.set(`${topic}/${partition}/${groupId}`, offset);
+      yield;
+    }
+  }
+  return offsets;
 }
 
 function seriesOfPartition(endSeries: string): readonly string[] {

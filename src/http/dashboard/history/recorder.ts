@@ -4,6 +4,7 @@
  */
 
 import { messageOf } from "../../../core/errors.ts";
+import { runSteps } from "../../../core/work/runner.ts";
 import type { Timer } from "../../../platform/platform.ts";
 import type { ConsoleContext } from "../../context.ts";
 import type { Past } from "../snapshot.ts";
@@ -28,7 +29,7 @@ const MAX_SERIES = 1_000;
 const SMOOTHING = { ends: 1, groups: 2 };
 
 /** The dependencies of the recorder. */
-export type RecorderParts = Pick<ConsoleContext, "timers" | "stopping" | "logger">;
+export type RecorderParts = Pick<ConsoleContext, "clock" | "timers" | "stopping" | "logger">;
 
 export class HistoryRecorder {
   readonly #parts: RecorderParts;
@@ -72,7 +73,11 @@ export class HistoryRecorder {
     try {
       const { layout, pulse } = await this.#sample();
       this.#layout = layout ?? this.#layout;
-      if (this.#layout !== null) this.#history.add(this.#layout, pulse);
+      if (this.#layout === null) return;
+      await runSteps(this.#history.addInSteps(this.#layout, pulse), {
+        loop: this.#parts,
+        what: "dashboard history",
+      });
     } catch (error) {
       this.#parts.logger.debug("the cluster could not be sampled for its history", {
         error: messageOf(error),

@@ -3,6 +3,8 @@
  * one end offset or committed offset. The rate of a series is the sum over its counters.
  */
 
+import { mapSteps, type PlainSteps } from "../../../core/work/steps.ts";
+
 interface Interval {
   readonly seconds: number;
   /** The increase of each series during the interval, by series name. */
@@ -36,7 +38,7 @@ export class Speed {
    * Adds the values of all counters at one point in time. A new counter is skipped until its second sample, and a
    * decrease counts as 0. A sample that is not newer than the last one is ignored.
    */
-  add(atMs: number, positions: ReadonlyMap<string, number>): void {
+  *add(atMs: number, positions: ReadonlyMap<string, number>): PlainSteps<void> {
     const last = this.#last;
     if (last !== null && atMs <= last.atMs) return;
     this.#last = { atMs, positions };
@@ -55,10 +57,13 @@ export class Speed {
       for (const total of this.#totalsOf(name)) {
         moved.set(total, (moved.get(total) ?? 0) + Math.max(0, value - before));
       }
+      yield;
     }
     const interval = { seconds, moved };
     this.#recent = [...this.#recent, interval].slice(-this.#intervals);
-    this.#rates = new Map([...moved.keys()].map((name) => [name, this.#average(name)]));
+    const rates = new Map<string, number>();
+    yield* mapSteps([...moved.keys()], (name) => rates.set(name, this.#average(name)));
+    this.#rates = rates;
   }
 
   /** Clears all state, after a period without data. */

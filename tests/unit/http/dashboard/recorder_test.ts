@@ -33,6 +33,7 @@ function world() {
     return Promise.resolve({ layout: seen.samples === 1 ? layout : null, pulse });
   };
   const parts = {
+    clock: time.clock,
     timers: time,
     stopping: stopping.signal,
     logger: silentLogger,
