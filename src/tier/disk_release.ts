@@ -6,6 +6,7 @@
  * disappeared or changed since its upload, and the local segment would then be the only good one.
  */
 
+import { assert } from "../core/assert.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
 import { hasAllBatches } from "./catalogue/listed_segments.ts";
 import { LOG, segmentKey, type TieredPartition } from "./catalogue/object_keys.ts";
@@ -73,6 +74,11 @@ export class DiskRelease {
       // A remote segment may end in the middle of a local segment. Only whole local segments can be deleted, so `end`
       // is rounded down to the start of a local segment.
       const whole = end === offset ? end : log.segments.list[log.segments.indexOf(end)]!.baseOffset;
+      const keepsAll = whole <= log.segments.list[0]!.baseOffset;
+      assert(
+        keepsAll || whole <= Math.min(confirmedTo, log.copiedTo),
+        "only confirmed uploads are offloaded",
+      );
       log.expireTo(whole, log.config.fileDeleteDelayMs);
     }
   }

@@ -6,6 +6,7 @@
  * The request can also end leader recovery (KIP-704) and, as a Sluice extension, report the leader's log start offset.
  */
 
+import { assert } from "../../core/assert.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { changePartition } from "../../metadata/replay/apply_topics.ts";
 import type { LeaderRecoveryState, PartitionImage, TopicImage } from "../../metadata/image.ts";
@@ -84,6 +85,14 @@ function alterOne(
     logStart: partition.logStart,
   }, view.partition(topic, partitionIndex, mayLead));
   if (change === null) return described(partitionIndex, before);
+  assert(
+    partition.leaderEpoch === before.leaderEpoch && partition.partitionEpoch === before.partitionEpoch,
+    "an ISR change is based on the current epochs",
+  );
+  assert(
+    isr.every((id) => before.isr.includes(id) || view.isActive(id)),
+    "only an active broker joins an ISR",
+  );
   records.push(change);
   const record = normalizeMetadataRecord(change, view.metadataVersion);
   const after = record.type === "PartitionChangeRecord" ? changePartition(before, record.data) : before;

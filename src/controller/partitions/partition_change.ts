@@ -5,6 +5,7 @@
  * (reassignment).
  */
 
+import { assert } from "../../core/assert.ts";
 import { NO_NODE, type NodeId, type Uuid } from "../../core/ids.ts";
 import { isSameList } from "../../core/collections/lists.ts";
 import { LOST_DIRECTORY } from "../../metadata/directories.ts";
@@ -67,7 +68,42 @@ export function partitionChange(
   target: PartitionTarget,
   context: ChangeContext,
 ): ChangeDraft | null {
-  return new PartitionChange(partition, target, context).build();
+  const change = new PartitionChange(partition, target, context).build();
+  if (change !== null) assertSafe(change.data, partition, target);
+  return change;
+}
+
+/**
+ * Asserts the invariants of a change before it is written. Kafka or an earlier release may have left `before` in any
+ * state, so only what the change introduces is checked.
+ */
+function assertSafe(record: ChangeDraft["data"], before: PartitionImage, target: PartitionTarget): void {
+  const check = (holds: boolean, invariant: string) =>
+    assert(holds, () => `${invariant}: ${JSON.stringify({ record, before })}`);
+  const replicas: readonly number[] = record.replicas ?? before.replicas;
+  const isr: readonly number[] = record.isr ?? before.isr;
+  const inSync = target.isr ?? before.isr;
+  const inherited: readonly number[] = without(before.isr, before.replicas);
+  check(
+    (record.isr ?? []).every((id) => replicas.includes(id) || inherited.includes(id)),
+    "the ISR is a subset of the replicas",
+  );
+  check(
+    (record.eligibleLeaderReplicas ?? []).every((id) => replicas.includes(id) && !isr.includes(id)),
+    "an eligible leader is a replica outside the ISR",
+  );
+  const leader = (record.leader ?? before.leader) as NodeId;
+  if (leader !== before.leader && leader !== NO_NODE) {
+    check(replicas.includes(leader) && isr.includes(leader), "a new leader is a replica in the ISR");
+    const isEligible = [inSync, before.isr, before.elr, before.lastKnownElr].some((ids) =>
+      ids.includes(leader)
+    );
+    check(isEligible || target.election === "unclean", "a clean election chooses an eligible replica");
+  }
+  if (replicas.length < (target.replicas ?? before.replicas).length) {
+    const added = (target.adding ?? before.addingReplicas).filter((id) => replicas.includes(id));
+    check(added.every((id) => inSync.includes(id)), "a reassignment ends with its new replicas in sync");
+  }
 }
 
 class PartitionChange {
@@ -176,7 +212,10 @@ class PartitionChange {
   #chooseLeader(): { readonly leader: NodeId; readonly isUnclean: boolean } {
     const { isAcceptableLeader } = this.#context;
     const election = this.#target.election ?? "online";
-    const candidates = [this.#before.leader, ...this.#replicas].filter(isAcceptableLeader);
+    // Cancelling a reassignment may remove the current leader's replica.
+    const candidates = [this.#before.leader, ...this.#replicas].filter((id) =>
+      this.#replicas.includes(id) && isAcceptableLeader(id)
+    );
     const preferred = this.#replicas[0]!;
     if (election === "preferred" && this.#isr.includes(preferred) && isAcceptableLeader(preferred)) {
       return { leader: preferred, isUnclean: false };

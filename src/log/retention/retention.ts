@@ -4,6 +4,7 @@
  * remote storage, this module handles the local retention.
  */
 
+import { assert } from "../../core/assert.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import { type Steps, waitFor } from "../../core/work/steps.ts";
 import { DiskError } from "../../platform/disk.ts";
@@ -68,6 +69,9 @@ async function removeOld(
   const from = log.logStartOffset;
   if (log.expireTieredTo === null || !isTiered(log)) log.expireTo(end, fileDeleteDelayMs);
   else if (end > log.logStartOffset) log.expireTieredTo(end);
+  if (log.expireTieredTo !== null && isTiered(log)) {
+    assert(log.logStartOffset <= Math.max(from, log.copiedTo), "a leader offloads only uploaded segments");
+  }
   if (isTiered(log)) await rollExpiredActive(log, clock);
   else {reportExpired(
       log,

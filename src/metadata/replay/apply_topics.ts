@@ -60,7 +60,13 @@ export class TopicsDelta {
       partition !== undefined,
       `partition ${record.partitionId} of topic ${topic.name} changes but is not there`,
     );
-    topic.partitions[record.partitionId] = changePartition(partition, record);
+    const changed = changePartition(partition, record);
+    assert(changed.partitionEpoch > partition.partitionEpoch, "a change raises the partition epoch");
+    assert(
+      changed.leader === partition.leader || changed.leaderEpoch > partition.leaderEpoch,
+      "a new leader has a higher leader epoch",
+    );
+    topic.partitions[record.partitionId] = changed;
     topic.changed.add(record.partitionId);
   }
 

@@ -8,6 +8,7 @@
  * at its first offset.
  */
 
+import { assert } from "../../core/assert.ts";
 import type { OffsetRange } from "../../log/offset_range.ts";
 import type { KnownEpochs } from "../../log/files/leader_epoch_cache.ts";
 import type { SegmentEntry } from "./segment_manifest.ts";
@@ -68,6 +69,10 @@ export function segmentsInForce<S extends SegmentEntry>(
     inForce.push({ segment, from, to });
     covering = segment;
   }
+  assert(
+    inForce.every(({ from, to }, at) => from < to && to <= (inForce[at + 1]?.from ?? Infinity)),
+    "the ranges to read are ascending and do not overlap",
+  );
   return inForce;
 }
 

@@ -7,6 +7,7 @@
  * lost. Each new listing corrects the state.
  */
 
+import { assert } from "../../core/assert.ts";
 import type { Uuid } from "../../core/ids.ts";
 import type { Random } from "../../platform/platform.ts";
 import {
@@ -366,11 +367,16 @@ export class StoredSegments {
   async removeExpired(): Promise<void> {
     for (const [key, { endOffset }] of this.#byKey) {
       if (endOffset > this.start || !this.#parts.permissions.mayRemove(key)) continue;
-      const reason = `the records before offset ${this.start} were deleted by retention or by a request`;
-      await removeSegment(this.#parts, key, reason);
-      this.#byKey.delete(key);
-      this.incomplete.delete(key);
-      this.#onChanged();
+      await this.#remove(key);
     }
+  }
+
+  async #remove(key: string): Promise<void> {
+    assert(this.#byKey.get(key)!.endOffset <= this.start, "a start marker covers a segment that is removed");
+    const reason = `the records before offset ${this.start} were deleted by retention or by a request`;
+    await removeSegment(this.#parts, key, reason);
+    this.#byKey.delete(key);
+    this.incomplete.delete(key);
+    this.#onChanged();
   }
 }

@@ -5,7 +5,7 @@ import {
   partitionChange,
   type PartitionTarget,
 } from "../../../../src/controller/partitions/partition_change.ts";
-import { startReassignment } from "../../../../src/controller/partitions/reassignment.ts";
+import { cancelReassignment, startReassignment } from "../../../../src/controller/partitions/reassignment.ts";
 import type { LeaderEpoch, NodeId, Uuid } from "../../../../src/core/ids.ts";
 import { changePartition } from "../../../../src/metadata/replay/apply_topics.ts";
 import { LOST_DIRECTORY } from "../../../../src/metadata/directories.ts";
@@ -275,4 +275,47 @@ Deno.test("a reassignment that replaces a running one keeps all current replicas
   });
   const { replicas, adding, removing } = startReassignment(moving, ids(5));
   assert.deepEqual([replicas, adding, removing], [[5, 4, 1], [5], [4, 1]]);
+});
+
+Deno.test("an unclean cancellation of a reassignment elects an original replica, and not the added leader", () => {
+  const before = partition({ replicas: [2, 1], addingReplicas: [2], removingReplicas: [1], isr: [2] });
+  const { leader, replicas, isr } = change(before, { ...cancelReassignment(before), election: "unclean" });
+  assert.deepEqual({ leader, replicas, isr }, { leader: 1, replicas: [1], isr: [1] });
+});
+
+Deno.test("a change that adds a broker without a replica to the ISR breaks an invariant", () => {
+  assert.throws(() => change(partition(), { isr: ids(1, 4) }), /InvariantError: the ISR is a subset/);
+});
+
+Deno.test("an inconsistent partition from another controller's log breaks no invariant", () => {
+  const all = ids(1, 2, 3, 4);
+  const some = fc.shuffledSubarray(all);
+  const replicas = fc.shuffledSubarray(all, { minLength: 1 });
+  const states = fc.record({
+    replicas,
+    isr: some,
+    elr: some,
+    lastKnownElr: some,
+    addingReplicas: some,
+    removingReplicas: some,
+    leader: fc.constantFrom(-1, ...all),
+  });
+  const circumstances = fc.record({ alive: some, minIsr: fc.constantFrom(1, 2), isElrEnabled: fc.boolean() });
+  fc.assert(
+    fc.property(states, circumstances, replicas, (state, options, chosen) => {
+      const before = partition(state);
+      const targets = [
+        {},
+        { isr: before.isr.filter((id) => !chosen.includes(id)), uncleanShutdown: chosen },
+        startReassignment(before, chosen),
+        cancelReassignment(before),
+      ];
+      for (const target of targets) {
+        for (const election of ["online", "preferred", "unclean"] as const) {
+          partitionChange(before, { ...target, election }, context(options));
+        }
+      }
+    }),
+    { numRuns: 2_000, seed: 1 },
+  );
 });
