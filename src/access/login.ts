@@ -27,11 +27,16 @@ export function jaasOfUser(user: string, password?: string): string {
   }${secret};`;
 }
 
-/** Returns the sources from which a user's password may be read. */
-export function placeOfPassword(user: string, options: AccessOptions): PasswordPlace {
+/** Returns the sources of a user's password. A later prompt may be for another cluster, so it names the config file. */
+export function placeOfPassword(
+  user: string,
+  options: AccessOptions,
+  { isLater = false } = {},
+): PasswordPlace {
   const { passwordFile, isUnselected, clientConfig } = options;
-  if (isUnselected) return { question: `Password of ${user} for ${clientConfig}: ` };
-  const question = `Password of ${user}: `;
+  const namesFile = isUnselected || (isLater && clientConfig !== undefined);
+  const question = `Password of ${user}${namesFile ? ` for ${clientConfig}` : ""}: `;
+  if (isUnselected) return { question };
   return { file: passwordFile, flag: "--password-file", variable: "SLUICE_PASSWORD", question };
 }
 
@@ -93,19 +98,14 @@ export async function jaasWithPassword(
   const known = knownPasswords.get(context.process) ?? new Map<string, CredentialFiles<string>>();
   const command = options.passwordFile === undefined ? config.get("sasl.password.command") : null;
   const key = JSON.stringify([user, command, options.clientConfig]);
-  const place = placeOfPassword(user, options);
-  // A later prompt may be for another cluster, so it names the config file.
-  const question = known.size > 0 && options.clientConfig !== undefined
-    ? `Password of ${user} for ${options.clientConfig}: `
-    : place.question;
+  const place = placeOfPassword(user, options, { isLater: known.size > 0 });
   const password = known.get(key) ??
     await CredentialFiles.open({
       what: "credentials",
       disk: context.platform.disk,
       logger: stderrLogger(context),
       paths: () => place.file === undefined || READ_ONCE.test(place.file) ? [] : [place.file],
-      load: () =>
-        command === null ? readPassword({ ...place, question }, context) : passwordFromCommand(command),
+      load: () => command === null ? readPassword(place, context) : passwordFromCommand(command),
     });
   knownPasswords.set(context.process, known.set(key, password));
   return {

@@ -94,7 +94,7 @@ export async function partitioningOf(
   // A broker logs each denied request, so the permissions are checked first.
   const allows = (await topicPermissions(cluster, [topic])).get(topic);
   const mayDescribe = allows?.(AclOperation.DESCRIBE_CONFIGS) !== false;
-  const config = sampling.config ?? (mayDescribe ? await configOf(cluster, topic) : undefined);
+  const config = sampling.config ?? (mayDescribe ? await partitionerConfigOf(cluster, topic) : undefined);
   const isConfigured = config !== undefined && config !== "auto";
   const isSampled = sampling.needsSample || (count > 1 && !isConfigured);
   const mayRead = allows?.(AclOperation.READ) !== false;
@@ -127,7 +127,8 @@ function fitted(
   };
 }
 
-async function configOf(cluster: Cluster, topic: string): Promise<string | undefined> {
+/** Reads the topic config `key.partitioner`; undefined if the cluster lacks it, or the client may not see it. */
+export async function partitionerConfigOf(cluster: Cluster, topic: string): Promise<string | undefined> {
   try {
     return (await topicConfigValues(cluster, [topic], "key.partitioner")).get(topic);
   } catch (error) {

@@ -15,6 +15,8 @@ export interface CredentialSource<T> {
   paths(): readonly string[];
   /** Reads the files. Rejects if they are unusable. `previous` is undefined in the first call. */
   load(previous?: T): Promise<T>;
+  /** Called after a reload has replaced the value. */
+  onChange?(): void;
 }
 
 export class CredentialFiles<T> {
@@ -48,10 +50,12 @@ export class CredentialFiles<T> {
 
   /** Loads the files again, after any load in progress. Never rejects. */
   reload(): Promise<void> {
-    const { what, logger, load } = this.#source;
+    const { what, logger, load, onChange } = this.#source;
     this.#fingerprint = fingerprintOf(this.#source);
     return this.#loading = this.#loading.then(async () => {
-      this.#value = await load(this.#value);
+      const previous = this.#value;
+      this.#value = await load(previous);
+      if (this.#value !== previous) onChange?.();
     }).catch((error) =>
       logger.error(`cannot use the new ${what}; keeping the previous ones`, { reason: messageOf(error) })
     );

@@ -35,7 +35,6 @@ export interface ReloadingTlsOptions {
 export class ReloadingTls {
   readonly #options: ReloadingTlsOptions;
   #files!: CredentialFiles<TlsContext>;
-  #context!: TlsContext;
   #expiry: CertificateExpiry | null = null;
   #timer: Timer | undefined;
   readonly #listeners: (() => void)[] = [];
@@ -60,6 +59,10 @@ export class ReloadingTls {
       logger: { error: (message, fields) => logger.error(message, { for: name, ...fields }) },
       paths: () => storeFiles(configs),
       load: (previous) => tls.#load(previous),
+      onChange() {
+        for (const listener of tls.#listeners) listener();
+        logger.info("loaded new certificates", { for: name });
+      },
     });
     if (timers !== undefined) tls.#watch(timers);
     return tls;
@@ -67,7 +70,7 @@ export class ReloadingTls {
 
   /** The context that was loaded last. */
   get context(): TlsContext {
-    return this.#context;
+    return this.#files.value;
   }
 
   /** The certificate of the chain that expires first; null without a chain. */
@@ -105,7 +108,7 @@ export class ReloadingTls {
 
   /** An expired or not yet valid certificate is refused only while the previous one is valid. */
   async #load(previous: TlsContext | undefined): Promise<TlsContext> {
-    const { tls, configs, clock, logger, name } = this.#options;
+    const { tls, configs, clock } = this.#options;
     this.#pendingFromMs = Infinity;
     const material = await tlsMaterial(configs);
     if (previous !== undefined) {
@@ -116,12 +119,10 @@ export class ReloadingTls {
         throw new UsageError(problem.message);
       }
     }
-    this.#context = await tls.context(material);
+    const context = await tls.context(material);
     this.#expiry = earliestExpiry(material);
     this.#warnedMs = -Infinity;
-    for (const listener of this.#listeners) listener();
-    if (previous !== undefined) logger.info("loaded new certificates", { for: name });
-    return this.#context;
+    return context;
   }
 
   #warnOfExpiry(): void {

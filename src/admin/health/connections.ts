@@ -3,6 +3,7 @@
 import type { ClusterOverview } from "../../client/admin/overview.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { messageOf } from "../../core/errors.ts";
+import { isSluiceSoftware } from "../../core/version.ts";
 import { MANY_CONNECTIONS_ADVICE, MANY_OPEN_CONNECTIONS } from "../../protocol/own/list_connections.ts";
 import { connectionsOf } from "../access/connections.ts";
 import { type Finding, shortened } from "./finding.ts";
@@ -13,7 +14,7 @@ export async function connectionFindings(cluster: Cluster, { brokers }: ClusterO
     const results = await Promise.all(running.map(({ id }) => connectionsOf(cluster, id, false)));
     // The check of the brokers reports those that do not respond.
     const named = results.flatMap((one) => "reason" in one ? [] : one)
-      .filter(({ clientId, software }) => clientId !== null && !software?.startsWith("sluice "));
+      .filter(({ clientId, software }) => clientId !== null && !isSluiceSoftware(software));
     const findings = [
       ...Map.groupBy(named, ({ broker, host, clientId }) => `${broker} ${host} ${clientId}`).values(),
     ]

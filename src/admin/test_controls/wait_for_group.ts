@@ -10,7 +10,7 @@ import { OperationError } from "../errors.ts";
 import { groupId, topicName } from "../fields.ts";
 import { findGroup } from "../groups/describe.ts";
 import { operation } from "../operation.ts";
-import { integer, list, nullable, optional, string, struct, withDefault } from "../schema.ts";
+import { type Infer, integer, list, nullable, optional, string, struct, withDefault } from "../schema.ts";
 import { TEST_CONTROLS } from "./each_broker.ts";
 import { lagWithin, unmetMembership } from "./group_conditions.ts";
 
@@ -24,12 +24,12 @@ interface Wanted {
   readonly topics?: readonly string[] | undefined;
 }
 
-interface Reached {
-  readonly groupId: string;
-  readonly state: string;
-  readonly members: number;
-  readonly lag: number | null;
-}
+const reachedState = struct({
+  groupId: string(),
+  state: string({ description: "`Dead` if the group does not exist." }),
+  members: integer(),
+  lag: nullable(integer({ description: "Null unless the input has `lag` or `topics`." })),
+});
 
 export const waitForGroup = operation({
   name: "waitForGroup",
@@ -57,12 +57,7 @@ export const waitForGroup = operation({
     })),
     timeoutMs: withDefault(integer({ minimum: 1, maximum: MAX_WAIT_MS }), 30_000),
   },
-  output: struct({
-    groupId: string(),
-    state: string({ description: "`Dead` if the group does not exist." }),
-    members: integer(),
-    lag: nullable(integer({ description: "Null unless the input has `lag` or `topics`." })),
-  }),
+  output: reachedState,
   waitsFor: "coordinator",
   awaitsCondition: true,
   async run(cluster, { timeoutMs, ...wanted }) {
@@ -88,7 +83,7 @@ export const waitForGroup = operation({
 });
 
 /** Returns the group's state if it is as wanted, and otherwise a sentence that says what is missing. */
-async function check(cluster: Cluster, wanted: Wanted): Promise<Reached | string> {
+async function check(cluster: Cluster, wanted: Wanted): Promise<Infer<typeof reachedState> | string> {
   const { group, members, topics = [], lag = topics.length > 0 ? 0 : undefined } = wanted;
   try {
     const description = await findGroup(cluster, group);

@@ -4,8 +4,8 @@
  */
 
 import { BoundedMap } from "../../core/collections/bounded_map.ts";
-import { truncated } from "../../core/event_log.ts";
 import type { Clock } from "../../platform/platform.ts";
+import { clientKey } from "../../server/connection/connection_activity.ts";
 import type { ConnectionInfo } from "../../server/handlers.ts";
 import type { Fetch } from "../fetch/round.ts";
 import type { FetchedPartition } from "../fetch/session.ts";
@@ -129,7 +129,7 @@ export class ReaderIndex {
 }
 
 function keyOf({ clientId, clientHost }: MemberClient): string {
-  return truncated(`${clientHost.replace(/^\//, "")} ${clientId}`);
+  return clientKey(clientHost.replace(/^\//, ""), clientId);
 }
 
 function partitionsOf({ last: { plan } }: Reader): readonly FetchedPartition[] {

@@ -3,10 +3,10 @@
  * pass prints the records at those offsets, so no value has to stay in memory.
  */
 
-import { readableTopicConfigs } from "../../admin/configs/operations.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
+import { partitionerConfigOf } from "../../client/key_placement.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { PARTITIONER_NAMES, PARTITIONERS } from "../../client/partitioner.ts";
 import { type Doubts, KeyTable, type OwnPartition } from "./key_table.ts";
@@ -60,7 +60,7 @@ export class LatestOffsetFinder {
 
 async function ownPartitionIn(cluster: Cluster, topic: string): Promise<OwnPartition> {
   // The other connections are busy with fetches.
-  const config = (await readableTopicConfigs(cluster.forSlowRequests, topic)).get("key.partitioner");
+  const config = await partitionerConfigOf(cluster.forSlowRequests, topic);
   const name = PARTITIONER_NAMES.find((one) => one === config);
   const count = (await cluster.forSlowRequests.topic(topic)).partitions.length;
   return (key) => name && PARTITIONERS[name](key, count);

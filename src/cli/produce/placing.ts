@@ -38,7 +38,6 @@ interface Parts {
 
 export class Placing {
   readonly #parts: Parts;
-  readonly #target: Target;
   readonly #placement: Placement;
   /** Whether the topic has been examined for its partitioner and its use of schemas. */
   #isExamined = false;
@@ -50,9 +49,9 @@ export class Placing {
   private constructor(parts: Parts) {
     const { cluster, scan, options: { topic, partition, partitioner } } = parts;
     this.#parts = parts;
-    this.#target = new Target(cluster, topic, OPTION_NAMES);
+    const target = new Target(cluster, topic, OPTION_NAMES);
     const chosen = partition === undefined ? partitioner : "keep";
-    this.#placement = new Placement(cluster, this.#target, { chosen, scan });
+    this.#placement = new Placement(cluster, target, { chosen, scan });
   }
 
   static async open(parts: Parts): Promise<Placing> {
@@ -63,13 +62,13 @@ export class Placing {
   }
 
   async #examine(): Promise<void> {
-    await this.#withRetries(() => this.#target.examine(this.#parts.configs));
+    await this.#withRetries(() => this.#placement.target.examine(this.#parts.configs));
     this.#isExamined = true;
   }
 
   /** Whether the topic has been found to have a schema, so that each record needs a check. */
   get hasSchemas(): boolean {
-    return this.#target.hasSchemas;
+    return this.#placement.target.hasSchemas;
   }
 
   /** Whether {@link lookUp} has yet to examine the topic, which it does for the first JSON object. */
@@ -101,7 +100,7 @@ export class Placing {
   /** Returns the record with its partitioning and warnings, and collects the facts for {@link notes}. */
   placed(given: InputRecord): InputRecord {
     const { partition } = this.#parts.options;
-    const target = this.#target;
+    const { target } = this.#placement;
     if (partition !== undefined) return target.checked(given);
     const record = this.#placement.placed(given);
     const { hash = "java" } = record;
@@ -116,7 +115,7 @@ export class Placing {
 
   /** The partitioner that fits the topic, regardless of the input. It is Java's unless only others fit. */
   get #topicPartitioner(): PartitionerName {
-    return this.#target.partitionerOf({});
+    return this.#placement.target.partitionerOf({});
   }
 
   /** The lines to print after the last record. */
@@ -139,12 +138,13 @@ export class Placing {
   checkTombstoneKey({ key, origin }: Draft): void {
     const { topic, partition, partitioner = "keep" } = this.#parts.options;
     if (
-      origin !== undefined || !this.#target.isCompacted || partition !== undefined || partitioner !== "keep"
+      origin !== undefined || !this.#placement.target.isCompacted || partition !== undefined ||
+      partitioner !== "keep"
     ) {
       return;
     }
     const isTextKey = key instanceof Uint8Array && key[0] !== SCHEMA_MAGIC_BYTE;
-    if (!isTextKey || !this.#target.hasBinaryKeys) return;
+    if (!isTextKey || !this.#placement.target.hasBinaryKeys) return;
     throw new UsageError(
       `this tombstone would delete nothing, because the keys of "${topic}" are not text; pass a schema, as in ` +
         `--key-schema ${topic}-key, or send it as text with --partitioner ${this.#topicPartitioner}`,

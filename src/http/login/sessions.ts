@@ -4,6 +4,7 @@
  * process. A session ends at logout, 12 hours after the login, or when the user is deleted or gets a new password.
  */
 
+import { BoundedMap } from "../../core/collections/bounded_map.ts";
 import type { Clock, Random } from "../../platform/platform.ts";
 import type { Principal } from "../../security/principal.ts";
 import { toBase64 } from "../../security/sasl/scram/scram_messages.ts";
@@ -35,7 +36,7 @@ interface Session extends LoggedIn {
 }
 
 export class Sessions {
-  readonly #sessions = new Map<string, Session>();
+  readonly #sessions = new BoundedMap<string, Session>(MAX_SESSIONS);
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #random: Random;
   readonly #digestOf: DigestOf;
@@ -56,10 +57,6 @@ export class Sessions {
   /** Begins a session and returns the header that sets its cookie. */
   begin(user: LoggedIn, isSecure: boolean): string {
     const id = toBase64(this.#random.bytes(33)).replaceAll("+", "-").replaceAll("/", "_");
-    if (this.#sessions.size >= MAX_SESSIONS) {
-      const [oldest] = this.#sessions.keys();
-      this.#sessions.delete(oldest!);
-    }
     this.#sessions.set(id, { ...user, endsMs: this.#clock.monotonicMs() + SESSION_MS });
     return cookie(`${this.#cookie}=${id}`, SESSION_MS / 1000, isSecure);
   }

@@ -49,7 +49,7 @@ export class Accounts {
   /**
    * The SCRAM credentials of delegation tokens, cached by mechanism and token id, so that each is computed only once.
    */
-  readonly #tokens = new Map<string, Promise<ScramCredential>>();
+  readonly #tokens = new BoundedMap<string, Promise<ScramCredential>>(MAX_CACHED_PASSWORDS);
   /**
    * Caches the last SCRAM credential that {@link findPeer} computed. `key` consists of the mechanism, salt and
    * iteration count.
@@ -111,7 +111,6 @@ export class Accounts {
       credential = this.#hashPassword(mechanism, password, salted).then((one) =>
         credentialOf(mechanism, one, salted)
       );
-      if (this.#tokens.size >= MAX_CACHED_PASSWORDS) this.#tokens.clear();
       this.#tokens.set(key, credential);
     }
     const principal = { ...parsePrincipal(token.owner), isByToken: true };

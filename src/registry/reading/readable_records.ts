@@ -10,6 +10,7 @@
 import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
 import { concatenate } from "../../core/bytes/byte_writer.ts";
 import { decodeUtf8 } from "../../core/bytes/utf8.ts";
+import { BoundedMap } from "../../core/collections/bounded_map.ts";
 import { WrittenJson } from "../../core/text/exact_json.ts";
 import { RecordCursor } from "../../records/record.ts";
 import { Pairs } from "../../schemas/pairs.ts";
@@ -139,7 +140,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
   readonly #schemas: FoundSchemas<Found>;
   /** Caches the results of comparing a user-supplied schema with a registry schema. */
   readonly #isSame = new Pairs<boolean>();
-  readonly #atLimit = new Map<string, Decoded<Found>>();
+  readonly #atLimit = new BoundedMap<string, Decoded<Found>>(MAX_REMEMBERED);
 
   constructor(options: ReadableOptions<Found>) {
     this.#maxJsonBytes = options.maxJsonBytes;
@@ -227,7 +228,6 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
         const decoded = one.typeName === undefined ? read : { ...read, message: one.typeName };
         put(records[one.record]!, one.part, decoded);
         if (!decoded.isAtLimit) continue;
-        if (this.#atLimit.size === MAX_REMEMBERED) this.#atLimit.clear();
         this.#atLimit.set(cacheKeyOf(one), { ...decoded, isAtLimit: false });
       }
       if (!visitReady()) return false;

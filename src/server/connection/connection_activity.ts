@@ -1,4 +1,5 @@
 import { truncated } from "../../core/event_log.ts";
+import { isSluiceSoftware } from "../../core/version.ts";
 
 /**
  * Records how a client describes itself, and the traffic of its connection. The list of open connections shows this
@@ -27,7 +28,7 @@ export class ConnectionActivity {
 
 /** Whether a connection's client says that it is Sluice's own. */
 export function isSluiceClient({ activity }: { readonly activity?: ConnectionActivity }): boolean {
-  return activity?.software?.startsWith("sluice ") ?? false;
+  return isSluiceSoftware(activity?.software);
 }
 
 interface ClientConnection {
@@ -36,8 +37,12 @@ interface ClientConnection {
 }
 
 /** Identifies a client by its host and client id. */
+export function clientKey(host: string, clientId: string | null): string {
+  return truncated(`${host} ${clientId}`);
+}
+
 export function clientKeyOf({ remote, activity }: ClientConnection): string {
-  return truncated(`${remote.host} ${activity.clientId}`);
+  return clientKey(remote.host, activity.clientId);
 }
 
 /** The log fields that describe a client. */

@@ -6,6 +6,7 @@
  */
 
 import { concatenate } from "../../core/bytes/bytes.ts";
+import { BoundedMap } from "../../core/collections/bounded_map.ts";
 import { DecodeError } from "../../core/errors.ts";
 import { lazily } from "../../core/work/lazily.ts";
 import { type Loop, runSteps } from "../../core/work/runner.ts";
@@ -75,7 +76,7 @@ export class EncodedStore extends StoreLayer {
   readonly #encoded = new Map<string, KnownSegment>();
   /** The segments that are being stored. */
   readonly #uploading = new Map<string, Written>();
-  readonly #chunks = new Map<string, Promise<Uint8Array>>();
+  readonly #chunks = new BoundedMap<string, Promise<Uint8Array>>(KEPT_CHUNKS);
 
   constructor(store: ObjectStore, parts: EncodedStoreParts) {
     super(store);
@@ -177,11 +178,7 @@ export class EncodedStore extends StoreLayer {
    */
   async #chunk(key: string, encoding: KnownSegment, chunk: number): Promise<Uint8Array> {
     const name = `${key} ${chunk}`;
-    const reading = this.#chunks.get(name) ?? this.#readChunk(key, encoding, chunk);
-    this.#chunks.delete(name);
-    this.#chunks.set(name, reading);
-    const [oldest] = this.#chunks.keys();
-    if (this.#chunks.size > KEPT_CHUNKS) this.#chunks.delete(oldest!);
+    const reading = this.#chunks.use(name, () => this.#readChunk(key, encoding, chunk));
     try {
       return await reading;
     } catch (error) {

@@ -1,5 +1,6 @@
 /** Reads the manifests and the indexes of a partition's stored segments, and caches the most recent ones. */
 
+import { BoundedMap } from "../../core/collections/bounded_map.ts";
 import { DecodeError } from "../../core/errors.ts";
 import type { Long } from "../../core/bytes/long.ts";
 import { OffsetIndex } from "../../log/segments/offset_index.ts";
@@ -38,8 +39,8 @@ export class StoredIndexes {
   readonly #parts: StoredIndexesParts;
   /** Caches the most recently used offset index, because a reader usually continues in the same segment. */
   #offsets: { readonly id: string; readonly offsets: OffsetIndex } | null = null;
-  readonly #ranges = new Map<string, IndexRanges>();
-  readonly #aborted = new Map<string, TxnIndex>();
+  readonly #ranges = new BoundedMap<string, IndexRanges>(KNOWN_SEGMENTS);
+  readonly #aborted = new BoundedMap<string, TxnIndex>(KNOWN_SEGMENTS);
 
   constructor(parts: StoredIndexesParts) {
     this.#parts = parts;
@@ -137,7 +138,6 @@ export class StoredIndexes {
 }
 
 function remember<T>(known: Map<string, T>, id: string, value: T): T {
-  if (known.size >= KNOWN_SEGMENTS) known.delete(known.keys().next().value!);
   known.set(id, value);
   return value;
 }

@@ -6,6 +6,8 @@
  * timed out; the coordinator then rejects its ids.
  */
 
+import { BoundedMap } from "../../../core/collections/bounded_map.ts";
+
 /** The member id and generation id that a REST consumer received when it joined its group. */
 export interface Membership {
   readonly memberId: string;
@@ -22,7 +24,7 @@ interface GivenIds {
 const MAX_MEMBERSHIPS = 10_000;
 
 export class Memberships {
-  readonly #memberships = new Map<string, Membership>();
+  readonly #memberships = new BoundedMap<string, Membership>(MAX_MEMBERSHIPS);
 
   /** Returns the ids that a request gives. Those it omits come from the entry of its `consumerId`. */
   idsOf(group: string, { consumerId, memberId, generationId }: GivenIds) {
@@ -32,12 +34,7 @@ export class Memberships {
 
   keep(group: string, name: string | undefined, { memberId, generationId }: Membership): void {
     if (name === undefined) return;
-    const key = keyOf(group, name);
-    this.#memberships.delete(key);
-    this.#memberships.set(key, { memberId, generationId });
-    if (this.#memberships.size <= MAX_MEMBERSHIPS) return;
-    const [oldest] = this.#memberships.keys();
-    this.#memberships.delete(oldest!);
+    this.#memberships.set(keyOf(group, name), { memberId, generationId });
   }
 }
 
