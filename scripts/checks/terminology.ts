@@ -12,6 +12,7 @@ const TERMS: readonly (readonly [pattern: string, standard: string])[] = [
   ["Kafka's clients|clients of Kafka", "Kafka clients"],
   ["positions? of (a |all )?groups?", "committed offsets"],
   ["TLS and logins", "TLS and authentication"],
+  ["(?<!called )remote storage(?! manager)", "tiered storage"],
   ["rights", "permissions"],
   ["the trial", "the smoke test"],
   ["the gate", "the CI checks"],

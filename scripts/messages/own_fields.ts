@@ -79,7 +79,7 @@ const logStart = [
 ];
 
 const remoteFailure =
-  "/** Sluice extension, only for Sluice's client: a KAFKA_STORAGE_ERROR comes from remote storage. */";
+  "/** Sluice extension, only for Sluice's client: a KAFKA_STORAGE_ERROR comes from tiered storage. */";
 
 /** The fields that only nodes of Sluice know, by the path of the structure that they end. */
 export const ownFields: Readonly<Record<string, readonly string[]>> = {
@@ -224,11 +224,11 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     'dirtyBytes: int64("2+", { tag: OWN_TAGS + 4, default: -1 }),',
     "/** The recent traffic in both directions. */",
     'bytesPerSecond: int64("2+", { tag: OWN_TAGS + 5, default: -1 }),',
-    "/** The bytes in remote storage; -1 without remote storage. */",
+    "/** The bytes in tiered storage; -1 without tiered storage. */",
     'remoteSize: int64("2+", { tag: OWN_TAGS + 6, default: -1 }),',
-    "/** The bytes not yet copied to remote storage; -1 without remote storage. */",
+    "/** The bytes not yet copied to tiered storage; -1 without tiered storage. */",
     'remoteCopyLag: int64("2+", { tag: OWN_TAGS + 7, default: -1 }),',
-    "/** Why remote storage fails; empty when it does not. */",
+    "/** Why tiered storage fails; empty when it does not. */",
     'remoteFailure: string("2+", { default: "", tag: OWN_TAGS + 8 }),',
     "/** The offset at which the replica began to lead from an older copy of its log; -1 if it did not. */",
     'restoredAt: int64("2+", { tag: OWN_TAGS + 10, default: -1 }),',
@@ -330,7 +330,7 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     '}, { nullable: "0+", default: null, tag: OWN_TAGS + 2 }),',
     "/** Sluice extension: true if the broker sends a heartbeat as soon as it has applied a change of a topic. */",
     'confirmsChanges: bool("0+", { tag: OWN_TAGS + 3 }),',
-    "/** Controller terms saved for remote storage but missing from the metadata; null without remote storage. */",
+    "/** Controller terms saved for tiered storage but missing from the metadata; null without tiered storage. */",
     'storeTerms: arrayOf(string, "0+", { nullable: "0+", default: null, tag: OWN_TAGS + 7 }),',
     "/** The broker's defaults of the topic configs that decide which records it keeps. */",
     'topicDefaults: array("0+", {',

@@ -163,7 +163,7 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
       expr: "sum by (job, instance) (sluice_partition_remote_failing) > 0",
       lasts: "5m",
       severity: "warning",
-      summary: "{{ $labels.instance }}: remote storage is failing for {{ $value }} partitions",
+      summary: "{{ $labels.instance }}: tiered storage is failing for {{ $value }} partitions",
       description: "Segments stay on the local disk meanwhile. Run sluice doctor to see the reason.",
     },
     {

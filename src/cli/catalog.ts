@@ -283,7 +283,7 @@ export const catalog: Group = {
       ),
       command(
         "handover",
-        "Prepare a stopped node with remote storage for Apache Kafka",
+        "Prepare a stopped node with tiered storage for Apache Kafka",
         () => import("./cluster/offline/handover.ts"),
       ),
       command(

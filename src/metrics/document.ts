@@ -11,7 +11,7 @@ Each node serves its metrics at \`/metrics\`, in Prometheus' text format or in O
 They cover the partitions that the node leads, the replicas on its disks and the groups that it coordinates; Prometheus
 adds them up over the cluster. \`metrics.max.partitions\` and \`metrics.max.group.partitions\` limit the number of series.
 
-A value that is unknown, such as a lag while remote storage is unavailable, is left out.
+A value that is unknown, such as a lag while tiered storage is unavailable, is left out.
 
 With \`--cores\`, one scrape covers all brokers of the machine, and every series has the additional label \`node_id\`.
 

@@ -140,7 +140,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }}: remote storage is failing for {{ $value }} partitions"
+          summary: "{{ $labels.instance }}: tiered storage is failing for {{ $value }} partitions"
           description: "Segments stay on the local disk meanwhile. Run sluice doctor to see the reason."
       - alert: SluiceDiskFillsUp
         expr: "sluice_disk_free_bytes / sluice_disk_size_bytes < 0.25 and predict_linear(sluice_disk_free_bytes[6h], 86400) < 0"

@@ -14,11 +14,11 @@ const brokerIds = (description: string) => list(integer(), { description });
 export const remoteStorage = named(
   "RemoteStorage",
   struct({
-    sizeBytes: integer({ description: "The size in remote storage." }),
+    sizeBytes: integer({ description: "The size in tiered storage." }),
     copyLagBytes: integer({
-      description: "The size of the closed segments that are not yet in remote storage.",
+      description: "The size of the closed segments that are not yet in tiered storage.",
     }),
-    failure: nullable(string({ description: "The error of the last request to remote storage, or null." })),
+    failure: nullable(string({ description: "The error of the last request to tiered storage, or null." })),
   }),
 );
 
@@ -45,7 +45,7 @@ export const partitionState = named(
     localStartOffset: nullable(
       integer({
         description:
-          "The first offset on the disk; earlier ones are in remote storage. Null when the leader does not respond.",
+          "The first offset on the disk; earlier ones are in tiered storage. Null when the leader does not respond.",
       }),
     ),
     remote: nullable(

@@ -12,7 +12,7 @@ import type { BrokerMetrics } from "./broker_metrics.ts";
 export interface ReplicaSample extends PartitionSample {
   readonly replica: Partition;
   readonly metrics: BrokerMetrics;
-  /** The replica's data in remote storage; null on followers, and without remote storage. */
+  /** The replica's data in tiered storage; null on followers, and without tiered storage. */
   readonly remote: PartitionTier["sample"] | null;
 }
 
@@ -21,7 +21,7 @@ export interface CoordinatedGroup extends GroupSample {
   readonly group: Group;
 }
 
-/** Wraps the read function of an end offset, which an empty tiered log knows only once it has reached remote storage. */
+/** Wraps the read function of an end offset, which an empty tiered log knows only once it has reached tiered storage. */
 const ofKnownEnd = (read: (one: ReplicaSample) => Reading) => (one: ReplicaSample) =>
   one.replica.tier?.isEndUnknown ? null : read(one);
 
@@ -76,56 +76,56 @@ export const partitionMetrics = labelled<ReplicaSample>(["topic", "partition"], 
     jmx: "kafka.log:type=Log,name=NumLogSegments,topic=*,partition=*",
   }),
   gauge("sluice_partition_remote_size_bytes", {
-    help: "Bytes of the partition in remote storage.",
+    help: "Bytes of the partition in tiered storage.",
     read: listed((remote) => remote.sizeBytes),
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteLogSizeBytes,topic=*",
   }),
   gauge("sluice_partition_remote_copy_lag_bytes", {
-    help: "Bytes of closed segments that are not yet copied to remote storage.",
+    help: "Bytes of closed segments that are not yet copied to tiered storage.",
     read: ({ remote }) => remote && remote.copyLagBytes,
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteCopyLagBytes,topic=*",
   }),
   gauge("sluice_partition_remote_failing", {
-    help: "Whether the last remote storage operation failed; the log has the cause.",
+    help: "Whether the last tiered storage operation failed; the log has the cause.",
     read: ({ remote }) => remote && remote.failure !== null,
   }),
   gauge("sluice_partition_remote_segments", {
-    help: "How many segments of the partition are in remote storage.",
+    help: "How many segments of the partition are in tiered storage.",
     read: listed((remote) => remote.segments),
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteLogMetadataCount,topic=*",
   }),
   gauge("sluice_partition_remote_copy_lag_segments", {
-    help: "How many closed segments are not copied to remote storage yet.",
+    help: "How many closed segments are not copied to tiered storage yet.",
     read: ({ remote }) => remote && remote.copyLagSegments,
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteCopyLagSegments,topic=*",
   }),
   counter("sluice_partition_remote_copied_bytes_total", {
-    help: "Bytes copied to remote storage.",
+    help: "Bytes copied to tiered storage.",
     read: ({ remote }) => remote && remote.copiedBytes,
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteCopyBytesPerSec,topic=*",
   }),
   counter("sluice_partition_remote_copies_total", {
-    help: "Segments that were copied to remote storage.",
+    help: "Segments that were copied to tiered storage.",
     read: ({ remote }) => remote && remote.copies,
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteCopyRequestsPerSec,topic=*",
   }),
   counter("sluice_partition_remote_copy_errors_total", {
-    help: "Failed uploads to and deletions from remote storage.",
+    help: "Failed uploads to and deletions from tiered storage.",
     read: ({ remote }) => remote && remote.copyErrors,
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteCopyErrorsPerSec,topic=*",
   }),
   counter("sluice_partition_remote_fetched_bytes_total", {
-    help: "Bytes read from remote storage for consumers.",
+    help: "Bytes read from tiered storage for consumers.",
     read: ({ remote }) => remote && remote.fetchedBytes,
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteFetchBytesPerSec,topic=*",
   }),
   counter("sluice_partition_remote_fetches_total", {
-    help: "Reads from remote storage for consumers.",
+    help: "Reads from tiered storage for consumers.",
     read: ({ remote }) => remote && remote.fetches,
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteFetchRequestsPerSec,topic=*",
   }),
   counter("sluice_partition_remote_fetch_errors_total", {
-    help: "How often reading from remote storage failed.",
+    help: "How often reading from tiered storage failed.",
     read: ({ remote }) => remote && remote.fetchErrors,
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteFetchErrorsPerSec,topic=*",
   }),

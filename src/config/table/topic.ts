@@ -58,18 +58,18 @@ export const topicConfigs = {
   "remote.copy.lag.bytes": follows("log.remote.copy.lag.bytes"),
   "remote.copy.lag.ms": follows("log.remote.copy.lag.ms"),
   "remote.log.copy.disable": boolean(
-    "Whether copying to remote storage is disabled. Existing remote segments stay readable.",
+    "Whether copying to tiered storage is disabled. Existing remote segments stay readable.",
     false,
     { acts: true },
   ),
   "remote.log.delete.on.disable": boolean(
-    "Whether disabling remote storage deletes the remote segments. It must be true to disable remote " +
+    "Whether disabling tiered storage deletes the remote segments. It must be true to disable tiered " +
       "storage.",
     false,
     { acts: true },
   ),
   "remote.storage.enable": boolean(
-    "Whether closed segments of the topic are copied to remote storage, so that the disk need not keep them.",
+    "Whether closed segments of the topic are copied to tiered storage, so that the disk need not keep them.",
     false,
     { acts: true },
   ),

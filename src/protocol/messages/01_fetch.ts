@@ -120,7 +120,7 @@ export const fetchResponse = message("FetchResponse", {
           compactedTo: int64("12+"),
           deletionsEnd: int64("12+"),
         }, { nullable: "12+", default: null, tag: OWN_TAGS }),
-        /** Sluice extension, only for Sluice's client: a KAFKA_STORAGE_ERROR comes from remote storage. */
+        /** Sluice extension, only for Sluice's client: a KAFKA_STORAGE_ERROR comes from tiered storage. */
         isRemoteFailure: bool("12+", { default: false, tag: OWN_TAGS + 1 }),
       }),
     }),

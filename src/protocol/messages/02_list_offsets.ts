@@ -52,7 +52,7 @@ export const listOffsetsResponse = message("ListOffsetsResponse", {
         timestamp: long("1+", { default: -1 }),
         offset: int64("1+", { default: -1 }),
         leaderEpoch: int32("4+", { default: -1 }),
-        /** Sluice extension, only for Sluice's client: a KAFKA_STORAGE_ERROR comes from remote storage. */
+        /** Sluice extension, only for Sluice's client: a KAFKA_STORAGE_ERROR comes from tiered storage. */
         isRemoteFailure: bool("6+", { default: false, tag: OWN_TAGS }),
       }),
     }),

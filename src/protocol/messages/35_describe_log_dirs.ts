@@ -65,11 +65,11 @@ export const describeLogDirsResponse = message("DescribeLogDirsResponse", {
           dirtyBytes: int64("2+", { tag: OWN_TAGS + 4, default: -1 }),
           /** The recent traffic in both directions. */
           bytesPerSecond: int64("2+", { tag: OWN_TAGS + 5, default: -1 }),
-          /** The bytes in remote storage; -1 without remote storage. */
+          /** The bytes in tiered storage; -1 without tiered storage. */
           remoteSize: int64("2+", { tag: OWN_TAGS + 6, default: -1 }),
-          /** The bytes not yet copied to remote storage; -1 without remote storage. */
+          /** The bytes not yet copied to tiered storage; -1 without tiered storage. */
           remoteCopyLag: int64("2+", { tag: OWN_TAGS + 7, default: -1 }),
-          /** Why remote storage fails; empty when it does not. */
+          /** Why tiered storage fails; empty when it does not. */
           remoteFailure: string("2+", { default: "", tag: OWN_TAGS + 8 }),
           /** The offset at which the replica began to lead from an older copy of its log; -1 if it did not. */
           restoredAt: int64("2+", { tag: OWN_TAGS + 10, default: -1 }),

@@ -48,7 +48,7 @@ export const brokerHeartbeatRequest = message("BrokerHeartbeatRequest", {
     }, { nullable: "0+", default: null, tag: OWN_TAGS + 2 }),
     /** Sluice extension: true if the broker sends a heartbeat as soon as it has applied a change of a topic. */
     confirmsChanges: bool("0+", { tag: OWN_TAGS + 3 }),
-    /** Controller terms saved for remote storage but missing from the metadata; null without remote storage. */
+    /** Controller terms saved for tiered storage but missing from the metadata; null without tiered storage. */
     storeTerms: arrayOf(string, "0+", { nullable: "0+", default: null, tag: OWN_TAGS + 7 }),
     /** The broker's defaults of the topic configs that decide which records it keeps. */
     topicDefaults: array("0+", {

@@ -15,12 +15,12 @@ export const handoverCommand = defineCommand({
     ),
     from: option("--from", string({ metavar: "URL" }), {
       description:
-        message`The remote storage of the node: s3://BUCKET/PREFIX or file:///DIRECTORY, as in remote.storage.url.`,
+        message`The tiered storage of the node: s3://BUCKET/PREFIX or file:///DIRECTORY, as in remote.storage.url.`,
     }),
   },
-  section: { title: "Remote storage", options: storeFlags },
+  section: { title: "Tiered storage", options: storeFlags },
   description:
-    message`Prepares the data directories of a single, stopped node for Apache Kafka with Aiven's plugin for tiered storage. It registers the remote segments in the topic __remote_log_metadata, and sets each log start offset to the first remote record. Without this step Kafka finds only local records. Nothing is deleted. If you start Sluice afterwards, run this command again before you start Kafka. A node without remote storage does not need this step.`,
+    message`Prepares the data directories of a single, stopped node for Apache Kafka with Aiven's plugin for tiered storage. It registers the remote segments in the topic __remote_log_metadata, and sets each log start offset to the first remote record. Without this step Kafka finds only local records. Nothing is deleted. If you start Sluice afterwards, run this command again before you start Kafka. A node without tiered storage does not need this step.`,
   examples: [
     [
       "sluice cluster handover /var/lib/kafka --from s3://archive/kafka",

@@ -41,7 +41,7 @@ const flags = {
   })),
   from: optional(option("--from", string({ metavar: "URL" }), {
     description:
-      message`Rebuild the cluster from its remote storage alone: s3://BUCKET/PREFIX or file:///DIRECTORY, as in remote.storage.url.`,
+      message`Rebuild the cluster from its tiered storage alone: s3://BUCKET/PREFIX or file:///DIRECTORY, as in remote.storage.url.`,
   })),
   cluster: optional(option("--cluster", string({ metavar: "ID" }), {
     description: message`With --from: the cluster id, if several clusters use the same storage.`,
@@ -56,9 +56,9 @@ export type RecoverOptions = ValuesOf<typeof flags & typeof storeFlags>;
 
 export const recoverCommand = defineCommand({
   options: flags,
-  section: { title: "Remote storage", options: storeFlags },
+  section: { title: "Tiered storage", options: storeFlags },
   description:
-    message`Recovers a cluster that has permanently lost most of its controllers, from the data directory of a remaining one. Without --lost it only shows the state of that controller. With --lost it makes that controller the only voter; the others then rejoin. Metadata that only the lost controllers had is lost, so use this as a last resort. If all data directories are lost, --from creates a new one from the cluster's remote storage and reports what is missing.`,
+    message`Recovers a cluster that has permanently lost most of its controllers, from the data directory of a remaining one. Without --lost it only shows the state of that controller. With --lost it makes that controller the only voter; the others then rejoin. Metadata that only the lost controllers had is lost, so use this as a last resort. If all data directories are lost, --from creates a new one from the cluster's tiered storage and reports what is missing.`,
   examples: [
     ["sluice cluster recover /var/lib/sluice", "Show the state of this controller and the next steps"],
     ["sluice cluster recover /var/lib/sluice --lost 2,3", "Recover without controllers 2 and 3"],

@@ -18,14 +18,14 @@ export type VerifyCommandOptions = ValuesOf<typeof flags & typeof storeFlags & t
 
 export const verifyCommand = defineCommand({
   options: flags,
-  section: { title: "Remote storage", options: storeFlags },
+  section: { title: "Tiered storage", options: storeFlags },
   sharedOptions: rawOutputFlags,
   description:
-    message`Checks a data directory of Sluice or Apache Kafka, or one partition in it: the checksum of every batch, that offsets increase and no committed offset is missing, that index entries are correct, and the snapshots, checkpoints and small files. Also checks remote storage, given its URL. Nothing is changed. Reports any corruption and then exits with 1.`,
+    message`Checks a data directory of Sluice or Apache Kafka, or one partition in it: the checksum of every batch, that offsets increase and no committed offset is missing, that index entries are correct, and the snapshots, checkpoints and small files. Also checks tiered storage, given its URL. Nothing is changed. Reports any corruption and then exits with 1.`,
   examples: [
     ["sluice log verify /var/lib/sluice", "All data of a broker"],
     ["sluice log verify --deep /var/lib/sluice/orders-0", "One partition, every record"],
-    ["sluice log verify s3://archive/kafka", "The segments in remote storage"],
+    ["sluice log verify s3://archive/kafka", "The segments in tiered storage"],
   ],
   run: async (options, context) => await (await import("./run.ts")).runVerify(options, context),
 });

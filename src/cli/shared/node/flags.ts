@@ -95,7 +95,7 @@ export const brokerFlags = {
   })),
   readOnlyFrom: optional(option("--read-only-from", string({ metavar: "URL" }), {
     description:
-      message`Serve the remote storage of another running cluster, read-only: s3://BUCKET/PREFIX or file:///DIRECTORY. Without --data-dir the local data is deleted on exit.`,
+      message`Serve the tiered storage of another running cluster, read-only: s3://BUCKET/PREFIX or file:///DIRECTORY. Without --data-dir the local data is deleted on exit.`,
   })),
   roles: optional(option("--roles", string({ metavar: "ROLE,..." }), {
     description:

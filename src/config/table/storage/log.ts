@@ -189,13 +189,13 @@ export const logConfigs = {
     { min: 0, internal: true, acts: true },
   ),
   "log.local.retention.bytes": long(
-    "How many bytes of a partition with remote storage stay on the local disk; -2 uses the partition's " +
+    "How many bytes of a partition with tiered storage stay on the local disk; -2 uses the partition's " +
       "total retention.",
     -2,
     { min: -2, update: "cluster-wide", acts: true },
   ),
   "log.local.retention.ms": long(
-    "How long the records of a partition with remote storage stay on the local disk; -2 uses the " +
+    "How long the records of a partition with tiered storage stay on the local disk; -2 uses the " +
       "partition's total retention.",
     -2,
     { min: -2, update: "cluster-wide", acts: true },

@@ -117,20 +117,20 @@ export const remoteStorageConfigs = {
     { rule: endpointUrl, acts: true, own: true },
   ),
   "remote.storage.read.only": boolean(
-    "Whether this node only reads remote storage, to serve consumers without load on the cluster that " +
+    "Whether this node only reads tiered storage, to serve consumers without load on the cluster that " +
       "writes there. On its first start it copies topics, users and group offsets; then it follows new " +
       "records.",
     false,
     { acts: true, own: true },
   ),
   "remote.storage.backup.interval.ms": long(
-    "How often changed metadata and group offsets are backed up to remote storage, so that a lost cluster " +
+    "How often changed metadata and group offsets are backed up to tiered storage, so that a lost cluster " +
       "can be rebuilt from there.",
     60_000,
     { min: 1, acts: true, own: true },
   ),
   "remote.storage.takeover.hold.ms": long(
-    "How long a cluster keeps older objects after it takes over remote storage from another cluster with " +
+    "How long a cluster keeps older objects after it takes over tiered storage from another cluster with " +
       "the same id, as after a restore or a rebuild. During this time the other cluster can return with " +
       "all its records.",
     604_800_000,
@@ -148,7 +148,7 @@ export const remoteStorageConfigs = {
     { min: 64 * 1024, max: 64 * 1024 * 1024, unit: "bytes", acts: true, own: true },
   ),
   "rsm.config.compression.enabled": boolean(
-    "Whether segments are compressed with zstd before they are copied to remote storage. All rsm.config " +
+    "Whether segments are compressed with zstd before they are copied to tiered storage. All rsm.config " +
       "settings use the names and the storage format of Aiven's plugin for Kafka.",
     false,
     { acts: true, own: true },
@@ -159,7 +159,7 @@ export const remoteStorageConfigs = {
     { acts: true, own: true },
   ),
   "rsm.config.encryption.enabled": boolean(
-    "Whether segments and their indexes are encrypted before they are copied to remote storage (AES-256-GCM, each with a key of its own).",
+    "Whether segments and their indexes are encrypted before they are copied to tiered storage (AES-256-GCM, each with a key of its own).",
     false,
     { acts: true, own: true },
   ),
@@ -184,24 +184,24 @@ export const remoteStorageConfigs = {
     { acts: true, own: true },
   ),
   "log.remote.copy.lag.bytes": long(
-    "A closed segment is copied to remote storage once this many newer bytes exist, even if it is not old " +
+    "A closed segment is copied to tiered storage once this many newer bytes exist, even if it is not old " +
       "enough yet; -1 uses the local retention.",
     -1,
     { min: -1, update: "cluster-wide", acts: true },
   ),
   "log.remote.copy.lag.ms": long(
-    "A closed segment is copied to remote storage once its newest record is this old; -1 uses the local " +
+    "A closed segment is copied to tiered storage once its newest record is this old; -1 uses the local " +
       "retention.",
     0,
     { min: -1, update: "cluster-wide", acts: true },
   ),
-  "remote.fetch.max.wait.ms": int("How long a fetch waits for records from remote storage.", 500, {
+  "remote.fetch.max.wait.ms": int("How long a fetch waits for records from tiered storage.", 500, {
     min: 1,
     acts: true,
     update: "cluster-wide",
   }),
   "remote.list.offsets.request.timeout.ms": long(
-    "How long a search for offsets in remote storage may take.",
+    "How long a search for offsets in tiered storage may take.",
     30_000,
     { min: 1, update: "cluster-wide", acts: true },
   ),
@@ -216,12 +216,12 @@ export const remoteStorageConfigs = {
     { min: -1, internal: true },
   ),
   "remote.log.manager.copier.thread.pool.size": int(
-    "How many segments are copied to remote storage at the same time.",
+    "How many segments are copied to tiered storage at the same time.",
     10,
     { min: 1, update: "cluster-wide", acts: true },
   ),
   "remote.log.manager.copy.max.bytes.per.second": long(
-    "The maximum bytes per second copied to remote storage.",
+    "The maximum bytes per second copied to tiered storage.",
     LONG_MAX,
     { min: 1, unit: "bytes", update: "cluster-wide", acts: true },
   ),
@@ -243,7 +243,7 @@ export const remoteStorageConfigs = {
     { min: 1, update: "cluster-wide" },
   ),
   "remote.log.manager.fetch.max.bytes.per.second": long(
-    "The maximum bytes per second read from remote storage.",
+    "The maximum bytes per second read from tiered storage.",
     LONG_MAX,
     { min: 1, unit: "bytes", update: "cluster-wide", acts: true },
   ),
@@ -306,11 +306,11 @@ export const remoteStorageConfigs = {
     "The listener that the remote log metadata manager uses to reach the brokers.",
     null,
   ),
-  "remote.log.reader.max.pending.tasks": int("How many reads from remote storage may wait.", 100, {
+  "remote.log.reader.max.pending.tasks": int("How many reads from tiered storage may wait.", 100, {
     min: 1,
     acts: true,
   }),
-  "remote.log.reader.threads": int("How many reads from remote storage run at the same time.", 10, {
+  "remote.log.reader.threads": int("How many reads from tiered storage run at the same time.", 10, {
     min: 1,
     update: "cluster-wide",
     acts: true,
@@ -324,7 +324,7 @@ export const remoteStorageConfigs = {
     "The prefix of configs passed to the remote storage manager.",
     "rsm.config.",
   ),
-  "remote.log.storage.system.enable": boolean("Whether remote storage is enabled on the broker.", false, {
+  "remote.log.storage.system.enable": boolean("Whether tiered storage is enabled on the broker.", false, {
     differs: "Setting remote.storage.url enables it; true without that URL is rejected.",
   }),
 } as const;

@@ -103,7 +103,7 @@ export const replicationConfigs = {
   ),
   "controller.socket.timeout.ms": int("How long a request from the controller to a broker may take.", 30_000),
   "follower.fetch.last.tiered.offset.enable": boolean(
-    "Whether a new follower starts at the last offset in remote storage instead of copying everything.",
+    "Whether a new follower starts at the last offset in tiered storage instead of copying everything.",
     false,
     { update: "cluster-wide" },
   ),

@@ -22,14 +22,14 @@ export function Replicas({ partition }: { partition: PartitionView }) {
   );
 }
 
-/** Shows one error note for each distinct remote storage failure of a topic. */
+/** Shows one error note for each distinct tiered storage failure of a topic. */
 export function RemoteFailures({ topic: { partitions } }: { topic: TopicView }) {
   const failures = new Set(partitions.map(({ remote }) => remote?.failure ?? "").filter((one) => one !== ""));
   return (
     <>
       {[...failures].map((failure) => (
         <Note key={failure} tone="bad">
-          Remote storage is failing; segments that are not copied yet stay on the local disk: {failure}
+          Tiered storage is failing; segments that are not copied yet stay on the local disk: {failure}
         </Note>
       ))}
     </>
@@ -53,7 +53,7 @@ const columns: readonly Column<PartitionView>[] = [
 const sizeOf = ({ sizeBytes }: PartitionView) => bytes(sizeBytes);
 const tieredColumns: readonly Column<PartitionView>[] = [
   { head: "On disk", class: "number", cell: sizeOf },
-  { head: "In remote storage", class: "number", cell: ({ remote }) => bytes(remote?.sizeBytes) },
+  { head: "In tiered storage", class: "number", cell: ({ remote }) => bytes(remote?.sizeBytes) },
   { head: "Upload pending", class: "number", cell: ({ remote }) => bytes(remote?.copyLagBytes) },
 ];
 
