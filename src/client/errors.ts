@@ -3,8 +3,28 @@
 import { DecodeError } from "../core/errors.ts";
 import { type Address, NetworkError } from "../platform/network/network.ts";
 import { ErrorCode, errorInfo } from "../protocol/error_codes.ts";
-import { serverWith } from "./api_releases.ts";
 import { meaningOf } from "./refusals.ts";
+
+const FIRST_OWN_KEY = 1_000;
+
+/** By the first release in which the APIs work without early access. */
+const APIS: Readonly<Record<string, readonly string[]>> = {
+  "Kafka 3.0 or later": ["DescribeTransactions", "ListTransactions"],
+  "Kafka 3.3 or later in KRaft mode": ["DescribeQuorum", "UnregisterBroker"],
+  "Kafka 3.7 or later in KRaft mode": ["ListConfigResources"],
+  "Kafka 3.9 or later in KRaft mode": ["AddRaftVoter", "RemoveRaftVoter"],
+  "Kafka 4.0 or later": ["ConsumerGroupHeartbeat", "ConsumerGroupDescribe"],
+  "Kafka 4.2 or later": [
+    "ShareGroupHeartbeat",
+    "ShareGroupDescribe",
+    "ShareFetch",
+    "ShareAcknowledge",
+    "DescribeShareGroupOffsets",
+    "AlterShareGroupOffsets",
+    "DeleteShareGroupOffsets",
+    "StreamsGroupDescribe",
+  ],
+};
 
 /** Thrown when a required broker, or every broker, is unreachable. The command line exits with code 3 for it. */
 export class UnreachableError extends Error {
@@ -99,4 +119,12 @@ export function isConnectionError(error: unknown): boolean {
 /** Says that the failed address came from the cluster's metadata, because users expect their bootstrap address. */
 export function unreachableBrokerText(brokerId: number | null, reason: string): string {
   return `broker ${brokerId} cannot be reached at its advertised address (${reason})`;
+}
+
+/** Says which server has an API that a Kafka 2.8 with ZooKeeper lacks. */
+function serverWith(
+  { key, name }: { readonly key: number; readonly name: string },
+): string | undefined {
+  if (key >= FIRST_OWN_KEY) return "a current Sluice broker";
+  return Object.keys(APIS).find((server) => APIS[server]!.includes(name));
 }

@@ -4,6 +4,7 @@
  */
 
 import * as client from "../../client/admin/access/acls.ts";
+import { anyBrokerConfigValue } from "../../client/admin/configs.ts";
 import { UsageError } from "../../core/errors.ts";
 import { parseIp } from "../../core/text/ip.ts";
 import { compareTexts } from "../../core/collections/lists.ts";
@@ -29,9 +30,8 @@ import { parseResource, resourceText, type ResourceWord, storedResources } from 
 import { type Change } from "../change.ts";
 import { batch, needing, planOf, type Step } from "../plan.ts";
 import { whyUnmatchable } from "./unmatchable.ts";
-import { type Cluster } from "../../client/cluster.ts";
+import type { Cluster } from "../../client/cluster.ts";
 import { type AclFilter, matchesFilter } from "../../security/acl/filter.ts";
-import { openResources } from "./open_resources.ts";
 
 /** Returns the command-line name of an ACL operation code, such as `describe-configs`. */
 export function operationText(code: number): string {
@@ -341,3 +341,27 @@ export const removeAcls = changeOperation({
     };
   },
 });
+
+/**
+ * Returns a test of whether the resource of a new ACL is still open to everybody: `allow.everyone.if.no.acl.found` is
+ * true, and no `existing` ACL covers the resource. Plans warn that its first ACL locks other users out. The test is
+ * always false if the config cannot be read.
+ */
+async function openResources(
+  cluster: Cluster,
+  existing: readonly Acl[],
+): Promise<(acl: Acl) => boolean> {
+  await cluster.refresh([]);
+  if (await anyBrokerConfigValue(cluster, "allow.everyone.if.no.acl.found") !== "true") {
+    return () => false;
+  }
+  const existingPatterns = new Set(
+    existing.map((one) => `${one.resourceType} ${one.patternType} ${one.resourceName}`),
+  );
+  return ({ resourceType, patternType, resourceName }) => {
+    const has = (pattern: number, name: string) => existingPatterns.has(`${resourceType} ${pattern} ${name}`);
+    const prefixes = Array.from(resourceName, (_, end) => resourceName.slice(0, end + 1));
+    return !has(patternType, resourceName) && !has(PatternType.LITERAL, WILDCARD) &&
+      !prefixes.some((prefix) => has(PatternType.PREFIXED, prefix));
+  };
+}

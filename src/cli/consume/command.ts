@@ -1,13 +1,16 @@
 /** The flags of `sluice consume`. */
 
 import type { ConnectionOptions } from "../../access/options.ts";
-import { parsePosition } from "../../admin/positions.ts";
+import { parsePosition, positionOf } from "../../admin/positions.ts";
 import { absolutePosition, type Position } from "../../client/consumer/positions.ts";
+import { assignorNames } from "../../client/group/assignors/names.ts";
 import { parseDuration } from "../../config/units.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { connectionFlags } from "../shared/connection/flags.ts";
 import {
+  choice,
+  duration,
   durationWithUnit,
   integer,
   message,
@@ -20,11 +23,55 @@ import {
   withDefault,
 } from "../shared/values/options.ts";
 import { position } from "../shared/values/position.ts";
-import { template } from "../shared/records/format_values.ts";
+import { FORMAT_NAMES, template } from "../shared/records/format_values.ts";
 import { registryFlag } from "../shared/schemas/registry_url.ts";
 import { topicNames } from "../shared/topic_names.ts";
-import { groupFlags } from "./group_flags.ts";
-import { formatOrPosition, type Short } from "./short_option.ts";
+import { type Range, rpkRange } from "./rpk_range.ts";
+
+const SESSION_TIMEOUT_MS = 45_000;
+
+const groupFlags = {
+  group: optional(option("-g", "--group", string({ metavar: "GROUP" }), {
+    description:
+      message`Read as a member of this consumer group: start at its committed offsets, and commit the printed records. --from applies to partitions without a committed offset.`,
+  })),
+  assignor: withDefault(
+    option("--assignor", choice(assignorNames, { metavar: "NAME" }), {
+      description:
+        message`The partition assignment strategy. All members of the group must support a common one.`,
+    }),
+    "range" as const,
+  ),
+  sessionTimeoutMs: withDefault(
+    option("--session-timeout", duration, {
+      description:
+        message`The session timeout, after which the other members take over the partitions of this one.`,
+    }),
+    SESSION_TIMEOUT_MS,
+  ),
+};
+
+/** The meaning of one `-o` argument: values for --from, --until or --format. */
+interface Short extends Range {
+  readonly format?: string;
+}
+
+/** Parses a format as in other commands, or a position as in kcat and rpk. */
+function parseShort(text: string): Short {
+  if (text.startsWith("e@")) return { until: parsePosition(text.slice(1)) };
+  const range = rpkRange(text);
+  if (range !== null) return range;
+  const from = positionOf(text);
+  if (from !== null) return { from };
+  // A template without a field would only print its own text for each record.
+  if (FORMAT_NAMES.includes(text) || text.replaceAll("%%", "").includes("%")) return { format: text };
+  throw new UsageError(
+    `"${text}" is neither a format nor a position. Formats: json, raw, or a template such as %k=%v. ` +
+      "Positions: start, end, an offset, -N, a range such as 2:5 or :end, or a time such as @-15m",
+  );
+}
+
+const formatOrPosition = valueOf("FORMAT", parseShort);
 
 /** Parses a position, or a time after now such as `+5s`. */
 function parseStop(text: string): Position {

@@ -2,16 +2,32 @@
 
 import { resetGroup } from "../../admin/groups/change.ts";
 import type { OutputOf } from "../../admin/operation.ts";
+import { parsePosition } from "../../admin/positions.ts";
+import type { Position } from "../../client/consumer/positions.ts";
 import { UsageError } from "../../core/errors.ts";
 import { subtractLongs } from "../../core/bytes/long.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { say, warn } from "../context.ts";
-import { argument, message, multiple, option, string, toggle } from "../shared/values/options.ts";
+import { argument, message, multiple, option, string, toggle, valueOf } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { chosenTopic } from "../shared/group_names.ts";
-import { resetPosition } from "./reset_position.ts";
 import { dryRunFlag, runChange } from "../shared/change.ts";
+
+/** An ordinary position, or a shift by a number of offsets relative to the committed offset. */
+type ResetPosition = Position | { readonly at: "shift"; readonly by: number };
+
+/** Parses `shift:N`, `shift:-N`, or an ordinary position such as `start`. */
+export function parseResetPosition(text: string): ResetPosition {
+  if (!text.startsWith("shift:")) return parsePosition(text);
+  const by = /^shift:([+-]?\d{1,19})$/.exec(text)?.[1];
+  if (by === undefined) {
+    throw new UsageError(`invalid shift "${text}"; expected shift:N or shift:-N with a number of offsets`);
+  }
+  return { at: "shift", by: Number(by) };
+}
+
+const resetPosition = valueOf("POSITION", parseResetPosition);
 
 const flags = {
   name: argument(string({ metavar: "GROUP" })),

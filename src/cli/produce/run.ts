@@ -7,12 +7,16 @@
 import { readableTopicConfigs } from "../../admin/configs/operations.ts";
 import { expiryOf } from "../../admin/records/expiry.ts";
 import { isCompacted } from "../../admin/records/input/target.ts";
+import type { Cluster } from "../../client/cluster.ts";
 import type { ProducerOptions } from "../../client/producer/options.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { Delays } from "../../client/share/due_time.ts";
+import { Transaction } from "../../client/transactions/transaction.ts";
+import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import { CommandError } from "../../core/command_error.ts";
 import { counted, humanBytes, withCommas } from "../../core/text/amounts.ts";
 import { withCluster } from "../../access/connect.ts";
+import type { Random } from "../../platform/platform.ts";
 import { type CliContext, complain, ExitCode, say, sayLine, sayOnTerminal } from "../context.ts";
 import { openSource, type Source } from "../shared/terminal/input.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
@@ -27,8 +31,10 @@ import { noWarnings, printWarnings } from "./warning_counts.ts";
 import { Placing } from "./placing.ts";
 import { recordMaker } from "./records.ts";
 import { Tally } from "./tally.ts";
-import { beginTransaction, endTransaction, orAbort } from "./transaction.ts";
 import { checkDecodedExports, keyScanOf } from "./input_file.ts";
+
+/** The transaction timeout in milliseconds. It equals the brokers' default `transaction.max.timeout.ms`. */
+const TRANSACTION_TIMEOUT_MS = 900_000;
 
 /**
  * The producer's batch size if the topic's limits are unknown, and its maximum. Both are above the client library's
@@ -235,5 +241,28 @@ async function sendLines(
     return interrupts.asked;
   } finally {
     producer.abort();
+  }
+}
+
+/** Starts a transaction with an unused id. */
+async function beginTransaction(cluster: Cluster, random: Random): Promise<Transaction> {
+  const transactionalId = `sluice-produce-${uuidFromRandom((length) => random.bytes(length))}`;
+  return await Transaction.begin(cluster, { transactionalId, timeoutMs: TRANSACTION_TIMEOUT_MS });
+}
+
+/** Commits the transaction if `shouldCommit` is true, and aborts it otherwise. */
+async function endTransaction(transaction: Transaction, shouldCommit: boolean): Promise<void> {
+  if (shouldCommit) return await transaction.commit();
+  // A failed abort is ignored: the coordinator aborts the transaction after the timeout, or has already done so.
+  await transaction.abort().catch(() => {});
+}
+
+/** Waits for `work`. If it fails, aborts the transaction and rethrows the error. */
+async function orAbort(transaction: Transaction | undefined, work: Promise<void>): Promise<void> {
+  try {
+    await work;
+  } catch (error) {
+    if (transaction !== undefined) await endTransaction(transaction, false);
+    throw error;
   }
 }

@@ -5,14 +5,17 @@
  */
 
 import type { Steps } from "../../core/work/steps.ts";
+import { setBaseOffset } from "../../records/batch.ts";
 import { LOG_SUFFIX, OFFSET_INDEX_SUFFIX } from "../files/file_names.ts";
 import { baseName } from "../files/paths.ts";
 import type { LogConfig } from "../log_config.ts";
 import { rebuildIndexes, resumeSegment } from "../segments/index_rebuild.ts";
 import type { Segment } from "../segments/segment.ts";
-import { correctLastOffset } from "./last_offset.ts";
+import { scanBatches } from "../segments/segment_scan.ts";
 import { recoverSegments, type RecoveryOptions } from "./recovery.ts";
 import { decide, END_CASES } from "./recovery_table.ts";
+
+const OFFSET_BYTES = 8;
 
 export interface OpenedSegments {
   /** The remaining segments, ascending; may be empty. */
@@ -73,4 +76,31 @@ function* resumeCleanly(active: Segment, config: LogConfig): Steps<number | null
   if (!active.loadIndexes()) yield* rebuildIndexes(active, config.indexIntervalBytes);
   const resumed = yield* resumeSegment(active);
   return resumed.fault === null && resumed.end === active.sizeBytes ? resumed.nextOffset : null;
+}
+
+/**
+ * Lowers the base offset of the last batch in the file of `active` if an offset gap precedes it, and if without that
+ * gap the log ends exactly at `endOffset`, where it was closed. An offset that is too high would make consumers and
+ * followers get the batch twice. The segment must have no compacted batches. Returns a description of the change, or
+ * null. Throws DiskError.
+ *
+ * No checksum covers that offset, and no later batch contradicts it.
+ */
+function* correctLastOffset(active: Segment, endOffset: number): Steps<string | null> {
+  let last = { position: 0, expected: 0, found: 0, nextOffset: active.baseOffset, endPosition: 0 };
+  const { fault } = yield* scanBatches(active, {
+    checkCrc: true,
+    onBatch({ baseOffset: found, nextOffset, sizeBytes, isMessage }, position) {
+      // A message of the old formats has the offset of its last record instead.
+      const expected = isMessage ? found : last.nextOffset;
+      last = { position, expected, found, nextOffset, endPosition: position + sizeBytes };
+    },
+  });
+  const { position, expected, found, nextOffset, endPosition } = last;
+  if (fault !== null || endPosition < active.sizeBytes) return null;
+  if (found <= expected || nextOffset - (found - expected) !== endOffset) return null;
+  const bytes = new Uint8Array(OFFSET_BYTES);
+  setBaseOffset(bytes, 0, expected);
+  active.file().write(bytes, position);
+  return `corrected the offset of the last batch from ${found} to ${expected}`;
 }

@@ -1,8 +1,8 @@
 /** Prints a schema as JSON in the same form as Avro's Java library, because a registry stores and returns that text. */
 
-import { plainNumber, printExact } from "../../core/text/exact_json.ts";
+import { isFields, plainNumber, printExact, WrittenNumber } from "../../core/text/exact_json.ts";
+import { shortestFloat } from "../floats.ts";
 import { printTree } from "../json/text.ts";
-import { typedDefault } from "./typed_default.ts";
 import {
   type Attributes,
   type AvroType,
@@ -133,4 +133,36 @@ function printNumber(text: string): string {
   if (size >= 1e-3 && size < 1e7) return Number.isInteger(number) ? `${number}.0` : String(number);
   const [digits, exponent] = number.toExponential().split("e");
   return `${digits!.includes(".") ? digits : `${digits}.0`}E${Number(exponent)}`;
+}
+
+/** Converts the floats and doubles of a default value to floating-point notation, as Avro's Java library prints them. */
+function typedDefault(type: AvroType, value: unknown): unknown {
+  switch (type.kind) {
+    case "float":
+    case "double": {
+      const number = plainNumber(value);
+      if (typeof number !== "number") return value;
+      const stored = type.kind === "float" ? shortestFloat(Math.fround(number)) : number;
+      return Number.isFinite(stored) ? new WrittenNumber(stored.toExponential()) : value;
+    }
+    case "array":
+      return Array.isArray(value) ? value.map((item) => typedDefault(type.items, item)) : value;
+    case "map":
+      return mapFields(value, (one) => typedDefault(type.values, one));
+    case "record":
+      return mapFields(value, (one, name) => {
+        const field = type.fields.find((field) => field.name === name);
+        return field === undefined ? one : typedDefault(field.type, one);
+      });
+    case "union":
+      // The default of a union belongs to its first branch.
+      return type.branches.length === 0 ? value : typedDefault(type.branches[0]!, value);
+    default:
+      return value;
+  }
+}
+
+function mapFields(value: unknown, map: (one: unknown, name: string) => unknown): unknown {
+  if (!isFields(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, map(one, name)]));
 }

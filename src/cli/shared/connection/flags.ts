@@ -2,8 +2,42 @@
 
 import { parseAddresses } from "../../../platform/network/address.ts";
 import { outputFlags } from "../terminal/output.ts";
-import { duration, message, option, optional, string, valueOf } from "../values/options.ts";
-import { accessFlags, accessFlagsOfTopics } from "./access_flags.ts";
+import { duration, message, multiple, option, optional, pair, string, valueOf } from "../values/options.ts";
+
+const file = string({ metavar: "FILE" });
+const configDescription =
+  message`Read client configs from a file in Kafka's .properties format: security.protocol, ssl.*, sasl.* and so on. Default: SLUICE_CLIENT_CONFIG.`;
+
+const accessFlags = {
+  clientConfig: optional(option("--config", "--command-config", file, { description: configDescription })),
+  set: multiple(option("--set", pair, {
+    description:
+      message`Set a client config by its Kafka name, such as security.protocol=SSL. May be repeated.`,
+  })),
+  ca: optional(option("--ca", file, {
+    description: message`Use TLS, and trust broker certificates signed by this CA.`,
+  })),
+  user: optional(option("--user", string({ metavar: "NAME" }), {
+    description:
+      message`Authenticate as this user, with a mechanism that the cluster offers. The password comes from --password-file or SLUICE_PASSWORD; otherwise the command prompts for it.`,
+  })),
+  passwordFile: optional(option("--password-file", file, {
+    description: message`Read the password from the first line of a file; - is standard input.`,
+  })),
+  cert: optional(option("--cert", file, {
+    description:
+      message`Use TLS with this client certificate. The file must contain its private key; other certificates in it are trusted.`,
+  })),
+};
+
+/**
+ * The connection flags for commands that use --config for topic configs. These commands take the client's config file
+ * from --command-config.
+ */
+const accessFlagsOfTopics = {
+  ...accessFlags,
+  clientConfig: optional(option("--command-config", file, { description: configDescription })),
+};
 
 function timeoutFlag(name: `--${string}`) {
   const description =

@@ -6,6 +6,7 @@
 import { Problem } from "../../../admin/problem.ts";
 import { messageOf } from "../../../core/errors.ts";
 import { runSteps } from "../../../core/work/runner.ts";
+import type { HealthCheck } from "../../../http/health/source.ts";
 import { jsonResponse } from "../../../http/json.ts";
 import { pathOf } from "../../../http/origin/url.ts";
 import { problemResponse } from "../../../http/problem_response.ts";
@@ -15,8 +16,12 @@ import type { Http } from "../../../platform/http.ts";
 import type { Platform } from "../../../platform/platform.ts";
 import { type MemberStatus, statusText } from "../../cores/member_status.ts";
 import { forward, type Neighbours } from "../neighbours.ts";
-import { brokersCheck, machineChecks } from "./machine_health.ts";
 import { machinePage } from "./machine_metrics.ts";
+
+interface NodeChecks {
+  readonly nodeId: number;
+  readonly checks: readonly HealthCheck[];
+}
 
 /** The paths whose response differs between nodes. */
 const PER_NODE_PATHS = /^\/(metrics|live|health(\/.*)?)$/;
@@ -145,4 +150,31 @@ export class MachineRoutes {
       timer.cancel();
     }
   }
+}
+
+/** The check that all brokers of the machine run. `problems` has a sentence for each broker that does not. */
+function brokersCheck(problems: readonly string[]): HealthCheck {
+  const isUp = problems.length === 0;
+  const detail = isUp ? "All brokers of this machine are running." : problems.join(" ");
+  return { name: "brokers", status: isUp ? "up" : "down", detail, isNeededForReady: true };
+}
+
+/**
+ * Returns one check for each name, which is down if it is down on any broker. A string in `results` says why a broker
+ * has no checks.
+ */
+function machineChecks(results: readonly (NodeChecks | string)[]): HealthCheck[] {
+  const all = results.filter((one) => typeof one !== "string")
+    .flatMap(({ nodeId, checks }) => checks.map((check) => ({ nodeId, check })));
+  const combined = [...Map.groupBy(all, ({ check }) => check.name)].map(([name, same]): HealthCheck => {
+    const failed = same.filter(({ check }) => check.status === "down");
+    if (failed.length === 0) return same[0]!.check;
+    return {
+      name,
+      status: "down",
+      detail: failed.map(({ nodeId, check }) => `Node ${nodeId}: ${check.detail}`).join(" "),
+      isNeededForReady: failed.some(({ check }) => check.isNeededForReady),
+    };
+  });
+  return [...combined, brokersCheck(results.filter((one) => typeof one === "string"))];
 }

@@ -6,10 +6,17 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import type { DirectoryLock } from "../../disk.ts";
+import { childProcess } from "../builtins.ts";
 import { diskError, onDisk } from "../disk/disk_errors.ts";
 import { HOLDER_BYTES, holderText, isAlive, lockedError } from "../disk/lock_holder.ts";
-import { tryFlock } from "./flock.ts";
+import { loadLibc } from "../libc.ts";
 import { tryWindowsLock } from "./windows_lock.ts";
+
+const LOCK_EX_NB = 2 | 4;
+
+interface Calls {
+  flock(descriptor: number, operation: number): number;
+}
 
 /**
  * Node has no FFI, and only Linux has flock(1). Elsewhere a flag of open takes the lock: O_EXLOCK with
@@ -79,4 +86,28 @@ function writeHolder(descriptor: number): void {
   } catch {
     // The disk is full. The lock is held even though the file does not name its holder.
   }
+}
+
+/**
+ * Tries to lock an open file exclusively, without waiting. Returns false if another process holds the lock. The lock is
+ * released when the descriptor is closed or the process exits.
+ */
+function tryFlock(descriptor: number): boolean {
+  const calls = loadLibc<Calls>({ flock: { args: ["i32", "i32"], returns: "i32" } });
+  return calls === null ? runFlock(descriptor) : calls.flock(descriptor, LOCK_EX_NB) === 0;
+}
+
+/**
+ * Runs the flock(1) command from util-linux or busybox, which inherits the descriptor. Both processes share the same
+ * open file, so this process keeps the lock after the command exits.
+ */
+function runFlock(descriptor: number): boolean {
+  const { status, error } = childProcess().spawnSync("flock", ["-xn", "3"], {
+    stdio: ["ignore", "ignore", "ignore", descriptor],
+  });
+  if (error !== undefined) {
+    throw new Error(`this runtime has no file locks, and flock(1) is not available: ${error.message}`);
+  }
+  if (status !== 0 && status !== 1) throw new Error(`flock(1) exited with status ${status}`);
+  return status === 0;
 }

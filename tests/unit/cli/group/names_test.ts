@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { membersInWords } from "../../../../src/admin/groups/change.ts";
+import { parseResetPosition } from "../../../../src/cli/group/reset.ts";
 import { parseChosenTopic, shortPartitions } from "../../../../src/cli/shared/group_names.ts";
-import { parseResetPosition } from "../../../../src/cli/group/reset_position.ts";
 import { UsageError } from "../../../../src/core/errors.ts";
 import { shortMemberId } from "../../../../src/core/text/member_ids.ts";
 
