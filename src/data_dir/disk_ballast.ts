@@ -9,8 +9,8 @@
 import type { Logger } from "../core/logger.ts";
 import type { Disk } from "../platform/disk.ts";
 import { DiskError } from "../platform/disk.ts";
-import { every } from "../platform/time/every.ts";
-import type { Timer, Timers } from "../platform/platform.ts";
+import { every } from "../platform/time/repeater.ts";
+import type { Clock, Timer, Timers } from "../platform/platform.ts";
 
 const FILE = ".sluice_ballast";
 const CHECK_INTERVAL_MS = 500;
@@ -27,6 +27,7 @@ const GROWTH_STEP_BYTES = 1024 * 1024;
 
 export interface DiskBallastParts {
   readonly disk: Disk;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
   /**
@@ -48,7 +49,7 @@ export class DiskBallast {
     this.#directory = directory;
     this.#path = `${directory}/${FILE}`;
     this.#adjustSize(false);
-    this.#timer = every(parts.timers, CHECK_INTERVAL_MS, () => this.#adjustSize(true));
+    this.#timer = every(parts, CHECK_INTERVAL_MS, () => this.#adjustSize(true));
   }
 
   stop(): void {

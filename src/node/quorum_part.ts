@@ -136,6 +136,7 @@ export class QuorumPart {
     context.image = () => member.quorum.image;
     const { config, meta: { nodeId } } = place;
     const watch = new LeaderWatch({ member, transport }, {
+      clock: platform.clock,
       timers: platform.timers,
       logger,
       recall: () =>

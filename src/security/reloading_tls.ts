@@ -7,7 +7,7 @@
 import { UsageError } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
 import type { Disk } from "../platform/disk.ts";
-import { every } from "../platform/time/every.ts";
+import { every } from "../platform/time/repeater.ts";
 import type { Clock, Timer, Timers } from "../platform/platform.ts";
 import type { Tls, TlsContext } from "../platform/network/tls.ts";
 import { type CertificateExpiry, earliestExpiry, validityProblem } from "./certificates/validity.ts";
@@ -100,7 +100,7 @@ export class ReloadingTls {
 
   #watch(timers: Timers): void {
     this.#warnOfExpiry();
-    this.#timer = every(timers, CHECK_INTERVAL_MS, () => {
+    this.#timer = every({ clock: this.#options.clock, timers }, CHECK_INTERVAL_MS, () => {
       void this.current();
       this.#warnOfExpiry();
     });

@@ -11,6 +11,7 @@ import { perSecond, WarningLimiter } from "../core/warning_limiter.ts";
 import { TurnGate } from "../core/work/turn_gate.ts";
 import type { Address, Connection, Listener, ListenOptions, Network } from "../platform/network/network.ts";
 import type { Clock, Timer, Timers } from "../platform/platform.ts";
+import { every } from "../platform/time/repeater.ts";
 import type { Principal } from "../security/principal.ts";
 import type { VerifyNodeClaim } from "./access/node_claim.ts";
 import type { AcceptRate } from "./limits/accept_rate.ts";
@@ -407,10 +408,10 @@ export class Server {
 
   /** Starts the periodic timer that closes idle connections and frees unused pooled buffers. */
   #armSweep(): void {
-    const { timers, clock, limits } = this.#options;
+    const { clock, limits } = this.#options;
     const maxIdleMs = limits.maxIdleMs <= 0 ? Infinity : limits.maxIdleMs;
     const periodMs = Math.min(Math.max(maxIdleMs / 10, 100), MAX_SWEEP_PERIOD_MS);
-    this.#sweep = timers.after(periodMs, () => {
+    this.#sweep = every(this.#options, periodMs, () => {
       this.#buffers.trim();
       const oldest = clock.monotonicMs() - maxIdleMs;
       for (const connection of this.#connections) {
@@ -419,7 +420,6 @@ export class Server {
         const isWaitingForClient = connection.idle || connection.isWriting;
         if (isWaitingForClient && connection.lastActiveMs < oldest) connection.close();
       }
-      if (!this.#stopping) this.#armSweep();
     });
   }
 }

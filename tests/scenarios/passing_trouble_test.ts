@@ -5,7 +5,7 @@ import { Cluster } from "../../src/client/cluster.ts";
 import { GroupConsumer } from "../../src/client/group/member/group_consumer.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
 import { silentLogger } from "../../src/core/logger.ts";
-import { every } from "../../src/platform/time/every.ts";
+import { every } from "../../src/platform/time/repeater.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";
 
 /** Starts three nodes, some seconds apart, with a producer and a group's consumer. */
@@ -35,7 +35,7 @@ async function busyCluster() {
       connectTimeoutMs: 3000,
     });
   const producer = new Producer(connect());
-  every(platform.timers, 200, () => void producer.send("t", { key: null, value: new Uint8Array(1) }));
+  every(platform, 200, () => void producer.send("t", { key: null, value: new Uint8Array(1) }));
   const consumer = new GroupConsumer(connect(), { groupId: "g", topics: ["t"] });
   let fetches = 0;
   void (async () => {

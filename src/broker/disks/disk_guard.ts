@@ -7,7 +7,7 @@ import { reserveOf } from "../../config/disk_reserve.ts";
 import { messageOf } from "../../core/errors.ts";
 import { WarningLimiter, type WarningLimiterParts } from "../../core/warning_limiter.ts";
 import type { Disk } from "../../platform/disk.ts";
-import { every } from "../../platform/time/every.ts";
+import { every } from "../../platform/time/repeater.ts";
 import type { Timer, Timers } from "../../platform/platform.ts";
 
 export interface DiskGuardParts extends WarningLimiterParts {
@@ -47,7 +47,7 @@ export class DiskGuard {
       this.#directories.set(directory, guarded);
       this.#checkFreeSpace(guarded);
     }
-    this.#timer = every(parts.timers, CHECK_INTERVAL_MS, () => {
+    this.#timer = every(parts, CHECK_INTERVAL_MS, () => {
       for (const guarded of this.#directories.values()) this.#checkFreeSpace(guarded);
     });
   }

@@ -5,7 +5,7 @@
 
 import type { Logger } from "../../core/logger.ts";
 import type { LogDirectory } from "../../log/log_directory.ts";
-import { every } from "../../platform/time/every.ts";
+import { every } from "../../platform/time/repeater.ts";
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
 
 export interface SlowDisksParts {
@@ -37,7 +37,7 @@ export class SlowDisks {
   constructor(parts: SlowDisksParts) {
     this.#parts = parts;
     this.#checkedAtMs = parts.clock.monotonicMs();
-    this.#timer = every(parts.timers, CHECK_INTERVAL_MS, () => this.#check());
+    this.#timer = every(parts, CHECK_INTERVAL_MS, (lateMs) => this.#check(lateMs));
   }
 
   /** The directories with a slow disk. */
@@ -49,14 +49,14 @@ export class SlowDisks {
     this.#timer.cancel();
   }
 
-  #check(): void {
+  #check(lateMs: number): void {
     const { directories, clock, logger, slowMs, onChange } = this.#parts;
     const nowMs = clock.monotonicMs();
     const limitMs = slowMs() || Infinity;
     const passedMs = nowMs - this.#checkedAtMs;
     this.#checkedAtMs = nowMs;
     for (const { path, latency } of directories) {
-      if (passedMs > CHECK_INTERVAL_MS + MAX_LATE_MS) {
+      if (lateMs > MAX_LATE_MS) {
         latency.disregard(passedMs);
         continue;
       }

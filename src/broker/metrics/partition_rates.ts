@@ -1,6 +1,6 @@
 /** The throughput of each partition: its bytes in and out in the last minute or two. */
 
-import { every } from "../../platform/time/every.ts";
+import { every } from "../../platform/time/repeater.ts";
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
 import type { Partition } from "../replica/partition.ts";
 
@@ -30,7 +30,7 @@ export class PartitionRates {
     this.#clock = clock;
     this.#partitions = partitions;
     this.#samples = [this.#take()];
-    this.#timer = every(timers, SAMPLE_MS, () => {
+    this.#timer = every({ clock, timers }, SAMPLE_MS, () => {
       this.#samples = [this.#samples.at(-1)!, this.#take()];
     });
   }

@@ -13,6 +13,7 @@ import { runSteps } from "../../core/work/runner.ts";
 import type { PlainSteps } from "../../core/work/steps.ts";
 import type { LeaderRecoveryState } from "../../metadata/image.ts";
 import type { Platform, Timer } from "../../platform/platform.ts";
+import { every } from "../../platform/time/repeater.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { alterPartition } from "../../protocol/messages/56_alter_partition.ts";
 import type { Decoded } from "../../protocol/schema.ts";
@@ -64,9 +65,7 @@ export class IsrManager {
 
   /** Starts checking for followers that have fallen behind. */
   start(): void {
-    this.#timer = this.#parts.timers.after(Math.max(1, this.#parts.maxLagMs / 2), () => {
-      void this.checkAll().then(() => this.#stopped || this.start());
-    });
+    this.#timer = every(this.#parts, Math.max(1, this.#parts.maxLagMs / 2), () => this.checkAll());
   }
 
   /** Stops sending AlterPartition requests. Pending ISR changes are requested again after a restart. */

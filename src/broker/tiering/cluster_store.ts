@@ -13,6 +13,7 @@ import { isAlive } from "../../metadata/image.ts";
 import { type StoreUse, storeUseOf } from "../../metadata/store_use.ts";
 import { DiskError } from "../../platform/disk.ts";
 import type { Timer } from "../../platform/platform.ts";
+import { Repeater } from "../../platform/time/repeater.ts";
 import { within } from "../../platform/time/within.ts";
 import { MAX_RENEWAL_MS } from "../../tier/history/claim.ts";
 import { History } from "../../tier/history/history.ts";
@@ -72,7 +73,11 @@ export class ClusterStore {
       isHeld: (takeoverMs) =>
         takeoverMs > replicas.retentionClock.limitMs(config.get("remote.storage.takeover.hold.ms")),
     });
-    this.#timer = this.#checkAfter(JOIN_POLL_MS);
+    this.#timer = new Repeater(parts.platform.timers, async () => {
+      if (!this.isInTouch) return JOIN_POLL_MS;
+      await this.#check();
+      return this.#renewalMs;
+    }).runAfter(JOIN_POLL_MS);
   }
 
   /**
@@ -158,15 +163,6 @@ export class ClusterStore {
     const isLate = platform.clock.monotonicMs() - this.#beganMs >= times.listingMs;
     if (first === nodeId || isLate) return null;
     return { message: `waiting for node ${first} to write that object`, isLocal: true };
-  }
-
-  #checkAfter(delayMs: number): Timer {
-    return this.#parts.platform.timers.after(delayMs, () => {
-      const isStarting = !this.isInTouch;
-      void (isStarting ? Promise.resolve() : this.#check()).finally(() => {
-        if (!this.#isStopped) this.#timer = this.#checkAfter(isStarting ? JOIN_POLL_MS : this.#renewalMs);
-      });
-    });
   }
 
   async #check(): Promise<void> {

@@ -11,6 +11,7 @@ import type { Uuid } from "../../core/ids.ts";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import type { Timer } from "../../platform/platform.ts";
+import { every } from "../../platform/time/repeater.ts";
 import { clustersIn } from "../../tier/store/marked_store.ts";
 import { partitionPrefix, topicIdOfFolder } from "../../tier/catalogue/object_keys.ts";
 import { StoreError } from "../../tier/store/object_store.ts";
@@ -59,7 +60,8 @@ export class Leftovers {
       parts,
       "failed to remove a deleted partition from remote storage; retrying later",
     );
-    this.#timer = this.#searchAfter(FIRST_SEARCH_MS);
+    const interval = { intervalMs: () => (parts.times ?? TIER_TIMES).sweepMs, firstMs: FIRST_SEARCH_MS };
+    this.#timer = every(parts.platform, interval, () => this.#search());
   }
 
   onGone(partition: Partition): void {
@@ -107,14 +109,6 @@ export class Leftovers {
     this.#isStopped = true;
     this.#timer.cancel();
     this.#waitTimer?.cancel();
-  }
-
-  #searchAfter(delayMs: number): Timer {
-    return this.#parts.platform.timers.after(delayMs, () => {
-      void this.#search().finally(() => {
-        if (!this.#isStopped) this.#timer = this.#searchAfter((this.#parts.times ?? TIER_TIMES).sweepMs);
-      });
-    });
   }
 
   async #search(): Promise<void> {

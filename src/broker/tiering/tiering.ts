@@ -15,6 +15,7 @@ import type { MetadataChange } from "../../metadata/change.ts";
 import { backoffMs } from "../../platform/time/backoff.ts";
 import { DiskError } from "../../platform/disk.ts";
 import type { Platform, Timer } from "../../platform/platform.ts";
+import { every } from "../../platform/time/repeater.ts";
 import type { StorePermissions } from "../../tier/history/store_permissions.ts";
 import { isLocalError, type ObjectStore, StoreError } from "../../tier/store/object_store.ts";
 import { type StoreWarning, storeWarning } from "../../tier/store/store_warnings.ts";
@@ -125,7 +126,7 @@ export class Tiering {
     };
     this.#leftovers = new Leftovers(parts);
     this.#changes = new ChangesWriter(parts);
-    this.#timer = this.#scheduleUpdate();
+    this.#timer = this.#startUpdates();
   }
 
   /**
@@ -233,13 +234,12 @@ export class Tiering {
     for (const partition of this.#parts.replicas.partitions()) this.onRole(partition);
   }
 
-  /** Schedules the next periodic check of all partitions, which picks up changes of broker configs. */
-  #scheduleUpdate(): Timer {
-    const { config, platform: { timers } } = this.#parts;
-    return timers.after(config.get("remote.log.manager.task.interval.ms"), () => {
+  /** Starts the periodic check of all partitions, which picks up changes of broker configs. */
+  #startUpdates(): Timer {
+    const { config, platform } = this.#parts;
+    return every(platform, { intervalMs: () => config.get("remote.log.manager.task.interval.ms") }, () => {
       this.#updateTasks();
       this.#limits.fit();
-      this.#timer = this.#scheduleUpdate();
     });
   }
 

@@ -2,7 +2,7 @@
 
 import type { Cluster } from "../../client/cluster.ts";
 import { messageOf } from "../../core/errors.ts";
-import type { Timer } from "../../platform/platform.ts";
+import { every } from "../../platform/time/repeater.ts";
 
 /** How often metadata is refreshed, in milliseconds. */
 const REFRESH_INTERVAL_MS = 3_000;
@@ -12,23 +12,9 @@ const REFRESH_INTERVAL_MS = 3_000;
  * the next one may succeed.
  */
 export function pollPeriodically(cluster: Cluster, look: () => Promise<void>): () => void {
-  const { timers, logger } = cluster.options;
-  let timer: Timer;
-  let isStopped = false;
-  const wait = () => {
-    if (!isStopped) timer = timers.after(REFRESH_INTERVAL_MS, () => void lookOnce());
-  };
-  const lookOnce = async () => {
-    try {
-      await look();
-    } catch (error) {
-      logger.debug("failed to check for new topics", { reason: messageOf(error) });
-    }
-    wait();
-  };
-  wait();
-  return () => {
-    isStopped = true;
-    timer.cancel();
-  };
+  const { logger } = cluster.options;
+  const report = (error: unknown) =>
+    logger.debug("failed to check for new topics", { reason: messageOf(error) });
+  const timer = every(cluster.options, REFRESH_INTERVAL_MS, () => look().catch(report));
+  return () => timer.cancel();
 }

@@ -11,7 +11,7 @@ import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { consumerGroupHeartbeat } from "../../protocol/messages/68_consumer_group_heartbeat.ts";
 import { BrokerError, isTransient } from "../errors.ts";
 import { Gate } from "../gate.ts";
-import { Repeater } from "../repeater.ts";
+import { Repeater } from "../../platform/time/repeater.ts";
 import { NO_GENERATION, type TopicPartitions } from "./consumer_protocol.ts";
 import { type AssignedTopic, HeartbeatPauses, JOIN_EPOCH, LEAVE_EPOCH } from "./heartbeats.ts";
 import type { GroupMembership, Joined, MembershipParts } from "./member/membership.ts";
@@ -131,7 +131,7 @@ export class ConsumerMembership implements GroupMembership {
 
   async leave(): Promise<void> {
     this.stopJoining();
-    this.#heartbeats.stop();
+    this.#heartbeats.cancel();
     await this.#sendLeave();
   }
 

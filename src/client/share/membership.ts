@@ -9,7 +9,7 @@ import type { Cluster } from "../cluster.ts";
 import { BrokerError, isTransient } from "../errors.ts";
 import { CoordinatorClient } from "../group/coordinator_client.ts";
 import { type AssignedTopic, HeartbeatPauses, JOIN_EPOCH, LEAVE_EPOCH } from "../group/heartbeats.ts";
-import { Repeater } from "../repeater.ts";
+import { Repeater } from "../../platform/time/repeater.ts";
 
 interface ShareMembershipOptions {
   readonly groupId: string;
@@ -51,7 +51,7 @@ export class ShareMembership {
   async leave(): Promise<void> {
     const { groupId } = this.#options;
     this.#hasLeft = true;
-    this.#heartbeats.stop();
+    this.#heartbeats.cancel();
     try {
       // A member without an epoch may have joined with a pending heartbeat. It tries once, if it knows the coordinator.
       const isJoining = this.#epoch === JOIN_EPOCH;

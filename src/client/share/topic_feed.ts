@@ -14,7 +14,7 @@ import type { Cluster } from "../cluster.ts";
 import { isRetriable, topicDeleted } from "../errors.ts";
 import type { AssignedTopic } from "../group/heartbeats.ts";
 import { MissingTopics } from "../missing_topics.ts";
-import { Repeater } from "../repeater.ts";
+import { Repeater } from "../../platform/time/repeater.ts";
 import { ONCE_IF_LASTING } from "../warnings.ts";
 import { type Delivery, keyOfPlace, type SharePlace } from "./deliveries.ts";
 import { DELAYED_DELIVERY, KEY_ORDER, type QueueOptions } from "./group_settings.ts";
@@ -91,7 +91,7 @@ export class TopicFeed {
 
   /** Ends the sessions, and leaves the group. Never rejects. */
   async close(): Promise<void> {
-    this.#lookups.stop();
+    this.#lookups.cancel();
     await Promise.all([...this.#sessions.values()].map((session) => session.close()));
     await this.#membership.leave();
   }
@@ -200,7 +200,7 @@ export class TopicFeed {
       if (deleted.length > 0) onFailure(topicDeleted(topic));
       else if (this.#distribute() && this.#cluster.known(topic) !== undefined) return null;
     } catch (error) {
-      if (this.#lookups.isStopped) return null;
+      if (this.#lookups.isCancelled) return null;
       if (!isRetriable(error)) onFailure(error);
       else this.#lookupWarnings.warn("failed to look up the partition leaders", { reason: messageOf(error) });
     }

@@ -15,7 +15,7 @@ import { Alarm } from "../../platform/time/alarm.ts";
 import type { Cluster } from "../cluster.ts";
 import { isRetriable } from "../errors.ts";
 import { isOutage, isOutageOrMissingTopic, outlast } from "../outlast.ts";
-import { Repeater } from "../repeater.ts";
+import { Repeater } from "../../platform/time/repeater.ts";
 import { fetchDueMs, planFetches } from "./fetch_plan.ts";
 import type { Delivery, Outcome } from "./deliveries.ts";
 import type { RetryChoices } from "./group_settings.ts";
@@ -171,7 +171,7 @@ export class ShareWorker {
   stop(): void {
     this.#isStopping = true;
     this.#slots.stop();
-    this.#emptyChecks.stop();
+    this.#emptyChecks.cancel();
     this.#pumpSoon();
   }
 

@@ -5,6 +5,7 @@
  */
 
 import type { Timer } from "../../platform/platform.ts";
+import { every } from "../../platform/time/repeater.ts";
 import type { ControllerContext } from "../context.ts";
 
 /**
@@ -20,7 +21,6 @@ export class SessionWatch {
   /** How long a broker may be silent before the controller probes it. */
   readonly #probeAfterMs: number;
   #timer: Timer | null = null;
-  #dueMs = 0;
 
   constructor(controller: ControllerContext) {
     this.#controller = controller;
@@ -30,7 +30,8 @@ export class SessionWatch {
 
   start(): void {
     this.stop();
-    this.#arm();
+    const intervalMs = this.#sessionTimeoutMs / CHECKS_PER_SESSION;
+    this.#timer = every(this.#controller.platform, intervalMs, (lateMs) => this.#check(lateMs));
   }
 
   stop(): void {
@@ -39,17 +40,9 @@ export class SessionWatch {
     this.#controller.missedBrokers.clear();
   }
 
-  #arm(): void {
-    const { clock, timers } = this.#controller.platform;
-    const delayMs = this.#sessionTimeoutMs / CHECKS_PER_SESSION;
-    this.#dueMs = clock.monotonicMs() + delayMs;
-    this.#timer = timers.after(delayMs, () => void this.#check());
-  }
-
-  async #check(): Promise<void> {
+  async #check(lateMs: number): Promise<void> {
     const { heartbeats, platform: { clock } } = this.#controller;
     const nowMs = clock.monotonicMs();
-    const lateMs = nowMs - this.#dueMs;
     // Does not count the time during which this process was paused, for example while a laptop was asleep. No heartbeat
     // could arrive during that time.
     if (lateMs > this.#sessionTimeoutMs / CHECKS_PER_SESSION) heartbeats.forgive(lateMs, nowMs);
@@ -57,12 +50,10 @@ export class SessionWatch {
     // session times out.
     for (const id of heartbeats.silentSince(nowMs - this.#probeAfterMs)) this.#controller.probes.suspect(id);
     this.#warnOfMissed(nowMs);
-    const timer = this.#timer;
     for (const id of heartbeats.expired(nowMs)) {
       const message = "fencing a broker whose heartbeats have stopped";
       await this.#controller.fence(id, message, (_, atMs) => heartbeats.expired(atMs).includes(id));
     }
-    if (this.#timer === timer && timer !== null) this.#arm();
   }
 
   #warnOfMissed(nowMs: number): void {

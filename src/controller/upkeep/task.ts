@@ -2,7 +2,7 @@
 
 import type { MetadataChange } from "../../metadata/change.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
-import type { Timer } from "../../platform/platform.ts";
+import { Repeater } from "../../platform/time/repeater.ts";
 import type { ControllerContext } from "../context.ts";
 
 export interface UpkeepTask {
@@ -38,16 +38,16 @@ const MAX_DELAYS = 6;
 export class TaskRunner {
   readonly #controller: ControllerContext;
   readonly #task: UpkeepTask;
-  #timer: Timer | null = null;
+  readonly #repeater: Repeater;
   #dueMs = Infinity;
   /** The time of the first change since the last run; null when there was none. */
   #firstChangeMs: number | null = null;
   #isActive = false;
-  #isRunning = false;
 
   constructor(controller: ControllerContext, task: UpkeepTask) {
     this.#controller = controller;
     this.#task = task;
+    this.#repeater = new Repeater(controller.platform.timers, () => this.#run());
   }
 
   start(): void {
@@ -70,24 +70,24 @@ export class TaskRunner {
   }
 
   #arm(delayMs: number): void {
-    this.#timer?.cancel();
-    this.#timer = null;
-    const { clock, timers } = this.#controller.platform;
-    this.#dueMs = clock.monotonicMs() + delayMs;
-    if (delayMs !== Infinity && this.#isActive) this.#timer = timers.after(delayMs, () => void this.#run());
+    this.#repeater.runAfter(this.#pauseFor(delayMs));
   }
 
-  async #run(): Promise<void> {
-    if (this.#isRunning || !this.#isActive) return;
-    this.#isRunning = true;
+  /** Notes when the next run is due. Returns null if there is none. */
+  #pauseFor(delayMs: number): number | null {
+    this.#dueMs = this.#controller.platform.clock.monotonicMs() + delayMs;
+    return delayMs === Infinity || !this.#isActive ? null : delayMs;
+  }
+
+  async #run(): Promise<number | null> {
     this.#firstChangeMs = null;
     this.#dueMs = Infinity;
     const againMs = await this.#task.run();
-    this.#isRunning = false;
-    if (!this.#isActive) return;
     const nowMs = this.#controller.platform.clock.monotonicMs();
     // Schedules the next run after the shortest of three delays: the delay that the task returned, the task's regular
     // interval, and the time until `#dueMs`. A metadata change during this run may have set `#dueMs`.
-    this.#arm(Math.min(againMs ?? Infinity, this.#task.intervalMs(), Math.max(0, this.#dueMs - nowMs)));
+    return this.#pauseFor(
+      Math.min(againMs ?? Infinity, this.#task.intervalMs(), Math.max(0, this.#dueMs - nowMs)),
+    );
   }
 }

@@ -5,6 +5,7 @@
 
 import { DiskError } from "../../platform/disk.ts";
 import type { Timer } from "../../platform/platform.ts";
+import { every } from "../../platform/time/repeater.ts";
 import type { LogContext } from "../log_context.ts";
 import type { PartitionLog } from "../partition_log.ts";
 
@@ -35,21 +36,20 @@ export class LogScheduler {
 
   /** Runs `task` repeatedly: first after `firstMs`, then `intervalMs` after each run has ended. */
   every(intervalMs: number | (() => number), task: () => Promise<void>, firstMs?: number): void {
-    const delayMs = typeof intervalMs === "number" ? intervalMs : intervalMs();
-    this.after(firstMs ?? delayMs, () => {
-      this.inBackground(task().finally(() => this.#stopped || this.every(intervalMs, task)));
-    });
+    if (this.#stopped) return;
+    const interval = { intervalMs: typeof intervalMs === "number" ? () => intervalMs : intervalMs, firstMs };
+    this.#timers.add(every(this.#context, interval, () => task().catch(this.#report)));
   }
 
   /** Lets `work` run in the background, and reports a DiskError from it to the operator. */
   inBackground(work: Promise<void>): void {
-    work.catch((error: unknown) => {
-      if (!(error instanceof DiskError)) throw error;
-      if (!this.#stopped) {
-        this.#context.report({ kind: "failed", log: error.path, message: error.message });
-      }
-    });
+    work.catch(this.#report);
   }
+
+  readonly #report = (error: unknown): void => {
+    if (!(error instanceof DiskError)) throw error;
+    if (!this.#stopped) this.#context.report({ kind: "failed", log: error.path, message: error.message });
+  };
 
   /**
    * Runs `task` for one log, and retries later after a temporary error such as a full disk. Any other disk error takes

@@ -12,9 +12,9 @@ import { NODE_GRACE_MS, WarningLimiter } from "../../core/warning_limiter.ts";
 import { SharedRuns } from "../../core/work/shared_runs.ts";
 import { mirrorClientId } from "../../metadata/mirrors.ts";
 import type { Timer } from "../../platform/platform.ts";
+import { every } from "../../platform/time/repeater.ts";
 import { isFailure, type SyncPurpose, withCause } from "../../protocol/own/mirrors.ts";
 import type { MirrorContext, MirrorNode } from "../context.ts";
-import { repeat } from "../repeat.ts";
 import { noticeOf, type SyncResult } from "./notices.ts";
 import { OffsetSync } from "./offset_sync.ts";
 import { SchemaSync } from "./schema_sync.ts";
@@ -71,8 +71,8 @@ export class MirrorCoordinator {
         return this.#schemas.run({ isFull });
       }),
     };
-    const intervalMs = config.get("mirror.sync.interval.ms");
-    this.#timers = KINDS.map((kind) => repeat(timers, intervalMs, () => this.#runs[kind].run()));
+    const interval = { intervalMs: () => config.get("mirror.sync.interval.ms"), firstMs: 0 };
+    this.#timers = KINDS.map((kind) => every({ clock, timers }, interval, () => this.#runs[kind].run()));
   }
 
   /** The result of each task's last run. */

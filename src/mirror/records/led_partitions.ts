@@ -16,10 +16,10 @@ import { SharedRuns } from "../../core/work/shared_runs.ts";
 import { topicsOfMirror } from "../../metadata/mirrors.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { Alarm } from "../../platform/time/alarm.ts";
+import { every } from "../../platform/time/repeater.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { type PartitionProgress, withCause } from "../../protocol/own/mirrors.ts";
 import { isRecreated, type MirrorContext } from "../context.ts";
-import { repeat } from "../repeat.ts";
 import { GapChecks } from "./gap_checks.ts";
 import { MirroredPartition } from "./mirrored_partition.ts";
 import { ProgressMeter } from "./progress_meter.ts";
@@ -63,7 +63,11 @@ export class LedPartitions {
     this.#startAlarm = new Alarm(platform, () => void this.#starts.run());
     this.#sealAlarm = new Alarm(platform, () => this.#seal());
     this.progress = new ProgressMeter(platform.clock, logger);
-    this.#checkTimer = repeat(platform.timers, CHECK_INTERVAL_MS, () => this.#monitor());
+    this.#checkTimer = every(
+      platform,
+      { intervalMs: () => CHECK_INTERVAL_MS, firstMs: 0 },
+      () => this.#monitor(),
+    );
   }
 
   /** Follows a change of the local metadata or leadership. */

@@ -198,7 +198,7 @@ export class Member {
   #watch({ nodeId }: Ready): void {
     const { platform, logger } = this.#parts;
     const fields = { core: this.core, node: nodeId, pid: this.#child?.pid };
-    this.#watchdog = new Watchdog(platform.timers, {
+    this.#watchdog = new Watchdog(platform, {
       ping: () => this.say("ping"),
       onChange: (isHung) => {
         if (isHung) logger.error("a broker does not respond; kill its process to have it restarted", fields);

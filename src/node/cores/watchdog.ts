@@ -3,8 +3,8 @@
  * pause of the whole machine is not blamed on the broker.
  */
 
-import type { Timer, Timers } from "../../platform/platform.ts";
-import { every } from "../../platform/time/every.ts";
+import type { Platform, Timer } from "../../platform/platform.ts";
+import { every } from "../../platform/time/repeater.ts";
 
 const INTERVAL_MS = 2_000;
 /** Together these checks take about as long as the session of a broker, after which the controller fences it. */
@@ -21,9 +21,9 @@ export class Watchdog {
   /** The number of checks since the last response. Only the first of them sends a ping. */
   #checks = 0;
 
-  constructor(timers: Timers, watched: Watched) {
+  constructor(platform: Pick<Platform, "clock" | "timers">, watched: Watched) {
     this.#watched = watched;
-    this.#timer = every(timers, INTERVAL_MS, () => {
+    this.#timer = every(platform, INTERVAL_MS, () => {
       const misses = this.#checks++;
       if (misses === 0) watched.ping();
       if (misses === MAX_MISSES) watched.onChange(true);

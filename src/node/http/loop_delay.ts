@@ -4,7 +4,7 @@
  */
 
 import { Histogram } from "../../metrics/histogram.ts";
-import { every } from "../../platform/time/every.ts";
+import { every } from "../../platform/time/repeater.ts";
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
 
 const PERIOD_MS = 250;
@@ -19,14 +19,11 @@ export class LoopDelay {
   constructor(parts: { readonly clock: Clock; readonly timers: Timers }) {
     this.#parts = parts;
     const { clock, timers } = parts;
-    let dueMs = clock.monotonicMs() + PERIOD_MS;
-    this.#timer = every(timers, PERIOD_MS, () => {
+    this.#timer = every(parts, PERIOD_MS, (delayMs) => {
       const nowMs = clock.monotonicMs();
-      const delayMs = Math.max(0, nowMs - dueMs);
-      timers.turns?.explain(dueMs, nowMs);
+      timers.turns?.explain(nowMs - delayMs, nowMs);
       this.histogram.observe(delayMs);
       this.#maxMs = Math.max(this.#maxMs, delayMs);
-      dueMs = clock.monotonicMs() + PERIOD_MS;
     });
   }
 

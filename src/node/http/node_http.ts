@@ -26,6 +26,7 @@ import { formatAddress } from "../../platform/network/address.ts";
 import type { HttpHandler, HttpServer } from "../../platform/http.ts";
 import type { Address } from "../../platform/network/network.ts";
 import type { Timer } from "../../platform/platform.ts";
+import { every } from "../../platform/time/repeater.ts";
 import type { NodeContext } from "../node_context.ts";
 import { ConnectionRoom } from "./connection_room.ts";
 import { Trends } from "./findings/trends.ts";
@@ -218,7 +219,8 @@ export class NodeHttp {
       ? onlyFromNeighbours(originCheck.before(authenticated), neighbours)
       : originCheck.before(authenticated);
     this.#registryHandler = originCheck.before(registryOnly(authenticated));
-    this.#samplePeriodically();
+    this.#sample();
+    this.#timer = every(this.#context.platform, SAMPLE_INTERVAL_MS, () => this.#sample());
     if (this.#server === null) return;
     this.#historyTimer = this.#context.platform.timers.after(HISTORY_AFTER_MS, () => void whole());
   }
@@ -240,13 +242,12 @@ export class NodeHttp {
     this.#serving?.cluster?.close();
   }
 
-  #samplePeriodically(): void {
+  #sample(): void {
     this.#room.look();
     this.#serving?.metrics.look();
     this.#serving?.trends.sample(this.#context.platform.clock.monotonicMs());
     this.#serving?.remoteEnds.look();
     this.#serving?.timestamps.look();
-    this.#timer = this.#context.platform.timers.after(SAMPLE_INTERVAL_MS, () => this.#samplePeriodically());
   }
 
   #contextOf(node: ShownNode, serving: Serving, load: HttpLoad): NodePart {

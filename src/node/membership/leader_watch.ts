@@ -6,8 +6,8 @@
 
 import type { PeerTransport } from "../../quorum/peers/peer_transport.ts";
 import type { Logger } from "../../core/logger.ts";
-import type { Timer, Timers } from "../../platform/platform.ts";
-import { every } from "../../platform/time/every.ts";
+import type { Platform, Timer } from "../../platform/platform.ts";
+import { every } from "../../platform/time/repeater.ts";
 import type { QuorumMember } from "../quorum_member.ts";
 
 const CHECK_INTERVAL_MS = 5_000;
@@ -27,7 +27,7 @@ const DENIED_HELP =
 export class LeaderWatch {
   readonly #member: QuorumMember;
   readonly #transport: PeerTransport;
-  readonly #timers: Timers;
+  readonly #platform: Pick<Platform, "clock" | "timers">;
   readonly #logger: Logger;
   readonly #recall: () => Promise<void>;
   #timer: Timer | null = null;
@@ -40,11 +40,11 @@ export class LeaderWatch {
 
   constructor(
     watched: { readonly member: QuorumMember; readonly transport: PeerTransport },
-    tools: { readonly timers: Timers; readonly logger: Logger; recall(): Promise<void> },
+    tools: Pick<Platform, "clock" | "timers"> & { readonly logger: Logger; recall(): Promise<void> },
   ) {
     this.#member = watched.member;
     this.#transport = watched.transport;
-    this.#timers = tools.timers;
+    this.#platform = tools;
     this.#logger = tools.logger;
     this.#recall = tools.recall;
   }
@@ -54,7 +54,7 @@ export class LeaderWatch {
    * it has no leader.
    */
   start(): void {
-    if (!this.#isStopped) this.#timer = every(this.#timers, CHECK_INTERVAL_MS, () => this.#check());
+    if (!this.#isStopped) this.#timer = every(this.#platform, CHECK_INTERVAL_MS, () => this.#check());
   }
 
   stop(): void {

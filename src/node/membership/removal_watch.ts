@@ -5,7 +5,7 @@ import type { Logger } from "../../core/logger.ts";
 import { WarningLimiter } from "../../core/warning_limiter.ts";
 import { isRemoved } from "../../metadata/removed_nodes.ts";
 import type { Platform, Timer } from "../../platform/platform.ts";
-import { every } from "../../platform/time/every.ts";
+import { every } from "../../platform/time/repeater.ts";
 import type { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
 
 /** The first log message waits this long, because a starting node may replay a removal that was cancelled later. */
@@ -19,7 +19,7 @@ export function watchRemoval(
   quorum: MetadataQuorum,
   parts: Pick<Platform, "clock" | "timers"> & { readonly id: NodeId; readonly logger: Logger },
 ): () => void {
-  const { id, timers } = parts;
+  const { id } = parts;
   const help = `stop it, start it with --join HOST:PORT, or run "sluice cluster remove ${id} --cancel"`;
   const notices = new WarningLimiter(parts);
   const warnings = new WarningLimiter(parts, { afterMs: WARN_AFTER_MS });
@@ -30,7 +30,7 @@ export function watchRemoval(
   };
   const check = () => {
     if (isRemoved(quorum.image, id)) {
-      timer ??= every(timers, CHECK_MS, report);
+      timer ??= every(parts, CHECK_MS, report);
       return;
     }
     timer?.cancel();

@@ -6,7 +6,7 @@ import type { Position } from "../../client/consumer/positions.ts";
 import type { ChosenPartition } from "../../client/consumer/topics_reader.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
-import { Repeater } from "../../client/repeater.ts";
+import { Repeater } from "../../platform/time/repeater.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { checkValue } from "../../core/input/options.ts";
 import { TEXT } from "../../core/input/rules.ts";
@@ -129,7 +129,7 @@ export class Subscription {
 
   stop(): void {
     this.#isStopped = true;
-    this.#lookups?.stop();
+    this.#lookups?.cancel();
   }
 
   get #named(): string[] {

@@ -3,7 +3,7 @@
 import { EventLog } from "../../core/event_log.ts";
 import type { Logger } from "../../core/logger.ts";
 import type { Platform, Timer } from "../platform.ts";
-import { every } from "./every.ts";
+import { every } from "./repeater.ts";
 
 const INTERVAL_MS = 1_000;
 const MIN_PAUSE_MS = 2_000;
@@ -13,11 +13,11 @@ export function logPauses({ clock, timers }: Pick<Platform, "clock" | "timers">,
   const events = new EventLog({ clock, logger });
   const read = () => ({ monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs() });
   let last = read();
-  return every(timers, INTERVAL_MS, () => {
+  return every({ clock, timers }, INTERVAL_MS, (lateMs) => {
     const now = read();
-    const lateMs = now.monotonicMs - last.monotonicMs - INTERVAL_MS;
     // On most systems, the monotonic clock stops while the machine sleeps.
-    const pausedMs = Math.round(Math.max(lateMs, now.wallMs - last.wallMs - INTERVAL_MS));
+    const sleptMs = Math.max(0, now.wallMs - last.wallMs - (now.monotonicMs - last.monotonicMs));
+    const pausedMs = Math.round(lateMs + sleptMs);
     last = now;
     if (pausedMs < MIN_PAUSE_MS) return;
     const reason = lateMs >= MIN_PAUSE_MS

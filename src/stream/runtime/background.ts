@@ -7,6 +7,7 @@ import { isOutage } from "../../client/outlast.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
 import type { Timer } from "../../platform/platform.ts";
+import { Repeater } from "../../platform/time/repeater.ts";
 
 /** Logs that an attempt has failed. An outage is no warning here, because the readers and writers report it. */
 export function logFailure(logger: Logger, what: string, error: unknown): void {
@@ -19,16 +20,9 @@ export function repeat(
   step: () => Promise<void>,
   { what, pauseMs }: { readonly what: string; readonly pauseMs: number },
 ): Timer {
-  let isCancelled = false;
-  const run = async () => {
-    await step().catch((error) => isCancelled || logFailure(logger, what, error));
-    if (!isCancelled) timer = timers.after(pauseMs, () => void run());
-  };
-  let timer = timers.after(pauseMs, () => void run());
-  return {
-    cancel() {
-      isCancelled = true;
-      timer.cancel();
-    },
-  };
+  const repeater: Repeater = new Repeater(timers, async () => {
+    await step().catch((error) => repeater.isCancelled || logFailure(logger, what, error));
+    return pauseMs;
+  });
+  return repeater.runAfter(pauseMs);
 }

@@ -16,7 +16,7 @@ import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Database } from "../../platform/database.ts";
 import type { Timer } from "../../platform/platform.ts";
-import { every } from "../../platform/time/every.ts";
+import { every } from "../../platform/time/repeater.ts";
 import { within } from "../../platform/time/within.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { GlobalTables } from "../task/global_tables.ts";
@@ -506,7 +506,7 @@ export class Session {
     this.#setTimer();
     // Commits and rebalances wait for asynchronous steps.
     const stuck = "the application is waiting for an asynchronous step that does not finish";
-    this.#periodicJobs.push(every(options.timers, STUCK_INTERVAL_MS, () => {
+    this.#periodicJobs.push(every(options, STUCK_INTERVAL_MS, () => {
       for (const task of this.#tasks.stuck()) options.logger.warn(stuck, { task, reason: `task ${task}` });
     }));
     if (!this.#time.isNeeded) return;

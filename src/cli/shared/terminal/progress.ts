@@ -1,6 +1,6 @@
 /** Shows the progress of a long task in one line on standard error. Each update overwrites that line. */
 
-import { every } from "../../../platform/time/every.ts";
+import { every } from "../../../platform/time/repeater.ts";
 import { visible } from "../../../core/text/visible.ts";
 import { type CliContext, steer, WIPE_LINE } from "../../context.ts";
 
@@ -16,7 +16,7 @@ export function showProgress(context: CliContext, describe: () => string): Progr
   const { stderr } = context.process;
   if (!stderr.isTerminal) return { stop: () => Promise.resolve() };
   let shown = false;
-  const timer = every(context.platform.timers, EVERY_MS, () => {
+  const timer = every(context.platform, EVERY_MS, () => {
     const width = (stderr.columns() ?? 80) - 1;
     shown = true;
     steer(stderr, WIPE_LINE + visible(describe()).slice(0, width)).catch(() => {});

@@ -5,7 +5,7 @@
 
 import { messageOf } from "../../../core/errors.ts";
 import { runSteps } from "../../../core/work/runner.ts";
-import type { Timer } from "../../../platform/platform.ts";
+import { Repeater } from "../../../platform/time/repeater.ts";
 import type { ConsoleContext } from "../../context.ts";
 import type { Past } from "../snapshot.ts";
 import { Sampler } from "../sampling/sampler.ts";
@@ -36,7 +36,6 @@ export class HistoryRecorder {
   readonly #sample: () => Promise<HistorySample>;
   readonly #history = new History({ gapMs: GAP_MS, smoothing: SMOOTHING, maxSeries: MAX_SERIES });
   #layout: HistorySample["layout"] = null;
-  #timer: Timer | undefined;
 
   constructor(parts: RecorderParts, sample: () => Promise<HistorySample>) {
     this.#parts = parts;
@@ -58,15 +57,13 @@ export class HistoryRecorder {
 
   /** Samples the cluster from now on until the node stops. */
   start(): void {
-    this.#parts.stopping.addEventListener("abort", () => this.#timer?.cancel(), { once: true });
-    this.#scheduleSample();
-  }
-
-  #scheduleSample(): void {
     const { timers, stopping } = this.#parts;
     if (stopping.aborted) return;
-    const periodMs = PERIOD_MS * Math.max(1, (this.#layout?.brokers.length ?? 1) / BROKERS_AT_PERIOD);
-    this.#timer = timers.after(periodMs, () => void this.#recordSample().then(() => this.#scheduleSample()));
+    const repeater = new Repeater(timers, async () => {
+      await this.#recordSample();
+      return PERIOD_MS * Math.max(1, (this.#layout?.brokers.length ?? 1) / BROKERS_AT_PERIOD);
+    }).runAfter(PERIOD_MS);
+    stopping.addEventListener("abort", () => repeater.cancel(), { once: true });
   }
 
   async #recordSample(): Promise<void> {

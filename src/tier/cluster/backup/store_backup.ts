@@ -14,6 +14,7 @@ import type { BrokerConfig } from "../../../config/broker_config.ts";
 import type { Logger } from "../../../core/logger.ts";
 import { isAlive, type MetadataImage } from "../../../metadata/image.ts";
 import type { Platform, Timer } from "../../../platform/platform.ts";
+import { every } from "../../../platform/time/repeater.ts";
 import { encodeSnapshot } from "../../../quorum/snapshots/snapshot_image.ts";
 import { SCHEMAS_TOPIC } from "../../../core/topic_names.ts";
 import { encodeCheckpoint } from "../../../log/files/checkpoint_file.ts";
@@ -52,7 +53,7 @@ export class StoreBackup {
   readonly #offsetBackups = new WeakMap<GroupRunner, OffsetBackup>();
   #ends = "";
   readonly #warning: StoreWarning;
-  #timer: Timer;
+  readonly #timer: Timer;
   #isStopped = false;
 
   constructor(parts: StoreBackupParts) {
@@ -60,21 +61,13 @@ export class StoreBackup {
     this.#warning = storeWarning(parts, "failed to back up metadata and group offsets to remote storage");
     this.#metadata = new StoredVersions(parts, metadataFolder(parts.clusterId));
     this.#schemas = new StoredVersions(parts, schemasFolder(parts.clusterId));
-    this.#timer = this.#copyLater();
+    const intervalMs = () => parts.config.get("remote.storage.backup.interval.ms");
+    this.#timer = every(parts.platform, { intervalMs }, () => this.#copy());
   }
 
   stop(): void {
     this.#isStopped = true;
     this.#timer.cancel();
-  }
-
-  #copyLater(): Timer {
-    const { platform: { timers }, config } = this.#parts;
-    return timers.after(config.get("remote.storage.backup.interval.ms"), () => {
-      void this.#copy().finally(() => {
-        if (!this.#isStopped) this.#timer = this.#copyLater();
-      });
-    });
   }
 
   async #copy(): Promise<void> {
