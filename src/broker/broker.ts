@@ -175,7 +175,7 @@ export class Broker {
   constructor(options: BrokerOptions) {
     this.#options = options;
     const { platform, config, logger } = options;
-    const { clock, timers } = platform;
+    const { clock, timers, random } = platform;
     const metadata = new MetadataCache(options.clusterId, timers);
     const channel = channelToController(options);
     this.#heartbeats = channelToController(options, {
@@ -191,7 +191,7 @@ export class Broker {
       timers,
       hasFailed: (directory) => this.#directories().offline.includes(directory),
       untilUnneeded: (partition, isLeaving) =>
-        untilUnneeded({ others, metadata, clock, timers, logger }, partition, isLeaving),
+        untilUnneeded({ others, metadata, clock, timers, random, logger }, partition, isLeaving),
       compactedElsewhere: (partition) => others.compactedTo(partition),
       // Reports a replica to the controller if its log keeps failing to open, or is in an offline directory.
       onAwaiting: (replica) => this.#assignments.tell(replica),
@@ -217,6 +217,7 @@ export class Broker {
       logger,
       clock,
       timers,
+      random,
       logs: options.logs,
       isAlive: isPeerAlive,
       others,
@@ -384,6 +385,7 @@ export class Broker {
       producerIds,
       transactions: new TransactionCoordinator({
         nodeId,
+        random: platform.random,
         config,
         logger,
         metadata,
@@ -435,6 +437,7 @@ export class Broker {
       network: networks.brokers,
       clock: platform.clock,
       timers: platform.timers,
+      random: platform.random,
       // If its disk is nearly full, a replica may fetch only while it is in the ISR.
       hasRoom: (partition) =>
         partition.state.isr.includes(partition.localId) ||
@@ -608,6 +611,7 @@ export class Broker {
       metadata,
       clock: platform.clock,
       timers: platform.timers,
+      random: platform.random,
       logger,
       directories: () => this.#directories(),
       loads: () => this.#loads(),
@@ -694,6 +698,7 @@ function channelToController(
     network: options.networks.controllers,
     clock: platform.clock,
     timers: platform.timers,
+    random: platform.random,
     logger,
     clientId: `broker-${nodeId}`,
     softwareVersion: options.softwareVersion,

@@ -180,6 +180,7 @@ export class NodeContext {
       network,
       clock,
       timers,
+      random: this.platform.random,
       logger,
       limits,
       topicNameOf,

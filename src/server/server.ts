@@ -10,8 +10,9 @@ import type { Logger } from "../core/logger.ts";
 import { perSecond, WarningLimiter } from "../core/warning_limiter.ts";
 import { TurnGate } from "../core/work/turn_gate.ts";
 import type { Address, Connection, Listener, ListenOptions, Network } from "../platform/network/network.ts";
-import type { Clock, Timer, Timers } from "../platform/platform.ts";
+import type { Clock, Random, Timer, Timers } from "../platform/platform.ts";
 import { every } from "../platform/time/repeater.ts";
+import { Retries } from "../platform/time/retries.ts";
 import type { Principal } from "../security/principal.ts";
 import type { VerifyNodeClaim } from "./access/node_claim.ts";
 import type { AcceptRate } from "./limits/accept_rate.ts";
@@ -52,6 +53,7 @@ export interface ServerOptions extends SubjectOptions {
   readonly network: Network;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly random: Random;
   readonly logger: Logger;
   readonly limits: ServerLimits;
   /** Without it, only the connections of `unlimited` listeners are internal. */
@@ -85,7 +87,6 @@ const MAX_REFUSALS_PER_SECOND = 20;
 /** The limits of the connections to a node that is unavailable. Their clients have not authenticated. */
 const MAX_TURNED_AWAY = 100;
 const MAX_TURNED_AWAY_REQUEST_BYTES = 4096;
-const MAX_ACCEPT_BACKOFF_MS = 1000;
 const MAX_SWEEP_PERIOD_MS = 30_000;
 
 export class Server {
@@ -272,14 +273,14 @@ export class Server {
     listener: Listener,
     serviceOf: (stream: Connection) => ConnectionShared | Promise<ConnectionShared | null>,
   ): Promise<void> {
-    let backoffMs = 1;
+    const retries = new Retries(this.#options, { backoffMs: 1 });
     while (!this.#stopping) {
       try {
         const stream = await listener.accept();
         if (stream === null) return;
         // Closes a connection that arrived during shutdown, because `stop` has already closed the others.
         if (this.#stopping) return stream.close();
-        backoffMs = 1;
+        retries.reset();
         await this.#newcomers.pass();
         const shared = await serviceOf(stream);
         if (shared === null) continue;
@@ -292,8 +293,7 @@ export class Server {
           listener: name,
           reason: messageOf(error),
         });
-        await this.#options.timers.sleep(backoffMs);
-        backoffMs = Math.min(backoffMs * 2, MAX_ACCEPT_BACKOFF_MS);
+        await retries.next();
       }
     }
   }

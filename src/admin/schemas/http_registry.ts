@@ -8,6 +8,7 @@ import type { HttpCredentials } from "../../platform/http.ts";
 import { bodyOf } from "../../platform/http_body.ts";
 import type { Platform } from "../../platform/platform.ts";
 import type { ClientConfig } from "../../config/client_config.ts";
+import { backoffMs } from "../../platform/time/backoff.ts";
 import type { PasswordLogin } from "../../security/sasl/client_login.ts";
 import type { RegistryApi } from "./registry_api.ts";
 
@@ -16,8 +17,7 @@ const RESPONSE_TIMEOUT_MS = 30_000;
 const MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
 const TOO_MANY_REQUESTS = 429;
 const MAX_RATE_LIMITED_ATTEMPTS = 8;
-const FIRST_BACKOFF_MS = 250;
-const MAX_BACKOFF_MS = 60_000;
+const BACKOFF = { firstMs: 250, maxMs: 60_000 };
 const JSON_TYPE = "application/vnd.schemaregistry.v1+json";
 
 /** Creates the errors that the client throws. */
@@ -89,8 +89,8 @@ export class HttpRegistry implements RegistryApi {
     for (let attempt = 1;; attempt++) {
       const response = await this.#send(url, init, credentials);
       if (response.status !== TOO_MANY_REQUESTS || attempt === MAX_RATE_LIMITED_ATTEMPTS) return response;
-      const backoffMs = Math.max(response.retryAfterMs, FIRST_BACKOFF_MS * 2 ** (attempt - 1));
-      await this.#platform.timers.sleep(Math.min(backoffMs, MAX_BACKOFF_MS));
+      const waitMs = Math.max(response.retryAfterMs, backoffMs(attempt, BACKOFF, this.#platform.random));
+      await this.#platform.timers.sleep(Math.min(waitMs, BACKOFF.maxMs));
     }
   }
 

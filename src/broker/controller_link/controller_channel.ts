@@ -12,13 +12,16 @@ import { ClientConnection, type ClientConnectionOptions } from "../../client/con
 import { isSameAddress } from "../../platform/network/address.ts";
 import type { Address } from "../../platform/network/network.ts";
 import { NetworkError } from "../../platform/network/network.ts";
-import type { Clock, Timers } from "../../platform/platform.ts";
+import type { Clock, Random, Timers } from "../../platform/platform.ts";
+import { retryWaitMs } from "../../platform/time/backoff.ts";
+import { within } from "../../platform/time/within.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
 
 export interface ControllerChannelOptions extends ClientConnectionOptions {
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly random: Random;
   readonly logger: Logger;
   /**
    * Returns the address of the active controller, as far as this node knows it. Returns null while there is no active
@@ -33,7 +36,6 @@ export interface ControllerChannelOptions extends ClientConnectionOptions {
 }
 
 const FIRST_BACKOFF_MS = 5;
-const MAX_BACKOFF_MS = 160;
 /** The timeout for connecting to a controller, including the ApiVersions request. */
 const CONNECT_TIMEOUT_MS = 3_000;
 
@@ -101,10 +103,11 @@ export class ControllerChannel {
       readonly leaderTimeoutMs?: number;
     } = {},
   ): Promise<Response> {
-    const { clock, requestTimeoutMs } = this.#options;
+    const { clock, random, requestTimeoutMs } = this.#options;
     const leaderlessMs = clock.monotonicMs() + (options.leaderTimeoutMs ?? Infinity);
     const deadlineMs = clock.monotonicMs() + (options.timeoutMs ?? requestTimeoutMs);
-    for (let backoffMs = FIRST_BACKOFF_MS;; backoffMs = Math.min(backoffMs * 2, MAX_BACKOFF_MS)) {
+    const leftMs = () => this.#closed ? 0 : Math.min(deadlineMs, leaderlessMs) - clock.monotonicMs();
+    for (let failures = 1;; failures++) {
       const link = this.#connect();
       let reason: unknown = "no controller is active; check that a majority of the controllers is running";
       if (link !== null) {
@@ -123,14 +126,16 @@ export class ControllerChannel {
           else this.#retire(link, connection, error);
         }
       }
-      if (this.#closed || clock.monotonicMs() + backoffMs > Math.min(deadlineMs, leaderlessMs)) {
+      const pauseMs = Math.min(retryWaitMs(failures, FIRST_BACKOFF_MS, random), leftMs());
+      // A new controller may need a moment to become active, so the back-off starts again.
+      if (this.#hasControllerChanged(link) || pauseMs > 0 && await this.#pause(pauseMs)) failures = 0;
+      if (leftMs() < FIRST_BACKOFF_MS) {
         throw new NetworkError("timeout", `${name} request to the controller failed: ${messageOf(reason)}`);
       }
       this.#options.logger.debug("retrying a request to the controller", {
         api: name,
         reason: messageOf(reason),
       });
-      if (!this.#hasControllerChanged(link)) await this.#pause(backoffMs);
     }
   }
 
@@ -164,18 +169,13 @@ export class ControllerChannel {
     return address !== null && (link === null || !isSameAddress(address, link.address));
   }
 
-  /** Sleeps for `durationMs`, or until the controller changes. */
-  #pause(durationMs: number): Promise<void> {
-    if (this.#closed) return Promise.resolve();
-    return new Promise((resolve) => {
-      const wake = () => {
-        timer.cancel();
-        this.#pauses.delete(wake);
-        resolve();
-      };
-      const timer = this.#options.timers.after(durationMs, wake);
-      this.#pauses.add(wake);
-    });
+  /** Sleeps for `durationMs`. Resolves early, with true, if the controller changes or the channel is closed. */
+  async #pause(durationMs: number): Promise<boolean> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#pauses.add(resolve);
+    const isWoken = await within(this.#options.timers, durationMs, promise) !== null;
+    this.#pauses.delete(resolve);
+    return isWoken;
   }
 
   #connect(): Link | null {

@@ -10,6 +10,7 @@ import { MetadataVersion } from "../../metadata/features.ts";
 import { type EndpointImage, type MetadataImage, metadataVersionOf } from "../../metadata/image.ts";
 import { isRemoved } from "../../metadata/removed_nodes.ts";
 import type { Platform } from "../../platform/platform.ts";
+import { backoffMs } from "../../platform/time/backoff.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { brokerRegistration } from "../../protocol/messages/62_broker_registration.ts";
 import { brokerHeartbeat, type BrokerHeartbeatRequest } from "../../protocol/messages/63_broker_heartbeat.ts";
@@ -20,7 +21,7 @@ import { WarningLimiter } from "../../core/warning_limiter.ts";
 import { type Registrant, registrationRequest } from "./registration.ts";
 
 /** The registration data and the services that a {@link BrokerLifecycle} needs. */
-export interface LifecycleOptions extends Registrant, Pick<Platform, "clock" | "timers"> {
+export interface LifecycleOptions extends Registrant, Pick<Platform, "clock" | "timers" | "random"> {
   readonly nodeId: NodeId;
   readonly channel: ControllerChannel;
   readonly metadata: MetadataCache;
@@ -86,7 +87,7 @@ const RETRY_MS = 100;
 const REMOVAL_WAIT_MS = 500;
 /** How often a node that was removed from the cluster tries to register again. */
 const REREGISTER_INTERVAL_MS = 1_000;
-/** The heartbeat interval while a broker waits to be unfenced, or to stop. */
+/** The heartbeat interval while a broker waits to stop, and the first one while it is fenced. */
 const FAST_HEARTBEAT_MS = 20;
 
 /**
@@ -107,6 +108,8 @@ function idIsTaken(id: number): UsageError {
 export class BrokerLifecycle {
   readonly #options: LifecycleOptions;
   #epoch = -1;
+  /** The requests in a row that failed or left this broker fenced. */
+  #failures = 0;
   #stopping = false;
   #stopped = false;
   #resolveShutdown: ((isShutdownGranted: boolean) => void) | undefined;
@@ -223,6 +226,7 @@ export class BrokerLifecycle {
         );
         if (response.errorCode === ErrorCode.NONE) {
           this.#epoch = response.brokerEpoch;
+          this.#failures = 0;
           this.#warnings.clear();
           this.#options.onRegistered();
           return;
@@ -244,8 +248,9 @@ export class BrokerLifecycle {
       if (isTaken && duplicateIdMs > this.#options.sessionTimeoutMs * DUPLICATE_ID_TIMEOUTS) {
         throw idIsTaken(nodeId);
       }
-      await timers.sleep(RETRY_MS);
-      duplicateIdMs = isTaken ? duplicateIdMs + RETRY_MS : 0;
+      const pauseMs = this.#backoffMs(RETRY_MS);
+      await timers.sleep(pauseMs);
+      duplicateIdMs = isTaken ? duplicateIdMs + pauseMs : 0;
     }
   }
 
@@ -359,7 +364,7 @@ export class BrokerLifecycle {
           isShutdownRequest ? "info" : "warn",
         );
         if (isShutdownRequest) this.#resolveShutdown?.(false);
-        return RETRY_MS;
+        return this.#backoffMs(RETRY_MS);
       }
       this.#warnings.clear();
       this.#mustReportLoads = response.tellLoads;
@@ -367,13 +372,15 @@ export class BrokerLifecycle {
       this.#unfencedMs = response.isFenced ? -Infinity : sentMs;
       if (!response.isFenced) this.#resolveUnfenced?.();
       if (response.shouldShutDown) this.#resolveShutdown?.(true);
-      const isAwaited = response.isFenced || response.tellLoads || this.#stopping;
-      return isAwaited ? FAST_HEARTBEAT_MS : heartbeatIntervalMs;
+      // The heartbeat that unfences a broker follows at once when it has caught up, so polling would only add load.
+      if (response.isFenced && !this.#stopping) return this.#backoffMs(FAST_HEARTBEAT_MS);
+      this.#failures = 0;
+      return response.tellLoads || this.#stopping ? FAST_HEARTBEAT_MS : heartbeatIntervalMs;
     } catch (error) {
       // Only "info": a lasting loss of contact has its own warnings, on this node and on the controller.
       this.#logProblem("no response to a heartbeat", messageOf(error), "info");
       if (isShutdownRequest) this.#resolveShutdown?.(false);
-      return RETRY_MS;
+      return this.#backoffMs(RETRY_MS);
     }
   }
 
@@ -395,6 +402,15 @@ export class BrokerLifecycle {
     const wasRemoved = this.#isRemoved;
     this.#isRemoved = isRemoved(this.#options.metadata.image, this.#options.nodeId);
     return wasRemoved && !this.#isRemoved;
+  }
+
+  #backoffMs(firstMs: number): number {
+    const { heartbeatIntervalMs, random } = this.#options;
+    return backoffMs(
+      ++this.#failures,
+      { firstMs, maxMs: Math.max(firstMs, heartbeatIntervalMs / 2) },
+      random,
+    );
   }
 
   /** Logs a problem once, not at every attempt. */

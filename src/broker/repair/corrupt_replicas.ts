@@ -25,6 +25,7 @@ import { isAboutRemoved } from "../../log/segments/segment.ts";
 import { directoryOf, LOST_DIRECTORY } from "../../metadata/directories.ts";
 import { DiskError } from "../../platform/disk.ts";
 import type { Platform } from "../../platform/platform.ts";
+import { backoffMs } from "../../platform/time/backoff.ts";
 import type { Partition } from "../replica/partition.ts";
 import { findCopy } from "./copy_source.ts";
 import { checkEnd } from "./end_check.ts";
@@ -32,7 +33,7 @@ import type { OtherReplicas } from "./other_replicas.ts";
 import { copyStaleSegments, mayReviveKeys } from "./stale_segments.ts";
 import { takeOver } from "./take_over.ts";
 
-export interface CorruptReplicasParts extends Pick<Platform, "clock" | "timers"> {
+export interface CorruptReplicasParts extends Pick<Platform, "clock" | "timers" | "random"> {
   readonly logger: Logger;
   readonly logs: Pick<LogManager, "mayReopen" | "reopen">;
   readonly others: Pick<OtherReplicas, "of" | "ask">;
@@ -50,9 +51,8 @@ export interface MissingRecords extends OffsetRange {
   readonly isLost: boolean;
 }
 
-/** The first back-off between repair attempts. It doubles after each attempt, up to `MAX_PAUSE_MS`. */
-const FIRST_PAUSE_MS = 20;
-const MAX_PAUSE_MS = 2_000;
+/** The back-off between repair attempts. */
+const BACKOFF = { firstMs: 20, maxMs: 2_000 };
 /** The delay between two attempts to reopen an offline log, in milliseconds. */
 const REOPEN_MS = 2_000;
 /**
@@ -164,19 +164,15 @@ export class CorruptReplicas {
   }
 
   async #run(partition: Partition, repair: RepairState): Promise<void> {
-    const { timers, onChanged } = this.#parts;
+    const { timers, random, onChanged } = this.#parts;
     // Yields first, because the caller is in the middle of a read, an append or a metadata change.
     await timers.yield();
-    for (
-      let pauseMs = FIRST_PAUSE_MS;
-      this.#needsAttempt(partition);
-      pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)
-    ) {
+    for (let attempt = 1; this.#needsAttempt(partition); attempt++) {
       onChanged(partition);
       await this.#attempt(partition, repair);
       if (!this.#needsAttempt(partition)) break;
       await new Promise<void>((resolve) => {
-        const timer = timers.after(pauseMs, resolve);
+        const timer = timers.after(backoffMs(attempt, BACKOFF, random), resolve);
         repair.wake = () => (timer.cancel(), resolve());
       });
     }

@@ -6,7 +6,8 @@
 
 import type { Logger } from "../../core/logger.ts";
 import { WarningLimiter } from "../../core/warning_limiter.ts";
-import type { Clock, Timers } from "../../platform/platform.ts";
+import type { Clock, Random, Timers } from "../../platform/platform.ts";
+import { Retries } from "../../platform/time/retries.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { Partition } from "../replica/partition.ts";
 import { commonEnd, historyOf, type OtherReplicas, type ReplicaResponse } from "./other_replicas.ts";
@@ -17,12 +18,11 @@ export interface MovedAwayParts {
   readonly metadata: Pick<MetadataCache, "topicById">;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly random: Random;
   readonly logger: Logger;
 }
 
-/** The back-off between two rounds of requests doubles from the first value to the second. */
-const FIRST_PAUSE_MS = 20;
-const MAX_PAUSE_MS = 2_000;
+const RETRIES = { backoffMs: 40, maxBackoffMs: 2_000 };
 /** The operator is told when the log is still needed after this time. */
 const WARN_AFTER_MS = 10_000;
 
@@ -33,14 +33,13 @@ export async function untilUnneeded(
   isLeaving: () => boolean,
 ): Promise<void> {
   const warnings = new WarningLimiter(parts, { afterMs: WARN_AFTER_MS });
-  let pauseMs = FIRST_PAUSE_MS;
+  const retries = new Retries(parts, RETRIES);
   while (isLeaving() && await isNeeded(parts, partition)) {
     warnings.warn("keeping the log of a replica that was moved away, until an in-sync replica is complete", {
       partition: partition.log.name,
       help: 'run "sluice doctor"',
     });
-    pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS);
-    await parts.timers.sleep(pauseMs);
+    await retries.next();
   }
   warnings.clear();
 }

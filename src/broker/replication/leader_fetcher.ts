@@ -19,7 +19,8 @@ import type { NodeId, Uuid } from "../../core/ids.ts";
 import type { Logger } from "../../core/logger.ts";
 import { NODE_GRACE_MS, WarningLimiter } from "../../core/warning_limiter.ts";
 import type { Address } from "../../platform/network/network.ts";
-import type { Clock, Timer } from "../../platform/platform.ts";
+import type { Clock, Random, Timer } from "../../platform/platform.ts";
+import { backoffMs } from "../../platform/time/backoff.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { fetch } from "../../protocol/messages/01_fetch.ts";
 import { forward } from "../../protocol/own/forward.ts";
@@ -30,13 +31,14 @@ import { FetchRequests } from "./fetch_requests.ts";
 import { type FetchedData, FollowedPartition } from "./followed_partition.ts";
 import { ForwardLink } from "./forward_link.ts";
 import { LogComparisons } from "./log_comparisons.ts";
-import { backoffAfter, LogRepairs } from "./log_repairs.ts";
+import { LogRepairs } from "./log_repairs.ts";
 import type { ReplicationQuotas } from "./replication_quota.ts";
 
 export interface LeaderFetcherParts {
   readonly leaderId: NodeId;
   readonly connection: ClientConnectionOptions;
   readonly clock: Clock;
+  readonly random: Random;
   readonly logger: Logger;
   /** The identity of this broker in its requests to the leader. */
   readonly self: () => { readonly id: NodeId; readonly epoch: number };
@@ -60,6 +62,7 @@ export interface FetcherSettings {
   readonly isForwarding: boolean;
 }
 
+const FIRST_BACKOFF_MS = 10;
 /** How long to wait for a log that is still being truncated. */
 const RETRY_MS = 10;
 /** How often a replica on a nearly full disk checks for free space, and for a new log start offset. */
@@ -100,6 +103,7 @@ export class LeaderFetcher {
       localId: parts.self().id,
       logger: parts.logger,
       backoffMs: parts.settings.backoffMs,
+      backoffAfter: (failures) => this.#backoffAfter(failures),
       freeConnection: () => {
         this.#wake();
         return this.#connection;
@@ -281,10 +285,15 @@ export class LeaderFetcher {
     this.#link.disconnect();
   }
 
+  #backoffAfter(failures: number): number {
+    const { settings, random } = this.#parts;
+    return backoffMs(failures, { firstMs: FIRST_BACKOFF_MS, maxMs: settings.backoffMs }, random);
+  }
+
   #backOff(reason: unknown): void {
     if (this.#closed || this.#backoff !== null) return;
-    const { leaderId, connection, settings } = this.#parts;
-    const delayMs = backoffAfter(this.#failures++, settings.backoffMs);
+    const { leaderId, connection } = this.#parts;
+    const delayMs = this.#backoffAfter(++this.#failures);
     this.#warnings.warn("could not fetch from a leader", { leader: leaderId, reason: messageOf(reason) });
     this.#backoff = connection.timers.after(delayMs, () => {
       this.#backoff = null;

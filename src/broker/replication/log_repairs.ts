@@ -32,6 +32,8 @@ export interface LogRepairsParts {
   readonly logger: Logger;
   /** `replica.fetch.backoff.ms` */
   readonly backoffMs: number;
+  /** Returns the back-off after a number of failures in a row. */
+  readonly backoffAfter: (failures: number) => number;
   /** Returns the connection to the leader, or null, and ends the wait of a fetch that would delay a request on it. */
   readonly freeConnection: () => ClientConnection | null;
   /** Stops fetching a partition. */
@@ -40,8 +42,8 @@ export interface LogRepairsParts {
   readonly resume: (followed: FollowedPartition, delayMs: number) => void;
 }
 
-/** The back-off after the first failure; it doubles with each further failure, up to the configured back-off. */
-const FIRST_BACKOFF_MS = 10;
+/** The pause before a repair that could not run is tried again. */
+const RETRY_MS = 10;
 
 /**
  * If the fetched records do not start at the local log end this many times in a row, the mismatch counts as permanent.
@@ -50,11 +52,6 @@ const MAX_MISPLACED_FETCHES = 3;
 
 export const REPLACEMENTS_LOST =
   "an unclean election discarded records whose earlier values were compacted away";
-
-/** The delay after a number of failures in a row. */
-export function backoffAfter(failures: number, maxMs: number): number {
-  return Math.min(FIRST_BACKOFF_MS * 2 ** Math.min(failures, 20), maxMs);
-}
 
 export class LogRepairs {
   readonly #parts: LogRepairsParts;
@@ -73,7 +70,7 @@ export class LogRepairs {
     const { partition } = followed;
     const { log } = partition;
     if (partition.role.isCutting) {
-      this.#parts.resume(followed, FIRST_BACKOFF_MS);
+      this.#parts.resume(followed, RETRY_MS);
       return false;
     }
     if (log.epochs.latestEpoch >= 0 || log.logEndOffset <= log.highWatermark) return true;
@@ -101,7 +98,7 @@ export class LogRepairs {
       case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
         // Most likely the leader does not know yet that it leads.
         logger.debug("the leader is not ready to serve a partition", fields);
-        return resume(followed, backoffAfter(followed.failures++, backoffMs));
+        return resume(followed, this.#parts.backoffAfter(++followed.failures));
       default:
         followed.failures++;
         this.#warningsOf(followed).warn("could not fetch a partition", fields);
@@ -158,7 +155,7 @@ export class LogRepairs {
         from: logEndOffset,
         to: other.logStartOffset,
       });
-      resume(followed, FIRST_BACKOFF_MS);
+      resume(followed, RETRY_MS);
     });
   }
 
@@ -174,7 +171,7 @@ export class LogRepairs {
     void this.#cutAt(followed, logStartOffset, {
       logStartOffset,
       sharedEnd: followed.partition.log.logEndOffset,
-    }).then((isCut) => resume(followed, isCut ? FIRST_BACKOFF_MS : backoffMs));
+    }).then((isCut) => resume(followed, isCut ? RETRY_MS : backoffMs));
   }
 
   /**
@@ -274,9 +271,9 @@ export class LogRepairs {
         ...fields,
         to: logStartOffset,
       });
-    } else return resume(followed, FIRST_BACKOFF_MS);
+    } else return resume(followed, RETRY_MS);
     const isCut = await this.#cutAt(followed, Math.min(log.logEndOffset, logEndOffset), range);
-    resume(followed, isCut ? FIRST_BACKOFF_MS : backoffMs);
+    resume(followed, isCut ? RETRY_MS : backoffMs);
   }
 
   /**

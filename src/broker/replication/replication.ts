@@ -20,7 +20,7 @@ import { type FetcherSettings, LeaderFetcher } from "./leader_fetcher.ts";
 import { ReplicaFetchers } from "./replica_fetchers.ts";
 
 /** The services that replication uses. */
-export interface ReplicationParts extends Pick<Platform, "clock" | "timers"> {
+export interface ReplicationParts extends Pick<Platform, "clock" | "timers" | "random"> {
   readonly config: BrokerConfig;
   readonly logger: Logger;
   readonly metadata: MetadataCache;
@@ -84,6 +84,7 @@ export class Replication {
       leaderId,
       self,
       clock: this.#parts.clock,
+      random: this.#parts.random,
       logger,
       quotas: replicas.quotas,
       hasRoom,

@@ -9,7 +9,8 @@ import { messageOf } from "../../core/errors.ts";
 import { NO_NODE, type NodeId } from "../../core/ids.ts";
 import type { TopicPartition } from "../../coordinator/transaction/partition_set.ts";
 import type { Markers } from "../../coordinator/transaction/types.ts";
-import type { Timers } from "../../platform/platform.ts";
+import type { Random, Timers } from "../../platform/platform.ts";
+import { retryWaitMs } from "../../platform/time/backoff.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import {
   writeTxnMarkers,
@@ -26,6 +27,7 @@ export interface MarkerSenderParts {
   readonly logger: Logger;
   readonly peers: Peers;
   readonly timers: Timers;
+  readonly random: Random;
   /** Writes markers to partitions that this broker leads. */
   readonly writeLocally: (request: WriteTxnMarkersRequest) => Promise<WriteTxnMarkersResponse>;
 }
@@ -49,7 +51,6 @@ interface MarkerDelivery {
 }
 
 const FIRST_BACKOFF_MS = 20;
-const MAX_BACKOFF_MS = 1_000;
 /** The delay before resending a marker that a partition has rejected as outdated. */
 const FENCED_BACKOFF_MS = 30_000;
 
@@ -159,7 +160,7 @@ export class MarkerSender {
 
   #retry({ job, partitions, attempt }: MarkerDelivery, backoffMs?: number): void {
     if (job.coordinatorEpoch() === null) return;
-    const delayMs = backoffMs ?? Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** (attempt - 1));
+    const delayMs = backoffMs ?? retryWaitMs(attempt, FIRST_BACKOFF_MS, this.#parts.random);
     this.#parts.timers.after(delayMs, () => {
       if (job.coordinatorEpoch() !== null) this.#route({ job, partitions, attempt: attempt + 1 });
     });

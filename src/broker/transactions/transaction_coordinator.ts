@@ -15,6 +15,7 @@ import {
   type TransactionResponse,
 } from "../../coordinator/transaction/types.ts";
 import { TRANSACTION_VERSION } from "../../metadata/features.ts";
+import type { Random } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type {
   AddPartitionsToTxnRequest,
@@ -38,6 +39,7 @@ import { EventLog } from "../../core/event_log.ts";
 export interface TransactionCoordinatorParts extends CoordinatorParts {
   readonly producerIds: ProducerIds;
   readonly nodeId: NodeId;
+  readonly random: Random;
   readonly markerPeers: Peers;
   readonly verifierPeers: Peers;
   /** This broker's own request handlers, which are called directly when the broker is the destination of a request. */

@@ -2,6 +2,8 @@
 
 import { messageOf } from "../../core/errors.ts";
 import { WarningLimiter } from "../../core/warning_limiter.ts";
+import type { Random } from "../../platform/platform.ts";
+import { MAX_RETRY_MS, retryWaitMs } from "../../platform/time/backoff.ts";
 import type { ClusterOptions } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
 import { ONCE_IF_LASTING } from "../warnings.ts";
@@ -17,15 +19,16 @@ export interface AssignedTopic {
 
 const FIRST_PAUSE_MS = 20;
 const GROWTH = 1.5;
-const MAX_RETRY_PAUSE_MS = 1_000;
 
 /** Chooses the pause before the next heartbeat, in milliseconds. */
 export class HeartbeatPauses {
   #shortMs = FIRST_PAUSE_MS;
   #failures = 0;
+  readonly #random: Random;
   readonly #warnings: WarningLimiter;
 
-  constructor(options: Pick<ClusterOptions, "clock" | "logger">) {
+  constructor(options: Pick<ClusterOptions, "clock" | "logger" | "random">) {
+    this.#random = options.random;
     this.#warnings = new WarningLimiter(options, ONCE_IF_LASTING);
   }
 
@@ -47,11 +50,11 @@ export class HeartbeatPauses {
     this.#warnings.warn(`the group coordinator ${problem}`, { reason: messageOf(error) }, {
       key: "heartbeat",
     });
-    return Math.min(FIRST_PAUSE_MS * 2 ** this.#failures++, MAX_RETRY_PAUSE_MS);
+    return retryWaitMs(++this.#failures, FIRST_PAUSE_MS, this.#random);
   }
 
   /** Returns a short pause that grows with each call, up to `maxMs`. */
-  short(maxMs = MAX_RETRY_PAUSE_MS): number {
+  short(maxMs = MAX_RETRY_MS): number {
     return this.#shortMs = Math.min(this.#shortMs * GROWTH, maxMs);
   }
 }

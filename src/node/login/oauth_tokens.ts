@@ -45,6 +45,7 @@ export function tokenCheck(
     fetch: () => fetchKeys(url, { platform, jaas }),
     clock: platform.clock,
     timers: platform.timers,
+    random: platform.random,
     refreshMs: get("sasl.oauthbearer.jwks.endpoint.refresh.ms"),
     backoffMs: get("sasl.oauthbearer.jwks.endpoint.retry.backoff.ms"),
     maxBackoffMs: get("sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms"),

@@ -7,12 +7,13 @@ import { ClientConnection, type ClientConnectionOptions } from "../../client/con
 import { BrokerError, UnreachableError } from "../../client/errors.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
+import { Retries } from "../../platform/time/retries.ts";
 import { METADATA_TOPIC } from "../../quorum/files/metadata_log.ts";
 import type { ClientLogin } from "../../security/sasl/client_login.ts";
 import { formatAddress, isLoopback } from "../../platform/network/address.ts";
 import { MEMORY_HOST } from "../../platform/network/compose_networks.ts";
 import { type Address, type Network, NetworkError } from "../../platform/network/network.ts";
-import type { Clock } from "../../platform/platform.ts";
+import type { Clock, Random } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { metadata } from "../../protocol/messages/03_metadata.ts";
 import { describeQuorum } from "../../protocol/messages/55_describe_quorum.ts";
@@ -37,6 +38,7 @@ export interface ClusterFacts {
 /** The options of the search. */
 export interface ClusterSearchOptions extends ClientConnectionOptions {
   readonly clock: Clock;
+  readonly random: Random;
   readonly logger: Logger;
   /** The name of the config that lists the nodes to contact, for error messages. Default: `cluster.join`. */
   readonly setting?: string;
@@ -54,7 +56,6 @@ export interface PeerAccess {
 }
 
 const FIRST_BACKOFF_MS = 50;
-const MAX_BACKOFF_MS = 1_000;
 /** How often the waiting message is repeated during startup, in milliseconds. */
 const REPEAT_MS = 5_000;
 
@@ -83,10 +84,9 @@ export async function findCluster(
   timeoutMs: number,
   options: ClusterSearchOptions,
 ): Promise<ClusterFacts> {
-  const { clock, timers } = options;
-  const deadlineMs = clock.monotonicMs() + timeoutMs;
+  const retries = new Retries(options, { backoffMs: FIRST_BACKOFF_MS });
   const logWaiting = waitingLog(options, "waiting for a cluster node to respond before joining");
-  for (let backoffMs = FIRST_BACKOFF_MS;; backoffMs = Math.min(backoffMs * 2, MAX_BACKOFF_MS)) {
+  while (true) {
     const reasons: string[] = [];
     for (const member of members) {
       try {
@@ -96,12 +96,12 @@ export async function findCluster(
         reasons.push(`${formatAddress(member)}: ${messageOf(error)}`);
       }
     }
-    if (clock.monotonicMs() + backoffMs > deadlineMs) {
+    if (!retries.isWithin(timeoutMs)) {
       const { setting = "cluster.join" } = options;
       throw new UnreachableError(`${setting}: no node of the cluster responds (${reasons.join("; ")})`);
     }
     logWaiting(reasons.join("; "));
-    await timers.sleep(backoffMs);
+    await retries.next();
   }
 }
 

@@ -12,6 +12,7 @@ import { handlerTable } from "../../../src/server/shared_apis/api_versions.ts";
 import { handler } from "../../../src/server/handlers.ts";
 import { Server } from "../../../src/server/server.ts";
 import { ManualTime } from "../../harness/log_world.ts";
+import { NO_JITTER } from "../../harness/no_jitter.ts";
 
 const features = () => ({ supported: [], finalized: new Map<string, number>(), finalizedEpoch: 0 });
 
@@ -78,6 +79,7 @@ Deno.test("an inter-broker request succeeds after an idle period, whichever brok
     const limits = { maxRequestBytes: 1000, maxConnections: 9, maxConnectionsPerIp: 9, maxInFlight: 8 };
     const loop = { clock: time.clock, timers: time };
     const server = new Server({
+      random: NO_JITTER,
       ...loop,
       network,
       logger: silentLogger,

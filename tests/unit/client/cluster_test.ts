@@ -9,9 +9,9 @@ import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
 import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
 import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
 import { createTopics as create, listTopics } from "../../../src/client/admin/topics.ts";
-import { systemRandom } from "../../../src/platform/adapters/system_random.ts";
 import { listPartitionReassignments } from "../../../src/protocol/messages/46_list_partition_reassignments.ts";
 import { until } from "../../harness/eventually.ts";
+import { NO_JITTER } from "../../harness/no_jitter.ts";
 import { runningTime } from "../../harness/running_time.ts";
 import { FakeCluster } from "./fake_cluster.ts";
 
@@ -236,7 +236,7 @@ Deno.test("an offset lookup succeeds if the partition's leader becomes reachable
         return runningTime.yield();
       },
     },
-    random: { ...systemRandom, next: () => 0.5 },
+    random: NO_JITTER,
     connectTimeoutMs: 3_000,
   });
   fake.onRequest = (_api, brokerId) => brokerId === 1 && nowMs < 2_600 ? "close" : undefined;

@@ -13,7 +13,7 @@ Deno.test("the ballast file is synced after each step of its growth, so that it 
   const operations: string[] = [];
   disk.onOperation = (operation) => void (operation !== "open" && operations.push(operation));
   const ballast = new DiskBallast(
-    { disk, timers, logger: silentLogger, reservedBytes: () => 32 * MIB },
+    { disk, clock: timers.clock, timers, logger: silentLogger, reservedBytes: () => 32 * MIB },
     "/data",
   );
   for (let check = 0; check < 4; check++) {

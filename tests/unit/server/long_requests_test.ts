@@ -13,6 +13,7 @@ import type { Api } from "../../../src/protocol/schema.ts";
 import { handler, HandlerTable, NO_RESPONSE } from "../../../src/server/handlers.ts";
 import { Server } from "../../../src/server/server.ts";
 import { until } from "../../harness/eventually.ts";
+import { NO_JITTER } from "../../harness/no_jitter.ts";
 
 const TOPICS = 10_000;
 
@@ -57,6 +58,7 @@ Deno.test("while a long request is being decoded, other connections are served a
   const nextTurn = () => (turns++, timers.yield());
   const network = new MemoryNetwork();
   const server = new Server({
+    random: NO_JITTER,
     network,
     // Time passes when somebody looks at it, so that the machine's speed does not matter.
     clock: { ...clock, monotonicMs: () => nowMs += 0.5 },

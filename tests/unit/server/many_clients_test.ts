@@ -11,6 +11,7 @@ import { saslAuthenticate } from "../../../src/protocol/messages/36_sasl_authent
 import { handlerTable } from "../../../src/server/shared_apis/api_versions.ts";
 import { handler, HandlerTable } from "../../../src/server/handlers.ts";
 import { Server } from "../../../src/server/server.ts";
+import { NO_JITTER } from "../../harness/no_jitter.ts";
 import { turnsByHand } from "../../harness/turns_by_hand.ts";
 
 const LARGE_BYTES = 100_000;
@@ -22,6 +23,7 @@ function serverByHand() {
   const network = new MemoryNetwork();
   const time = { nowMs: 0 };
   const server = new Server({
+    random: NO_JITTER,
     network,
     clock: { ...clock, monotonicMs: () => time.nowMs },
     timers: { ...timers, yield: turns.yield },

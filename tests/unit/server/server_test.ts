@@ -19,6 +19,7 @@ import { handlerTable } from "../../../src/server/shared_apis/api_versions.ts";
 import { type Handler, handler, NO_RESPONSE } from "../../../src/server/handlers.ts";
 import { Server, type ServerLimits } from "../../../src/server/server.ts";
 import { until } from "../../harness/eventually.ts";
+import { NO_JITTER } from "../../harness/no_jitter.ts";
 
 const platform = denoPlatform();
 const noFeatures = () => ({ supported: [], finalized: new Map<string, number>(), finalizedEpoch: -1 });
@@ -38,6 +39,7 @@ async function withServer(
 ): Promise<void> {
   const network = new MemoryNetwork();
   const server = new Server({
+    random: NO_JITTER,
     network,
     clock: platform.clock,
     timers: platform.timers,

@@ -7,7 +7,8 @@
 
 import type { JSONWebKeySet, JWTPayload, JWTVerifyOptions } from "jose";
 import { messageOf } from "../../../core/errors.ts";
-import type { Clock, Timers } from "../../../platform/platform.ts";
+import type { Clock, Random, Timers } from "../../../platform/platform.ts";
+import { backoffMs } from "../../../platform/time/backoff.ts";
 import { within } from "../../../platform/time/within.ts";
 import type { SaslLogin } from "../exchange.ts";
 import { REFRESH_WAIT_MS } from "./identity_provider.ts";
@@ -30,6 +31,7 @@ export interface KeySource {
   readonly fetch: () => Promise<string>;
   readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
   readonly timers: Timers;
+  readonly random: Random;
   readonly refreshMs: number;
   /**
    * The back-off after the first failed fetch of the keys, in milliseconds. It doubles with each failure, up to
@@ -152,7 +154,7 @@ class Keys {
   fetches = 0;
   readonly #source: KeySource;
   #known: FetchedKeys | null = null;
-  #failure: { readonly error: Error; readonly backoffMs: number } | null = null;
+  #failure: { readonly error: Error; readonly count: number; readonly backoffMs: number } | null = null;
   #nextFetchMs = -Infinity;
   #fetching: Promise<FetchedKeys> | null = null;
 
@@ -180,7 +182,7 @@ class Keys {
   }
 
   async #fetchAfterPause(): Promise<FetchedKeys> {
-    const { clock, timers, fetch, backoffMs, maxBackoffMs } = this.#source;
+    const { clock, timers, random, fetch, backoffMs: firstMs, maxBackoffMs: maxMs } = this.#source;
     const pauseMs = this.#nextFetchMs - clock.monotonicMs();
     if (pauseMs > 0) {
       // A login waits for the end of a short pause, and is refused during a long one.
@@ -195,10 +197,8 @@ class Keys {
       return this.#known;
     } catch (cause) {
       const error = new Error(`cannot fetch the identity provider's keys: ${messageOf(cause)}`);
-      this.#failure = {
-        error,
-        backoffMs: Math.min(Math.max(backoffMs, 2 * (this.#failure?.backoffMs ?? 0)), maxBackoffMs),
-      };
+      const count = (this.#failure?.count ?? 0) + 1;
+      this.#failure = { error, count, backoffMs: backoffMs(count, { firstMs, maxMs }, random) };
       throw error;
     } finally {
       this.#nextFetchMs = fetchedMs + (this.#failure?.backoffMs ?? FETCH_PAUSE_MS);

@@ -14,6 +14,7 @@ import { handler } from "../../../../src/server/handlers.ts";
 import { Server } from "../../../../src/server/server.ts";
 import { until } from "../../../harness/eventually.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
+import { NO_JITTER } from "../../../harness/no_jitter.ts";
 
 const LIMITS = {
   maxRequestBytes: 1 << 20,
@@ -35,6 +36,7 @@ class World {
 
   constructor(timers: Timers = denoPlatform().timers, clock = denoPlatform().clock) {
     this.channel = new ControllerChannel({
+      random: NO_JITTER,
       network: this.network,
       timers,
       clock,

@@ -13,6 +13,7 @@ import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import type { BrokerHeartbeatRequest } from "../../../../src/protocol/messages/63_broker_heartbeat.ts";
 import type { Api } from "../../../../src/protocol/schema.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
+import { NO_JITTER } from "../../../harness/no_jitter.ts";
 
 type Answer = { errorCode?: number; isFenced?: boolean; shouldShutDown?: boolean } | Error;
 
@@ -40,6 +41,7 @@ class World {
       },
     };
     this.lifecycle = new BrokerLifecycle({
+      random: NO_JITTER,
       nodeId: 1 as NodeId,
       clusterId: "cluster",
       incarnationId: "i" as Uuid,

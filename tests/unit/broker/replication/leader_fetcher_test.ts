@@ -18,6 +18,7 @@ import { handlerTable } from "../../../../src/server/shared_apis/api_versions.ts
 import { handler } from "../../../../src/server/handlers.ts";
 import { Server } from "../../../../src/server/server.ts";
 import { batchOf, ManualTime } from "../../../harness/log_world.ts";
+import { NO_JITTER } from "../../../harness/no_jitter.ts";
 import { replicaOn, stateOf, type TestReplica } from "../../../harness/replica.ts";
 
 type Data = FetchResponse["responses"][number]["partitions"][number];
@@ -63,6 +64,7 @@ class World implements AsyncDisposable {
 
   constructor() {
     this.#server = new Server({
+      random: NO_JITTER,
       clock: this.time.clock,
       timers: this.time,
       network: this.#network,
@@ -114,6 +116,7 @@ class World implements AsyncDisposable {
     this.#server.serve("PLAINTEXT", handlerTable(handlers, features));
     const unlimited = () => new ByteQuota(this.time.clock, () => Infinity);
     this.fetcher = new LeaderFetcher({
+      random: NO_JITTER,
       hasRoom: () => this.hasRoom,
       others: { ask: () => Promise.resolve(this.compared) },
       leaderId: nodeId(1),

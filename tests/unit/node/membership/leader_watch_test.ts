@@ -8,6 +8,7 @@ Deno.test("a node reports a missing controller only after it has recovered its l
   const warnings: string[] = [];
   const quorum = { isInTouch: false, lastContactMs: 0, leadership: { leaderId: -1 }, voters: [{ id: 1 }] };
   const watch = new LeaderWatch({ member: { quorum }, transport: { troubles: [] } } as never, {
+    clock: { wallMs: () => 0, monotonicMs: () => 0 },
     timers: { after: (_: number, task: () => void) => (due.push(task), { cancel() {} }) } as Timers,
     logger: { ...silentLogger, warn: (message: string) => void warnings.push(message) },
     recall: () => Promise.resolve(),

@@ -5,7 +5,7 @@ import { ManualTime } from "../../../harness/log_world.ts";
 Deno.test("a periodic task first runs after one interval, and stops repeating when it cancels its own timer", () => {
   const time = new ManualTime();
   let count = 0;
-  const timer = every({ clock: time, timers: time }, 100, () => {
+  const timer = every({ clock: time.clock, timers: time }, 100, () => {
     if (++count === 3) timer.cancel();
   });
   assert.equal(count, 0, "the first pause comes before the first time");
@@ -13,7 +13,7 @@ Deno.test("a periodic task first runs after one interval, and stops repeating wh
     time.advance(ms);
     assert.equal(count, wanted);
   }
-  const other = every({ clock: time, timers: time }, 100, () => count++);
+  const other = every({ clock: time.clock, timers: time }, 100, () => count++);
   other.cancel();
   time.advance(100);
   assert.equal(count, 3);
@@ -24,7 +24,7 @@ Deno.test("periodic tasks that start at different times share their wake-ups", (
   const wakeUps = new Set<number>();
   for (const intervalMs of [250, 500, 1_000]) {
     time.advance(17);
-    every({ clock: time, timers: time }, intervalMs, () => wakeUps.add(time.monotonicMs()));
+    every({ clock: time.clock, timers: time }, intervalMs, () => wakeUps.add(time.clock.monotonicMs()));
   }
   for (let ms = 0; ms < 2_000; ms++) time.advance(1);
   assert.equal(wakeUps.size, 8);

@@ -6,6 +6,7 @@ import { denoPlatform } from "../../../../../src/platform/adapters/deno/deno.ts"
 import type { Timers } from "../../../../../src/platform/platform.ts";
 import { signedTokens, unsecuredTokens } from "../../../../../src/security/sasl/oauth/jwt.ts";
 import { oauthBearerExchange } from "../../../../../src/security/sasl/oauth/oauth_bearer.ts";
+import { NO_JITTER } from "../../../../harness/no_jitter.ts";
 
 const now = { wallMs: 1_800_000_000_000, monotonicMs: 0 };
 const clock = { wallMs: () => now.wallMs, monotonicMs: () => now.monotonicMs };
@@ -48,6 +49,7 @@ const timers: Timers = {
 
 function checkWith(fetch: () => Promise<string>) {
   return signedTokens(rules, {
+    random: NO_JITTER,
     fetch,
     clock,
     timers,
