@@ -48,7 +48,7 @@ function equalsAscii(text: string, bytes: Uint8Array, from: number, to: number):
 
 /** Decodes UTF-8 bytes; null when they are invalid. */
 export function textOf(bytes: Uint8Array): string | null {
-  const text = decodeUtf8(bytes, 0, bytes.length);
+  const text = bytes.length > MAX_CACHED_BYTES ? decodeUncached(bytes) : decodeUtf8(bytes, 0, bytes.length);
   if (!text.includes("\uFFFD")) return text;
   const again = encodeUtf8(text);
   return isSameList(again, bytes) ? text : null;

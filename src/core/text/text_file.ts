@@ -11,7 +11,7 @@ const SAMPLE_BYTES = 256;
 
 /** The text without its byte-order mark, from UTF-8 or UTF-16; null when it is neither. */
 export function textOfFile(bytes: Uint8Array): string | null {
-  const [first, second, third] = bytes;
+  const { 0: first, 1: second, 2: third } = bytes;
   if (first === 0xef && second === 0xbb && third === 0xbf) return textOf(bytes.subarray(3));
   if (first === 0xff && second === 0xfe) return utf16(bytes.subarray(2), 0);
   if (first === 0xfe && second === 0xff) return utf16(bytes.subarray(2), 1);
@@ -49,11 +49,11 @@ export function notJson(line: string, error: unknown): string {
  * byte in each pair, or null if the text is not UTF-16.
  */
 function lowByteOfPairs(bytes: Uint8Array): 0 | 1 | null {
-  const sample = bytes.subarray(0, Math.min(SAMPLE_BYTES, bytes.length & ~1));
-  if (sample.length < 4) return null;
+  const length = Math.min(SAMPLE_BYTES, bytes.length & ~1);
+  if (length < 4) return null;
   const zeros = [0, 0];
-  for (let index = 0; index < sample.length; index++) if (sample[index] === 0) zeros[index & 1]!++;
-  const most = sample.length / 2 * 0.7;
+  for (let index = 0; index < length; index++) if (bytes[index] === 0) zeros[index & 1]!++;
+  const most = length / 2 * 0.7;
   if (zeros[0] === 0 && zeros[1]! > most) return 0;
   return zeros[1] === 0 && zeros[0]! > most ? 1 : null;
 }

@@ -37,5 +37,7 @@ export function withUrl(url: string, { method, headers, body }: Request): Reques
 /** The path of a URL. */
 export function pathOf(url: string): string {
   const from = url.startsWith("/") ? 0 : url.indexOf("/", url.indexOf("//") + 2);
-  return from < 0 ? "/" : url.slice(from).replace(/[?#].*$/s, "");
+  if (from < 0) return "/";
+  const path = url.slice(from);
+  return path.includes("?") || path.includes("#") ? path.replace(/[?#].*$/s, "") : path;
 }

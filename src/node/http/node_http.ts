@@ -48,7 +48,7 @@ const SAMPLE_INTERVAL_MS = 1_000;
  * Without a limit, fast HTTP clients could starve all other work. They reconnect immediately, so the runtime would
  * always have another connection to accept and would never end the iteration.
  */
-const REQUESTS_PER_TURN = 8;
+const REQUESTS_PER_TURN = 32;
 /** How long a stopping node waits for unfinished HTTP responses, in milliseconds. */
 const STOP_GRACE_MS = 1_000;
 /**

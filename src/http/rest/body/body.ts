@@ -5,6 +5,7 @@
 
 import { messageOf } from "../../../core/errors.ts";
 import { textOfFile } from "../../../core/text/text_file.ts";
+import { ReceivedRequest } from "../../../platform/http_messages.ts";
 import type { Clock, Timer, Timers } from "../../../platform/platform.ts";
 import { parseExact, parseGiven } from "../../../core/text/exact_json.ts";
 import { jsonSteps } from "../../../core/text/json_steps.ts";
@@ -82,9 +83,11 @@ export class BodyReader {
     };
     let bytes;
     try {
-      bytes = await this.#readWithinLimits(() =>
-        length === null ? readBounded(request, maxBytes, onPart) : request.arrayBuffer()
-      );
+      bytes = request instanceof ReceivedRequest
+        ? request.content
+        : await this.#readWithinLimits(() =>
+          length === null ? readBounded(request, maxBytes, onPart) : request.arrayBuffer()
+        );
       if (encodings.length > 0) {
         bytes = await unpacked(new Uint8Array(bytes), encodings, { loop: this.#parts, maxBytes });
         onPart(bytes.length, bytes.length);

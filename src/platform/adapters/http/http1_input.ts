@@ -9,6 +9,10 @@ const MAX_LINE_BYTES = 4_096;
 const FIRST_BYTES = 4_096;
 const MAX_PART_BYTES = 65_536;
 
+const STRAY_CONTROL = /\r(?!\n)|[^\r]\n|\0/;
+const REQUEST_LINE = /^([A-Za-z-]+) ([\x21-\xff]+) HTTP\/(\d\.\d)\r\n/;
+const HEADER_NAME = /[!#$%&'*+.^_`|~\w-]+:/y;
+
 type Bytes = Uint8Array<ArrayBuffer>;
 
 /** The error for an invalid HTTP request, with the status code to respond with. */
@@ -41,7 +45,7 @@ export type RequestBody = Bytes | AsyncGenerator<Bytes, void> | null;
 
 export class Http1Input {
   readonly #connection: Connection;
-  #space: Bytes = new Uint8Array(FIRST_BYTES);
+  #space = Buffer.alloc(FIRST_BYTES);
   #from = 0;
   #to = 0;
   #reading: Promise<boolean> | null = null;
@@ -62,13 +66,16 @@ export class Http1Input {
 
   /** Waits until more bytes arrive on the connection. Returns false at the end of the stream. */
   more(): Promise<boolean> {
-    return this.#reading ??= this.#read().finally(() => this.#reading = null);
+    return this.#reading ??= this.#read();
   }
 
   async #read(): Promise<boolean> {
     const { length } = this.#space;
-    this.#makeRoom(this.waitingBytes === length ? 2 * length : length);
-    const count = await this.#connection.read(this.#space.subarray(this.#to));
+    if (this.waitingBytes === 0) this.#from = this.#to = 0;
+    else this.#makeRoom(this.waitingBytes === length ? 2 * length : length);
+    // After a failure, each later read fails in the same way.
+    const count = await this.#connection.read(this.#to === 0 ? this.#space : this.#space.subarray(this.#to));
+    this.#reading = null;
     this.#to += count;
     return count > 0;
   }
@@ -123,7 +130,7 @@ export class Http1Input {
   /** Moves the unread bytes to the front of the buffer, and grows the buffer to `bytes` if necessary. */
   #makeRoom(bytes: number): void {
     const waiting = this.#space.subarray(this.#from, this.#to);
-    if (bytes > this.#space.length) this.#space = new Uint8Array(bytes);
+    if (bytes > this.#space.length) this.#space = Buffer.alloc(bytes);
     this.#space.set(waiting);
     this.#from = 0;
     this.#to = waiting.length;
@@ -150,13 +157,12 @@ export class Http1Input {
   /** Reads text up to and including `end`. Returns null if the client closes the connection first. */
   async #until(end: string, maxBytes: number): Promise<string | null> {
     while (true) {
-      const waiting = Buffer.from(this.#space.buffer, this.#from, Math.min(this.waitingBytes, maxBytes));
-      const at = waiting.indexOf(end, 0, "latin1");
-      if (at >= 0) {
-        this.#from += at + end.length;
-        return waiting.toString("latin1", 0, at + end.length);
+      // The buffer may hold the bytes of earlier requests after the unread ones.
+      const at = this.waitingBytes === 0 ? -1 : this.#space.indexOf(end, this.#from, "latin1");
+      if (at >= 0 && at + end.length <= Math.min(this.#to, this.#from + maxBytes)) {
+        return this.#space.toString("latin1", this.#from, this.#from = at + end.length);
       }
-      if (waiting.length >= maxBytes) {
+      if (this.waitingBytes >= maxBytes) {
         throw new BadRequestError(431, `the request headers exceed ${maxBytes} bytes`);
       }
       if (!await this.more()) return null;
@@ -165,7 +171,9 @@ export class Http1Input {
 
   /** Consumes `length` bytes and returns a copy of them, because the buffer is reused. */
   #take(length: number): Bytes {
-    return this.#space.slice(this.#from, this.#from += length);
+    const bytes = new Uint8Array(length);
+    this.#space.copy(bytes, 0, this.#from, this.#from += length);
+    return bytes;
   }
 }
 
@@ -174,23 +182,19 @@ export class Http1Input {
  * program could parse differently, also counts as invalid.
  */
 function headOf(text: string): RequestHead {
-  if (/\r(?!\n)|[^\r]\n|\0/.test(text)) {
-    throw new BadRequestError(400, "header lines must end with CR LF");
-  }
-  const [first = "", ...lines] = text.slice(0, -4).split("\r\n");
-  const [, method, target, version] = /^([A-Za-z-]+) ([\x21-\xff]+) HTTP\/(\d\.\d)$/.exec(first) ?? [];
+  if (STRAY_CONTROL.test(text)) throw new BadRequestError(400, "header lines must end with CR LF");
+  const { 1: method, 2: target, 3: version } = REQUEST_LINE.exec(text) ?? [];
   if (method === undefined || target === undefined) {
     throw new BadRequestError(400, "invalid HTTP/1.1 request line");
   }
   if (version !== "1.1" && version !== "1.0") throw new BadRequestError(505, "expected HTTP/1.1");
   const headers = new Headers();
-  for (const line of lines) {
-    const name = line.slice(0, Math.max(0, line.indexOf(":")));
-    if (!/^[!#$%&'*+.^_`|~\w-]+$/.test(name)) {
-      throw new BadRequestError(400, "invalid header; expected NAME: VALUE");
-    }
+  let end = text.indexOf("\r\n");
+  for (let from = end + 2; (end = text.indexOf("\r\n", from)) > from; from = end + 2) {
+    HEADER_NAME.lastIndex = from;
+    if (!HEADER_NAME.test(text)) throw new BadRequestError(400, "invalid header; expected NAME: VALUE");
     // `Headers` removes the whitespace around the value.
-    headers.append(name, line.slice(name.length + 1));
+    headers.append(text.slice(from, HEADER_NAME.lastIndex - 1), text.slice(HEADER_NAME.lastIndex, end));
   }
   const isHttp10 = version === "1.0";
   if (!isHttp10 && !headers.has("host")) throw new BadRequestError(400, "missing Host header");

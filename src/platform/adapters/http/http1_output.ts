@@ -4,6 +4,7 @@
  */
 
 import { Buffer } from "node:buffer";
+import { TextResponse } from "../../http_messages.ts";
 import type { Connection } from "../../network/network.ts";
 import { systemTimers } from "../system_time.ts";
 
@@ -53,7 +54,16 @@ export interface Sending {
 }
 
 /** Sends a response. Rejects when the client has closed the connection or the body fails. */
-export async function sendResponse(
+export function sendResponse(connection: Connection, response: Response, sending: Sending): Promise<void> {
+  if (!(response instanceof TextResponse) || sending.isHead) return sendStream(connection, response, sending);
+  const length = Buffer.byteLength(response.content);
+  const head = headText(response, `content-length: ${length}\r\n`, sending);
+  const bytes = Buffer.allocUnsafe(head.length + length);
+  bytes.write(response.content, bytes.write(head, "latin1"));
+  return connection.write(bytes);
+}
+
+async function sendStream(
   connection: Connection,
   response: Response,
   sending: Sending,
@@ -128,11 +138,14 @@ async function isOver(next: Promise<{ readonly done: boolean }>): Promise<boolea
   return isDone;
 }
 
-function headOf({ status, headers }: Response, length: string, { isKept }: Sending): Uint8Array {
+function headOf(response: Response, length: string, sending: Sending): Uint8Array {
+  return Buffer.from(headText(response, length, sending), "latin1");
+}
+
+function headText({ status, headers }: Response, length: string, { isKept }: Sending): string {
   let text = `HTTP/1.1 ${status} ${reasons[status] ?? ""}\r\n`;
   for (const [name, value] of headers) if (name !== "connection") text += `${name}: ${value}\r\n`;
-  text += `${length}date: ${currentDate()}\r\n${isKept ? "" : "connection: close\r\n"}\r\n`;
-  return Buffer.from(text, "latin1");
+  return `${text}${length}date: ${currentDate()}\r\n${isKept ? "" : "connection: close\r\n"}\r\n`;
 }
 
 let lastDate = { second: NaN, text: "" };

@@ -4,10 +4,11 @@
  * if a second request arrives while the first is still being processed.
  */
 
+import { ReceivedRequest } from "../../http_messages.ts";
 import { formatAddress } from "../../network/address.ts";
 import { type Http, type HttpHandler, type HttpServer, type HttpTls, isEventStream } from "../../http.ts";
 import type { Address, Connection, Listener, Network } from "../../network/network.ts";
-import type { Timer } from "../../platform.ts";
+import { every } from "../../time/repeater.ts";
 import { BadRequestError, Http1Input, type RequestBody, type RequestHead } from "./http1_input.ts";
 import { type Sending, sendResponse } from "./http1_output.ts";
 import { fetchDirect, fetchResponse, receiveResponse } from "./http_client.ts";
@@ -137,12 +138,14 @@ class ServedConnection {
       const path = target.replaceAll(/[\x80-\xff]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`);
       const url = path.startsWith("/") ? this.#serving.base + path : path;
       const hasBody = method !== "GET" && method !== "HEAD" && body !== null;
-      const init = { method, headers, body: hasBody ? body : null, duplex: "half" } as RequestInit;
       // Any path is valid after the base, so only an absolute URL is parsed twice.
       if (!METHODS.has(method) || (url === path && !URL.canParse(url))) {
         return new Response(`${method} ${target} is not supported\n`, { status: 400 });
       }
-      return await this.#serving.handler(new Request(url, init), { remote });
+      const request = hasBody && body instanceof Uint8Array
+        ? new ReceivedRequest(url, { method, headers, body })
+        : new Request(url, { method, headers, body: hasBody ? body : null, duplex: "half" } as RequestInit);
+      return await this.#serving.handler(request, { remote });
     } catch {
       return new Response(null, { status: 500 });
     }
@@ -237,7 +240,11 @@ class Http1Server implements HttpServer {
   readonly #serving: Serving;
   readonly #connections = new Set<ServedConnection>();
   #isStopping = false;
-  #timer: Timer | undefined;
+  readonly #timer = every(
+    { clock: systemClock, timers: systemTimers },
+    CHECK_INTERVAL_MS,
+    () => this.#closeTimedOut(),
+  );
   #onEmpty: (() => void) | null = null;
 
   constructor(listener: Listener, handler: HttpHandler, scheme: string) {
@@ -251,7 +258,6 @@ class Http1Server implements HttpServer {
       onKafkaClient: (remote) => this.onKafkaClient(remote),
     };
     void this.#accept();
-    this.#closeTimedOut();
   }
 
   async #accept(): Promise<void> {
@@ -281,7 +287,6 @@ class Http1Server implements HttpServer {
   #closeTimedOut(): void {
     const nowMs = systemClock.monotonicMs();
     for (const one of this.#connections) if (one.isTimedOut(nowMs)) one.close();
-    this.#timer = systemTimers.after(CHECK_INTERVAL_MS, () => this.#closeTimedOut());
   }
 
   closeIdle(): boolean {
@@ -292,7 +297,7 @@ class Http1Server implements HttpServer {
 
   async stop(graceMs: number): Promise<void> {
     this.#isStopping = true;
-    this.#timer?.cancel();
+    this.#timer.cancel();
     this.#listener.close();
     this.closeIdle();
     if (this.#connections.size === 0) return;

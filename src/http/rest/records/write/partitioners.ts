@@ -64,13 +64,9 @@ export class Partitioners {
   ): Placed<T> | Promise<Placed<T>> {
     const writer = { chosen, mayRead: () => sender.has(TopicPermission.READ, topic) };
     if (records.some(isExported)) return this.#placeExport(topic, records, writer);
-    const placeIn = (target: Target) => placedBy(this.#placementIn(target, writer), records, chosen);
+    const placeIn = (target: Target) => placedAsNew(target, records, writer);
     const target = this.#targetFor(topic, records, chosen);
     return target instanceof Promise ? target.then(placeIn) : placeIn(target);
-  }
-
-  #placementIn(target: Target, { chosen, mayRead }: Writer): Placement {
-    return new Placement(this.#cluster(), target, { chosen, mayRevealKeys: target.isCompacted && mayRead() });
   }
 
   #targetFor(topic: string, records: readonly InputRecord[], chosen: PartitionerChoice | undefined) {
@@ -91,7 +87,10 @@ export class Partitioners {
     writer: Writer,
   ): Promise<Placed<T>> {
     const target = await this.#lookup.examine(this.#cluster(), topic);
-    const placement = this.#placementIn(target, writer);
+    const placement = new Placement(this.#cluster(), target, {
+      chosen: writer.chosen,
+      mayRevealKeys: target.isCompacted && writer.mayRead(),
+    });
     for (const record of given) if (placement.needsLookUp(record)) await placement.lookUp(record);
     const { records, followed } = placedBy(placement, given, writer.chosen);
     const isUnknownTopic = target.count === Infinity;
@@ -110,13 +109,34 @@ function placedBy<T extends InputRecord>(
   chosen: PartitionerChoice | undefined,
 ): Placed<T> {
   const records = given.map((one) => {
-    // The producer refuses a new record that names a missing partition, so the sender learns of the mistake.
-    if (!isExported(one) && (one.partition ?? 0) >= placement.target.count) return one;
+    if (!isExported(one) && namesMissingPartition(one, placement.target)) return one;
     const record = placement.placed(one);
     // A record is superseded if a newer one with its key came earlier, from another source partition. Nothing is sent
     // yet, so it need not be dropped: the flag makes the caller send it first, and compaction keeps the newer one.
     return placement.isSuperseded(record) ? { ...record, isSuperseded: true } : record;
   });
+  return withFollowed(records, chosen);
+}
+
+/** Records that are not exported do not depend on each other, so they need no {@link Placement}. */
+function placedAsNew<T extends InputRecord>(
+  target: Target,
+  given: readonly T[],
+  { chosen, mayRead }: Writer,
+): Placed<T> {
+  const mayRevealKeys = target.isCompacted && mayRead();
+  const place = (one: T) =>
+    namesMissingPartition(one, target) ? one : target.checked(target.placed(one, chosen, mayRevealKeys));
+  return withFollowed(given.map(place), chosen);
+}
+
+/** The producer refuses such a record, so the sender learns of the mistake. */
+const namesMissingPartition = ({ partition = 0 }: InputRecord, { count }: Target) => partition >= count;
+
+function withFollowed<T extends InputRecord>(
+  records: readonly T[],
+  chosen: PartitionerChoice | undefined,
+): Placed<T> {
   const followed = records.find(({ hash = "java" }) => hash !== "java" && hash !== chosen)?.hash ?? null;
   return { records, followed };
 }

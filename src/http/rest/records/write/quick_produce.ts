@@ -6,7 +6,7 @@
 
 import { parseGiven } from "../../../../core/text/exact_json.ts";
 import type { App } from "../../../app.ts";
-import { jsonText } from "../../../json.ts";
+import { jsonResponse } from "../../../json.ts";
 import type { UserContexts } from "../../user_contexts.ts";
 import { parseJson } from "../../body/body.ts";
 import { errorResponse } from "../../serve.ts";
@@ -20,11 +20,6 @@ const SUFFIX = "/produce";
 /** The largest body that takes the fast path. For a larger body, the routing is only a small part of the cost. */
 const MAX_BYTES = 16_384;
 const NAME = /^[a-zA-Z0-9._-]{1,249}$/;
-/**
- * Sets only one header, because Deno responds fastest that way. `cache-control` is not needed, because responses to
- * POST are not cached (RFC 9110).
- */
-const HEADERS: HeadersInit = { "content-type": "application/json" };
 
 const acksByQuery: ReadonlyMap<string, AcksName> = new Map([
   ["", "all"],
@@ -75,7 +70,7 @@ async function handleProduce(request: Request, target: ProduceTarget, to: Destin
       acks: target.acks,
       sender: to.sender,
     }, records);
-    return new Response(jsonText(body), { status, headers: HEADERS });
+    return jsonResponse(body, status);
   } catch (error) {
     return errorResponse(rest, "produce", error, request.url);
   }
