@@ -59,6 +59,12 @@ async function useNewTopic({ bootstrap, client }: Target, topic: string): Promis
   for (const type of ["classic", "consumer", "share"]) {
     await client.admin.deleteGroup({ group: `${topic}-${type}` });
   }
+  // As in Kafka, the configs of a group outlast it.
+  const group = `${topic}-share`;
+  const { configs } = await client.admin.describeGroupConfigs({ group });
+  const resets = configs.filter(({ source }) => source === "group").map(({ name }) => [name, null]);
+  assert.notEqual(resets.length, 0, "a worker configures its group");
+  await client.admin.alterGroupConfigs({ group, configs: Object.fromEntries(resets) });
   for (const name of [topic, `dlq.${topic}-share`]) {
     await client.admin.deleteTopic({ topic: name, force: true });
   }

@@ -10,10 +10,12 @@ import { cpuSeconds } from "../bench/peers/process.ts";
 
 const MIB = 1024 * 1024;
 const IDLE_SECONDS = 5;
+/** Omits the series per API. The protocol bounds them, and a node gains some when it first takes over a role. */
+const NAMED_SERIES = /^\w(?!.*[{,]api=")/gm;
 
-/** The figures, with the growth that compiled code, bounded caches and pending deletions can explain. */
+/** The figures, with the growth that lazily loaded modules, bounded caches and pending deletions can explain. */
 const TOLERANCES = {
-  "heap, MiB": 6,
+  "heap, MiB": 3,
   "anonymous, MiB": 60,
   "descriptors": 60,
   "files": 300,
@@ -44,7 +46,7 @@ export async function takeSample(nodes: readonly BrokerProcess[], probeDirectory
     "descriptors": await total(({ pid }) => readdirSync(`/proc/${pid}/fd`).length),
     "files": await total(({ dataDir }) => fileCount(dataDir)),
     "series": await total(async ({ httpUrl }) =>
-      (await (await fetch(`${httpUrl}/metrics`)).text()).match(/^\w/gm)!.length
+      (await (await fetch(`${httpUrl}/metrics`)).text()).match(NAMED_SERIES)!.length
     ),
     "idle CPU, %": 100 * idleCpu / IDLE_SECONDS,
     "client heap, MiB": heapUsed / MIB,
