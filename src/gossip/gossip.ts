@@ -52,7 +52,9 @@ export class Gossip {
     else if (event.type === "message") this.#receive(event.message);
     else if (event.type === "stalled") state.incarnation += SIGNS_OF_LIFE + 1;
     handleProbeTimeouts(state);
-    for (const member of state.members) if (nowMs >= deathMs(state, member)) declareDead(state, member);
+    for (const member of state.members.suspects) {
+      if (nowMs >= deathMs(state, member)) declareDead(state, member);
+    }
     pingSuspects(state);
     greet(state);
     pingNext(state);
@@ -100,7 +102,7 @@ export class Gossip {
     if (lateMs < MAX_STEP_DELAY_MS) return;
     const { probes, members } = this.#state;
     for (const probe of probes.values()) probe.deadlineMs += lateMs;
-    for (const member of members) member.suspectedMs += lateMs;
+    for (const member of members.suspects) member.suspectedMs += lateMs;
     this.#state.onSlow();
   }
 
@@ -128,14 +130,14 @@ export class Gossip {
     handleMessage(state, message);
     // If the sender has never responded to a ping from this node, schedules a new first ping. The sender is clearly
     // running, so the earlier ping may have been lost.
-    if (!sender.hasResponded) sender.hasFirstPing = false;
+    if (!sender.hasResponded) state.members.ungreeted.add(sender);
   }
 
   #nextDeadlineMs(): number {
     const state = this.#state;
     let deadlineMs = state.nextPingMs;
     for (const probe of state.probes.values()) deadlineMs = Math.min(deadlineMs, probe.deadlineMs);
-    for (const member of state.members) deadlineMs = Math.min(deadlineMs, deathMs(state, member));
+    for (const member of state.members.suspects) deadlineMs = Math.min(deadlineMs, deathMs(state, member));
     // Never returns a time in the past. Otherwise the next step would seem to run late, and this node would wrongly
     // conclude that its process was paused.
     //

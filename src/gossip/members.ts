@@ -14,11 +14,6 @@ export interface Member {
    * responses do not count as a failure.
    */
   hasResponded: boolean;
-  /**
-   * Whether this node has pinged the member at least once. The first ping does not wait for the member's turn in the
-   * round-robin order.
-   */
-  hasFirstPing: boolean;
   /** The time at which the suspicion began; Infinity unless the member is suspected. */
   suspectedMs: number;
   /** The nodes that have failed to reach this member since it became suspected. */
@@ -32,6 +27,10 @@ export interface Member {
 const MAX_WITNESSES_NEEDED = 3;
 
 export class Members {
+  /** The members in the state "suspect". With this set and the next, a step need not walk all members. */
+  readonly suspects = new Set<Member>();
+  /** The members that get their first ping without waiting for their turn in the round-robin order. */
+  readonly ungreeted = new Set<Member>();
   readonly #members = new Map<NodeId, Member>();
   readonly #random: (bound: number) => number;
   /** All members, in the order in which this node pings them. */
@@ -58,7 +57,11 @@ export class Members {
   replace(ids: readonly NodeId[]): NodeId[] {
     const wanted = new Set(ids);
     const gone = [...this.#members.keys()].filter((id) => !wanted.has(id));
-    for (const id of gone) this.#members.delete(id);
+    for (const id of gone) {
+      this.suspects.delete(this.#members.get(id)!);
+      this.ungreeted.delete(this.#members.get(id)!);
+      this.#members.delete(id);
+    }
     this.#order = this.#order.filter(({ id }) => wanted.has(id));
     for (const id of wanted) {
       if (this.#members.has(id)) continue;
@@ -67,11 +70,11 @@ export class Members {
         incarnation: -1,
         standing: "alive",
         hasResponded: false,
-        hasFirstPing: false,
         suspectedMs: Infinity,
         witnesses: new Set(),
       };
       this.#members.set(id, member);
+      this.ungreeted.add(member);
       // Inserts at a random position. Otherwise nodes that start together would all ping the same member at the same
       // time.
       this.#order.splice(this.#random(this.#order.length + 1), 0, member);

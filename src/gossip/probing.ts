@@ -65,10 +65,9 @@ function isPinged(state: GossipState, id: NodeId): boolean {
  * soon after its start would never be suspected.
  */
 export function greet(state: GossipState): void {
-  for (const member of state.members) {
-    if (member.hasFirstPing) continue;
+  for (const member of state.members.ungreeted) {
     if (state.probes.size >= MAX_FIRST_PINGS) return;
-    member.hasFirstPing = true;
+    state.members.ungreeted.delete(member);
     if (!isPinged(state, member.id)) ping(state, member.id, null);
   }
 }
@@ -128,9 +127,9 @@ export function pingSuspects(state: GossipState): void {
   const { config: { localId }, deciders } = state;
   const isDecider = deciders.includes(localId);
   let pingedCount = 0;
-  for (const member of state.members) {
-    const { standing, hasResponded, witnesses } = member;
-    if (standing !== "suspect" || !hasResponded || !(isDecider || witnesses.has(localId))) continue;
+  for (const member of state.members.suspects) {
+    const { hasResponded, witnesses } = member;
+    if (!hasResponded || !(isDecider || witnesses.has(localId))) continue;
     if (++pingedCount > MAX_PINGED_SUSPECTS) return;
     if (!isPinged(state, member.id)) ping(state, member.id, null);
   }

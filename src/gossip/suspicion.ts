@@ -14,7 +14,9 @@ function setStanding(state: GossipState, member: Member, standing: Standing): vo
   member.standing = standing;
   if (standing === "suspect") {
     if (isNew) member.suspectedMs = state.nowMs;
+    state.members.suspects.add(member);
   } else {
+    state.members.suspects.delete(member);
     member.suspectedMs = Infinity;
     member.witnesses.clear();
   }
@@ -49,8 +51,10 @@ function addWitnesses(member: Member, witnesses: Iterable<NodeId>): boolean {
 export function heardOf(state: GossipState, id: NodeId, incarnation: number): void {
   const member = state.members.get(id);
   if (member === undefined || incarnation <= member.incarnation) return;
+  // Each node pings a new member itself, so a first contact is no news.
+  const isFirstContact = member.incarnation < 0 && member.standing === "alive";
   member.incarnation = incarnation;
-  setStanding(state, member, "alive");
+  if (!isFirstContact) setStanding(state, member, "alive");
 }
 
 /** Applies a membership update from another node (SWIM section 4.2). */

@@ -39,6 +39,7 @@ class NodeDatagramSocket implements DatagramSocket {
   send(bytes: Uint8Array, { host, port }: Address): void {
     const address = this.#addressOf(host);
     if (address === null || this.#isClosed || port === 0) return;
+    this.#stallSender?.beat();
     try {
       this.#socket.send(Uint8Array.from(bytes), port, address, () => {});
     } catch {
@@ -97,9 +98,10 @@ class NodeDatagramSocket implements DatagramSocket {
     };
     this.#names.set(name, asked);
     dns.lookup(name, { family: this.#family === 4 ? 4 : 0 }, (error, address) => {
-      if (error === null) asked.address = address;
-      // The last known address stays in use, and the next datagram repeats the lookup.
-      else asked.untilMs = 0;
+      // After an error, the last known address stays in use, and the next datagram repeats the lookup.
+      if (error !== null) return void (asked.untilMs = 0);
+      asked.address = address;
+      if (!this.#isClosed) this.#stallSender?.update();
     });
     return asked.address;
   }

@@ -1,10 +1,12 @@
 /**
  * Sends prepared gossip datagrams ("I am alive") from a worker thread while the main thread is stalled by disk I/O,
  * garbage collection or CPU contention, so that other nodes do not declare this node dead. The main thread increments a
- * shared heartbeat counter in each round. From the second round without a heartbeat, the worker sends each recipient
- * one datagram per round until they run out. A process that is suspended or has exited sends nothing.
+ * shared heartbeat counter with each datagram that it sends. From the second round without a heartbeat, the worker
+ * sends each recipient one datagram per round until they run out. A process that is suspended or has exited sends
+ * nothing.
  */
 
+import { clearInterval, setInterval } from "node:timers";
 import { Worker } from "node:worker_threads";
 import { STALL_ROUND_MS } from "../../network/datagrams.ts";
 import type { Address } from "../../network/network.ts";
@@ -22,8 +24,10 @@ export interface StallSenderParts {
   readonly onSent: () => void;
 }
 
-/** The thread starts after this many heartbeats, so that it does not delay the node's startup. */
-const BEATS_BEFORE_START = 20;
+/** The thread starts after this time, so that it does not delay the node's startup. */
+const START_DELAY_MS = 3_000;
+/** A timer beats after this time without a datagram. Gossip sends more often, so the timer rarely wakes the process. */
+const MAX_BEAT_PAUSE_MS = 210;
 
 /**
  * The source code of the thread. It counts its own rounds instead of reading a clock, so that a pause of the whole
@@ -52,7 +56,8 @@ setInterval(() => {
 export class StallSender {
   readonly #parts: StallSenderParts;
   readonly #beats = new Int32Array(new SharedArrayBuffer(4));
-  readonly #timer = setInterval(() => this.#beat(), STALL_ROUND_MS);
+  readonly #timer = setInterval(() => this.beat(), MAX_BEAT_PAUSE_MS);
+  readonly #startTimer = setTimeout(() => this.#start(), START_DELAY_MS);
   #thread: Worker | null = null;
   #posted: readonly ResolvedSeries[] = [];
 
@@ -68,12 +73,14 @@ export class StallSender {
 
   close(): void {
     clearInterval(this.#timer);
+    clearTimeout(this.#startTimer);
     void this.#thread?.terminate();
   }
 
-  #beat(): void {
-    if (Atomics.add(this.#beats, 0, 1) === BEATS_BEFORE_START) this.#start();
-    this.update();
+  /** Shows that the main thread is running. */
+  beat(): void {
+    Atomics.add(this.#beats, 0, 1);
+    this.#timer.refresh();
   }
 
   #start(): void {
@@ -82,5 +89,6 @@ export class StallSender {
     this.#thread = new Worker(SEND_IN_STALLS, { eval: true, workerData });
     // Without the thread the node works as before, and a long stall counts as a failure.
     this.#thread.on("message", onSent).on("error", () => this.close()).unref();
+    this.update();
   }
 }
