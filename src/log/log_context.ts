@@ -78,11 +78,17 @@ export type LogEvent =
   | { readonly kind: "offline"; readonly log: string; readonly message: string };
 
 /** Counters of log activity. Background tasks use them to decide when to run. */
-export interface LogActivity {
+export class LogActivity {
   /** Counts appends and reads. */
-  operations: number;
+  operations = 0;
   /** The total bytes of rolled segments that have been synced together with their indexes. */
-  settledBytes: number;
+  settledBytes = 0;
+  /** Counts the changes of high watermarks, and the logs that were opened. */
+  highWatermarkChanges = 0;
+  /** Counts the changes of log configs, and the logs that were opened. */
+  configChanges = 0;
+  /** The names of the logs that may have to be flushed or rolled soon. The upkeep removes the others. */
+  readonly busyLogs = new Set<string>();
 }
 
 export interface LogContext {
@@ -131,7 +137,7 @@ export function createLogContext(options: LogContextOptions): LogContext {
       maxIndexBytes: options.maxIndexBytes ?? 64 * 1024 * 1024,
     }),
     tailCache: new TailCache(options.tailCacheBytes ?? 32 * 1024 * 1024),
-    activity: { operations: 0, settledBytes: 0 },
+    activity: new LogActivity(),
     latency: new DiskLatency(clock),
     producerIdExpirationMs: options.producerIdExpirationMs ?? 24 * 3600 * 1000,
     report: options.report ?? (() => {}),

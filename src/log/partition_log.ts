@@ -247,6 +247,8 @@ export class PartitionLog {
   set config(config: LogConfig) {
     this.#config = config;
     this.#appender.useConfig(config);
+    this.context.activity.configChanges++;
+    this.context.activity.busyLogs.add(this.name);
   }
   /** The active segment, which receives the appends. */
   get active(): Segment {
@@ -292,6 +294,7 @@ export class PartitionLog {
     return this.#state.highWatermark;
   }
   set highWatermark(offset: number) {
+    if (offset !== this.#state.highWatermark) this.context.activity.highWatermarkChanges++;
     this.#state.highWatermark = offset;
   }
   /**

@@ -88,6 +88,8 @@ export class BrokerMetrics {
   remoteEnd: (topic: string, partition: number) => RemoteEnd | undefined = () => undefined;
   /** Finds the timestamp of the first record between two offsets; null until it has been read. */
   nextTimestamp: (next: UnreadRange) => number | null = () => null;
+  /** The count of log changes at the last sample. A new partition counts too, because it configures its log. */
+  #sampledChanges = -1;
 
   constructor(broker: MeasuredParts) {
     this.broker = broker;
@@ -96,7 +98,14 @@ export class BrokerMetrics {
 
   /** Samples the progress of the partitions; call it about once a second. */
   look(): void {
-    this.#history.look(this.broker.replicas.partitions(), this.broker.platform.clock.wallMs());
+    const { replicas, platform } = this.broker;
+    const { highWatermarkChanges, configChanges } = replicas.logs.context.activity;
+    const changes = highWatermarkChanges + configChanges;
+    this.#history.look(
+      changes === this.#sampledChanges ? [] : replicas.partitions(),
+      platform.clock.wallMs(),
+    );
+    this.#sampledChanges = changes;
   }
 
   get counters(): BrokerCounters {

@@ -53,7 +53,7 @@ export class LogAppender {
 
   /** See {@link PartitionLog.append}. */
   append(sent: Uint8Array, options: AppendOptions): AppendResult {
-    this.#context.activity.operations++;
+    this.#noteActivity();
     const { offline } = this.#log;
     if (offline !== null) return this.#refuseOffline(offline);
     const check = this.#check;
@@ -104,7 +104,7 @@ export class LogAppender {
     if (!batch.next() || batch.nextAt < sent.length || !staged.continuesProducer(batch, producers)) {
       return null;
     }
-    this.#context.activity.operations++;
+    this.#noteActivity();
     const check = this.#check;
     const nowMs = this.#context.clock.wallMs();
     const problem = check.runOnContent(batch, options, nowMs);
@@ -160,7 +160,7 @@ export class LogAppender {
 
   /** See {@link PartitionLog.appendAsFollower}. */
   appendAsFollower(records: Uint8Array, source: BatchSource | null): AppendResult {
-    this.#context.activity.operations++;
+    this.#noteActivity();
     const { offline } = this.#log;
     if (offline !== null) return this.#refuseOffline(offline);
     const nowMs = this.#context.clock.wallMs();
@@ -258,6 +258,12 @@ export class LogAppender {
   /** See {@link PartitionLog.rollIfOld}. */
   rollIfOld(): void {
     if (!this.#log.isBusy) this.#rollIf(() => this.#rollClock.isOld(this.#parts.segments.active));
+  }
+
+  #noteActivity(): void {
+    const { activity } = this.#context;
+    activity.operations++;
+    activity.busyLogs.add(this.#log.name);
   }
 
   #rollIf(isDue: () => boolean): void {

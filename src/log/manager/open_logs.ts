@@ -117,7 +117,15 @@ export class OpenLogs {
   /** Registers an opened or created log like {@link attach}, and also makes it available by name. */
   adopt(log: PartitionLog, directory: LogDirectory, disk: LogDisk): void {
     this.attach(log, directory, disk);
+    this.#publish(log);
+  }
+
+  #publish(log: PartitionLog): void {
     this.#byName.set(log.name, log);
+    const { activity } = this.#context;
+    activity.highWatermarkChanges++;
+    activity.configChanges++;
+    activity.busyLogs.add(log.name);
   }
 
   /**
@@ -126,7 +134,7 @@ export class OpenLogs {
    */
   replace(current: PartitionLog, next: PartitionLog): void {
     this.directoryOf(current).logs.delete(current.name);
-    this.#byName.set(next.name, next);
+    this.#publish(next);
   }
 
   /**

@@ -12,9 +12,10 @@ import type { LogScheduler } from "./scheduler.ts";
 
 /** The interval of the check for logs that are due to be flushed or rolled, in milliseconds. */
 const FLUSH_CHECK_INTERVAL_MS = 1000;
-/** A log without new records is checked once in so many intervals. */
+/** Idle logs are checked in turns: each of them once in so many intervals, or less often if there are many. */
 const IDLE_CHECK_TURNS = 15;
-/** A roll after this time or more may be some seconds late. */
+const MAX_IDLE_CHECKS = 10;
+/** A roll after this time or more may wait for the turn of its log. */
 const LONG_ROLL_MS = 86_400_000;
 /** New records may stay unsynced until this many milliseconds have passed since the last flush of their log. */
 const UNFLUSHED_MS = 60_000;
@@ -60,21 +61,13 @@ export function startUpkeep(
   const forEachLog = (task: (log: PartitionLog) => void) => async () => {
     await runSteps(eachLog(logs, task), { loop: context, what: "log: upkeep" });
   };
-  // Idle logs are checked in turns, so that an idle node with many logs stays idle.
-  let turn = 0;
-  const checkedEnds = new WeakMap<PartitionLog, number>();
-  function* checkLogs(): PlainSteps<void> {
-    let position = turn++;
-    for (const log of logs.values()) {
-      const isDue = position++ % IDLE_CHECK_TURNS === 0 || checkedEnds.get(log) !== log.logEndOffset;
-      if (!isDue && !hasDeadline(log)) continue;
-      log.rollIfOld();
-      if (unflushedMs(log, clock) >= log.config.flushMs) void log.flush();
-      if (isDue) log.checkFiles([log.active]);
-      checkedEnds.set(log, log.logEndOffset);
-      yield;
-    }
-  }
+  const checkLogs = logChecker(parts);
+  let savedChanges = -1;
+  const saveChangedHighWatermarks = async () => {
+    const changes = activity.highWatermarkChanges;
+    if (changes !== savedChanges) await writeCheckpoints(directories, "highWatermarks");
+    savedChanges = changes;
+  };
 
   // After many writes, the recovery points are saved before the next regular checkpoint. A busy node writes tens of
   // gigabytes between two checkpoints, and crash recovery would have to read all of it.
@@ -87,7 +80,12 @@ export function startUpkeep(
   const expireProducers = forEachLog((log) =>
     log.expireProducers(clock.wallMs(), context.producerIdExpirationMs)
   );
-  scheduler.every(highWatermarkCheckpointIntervalMs, checkpoint("highWatermarks"));
+  scheduler.every(highWatermarkCheckpointIntervalMs, saveChangedHighWatermarks);
+  // Repairs change that checkpoint too.
+  scheduler.every(
+    Math.max(checkpointIntervalMs, highWatermarkCheckpointIntervalMs),
+    checkpoint("highWatermarks"),
+  );
   scheduler.every(checkpointIntervalMs, checkpoint("recoveryPoints"));
   scheduler.every(checkpointIntervalMs, () => saveLogStartOffsets(scheduler, directories), 0);
   scheduler.every(FLUSH_CHECK_INTERVAL_MS, async () => {
@@ -98,9 +96,36 @@ export function startUpkeep(
   scheduler.every(producerIdCheckIntervalMs, expireProducers);
 }
 
+/** Returns the steps of one check: all busy logs, and the idle logs whose turn it is. */
+function logChecker(
+  { context: { activity: { busyLogs }, clock }, logs }: UpkeepParts,
+): () => PlainSteps<void> {
+  const checkedEnds = new WeakMap<PartitionLog, number>();
+  let waiting: string[] = [];
+  let turn = 0;
+  return function* () {
+    if (turn++ % IDLE_CHECK_TURNS === 0 && waiting.length === 0) {
+      waiting = Array.from(logs.values(), ({ name }) => name);
+    }
+    const idle = new Set(waiting.splice(-MAX_IDLE_CHECKS));
+    for (const name of idle) busyLogs.add(name);
+    for (const name of [...busyLogs]) {
+      const log = logs.named(name);
+      if (log === undefined || !hasDeadline(log)) busyLogs.delete(name);
+      if (log === undefined) continue;
+      log.rollIfOld();
+      if (unflushedMs(log, clock) >= log.config.flushMs) void log.flush();
+      if (idle.has(name) || checkedEnds.get(log) !== log.logEndOffset) log.checkFiles([log.active]);
+      checkedEnds.set(log, log.logEndOffset);
+      yield;
+    }
+  };
+}
+
 /** Whether a log must be flushed or rolled on time, even without new records. */
 function hasDeadline({ flushedOffset, logEndOffset, config }: PartitionLog): boolean {
-  return flushedOffset < logEndOffset || Math.min(config.segmentMs, config.maxCompactionLagMs) < LONG_ROLL_MS;
+  const flushMs = flushedOffset < logEndOffset ? config.flushMs : Infinity;
+  return Math.min(flushMs, config.segmentMs, config.maxCompactionLagMs) < LONG_ROLL_MS;
 }
 
 function* eachLog(logs: OpenLogs, task: (log: PartitionLog) => void): PlainSteps<void> {

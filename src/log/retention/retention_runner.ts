@@ -31,6 +31,8 @@ export class RetentionRunner {
   readonly #context: LogContext;
   readonly #directories: readonly LogDirectory[];
   readonly #clockFiles: SuspectJumpFiles;
+  /** The count of config changes at which no log had a share; null if one has. */
+  #unlimitedAt: number | null = null;
 
   constructor(context: LogContext, directories: readonly LogDirectory[]) {
     this.#context = context;
@@ -66,6 +68,9 @@ export class RetentionRunner {
   async runShares(): Promise<void> {
     this.clock.look();
     await this.#clockFiles.update(this.clock);
+    const { configChanges } = this.#context.activity;
+    if (configChanges === this.#unlimitedAt && this.diskPercent() === null) return;
+    this.#unlimitedAt = configChanges;
     for (const directory of this.#directories) await this.#shareDisk(directory);
   }
 
@@ -79,6 +84,7 @@ export class RetentionRunner {
       for (const log of logs) log.segmentBytesLimit = Infinity;
       return;
     }
+    this.#unlimitedAt = null;
     const { totalBytes } = this.#context.disk.space(directory.path);
     const shares = diskShares(
       logs.map((log, index) => ({

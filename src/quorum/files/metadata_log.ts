@@ -8,6 +8,7 @@ import { DiskLatency } from "../../log/files/disk_latency.ts";
 import type { Logger } from "../../core/logger.ts";
 import { METADATA_TOPIC_ID } from "../../core/bytes/uuid.ts";
 import { defaultLogConfig, type LogConfig, UNLIMITED } from "../../log/log_config.ts";
+import { LogActivity } from "../../log/log_context.ts";
 import { openLog } from "../../log/recovery/log_loader.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { SegmentPool } from "../../log/segments/segment_pool.ts";
@@ -69,7 +70,7 @@ export class MetadataLog {
     const log = await openLog({
       ...machine,
       pool: new SegmentPool({ maxOpenFiles: 16, maxIndexBytes: 4 * 1024 * 1024 }),
-      activity: { operations: 0, settledBytes: 0 },
+      activity: new LogActivity(),
       latency: new DiskLatency(machine.clock),
       tailCache: new TailCache(TAIL_BYTES),
       producerIdExpirationMs: UNLIMITED,
