@@ -169,6 +169,7 @@ export class StagedCluster {
     machine.medium.root = copyOf(backup);
     machine.medium.usedBytes = [...backup.files("")].reduce((sum, [, { size }]) => sum + size, 0);
     machine.wasCorrupt = true;
+    if (this.node(id).plan.roles.includes("controller")) this.cluster.forgetImages();
   }
 
   async send<A extends Api>(id: number, api: A, request: Encodable<A["request"]>) {

@@ -13,7 +13,7 @@ import { messageOf } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { Logger } from "../../core/logger.ts";
 import { type Address, NetworkError } from "../../platform/network/network.ts";
-import type { Timer } from "../../platform/platform.ts";
+import { Repeater } from "../../platform/time/repeater.ts";
 import { forward } from "../../protocol/own/forward.ts";
 import type { Encodable } from "../../protocol/schema.ts";
 import { BatchCursor } from "../../records/batch.ts";
@@ -21,13 +21,14 @@ import { joinBatches } from "../../records/join_batches.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { FollowedPartition } from "./followed_partition.ts";
 import { type ForwardedRun, forwardedRuns, type ForwardResponse } from "./forwarded_runs.ts";
+import { waitAfter, type WaitSettings } from "./idle_wait.ts";
 
 export interface ForwardLinkParts {
   readonly leaderId: NodeId;
   readonly connection: ClientConnectionOptions;
   readonly logger: Logger;
   readonly self: () => { readonly id: NodeId; readonly epoch: number };
-  readonly settings: { readonly maxBytes: number; readonly maxWaitMs: number };
+  readonly settings: WaitSettings & { readonly maxBytes: number };
   readonly hasRoom: (partition: Partition) => boolean;
   /** Makes the fetcher fetch a partition again. */
   readonly giveBack: (followed: FollowedPartition) => void;
@@ -60,7 +61,11 @@ export class ForwardLink {
   readonly #changed = new Set<Flow>();
   #ended: number[] = [];
   #isSendScheduled = false;
-  #ping: Timer | null = null;
+  readonly #pings: Repeater;
+  /** The current pause between two pings. */
+  #pingMs = 0;
+  /** For how long no flow has changed, counted in pings. */
+  #quietMs = 0;
   /** For how long the leader has sent nothing, counted in pings. */
   #silentMs = 0;
   #isFailing = false;
@@ -68,6 +73,7 @@ export class ForwardLink {
 
   constructor(parts: ForwardLinkParts) {
     this.#parts = parts;
+    this.#pings = new Repeater(parts.connection.timers, () => this.#ping());
   }
 
   /**
@@ -124,7 +130,7 @@ export class ForwardLink {
   disconnect(): void {
     const connection = this.#connection;
     this.#connection = null;
-    this.#ping?.cancel();
+    this.#pings.runAfter(null);
     connection?.close();
     for (const flow of [...this.#flows.values()]) this.#giveBack(flow);
     this.#begun = [];
@@ -157,7 +163,7 @@ export class ForwardLink {
     connection.listen(forward, (responses) => this.#onResponses(responses), (reason) => {
       if (this.#connection === connection) this.#onLost(reason);
     });
-    this.#pingLater();
+    this.#restartPings();
   }
 
   /**
@@ -192,6 +198,8 @@ export class ForwardLink {
   #append({ id, parts, highWatermark, logStartOffset }: ForwardedRun): void {
     const flow = this.#find(id);
     if (flow === undefined) return;
+    this.#quietMs = 0;
+    if (this.#pingMs > this.#pingPauseMs()) this.#restartPings();
     const { followed, followed: { partition, partition: { log } } } = flow;
     const startBefore = log.logStartOffset;
     const records = parts.length === 0 ? null : joinBatches(parts);
@@ -279,16 +287,22 @@ export class ForwardLink {
   /**
    * A ping tells the leader that this follower is alive, as a waiting Fetch would, and proves the same of the leader.
    */
-  #pingLater(): void {
-    const { connection: { timers, requestTimeoutMs }, settings } = this.#parts;
-    const pingMs = Math.max(MIN_PING_MS, settings.maxWaitMs);
-    this.#ping = timers.after(pingMs, () => {
-      this.#silentMs += pingMs;
-      if (this.#silentMs > requestTimeoutMs + pingMs) {
-        return this.#onLost(new NetworkError("timeout", `no response within ${requestTimeoutMs} ms`));
-      }
-      this.#pingLater();
-      this.#post(true);
-    });
+  #ping(): number | null {
+    const { requestTimeoutMs } = this.#parts.connection;
+    const hasTimedOut = this.#silentMs > requestTimeoutMs;
+    this.#silentMs += this.#pingMs;
+    this.#quietMs += this.#pingMs;
+    if (hasTimedOut) this.#onLost(new NetworkError("timeout", `no response within ${requestTimeoutMs} ms`));
+    else this.#post(true);
+    return this.#connection === null ? null : this.#pingMs = this.#pingPauseMs();
+  }
+
+  #restartPings(): void {
+    this.#quietMs = 0;
+    this.#pings.runAfter(this.#pingMs = this.#pingPauseMs());
+  }
+
+  #pingPauseMs(): number {
+    return Math.max(MIN_PING_MS, waitAfter(this.#quietMs, this.#parts.settings));
   }
 }

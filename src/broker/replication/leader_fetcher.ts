@@ -30,6 +30,7 @@ import type { Partition } from "../replica/partition.ts";
 import { FetchRequests } from "./fetch_requests.ts";
 import { type FetchedData, FollowedPartition } from "./followed_partition.ts";
 import { ForwardLink } from "./forward_link.ts";
+import { waitAfter, type WaitSettings } from "./idle_wait.ts";
 import { LogComparisons } from "./log_comparisons.ts";
 import { LogRepairs } from "./log_repairs.ts";
 import type { ReplicationQuotas } from "./replication_quota.ts";
@@ -53,10 +54,9 @@ export interface LeaderFetcherParts {
 }
 
 /** The `replica.fetch.*` configs, and `replica.forwarding.enable`. */
-export interface FetcherSettings {
+export interface FetcherSettings extends WaitSettings {
   readonly maxBytes: number;
   readonly maxResponseBytes: number;
-  readonly maxWaitMs: number;
   readonly minBytes: number;
   readonly backoffMs: number;
   readonly isForwarding: boolean;
@@ -78,6 +78,8 @@ export class LeaderFetcher {
   readonly #buffer = new ResponseBuffer();
   /** The followed partitions, by topic id and partition index. */
   readonly #followed = new Map<Uuid, Map<number, FollowedPartition>>();
+  /** The followed partitions whose ISR lacks this replica. */
+  readonly #outOfSync = new Set<Partition>();
   #size = 0;
   #readyCount = 0;
   #connection: ClientConnection | null = null;
@@ -87,6 +89,8 @@ export class LeaderFetcher {
   /** The broker epoch that this broker had when the fetch session started. */
   #sessionBrokerEpoch = -1;
   #failures = 0;
+  /** The sum of the waits since a partition last changed on either side. */
+  #quietMs = 0;
   readonly #warnings: WarningLimiter;
   #backoff: Timer | null = null;
   #closed = false;
@@ -127,8 +131,11 @@ export class LeaderFetcher {
   /** Starts following a partition, or follows it again in a new leader epoch. */
   follow(partition: Partition): void {
     const known = this.#find(partition.topicId, partition.index);
-    if (known?.partition === partition && known.leaderEpoch === partition.leaderEpoch) return;
+    if (known?.partition === partition && known.leaderEpoch === partition.leaderEpoch) {
+      return this.#noteIsr(partition);
+    }
     if (known !== undefined) this.#remove(known);
+    this.#noteIsr(partition);
     const followed = new FollowedPartition(partition);
     let ofTopic = this.#followed.get(partition.topicId);
     if (ofTopic === undefined) this.#followed.set(partition.topicId, ofTopic = new Map());
@@ -136,6 +143,12 @@ export class LeaderFetcher {
     this.#size++;
     this.#readyCount++;
     if (this.#repairs.prepare(followed)) this.#resume(followed, 0);
+  }
+
+  #noteIsr(partition: Partition): void {
+    if (partition.state.isr.includes(partition.localId)) return void this.#outOfSync.delete(partition);
+    this.#outOfSync.add(partition);
+    if (this.#quietMs > this.#parts.settings.maxWaitMs) this.#wake();
   }
 
   /** Stops following a partition. */
@@ -202,6 +215,7 @@ export class LeaderFetcher {
     const ofTopic = this.#followed.get(topicId);
     if (followed.isReady) this.#readyCount--;
     followed.isActive = false;
+    this.#outOfSync.delete(followed.partition);
     this.#link.drop(followed);
     this.#requests.onUnready(followed);
     ofTopic?.delete(index);
@@ -231,7 +245,7 @@ export class LeaderFetcher {
     const request = {
       replicaId: id,
       replicaState: { replicaId: id, replicaEpoch: epoch },
-      maxWaitMs: settings.maxWaitMs,
+      maxWaitMs: this.#nextWaitMs(connection),
       minBytes: settings.minBytes,
       maxBytes: settings.maxResponseBytes,
       isolationLevel: 0,
@@ -241,6 +255,16 @@ export class LeaderFetcher {
       (response) => this.#onResponse(connection, response),
       (error) => this.#onLost(connection, error),
     );
+  }
+
+  /** Only a Sluice leader lets this follower end a long wait, and a replica needs further fetches to join the ISR. */
+  #nextWaitMs(connection: ClientConnection): number {
+    const isQuiet = !this.#requests.hasNews && this.#outOfSync.size === 0 &&
+      connection.versionsOf(forward) !== undefined;
+    if (!isQuiet) this.#quietMs = 0;
+    const waitMs = waitAfter(this.#quietMs, this.#parts.settings);
+    this.#quietMs += waitMs;
+    return waitMs;
   }
 
   /** Ends the wait of the request in flight. Kafka and older releases let it wait to its end. */
@@ -307,6 +331,7 @@ export class LeaderFetcher {
     if (response.errorCode !== ErrorCode.NONE) return this.#onRefused(connection, response.errorCode);
     this.#failures = 0;
     this.#warnings.clear();
+    if (response.responses.length > 0) this.#quietMs = 0;
     this.#requests.onResponse(response.sessionId, () => this.#ready());
     for (const { topicId, partitions } of response.responses) {
       const ofTopic = this.#followed.get(topicId as Uuid);

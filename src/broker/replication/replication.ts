@@ -117,8 +117,25 @@ export function fetcherSettings(
     maxBytes: config.get("replica.fetch.max.bytes"),
     maxResponseBytes: config.get("replica.fetch.response.max.bytes"),
     maxWaitMs: config.get("replica.fetch.wait.max.ms"),
+    idleWaitMs: idleWaitMsOf(config),
     minBytes: config.get("replica.fetch.min.bytes"),
     backoffMs: config.get("replica.fetch.backoff.ms"),
     isForwarding: config.get("replica.forwarding.enable"),
   };
+}
+
+const MAX_IDLE_WAIT_MS = 7_500;
+
+/** The wait stays far below the timeouts. With a minimum size, it would also delay records. */
+function idleWaitMsOf(config: BrokerConfig): number {
+  const usualMs = config.get("replica.fetch.wait.max.ms");
+  if (config.statics.has("replica.fetch.wait.max.ms") || config.get("replica.fetch.min.bytes") > 1) {
+    return usualMs;
+  }
+  const timeoutMs = Math.min(
+    config.get("replica.lag.time.max.ms"),
+    config.get("replica.socket.timeout.ms"),
+    config.get("connections.max.idle.ms"),
+  );
+  return Math.max(usualMs, Math.min(MAX_IDLE_WAIT_MS, Math.floor(timeoutMs / 4)));
 }

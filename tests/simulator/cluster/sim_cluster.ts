@@ -143,6 +143,11 @@ export class SimCluster {
     return this.#newestImage;
   }
 
+  /** Call this after a controller was restored: the metadata offsets then begin again below those seen so far. */
+  forgetImages(): void {
+    this.#newestImage = null;
+  }
+
   /** A node acts on metadata, perhaps for a moment only before it ends. */
   onImage(image: MetadataImage): void {
     if (image.offset > (this.#newestImage?.offset ?? -1)) this.#newestImage = image;

@@ -31,6 +31,8 @@ export const replicationConfigs = {
     { min: 0, acts: true },
   ),
   "replica.fetch.wait.max.ms": int("How long a leader lets a follower's fetch wait for new records.", 500, {
+    differs:
+      "If it is not set, the wait at a Sluice leader grows to 7.5 s while nothing changes. New records end the wait.",
     acts: true,
   }),
   "replica.forwarding.enable": boolean(
