@@ -218,6 +218,7 @@ function heardFromLeader(replica: Replica, state: FollowerState): void {
   replica.leaderHeardMs = replica.leaderRespondedMs = replica.nowMs;
   state.hasFetched = true;
   replica.lostLeaders = 0;
+  replica.searchStartMs = null;
   state.fetchDeadlineMs = replica.fetchDeadlineMs();
 }
 
@@ -308,7 +309,22 @@ export function pollLeaderSearch(replica: Replica): void {
   const untried = ready.filter(({ id }) => !peers.hasFailed(id, nowMs));
   const askable = untried.length > 0 ? untried : ready;
   const target = askable[replica.config.random(Math.max(1, askable.length))];
-  if (target !== undefined) sendFetch(replica, target.id, target.endpoints, 0);
+  if (target === undefined) return;
+  sendFetch(replica, target.id, target.endpoints, 0);
+  if (!replica.canStand) paceSearch(replica);
+}
+
+/** An ordinary election ends within this time, so observers query without a pause until then. */
+const EAGER_SEARCH_MS = 250;
+/** After that, the pause is at most this fraction of the time so far, so it prolongs an outage only a little. */
+const SEARCH_PAUSE_SHARE = 1 / 8;
+
+/** Slows a long search, because the queries of a hundred brokers would keep busy voters from finishing an election. */
+function paceSearch(replica: Replica): void {
+  const { config, nowMs } = replica;
+  const overdueMs = nowMs - (replica.searchStartMs ??= nowMs) - EAGER_SEARCH_MS;
+  const pauseMs = Math.floor(Math.min(overdueMs * SEARCH_PAUSE_SHARE, config.fetchMaxWaitMs));
+  if (pauseMs > 0) replica.searchAtMs = nowMs + pauseMs - config.random(Math.ceil(pauseMs / 2));
 }
 
 /**

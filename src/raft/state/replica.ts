@@ -52,6 +52,8 @@ export class Replica {
    * gives the voters time for an election.
    */
   searchAtMs = 0;
+  /** When this observer first asked for the leader; null once a leader has responded. */
+  searchStartMs: number | null = null;
 
   /** Nodes besides the voters that may know the leader. */
   serverIds: readonly NodeId[];
