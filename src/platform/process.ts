@@ -136,6 +136,6 @@ export interface Process {
   cpu(): CpuUse;
   /** Keeps the code of the executable from being evicted, where the system allows that. Never rejects. */
   keepCodeResident?(): Promise<void>;
-  /** Ends the start-up phase, in which the executable delays just-in-time compilation (see scripts/compile.ts). */
-  endStartUp?(): void;
+  /** Multiplies the number of calls after which a function is compiled to machine code, where the runtime can. */
+  delayCompilation?(factor: number): void;
 }

@@ -7,6 +7,7 @@
 import type { BrokerConfig } from "../../../config/broker_config.ts";
 import { CommandError } from "../../../core/command_error.ts";
 import { Node, type NodeOptions } from "../../../node/node.ts";
+import { compileWhenBusy } from "../../../platform/compilation.ts";
 import { DiskError } from "../../../platform/disk.ts";
 import { NetworkError } from "../../../platform/network/network.ts";
 import { type CliContext, ExitCode, print } from "../../context.ts";
@@ -92,7 +93,6 @@ async function serve(config: BrokerConfig, run: Run, context: CliContext): Promi
   // Ignores a write error, so that the broker keeps running if the parent process has closed standard output.
   await print(context, readyLine(ready, { format, isHttpSecure: config.get("http.tls") })).catch(() => {});
   run.onReady(ready);
-  process.endStartUp?.();
   const locking = platform.timers.after(LOCK_CODE_AFTER_MS, () => void process.keepCodeResident?.());
   const routes = () => supervised?.routes ?? routesTo(config, { ready, hostName: process.hostName() });
   const applications = config.get("stream.deploy.enable") && node.roles.includes("broker")
@@ -106,12 +106,14 @@ async function serve(config: BrokerConfig, run: Run, context: CliContext): Promi
   const leave = async () => await (await import("./leave.ts")).decommissionSelf(node, run, context);
   if (supervised !== null) ends.push(supervised.leaving.then(leave));
   if (supervised?.isWanted === true) void (await import("./leave.ts")).cancelDecommission(node, run, context);
+  const compilation = compileWhenBusy(platform, process);
   const pauses = logPauses(platform, logger);
   try {
     const signal = await Promise.race(ends) ?? undefined;
     logger.info("stopping", { signal });
   } finally {
     locking.cancel();
+    compilation.cancel();
     pauses.cancel();
     await applications?.stop();
     await node.stop();

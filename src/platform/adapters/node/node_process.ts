@@ -125,6 +125,6 @@ export function nodeProcess(): Process {
     memory: () => memoryOf(process.memoryUsage()),
     cpu: cpuUsed,
     keepCodeResident,
-    endStartUp: () => (globalThis as WithBun).Bun?.unsafe.setJITPolicy?.(1),
+    delayCompilation: (factor) => (globalThis as WithBun).Bun?.unsafe.setJITPolicy?.(factor),
   };
 }

@@ -1,0 +1,18 @@
+import assert from "node:assert/strict";
+import { compileWhenBusy } from "../../../src/platform/compilation.ts";
+import { ManualTime } from "../../harness/log_world.ts";
+
+Deno.test("compilation is delayed only while the process uses little CPU time", () => {
+  const time = new ManualTime();
+  const cpu = { userMs: 900, systemMs: 0 };
+  const factors: number[] = [];
+  compileWhenBusy({ clock: time.clock, timers: time }, {
+    cpu: () => cpu,
+    delayCompilation: (factor) => void factors.push(factor),
+  });
+  for (const usedMs of [2, 3, 200, 40, 1]) {
+    cpu.userMs += usedMs;
+    time.advance(250);
+  }
+  assert.deepEqual(factors, [20, 1, 20]);
+});
