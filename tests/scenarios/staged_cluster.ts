@@ -51,7 +51,7 @@ export class StagedCluster {
   constructor(
     roles: readonly (readonly NodeRole[])[],
     settings: Parameters<typeof BrokerConfig.of>[0] = {},
-    { lines = Number(Deno.env.get("SIMULATION_LINES") ?? 0) } = {},
+    { lines = Number(Deno.env.get("SIMULATION_LINES") ?? 0), hasRacks = false } = {},
   ) {
     this.transcript = new Transcript(lines);
     this.world = new World(realHost, 1, this.transcript);
@@ -60,7 +60,7 @@ export class StagedCluster {
       quorum: roles.length === 1 ? "alone" : "named",
       flushes: false,
       losesTogether: false,
-      hasRacks: false,
+      hasRacks,
       hasLogins: false,
       isTiered: false,
       replicationFactor: roles.length,

@@ -30,6 +30,8 @@ export class Link {
   conduct: LinkConduct = soundLink;
   /** Nothing arrives while a link is cut; sent data are retransmitted until they arrive. */
   cut = false;
+  /** The writes and datagrams that were sent over it. */
+  readonly sent = { messages: 0, bytes: 0 };
   /** The hosts at its two ends. */
   readonly from: string;
   readonly to: string;
@@ -41,8 +43,10 @@ export class Link {
     this.#prng = prng;
   }
 
-  /** The latency for this number of bytes. */
+  /** Counts a transfer of this number of bytes, and returns its latency. */
   latencyUs(bytes: number): number {
+    if (bytes > 0) this.sent.messages++;
+    this.sent.bytes += bytes;
     const { latencyUs: [from, to], slowChance, slowUs, bytesPerUs } = this.conduct;
     const us = from + this.#prng.below(to - from + 1) + Math.ceil(bytes / bytesPerUs);
     return slowChance > 0 && this.#prng.chance(slowChance) ? us + this.#prng.below(slowUs + 1) : us;
