@@ -248,9 +248,9 @@ export class BrokerLifecycle {
       if (isTaken && duplicateIdMs > this.#options.sessionTimeoutMs * DUPLICATE_ID_TIMEOUTS) {
         throw idIsTaken(nodeId);
       }
-      const pauseMs = this.#backoffMs(RETRY_MS);
-      await timers.sleep(pauseMs);
-      duplicateIdMs = isTaken ? duplicateIdMs + pauseMs : 0;
+      // A back-off would delay the start after that session has expired.
+      await timers.sleep(isTaken ? RETRY_MS : this.#backoffMs(RETRY_MS));
+      duplicateIdMs = isTaken ? duplicateIdMs + RETRY_MS : 0;
     }
   }
 

@@ -4,6 +4,7 @@
  * about a fenced broker that has not returned.
  */
 
+import type { NodeId } from "../../core/ids.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { every } from "../../platform/time/repeater.ts";
 import type { ControllerContext } from "../context.ts";
@@ -40,7 +41,7 @@ export class SessionWatch {
     this.#controller.missedBrokers.clear();
   }
 
-  async #check(lateMs: number): Promise<void> {
+  #check(lateMs: number): Promise<void> | null {
     const { heartbeats, platform: { clock } } = this.#controller;
     const nowMs = clock.monotonicMs();
     // Does not count the time during which this process was paused, for example while a laptop was asleep. No heartbeat
@@ -50,7 +51,13 @@ export class SessionWatch {
     // session times out.
     for (const id of heartbeats.silentSince(nowMs - this.#probeAfterMs)) this.#controller.probes.suspect(id);
     this.#warnOfMissed(nowMs);
-    for (const id of heartbeats.expired(nowMs)) {
+    const expired = heartbeats.expired(nowMs);
+    return expired.length === 0 ? null : this.#fence(expired);
+  }
+
+  async #fence(ids: readonly NodeId[]): Promise<void> {
+    const { heartbeats } = this.#controller;
+    for (const id of ids) {
       const message = "fencing a broker whose heartbeats have stopped";
       await this.#controller.fence(id, message, (_, atMs) => heartbeats.expired(atMs).includes(id));
     }

@@ -12,6 +12,7 @@ import type { Platform } from "../../../src/platform/platform.ts";
 import { ClusterPermission, TopicPermission } from "../../../src/security/acl/permissions.ts";
 import { Access } from "../../../src/server/access/access.ts";
 import { TestAuthority } from "../../harness/certificates.ts";
+import { NO_JITTER } from "../../harness/no_jitter.ts";
 
 const platform = denoPlatform();
 const listener = "SASL_PLAINTEXT";
@@ -31,7 +32,10 @@ async function provider() {
     tokenCheck(
       BrokerConfig.of({ "sasl.oauthbearer.jwks.endpoint.url": "file:///keys", ...settings }),
       { listener, mechanism: "OAUTHBEARER" },
-      { platform: { ...platform, clock, disk: { readFile } } as unknown as Platform, jaas: null },
+      {
+        platform: { ...platform, clock, random: NO_JITTER, disk: { readFile } } as unknown as Platform,
+        jaas: null,
+      },
     );
   const sign = (claims: Record<string, unknown> = {}) => {
     const seconds = state.nowMs / 1000;

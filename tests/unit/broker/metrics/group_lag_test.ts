@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { BrokerMetrics, type MeasuredParts } from "../../../../src/broker/metrics/broker_metrics.ts";
+import { LogActivity } from "../../../../src/log/log_context.ts";
 
 Deno.test("a group's time lag does not decrease when a follower's segments move to remote storage", () => {
   const startMs = Date.UTC(2026, 0);
@@ -15,17 +16,19 @@ Deno.test("a group's time lag does not decrease when a follower's segments move 
   };
   const offsets = new Map([["t", new Map([[0, { offset: 0 }]])]]);
   const summaries = () => [{ group: { groupId: "g", members: new Map() }, offsets, assigned: [] }];
+  const activity = new LogActivity();
   const metrics = new BrokerMetrics({
     nodeId: 1,
     platform: { clock: { wallMs: () => nowMs } },
     metadata: { topic: () => ({ partitions: [follower.state] }) },
-    replicas: { find: () => follower, partitions: () => [follower] },
+    replicas: { find: () => follower, partitions: () => [follower], logs: { context: { activity } } },
     groups: { shards: [{ isLoaded: true, shard: { summaries } }] },
   } as unknown as MeasuredParts);
   const lag = () =>
     [...metrics.groups()].flatMap((one) => one?.partitions ?? []).map((one) => [one.lag, one.lagSeconds]);
   metrics.look();
   [nowMs, follower.highWatermark] = [startMs + 1_000, 100];
+  activity.highWatermarkChanges++;
   metrics.look();
   nowMs = startMs + 400_000;
   assert.deepEqual(lag(), [[100, 400]]);

@@ -13,6 +13,7 @@ import { readNotes, writeNotes } from "../../../../src/data_dir/node_notes.ts";
 import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
 import { MemoryNetwork } from "../../../../src/platform/network/memory_network.ts";
 import { temporaryDirectory } from "../../../harness/broker.ts";
+import { NO_JITTER } from "../../../harness/no_jitter.ts";
 
 const platform = denoPlatform();
 const quiet = { debug() {}, info() {}, warn() {}, error() {}, with: () => quiet };
@@ -103,10 +104,12 @@ Deno.test("with the join address unreachable, a restarting node uses its saved c
 
 Deno.test("a node that waits for its cluster logs the reason every few seconds, not at each attempt", async () => {
   const lines: string[] = [];
+  let nowMs = 0;
   const impatient = {
     ...search,
-    clock: { ...platform.clock, monotonicMs: jumpingClock(500) },
-    timers: { ...platform.timers, sleep: () => Promise.resolve() },
+    random: NO_JITTER,
+    clock: { ...platform.clock, monotonicMs: () => nowMs },
+    timers: { ...platform.timers, sleep: (ms: number) => Promise.resolve(void (nowMs += ms)) },
     logger: { ...quiet, info: (message: string) => void lines.push(message) },
   };
   const config = BrokerConfig.of({ "cluster.join": "127.0.0.1:1" });
