@@ -15,7 +15,7 @@ const PARTITIONS_PER_BROKER = 3;
 const POLL_MS = 50;
 const TIMEOUT_MS = 60_000;
 /** Kafka's defaults, which other scenarios shorten. */
-const DEFAULT_TIMES = {
+export const DEFAULT_TIMES = {
   "broker.session.timeout.ms": 9_000,
   "broker.heartbeat.interval.ms": 2_000,
   "replica.lag.time.max.ms": 30_000,

@@ -257,7 +257,7 @@ export class LeaderFetcher {
     );
   }
 
-  /** Only a Sluice leader lets this follower end a long wait, and a replica needs further fetches to join the ISR. */
+  /** A leader that can forward also lets this follower end a long wait. Joining the ISR takes further fetches. */
   #nextWaitMs(connection: ClientConnection): number {
     const isQuiet = !this.#requests.hasNews && this.#outOfSync.size === 0 &&
       connection.versionsOf(forward) !== undefined;

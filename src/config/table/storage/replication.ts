@@ -32,7 +32,7 @@ export const replicationConfigs = {
   ),
   "replica.fetch.wait.max.ms": int("How long a leader lets a follower's fetch wait for new records.", 500, {
     differs:
-      "If it is not set, the wait at a Sluice leader grows to 7.5 s while nothing changes. New records end the wait.",
+      "If it is not set, the wait at a leader with replica.forwarding.enable grows to 7.5 s while nothing changes. New records end the wait.",
     acts: true,
   }),
   "replica.forwarding.enable": boolean(
