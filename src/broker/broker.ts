@@ -385,7 +385,6 @@ export class Broker {
       producerIds,
       transactions: new TransactionCoordinator({
         nodeId,
-        random: platform.random,
         config,
         logger,
         metadata,
