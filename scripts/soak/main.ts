@@ -1,7 +1,8 @@
 /**
- * `deno task soak [--samples 12] [--rounds 60] [--round-ms 5000] [--leak-mib 0] [EXECUTABLE]`: runs three nodes and
- * `sluice/client` under churn, by default for an hour. It takes a sample after every `--rounds` rounds, and fails if a
- * resource keeps growing. `--leak-mib` plants a leak of that size for each sample. The executable must be the Bun build.
+ * `deno task soak [--samples 20] [--rounds 60] [--round-ms 5000] [--leak-mib 0] [EXECUTABLE]`: runs three nodes and
+ * `sluice/client` under churn, by default for 100 minutes. It takes a sample after every `--rounds` rounds, and fails
+ * if a resource keeps growing. `--leak-mib` plants a leak of that size for each sample. The executable must be the Bun
+ * build.
  */
 
 import { resolve } from "node:path";
@@ -30,7 +31,7 @@ const CONFIGS = {
 };
 
 const { values, positionals: [executable = "dist/sluice"] } = taskArguments(import.meta, {
-  "samples": { type: "string", default: "12" },
+  "samples": { type: "string", default: "20" },
   "rounds": { type: "string", default: "60" },
   "round-ms": { type: "string", default: "5000" },
   "leak-mib": { type: "string", default: "0" },

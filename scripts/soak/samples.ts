@@ -54,13 +54,16 @@ export async function takeSample(nodes: readonly BrokerProcess[], probeDirectory
   };
 }
 
-/** Compares the lowest values in the second and the last third of the samples. The first third is the warm-up. */
+/**
+ * Compares the lowest values in the last two fifths of the samples. The others are the warm-up, which must last an
+ * hour, because the history of the dashboard fills for that long.
+ */
 export function growingFigures(samples: readonly Sample[]): string[] {
-  const third = Math.floor(samples.length / 3);
+  const fifth = Math.ceil(samples.length / 5);
   const lowest = (name: keyof Sample, part: readonly Sample[]) =>
     Math.min(...part.map((sample) => sample[name]));
   return (Object.keys(TOLERANCES) as (keyof Sample)[]).filter((name) =>
-    lowest(name, samples.slice(-third)) - lowest(name, samples.slice(third, -third)) > TOLERANCES[name]
+    lowest(name, samples.slice(-fifth)) - lowest(name, samples.slice(-2 * fifth, -fifth)) > TOLERANCES[name]
   );
 }
 
