@@ -106,7 +106,8 @@ Deno.test("an idle active controller writes no-op records (KIP-835)", async () =
   const endOf = (id: number) => cluster.node(id).quorum.image.offset;
   await cluster.pass(3_000);
   const before = endOf(1);
-  await cluster.pass(180_000);
+  const endMs = cluster.time.nowMs + 180_000;
+  await cluster.until(() => cluster.time.nowMs >= endMs, 200_000, 100);
   assert.equal(endOf(1) - before, 2, "one record after each whole minute without a change");
   await cluster.stop();
 });
