@@ -31,6 +31,15 @@ const promote = ({ target }: MirrorLab, options = {}) =>
   promoteMirror.run(target.client, { mirror, waitMs: 1_000, ...options });
 const trim = ({ client }: Side, topic: string, offset: number) =>
   trimPartitions(client, [{ topic, partition: 0, offset }]);
+const setConfig = ({ client }: Side, resourceName: string, [name, value]: [string, string]) =>
+  client.sendToController(incrementalAlterConfigs, {
+    validateOnly: false,
+    resources: [{
+      resourceType: ConfigResourceType.TOPIC,
+      resourceName,
+      configs: [{ name, configOperation: 0, value }],
+    }],
+  });
 
 /** Asserts that `status`, `verify` and `promote` all report a gap. */
 async function assertIncomplete(lab: MirrorLab, reason: RegExp): Promise<void> {
@@ -476,15 +485,7 @@ async function fallBehind(
   { retentionMs = 1_000, policyBefore = "compact", policyAfter = "compact", trimTo = 0 } = {},
 ): Promise<void> {
   const topic = "orders-table";
-  const setPolicy = (value: string) =>
-    lab.source.client.sendToController(incrementalAlterConfigs, {
-      validateOnly: false,
-      resources: [{
-        resourceType: ConfigResourceType.TOPIC,
-        resourceName: topic,
-        configs: [{ name: "cleanup.policy", configOperation: 0, value }],
-      }],
-    });
+  const setPolicy = (value: string) => setConfig(lab.source, topic, ["cleanup.policy", value]);
   await lab.source.createTopic(topic, 1, {
     "cleanup.policy": policyBefore,
     "segment.ms": "1000",
@@ -602,3 +603,44 @@ mirrorTest("the first copy of a topic with compaction gaps is promoted without a
   const { topics, warnings } = await promote(lab, { waitMs: 30_000 });
   assert.deepEqual([topics, warnings], [["orders", "orders-table"], undefined]);
 });
+
+mirrorTest("records before a gap that have expired at the source do not prevent a promotion", async (lab) => {
+  const topic = "orders-windows";
+  await lab.source.createTopic(topic, 1, { "cleanup.policy": "compact,delete", "retention.ms": "600000" });
+  const producer = new Producer(lab.source.client, { createsTopics: false });
+  await producer.open(topic);
+  const records = [{ ...recordOf("expired", { key: "a" }), timestamp: 1 }, recordOf("kept", { key: "b" })];
+  await storeRecords(producer, topic, records);
+  await lab.untilValues(topic, ["0:expired", "1:kept"]);
+  await whilePaused(lab, async () => {
+    await lab.sleep(2_000);
+    await storeRecords(producer, topic, ["old", "new"].map((value) => recordOf(value, { key: "c" })));
+    await setConfig(lab.source, topic, ["segment.ms", "1000"]);
+    await lab.eventually(async () => assert.equal((await lab.source.values(topic)).includes("2:old"), false));
+    await trim(lab.source, topic, 1);
+  }).finally(() => producer.abort());
+  const { warnings } = await promote(lab, { waitMs: 30_000 });
+  assert.match(warnings!.join(), /only the mirror still has offset 0/);
+});
+
+for (const policy of ["compact", "compact,delete"]) {
+  mirrorTest(
+    `a topic with the policy "${policy}" is incomplete only if a current value was deleted here`,
+    async (lab) => {
+      for (const [topic, offset] of [["orders-replaced", 1], ["orders-live", 2]] as const) {
+        await lab.source.createTopic(topic);
+        const producer = new Producer(lab.source.client, { createsTopics: false });
+        await producer.open(topic);
+        await storeRecords(producer, topic, ["a", "b", "a"].map((key) => recordOf(key, { key }))).finally(
+          () => producer.abort(),
+        );
+        await lab.untilValues(topic, ["0:a", "1:b", "2:a"]);
+        await trim(lab.target, topic, offset);
+        await setConfig(lab.source, topic, ["cleanup.policy", policy]);
+        await lab.sleep(10_000);
+      }
+      await assertIncomplete(lab, /"orders-live": records that the source still has were deleted here/);
+      await promote(lab, { topics: ["orders-replaced"], waitMs: 30_000 });
+    },
+  );
+}

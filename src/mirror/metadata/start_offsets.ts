@@ -3,17 +3,22 @@
  * start offset, and reports records that were deleted only here.
  */
 
+import { type ComparedLog, compareLogs } from "../../admin/mirrors/comparison.ts";
+import { committedLog } from "../../admin/mirrors/partition_comparison.ts";
 import { trimPartitions } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
-import { EARLIEST, findOffsets, reachableOffsets } from "../../client/offsets.ts";
-import { describeTopic } from "../../config/changes/describe.ts";
-import { topicConfigs } from "../../metadata/image.ts";
+import { EARLIEST, reachableOffsets } from "../../client/offsets.ts";
+import { BoundedMap } from "../../core/collections/bounded_map.ts";
+import { runSteps } from "../../core/work/runner.ts";
 import { followsTrims, mirroredPartition, mirroredTopic, type Range } from "../../metadata/mirrors.ts";
 import { type MirrorDescription, type MirrorNotice, withCause } from "../../protocol/own/mirrors.ts";
 import { isRecreated, type MirrorContext } from "../context.ts";
+import { retentionOf } from "../retention.ts";
 import { topicNotice } from "./notices.ts";
+
+const MAX_KEPT_RESULTS = 10_000;
 
 type Difference = MirrorDescription["startOffsets"][number];
 
@@ -31,6 +36,8 @@ export class StartOffsetSync {
   differences: readonly Difference[] = [];
   readonly #mirror: MirrorContext;
   readonly #local: Cluster;
+  /** The results of `#hasLiveKey`, which may read a whole partition. */
+  readonly #liveKeys = new BoundedMap<string, boolean>(MAX_KEPT_RESULTS);
 
   constructor(mirror: MirrorContext, local: Cluster) {
     this.#mirror = mirror;
@@ -103,22 +110,28 @@ export class StartOffsetSync {
   ): Promise<boolean> {
     const shorter = differences.filter(({ local, source }) => local > source);
     if (shorter.length === 0) return false;
-    const { compacts, ms, bytes } = retentionOf(this.#mirror, topic);
-    if (compacts || bytes >= 0) return false;
-    if (ms < 0) return true;
-    const timestamp = Math.max(0, Math.ceil(this.#mirror.broker.platform.clock.wallMs() - ms));
-    const retained = await findOffsets(pass.source, shorter, { timestamp });
-    return retained.some((offset, index) => offset >= 0 && offset < shorter[index]!.local);
+    const { compacts, ms, bytes, expiredTo } = retentionOf(this.#mirror, topic);
+    if (bytes >= 0) return false;
+    const retained = await expiredTo(pass.source, shorter);
+    for (const [index, place] of shorter.entries()) {
+      const range = { from: Math.max(retained[index]!, place.source), to: place.local };
+      if (range.from >= range.to) continue;
+      if (!compacts) return true;
+      const key = `${pass.source.known(topic)?.topicId} ${keyOf(place)} ${range.to} ${ms}`;
+      const isLacking = this.#liveKeys.get(key) ??
+        await this.#hasLiveKey(await committedLog(pass.source, place), range);
+      this.#liveKeys.set(key, isLacking);
+      if (isLacking) return true;
+    }
+    return false;
   }
-}
 
-function retentionOf({ broker, image }: MirrorContext, topic: string) {
-  const configs = describeTopic(broker.config, topicConfigs(image, topic));
-  const valueOf = (wanted: string) => configs.find(({ name }) => name === wanted)!.value!;
-  return {
-    deletes: valueOf("cleanup.policy").includes("delete"),
-    compacts: valueOf("cleanup.policy").includes("compact"),
-    ms: Number(valueOf("retention.ms")),
-    bytes: Number(valueOf("retention.bytes")),
-  };
+  /** Whether a range of the source has the current value of a key: it then differs from a log that is empty there. */
+  async #hasLiveKey(source: ComparedLog, { from, to }: Range): Promise<boolean> {
+    const read = () => Promise.resolve({ batches: [], nextOffset: to });
+    const mirror = { ...source, startOffset: from, endOffset: to, read };
+    const work = { loop: this.#mirror.broker.platform, what: "verifying a mirror" };
+    const { difference } = await runSteps(compareLogs({ source, mirror }, { isCompacted: true, work }), work);
+    return difference !== null;
+  }
 }

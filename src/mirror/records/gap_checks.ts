@@ -9,12 +9,14 @@
 import { type ComparedLog, compareLogs, firstRecordOffset } from "../../admin/mirrors/comparison.ts";
 import { committedLog } from "../../admin/mirrors/partition_comparison.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import type { TopicPartition } from "../../client/leaders.ts";
 import { InvariantError } from "../../core/assert.ts";
 import { sum } from "../../core/collections/lists.ts";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import { withCause } from "../../protocol/own/mirrors.ts";
 import { isRecreated, type MirrorContext } from "../context.ts";
+import { retentionOf } from "../retention.ts";
 import type { MirroredPartition } from "./mirrored_partition.ts";
 
 const COMPARISONS_AT_ONCE = 4;
@@ -71,7 +73,7 @@ export class GapChecks {
       const source = this.#paced(await committedLog(client, place));
       // An open transaction still hides some of the records.
       if (Math.min(mirror.endOffset, source.endOffset) < uncomparedTo) return;
-      partition.finding = await this.#findingOf({ source, mirror }, uncomparedTo);
+      partition.finding = await this.#findingOf(place, { source, mirror }, uncomparedTo);
       if (partition.finding === null) await log.report({ comparedTo: uncomparedTo });
     } catch (error) {
       if (error instanceof InvariantError) throw error;
@@ -82,16 +84,21 @@ export class GapChecks {
     }
   }
 
-  /** Returns null if the local records before `gapEnd` still hold at the source. */
-  async #findingOf(logs: Record<"source" | "mirror", ComparedLog>, gapEnd: number): Promise<string | null> {
+  /** Returns null if the local records before `gapEnd` still hold at the source, or have expired. */
+  async #findingOf(
+    place: TopicPartition,
+    logs: Record<"source" | "mirror", ComparedLog>,
+    gapEnd: number,
+  ): Promise<string | null> {
     const work = { loop: this.#mirror.broker.platform, what: "verifying a mirror" };
     const firstOffset = await runSteps(firstRecordOffset(logs.mirror, work), work);
     if (firstOffset >= gapEnd) return null;
     const { startOffset } = logs.source;
-    if (firstOffset < startOffset) {
+    const { deletes, expiredTo } = retentionOf(this.#mirror, place.topic);
+    if (firstOffset < startOffset && (await expiredTo(this.#options.local(), [place]))[0]! < startOffset) {
       return `it has skipped source offsets, and its records before offset ${startOffset} cannot be compared, because ` +
         "the source has deleted them. They may include deleted keys, or may belong to an earlier topic with this " +
-        `name; trim the local partition to that offset, or ${COPY_AGAIN}`;
+        `name; ${deletes ? "trim the local partition to that offset, or " : ""}${COPY_AGAIN}`;
     }
     const { difference } = await runSteps(compareLogs(logs, { isCompacted: true, work }), work);
     return difference &&
