@@ -121,14 +121,10 @@ export class Shares {
     { stateEpoch, partitions, takesOver = false }: StateWork & { readonly takesOver?: boolean },
   ): Promise<StateResponse[]> {
     if (partitions.length === 0) return [];
-    const responses = await Promise.all(
-      partitions.map(({ topicId, partition, startOffset }) =>
-        this.states.ask(
-          { groupId, topicId, partition },
-          type === "delete" ? { type } : { type, stateEpoch, startOffset },
-        )
-      ),
-    );
+    const responses = await this.states.askAll(partitions.map(({ topicId, partition, startOffset }) => ({
+      key: { groupId, topicId, partition },
+      operation: type === "delete" ? { type } : { type, stateEpoch, startOffset },
+    })));
     const isDone = (index: number) =>
       responses[index]!.errorCode === ErrorCode.NONE ||
       (takesOver && responses[index]!.errorCode === ErrorCode.FENCED_STATE_EPOCH);

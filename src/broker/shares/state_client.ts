@@ -48,6 +48,7 @@ const RETRY_TIMEOUT_MS = 15_000;
 const RETRY = { firstMs: 10, maxMs: 500 };
 /** The extra time that a response may take beyond the coordinator's own timeout. */
 const NETWORK_MS = 1_000;
+const CALLS_AT_ONCE = 250;
 
 /**
  * Returns whether an error code means that the share coordinator is temporarily unavailable, so that a retry may
@@ -95,6 +96,27 @@ export class StateClient {
       if (!this.#isClosed) await timers.sleep(backoffMs(attempt, RETRY, random));
       if (this.#isClosed || !isWanted()) return response;
     }
+  }
+
+  /**
+   * Like {@link ask} for many partitions, a part at a time, so that other requests run in between. All parts share one
+   * time for retries.
+   */
+  async askAll(calls: readonly Omit<Call, "resolve">[]): Promise<StateResponse[]> {
+    const { clock, timers } = this.#broker.platform;
+    const endMs = clock.monotonicMs() + RETRY_TIMEOUT_MS;
+    const mayRetry = () => clock.monotonicMs() <= endMs;
+    const responses: Promise<StateResponse>[] = [];
+    for (let at = 0; at < calls.length; at += CALLS_AT_ONCE) {
+      if (at > 0) {
+        if (mayRetry()) await Promise.all(responses.slice(-CALLS_AT_ONCE));
+        await timers.yield();
+      }
+      for (const { key, operation } of calls.slice(at, at + CALLS_AT_ONCE)) {
+        responses.push(this.ask(key, operation, mayRetry));
+      }
+    }
+    return await Promise.all(responses);
   }
 
   close(): void {
