@@ -5,6 +5,8 @@
  * only the client's `auto.offset.reset` says whether those will be read. A total with unknown parts is incomplete.
  */
 
+const YEAR_2000_MS = Date.UTC(2000, 0);
+
 interface TopicPartition {
   readonly topic: string;
   readonly partition: number;
@@ -108,5 +110,5 @@ export function lagGauge(facts: LagFacts): number | null {
  * are all before the year 2000.
  */
 export function isWallClockTime(timestamp: number): boolean {
-  return timestamp >= Date.UTC(2000, 0);
+  return timestamp >= YEAR_2000_MS;
 }

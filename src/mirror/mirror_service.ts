@@ -11,7 +11,7 @@ import type {
   MirrorSample,
   SourceProbe,
 } from "../broker/mirror_host.ts";
-import { mirroredTopic, mirrorsOf } from "../metadata/mirrors.ts";
+import { mirroredTopic, type Mirrors, mirrorsOf } from "../metadata/mirrors.ts";
 import { Alarm } from "../platform/time/alarm.ts";
 import { within } from "../platform/time/within.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
@@ -38,6 +38,8 @@ export class MirrorService implements Mirroring {
   /** Combines the many role changes of one event into one update. */
   readonly #alarm: Alarm;
   #isStopped = false;
+  /** The entries that the running mirrors match; null after a change of the metadata or the leadership. */
+  #applied: Mirrors | null = null;
 
   constructor(broker: MirrorBroker, node: MirrorNode) {
     this.#broker = broker;
@@ -46,6 +48,7 @@ export class MirrorService implements Mirroring {
   }
 
   onChange(): void {
+    this.#applied = null;
     if (!this.#isStopped) this.#alarm.set(0);
   }
 
@@ -89,7 +92,7 @@ export class MirrorService implements Mirroring {
   }
 
   describe(request: DescribeMirrorsRequest): Promise<DescribedMirror[]> {
-    this.#update();
+    if (this.#applied !== mirrorsOf(this.#broker.metadata.image)) this.#update();
     const wanted = [...this.#mirrors].filter(([name]) => request.name === null || name === request.name);
     return Promise.all(wanted.map(([, mirror]) => mirror.describe(request)));
   }
@@ -113,7 +116,7 @@ export class MirrorService implements Mirroring {
   /** Starts and stops mirrors to match the metadata. A mirror whose settings have changed is restarted. */
   #update(): void {
     if (this.#isStopped) return;
-    const stored = mirrorsOf(this.#broker.metadata.image);
+    const stored = this.#applied = mirrorsOf(this.#broker.metadata.image);
     const settingsOf = (name: string) => ({
       ...stored.mirror.get(name)!,
       name,

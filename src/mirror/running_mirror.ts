@@ -12,6 +12,7 @@ import { concatenate } from "../core/bytes/bytes.ts";
 import { sum } from "../core/collections/lists.ts";
 import { messageOf } from "../core/errors.ts";
 import { SharedRuns } from "../core/work/shared_runs.ts";
+import { finish } from "../core/work/steps.ts";
 import { mirrorClientId, mirroredPartition, mirroredTopic, topicsOfMirror } from "../metadata/mirrors.ts";
 import { within } from "../platform/time/within.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
@@ -109,8 +110,8 @@ export class RunningMirror {
         : null,
     ]);
     const latest = report ?? this.#coordinator?.report ?? NO_REPORT;
+    const partitions = await this.#partitions.describe({ isCurrent: isCurrent === true });
     const { image, settings } = this.context;
-    const partitions = this.#partitions.describe({ isCurrent: isCurrent === true });
     const timeoutMessage = `the source has not responded within ${sourceTimeoutMs} ms`;
     return {
       name: settings.name,
@@ -176,7 +177,7 @@ export class RunningMirror {
   }
 
   sample(): MirrorSample {
-    const partitions = this.#partitions.describe();
+    const partitions = finish(this.#partitions.describeInSteps());
     // A paused mirror does not watch its source, and one without partitions may never have reached it.
     const isKnown = (field: "lag" | "lagMs") =>
       this.context.settings.state === "promoted" ||

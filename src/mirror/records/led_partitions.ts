@@ -12,7 +12,9 @@ import { keyOf } from "../../client/group/topic_partitions.ts";
 import { LATEST, reachableOffsets } from "../../client/offsets.ts";
 import { NODE_GRACE_MS, WarningLimiter } from "../../core/warning_limiter.ts";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
+import { runSteps } from "../../core/work/runner.ts";
 import { SharedRuns } from "../../core/work/shared_runs.ts";
+import type { PlainSteps } from "../../core/work/steps.ts";
 import { topicsOfMirror } from "../../metadata/mirrors.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { Alarm } from "../../platform/time/alarm.ts";
@@ -28,6 +30,7 @@ import { RecordCopier } from "./record_copier.ts";
 const CHECK_INTERVAL_MS = 5_000;
 const PROBES_PER_CHECK = 10;
 const CONFIRMATIONS_AT_ONCE = 8;
+const PARTITIONS_PER_STEP = 100;
 const SEAL_RETRY_MS = 200;
 
 export class LedPartitions {
@@ -40,7 +43,8 @@ export class LedPartitions {
   readonly #starts = new SharedRuns(() => this.#startIdle());
   readonly #checks = new SharedRuns(async () => {
     await this.#readSourceEnds();
-    this.progress.record(this.describe(), this.copiedBytes);
+    this.#checked = await this.describe();
+    this.progress.record(this.#checked, this.copiedBytes);
   });
   readonly #startAlarm: Alarm;
   readonly #sealAlarm: Alarm;
@@ -48,6 +52,8 @@ export class LedPartitions {
   #partitions = new Map<string, MirroredPartition>();
   /** This broker's fraction of the mirror's partitions, and so of its rate limit. */
   #share = 1;
+  /** The progress at the last check of the source. */
+  #checked: readonly PartitionProgress[] = [];
 
   /** `local` returns a client of this cluster. */
   constructor(mirror: MirrorContext, local: () => Cluster) {
@@ -75,8 +81,10 @@ export class LedPartitions {
     const { image, settings, broker: { replicas } } = this.#mirror;
     const led = new Map<string, MirroredPartition>();
     let total = 0;
+    let isPromoting = false;
     for (const [topic, { state }] of topicsOfMirror(image, settings.name)) {
       if (state === "promoted") continue;
+      isPromoting ||= state === "promoting";
       for (const partition of image.topics.byName.get(topic)!.partitions.keys()) {
         total++;
         const replica = replicas.find(topic, partition);
@@ -93,7 +101,7 @@ export class LedPartitions {
     this.#partitions = led;
     this.#share = Math.max(1, led.size) / Math.max(1, total);
     if ([...led.values()].some((one) => one.isMirroring && one.phase === "idle")) this.#startAfter(0);
-    if ([...led.values()].some(({ state }) => state === "promoting")) this.#sealAlarm.set(0);
+    if (isPromoting) this.#sealAlarm.set(0);
   }
 
   /** Resolves when each partition has a current end offset of the source, or a reason why not. */
@@ -117,9 +125,22 @@ export class LedPartitions {
     return this.#gaps.run(this.#partitions.values(), options);
   }
 
-  describe({ isCurrent = false } = {}): PartitionProgress[] {
+  async describe({ isCurrent = false } = {}): Promise<PartitionProgress[]> {
+    const work = { loop: this.#mirror.broker.platform, what: "mirror" };
+    return await runSteps(this.describeInSteps({ isCurrent }), work);
+  }
+
+  *describeInSteps({ isCurrent = false } = {}): PlainSteps<PartitionProgress[]> {
     const nowMs = this.#mirror.broker.platform.clock.wallMs();
-    return [...this.#partitions.values()].map((partition) => partition.describe({ nowMs, isCurrent }));
+    const described = [];
+    for (const key of this.#partitions.keys()) {
+      // The leadership or the topic's state may have changed since the first step.
+      const partition = this.#partitions.get(key);
+      if (partition === undefined) continue;
+      described.push(partition.describe({ nowMs, isCurrent }));
+      if (described.length % PARTITIONS_PER_STEP === 0) yield;
+    }
+    return described;
   }
 
   close(): void {
@@ -217,8 +238,7 @@ export class LedPartitions {
     if (!this.#mirror.isRunning) return;
     await this.checkSource();
     void this.checkGaps({ isRequested: false });
-    await this.#probeStalled();
-    const described = this.describe();
+    const described = await this.#probeStalled() ? await this.describe() : this.#checked;
     this.progress.log(described, {
       hasCaughtUp: [...this.#partitions.values()].every((one) => one.hasCaughtUp),
     });
@@ -228,12 +248,16 @@ export class LedPartitions {
     this.#warnings.warn("a mirror cannot copy some partitions; retrying", fields);
   }
 
-  /** Probes some of the partitions that have got nothing since the last check, although the source had more. */
-  async #probeStalled(): Promise<void> {
+  /**
+   * Probes some of the partitions that have got nothing since the last check, although the source had more. Returns
+   * whether there are any.
+   */
+  async #probeStalled(): Promise<boolean> {
     const waiting = [...this.#partitions.values()].filter((partition) => partition.hasWaited());
     for (const partition of waiting.sort((a, b) => a.probedMs - b.probedMs).slice(0, PROBES_PER_CHECK)) {
       partition.probedMs = this.#mirror.broker.platform.clock.monotonicMs();
       await this.#copier.probe(partition, await this.#mirror.source("probes"));
     }
+    return waiting.length > 0;
   }
 }
