@@ -10,7 +10,7 @@
 
 import { addTo } from "../../core/collections/lists.ts";
 import { BUILD } from "../../core/version.ts";
-import { outcomeOf } from "../../core/work/steps.ts";
+import { mapSteps, outcomeOf } from "../../core/work/steps.ts";
 import { isMarked } from "../../log/files/directory_entries.ts";
 import { STRAY_DIRECTORY_SUFFIX } from "../../log/files/file_names.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -56,10 +56,12 @@ export function describeLogDirsHandler(broker: BrokerContext): Handler {
       yield;
     }
     const unopened = unopenedByDirectory(broker, request);
+    // Listing a directory for its strays may take a whole time slice.
+    if (request.strays) yield broker.platform.timers.yield();
     const slow = broker.slowDirectories();
     return {
       errorCode: ErrorCode.NONE,
-      results: [...byDirectory].map(([logDir, topics]) => {
+      results: yield* mapSteps([...byDirectory], ([logDir, topics]) => {
         if (broker.replicas.logs.failedDirectories.includes(logDir)) {
           return { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, logDir, topics: [] };
         }

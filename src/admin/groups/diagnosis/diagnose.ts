@@ -1,6 +1,8 @@
 /** Explains why the consumers of groups may receive no records, for `group describe`, the dashboard and `doctor`. */
 
 import type { Cluster } from "../../../client/cluster.ts";
+import { runSteps } from "../../../core/work/runner.ts";
+import { mapSteps } from "../../../core/work/steps.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { GroupFacts, GroupFinding } from "./facts.ts";
 import { fetchFindings } from "./fetches.ts";
@@ -33,7 +35,7 @@ export async function diagnose(
   );
   const allFacts = groups.map((group, index) => ({ ...group, uncommitted: uncommitted[index]! }));
   const batchAt = await readNextBatches(cluster, allFacts.flatMap(positionsToRead));
-  return allFacts.map((facts, index) => [
+  const findings = mapSteps(allFacts, (facts, index) => [
     ...facts.activity === undefined ? [] : memberFindings(facts.activity),
     ...subscriptionFindings(facts, counts),
     ...mayBeBlocked[index] ? transactionFindings(facts.partitions, blocked) : [],
@@ -41,6 +43,7 @@ export async function diagnose(
     ...fetchFindings(facts),
     ...progressFindings(facts, batchAt),
   ]);
+  return await runSteps(findings, { loop: cluster.options, what: "diagnosis of groups" });
 }
 
 async function partitionCounts(cluster: Cluster, names: readonly string[]): Promise<PartitionCounts> {

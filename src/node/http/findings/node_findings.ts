@@ -5,6 +5,8 @@
 
 import type { Broker } from "../../../broker/broker.ts";
 import { sum } from "../../../core/collections/lists.ts";
+import { runSteps } from "../../../core/work/runner.ts";
+import { mapSteps, type PlainSteps } from "../../../core/work/steps.ts";
 import type { HttpContext } from "../../../http/context.ts";
 import { sampleGroups } from "../../../http/metrics/routes.ts";
 import { maxLagSeconds } from "../../../metrics/catalog.ts";
@@ -36,8 +38,6 @@ export async function nodeFindings(sources: FindingSources): Promise<NodeFinding
   const groups = await sampleGroups(context);
   const failed = context.health.checks(() => false)
     .filter(({ name, status }) => status === "down" && !CHECKED_BY_DOCTOR.includes(name));
-  // The checks above and the search for transactions each examine all partitions.
-  await context.timers.yield();
   return [
     {
       status: "ok",
@@ -52,7 +52,7 @@ export async function nodeFindings(sources: FindingSources): Promise<NodeFinding
     })),
     ...trends.findings(),
     ...laggingGroups(groups),
-    ...oldTransactions(sources),
+    ...await runSteps(oldTransactions(sources), { loop: context, what: "node findings" }),
     ...omittedMetrics(sources, groups),
   ];
 }
@@ -72,16 +72,17 @@ function laggingGroups(groups: readonly GroupSample[]): NodeFinding[] {
     }));
 }
 
-function oldTransactions({ broker }: FindingSources): NodeFinding[] {
-  return [...broker.partitions()].filter(({ isLeader }) => isLeader).flatMap((partition): NodeFinding[] => {
+function* oldTransactions({ broker }: FindingSources): PlainSteps<NodeFinding[]> {
+  const found = yield* mapSteps([...broker.partitions()], (partition): NodeFinding[] => {
     const { topic, index } = partition;
-    const seconds = broker.metrics.oldestTransactionSeconds(partition);
+    const seconds = partition.isLeader ? broker.metrics.oldestTransactionSeconds(partition) : 0;
     if (seconds <= THRESHOLDS.openTransactionSeconds) return [];
     const detail =
       `a transaction has blocked read_committed consumers of ${topic}-${index} for ${minutes(seconds)}; ` +
       'see "sluice transaction --help"';
     return [{ status: "note", check: "transactions", detail, topic }];
   });
+  return found.flat();
 }
 
 function omittedMetrics(
