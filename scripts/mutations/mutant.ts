@@ -51,6 +51,8 @@ async function judgeProgram(seed: number): Promise<Pick<SeedReport, "finding"> &
 
 async function checkMirror(seed: number): ReturnType<typeof judgeProgram> {
   const detail = await runMirrorSeed(realHost, seed);
+  const broken = detail?.match(/InvariantError: [^\\\n"]+/);
+  if (broken) return { finding: { rule: "no assertion fires", detail: broken[0] }, virtualUs: 0 };
   return {
     finding: detail === null ? null : { rule: "a mirror is a prefix of its source", detail },
     virtualUs: 0,

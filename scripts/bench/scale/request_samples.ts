@@ -3,6 +3,7 @@
  * Each one first creates the member, transaction or session that it needs.
  */
 
+import { ConfigResourceType } from "../../../src/metadata/image.ts";
 import { TopicPermission } from "../../../src/security/acl/permissions.ts";
 import { aclsOf } from "../../../tests/harness/permissions/grants.ts";
 import { StreamThread, topologyOf } from "../../../tests/harness/streams_groups/thread.ts";
@@ -110,6 +111,15 @@ export const REQUEST_SAMPLES: Readonly<Record<string, Prepare>> = {
     const { results } = await send<{ results: { logDir: string }[] }>("DescribeLogDirs", {});
     return { dirs: [{ path: results[0]!.logDir, topics: [{ name, partitions: [0] }] }] };
   },
+  AlterConfigs: ({ name }) => ({
+    resources: [{
+      resourceType: ConfigResourceType.TOPIC,
+      resourceName: name,
+      configs: [{ name: "retention.ms", value: "-1" }],
+    }],
+    validateOnly: false,
+  }),
+  ElectLeaders: () => ({ topicPartitions: null }),
   UpdateFeatures: () => ({
     featureUpdates: [{ feature: "group.version", maxVersionLevel: 1, upgradeType: 1 }],
   }),
