@@ -574,8 +574,18 @@ export class PartitionLog {
       this.context.report({ kind: "repaired", log: this.name, message });
     }
     this.#parts.integrity.onDeleted(target);
-    const removal = this.#removeOld(options.deleteDelayMs ?? this.#config.fileDeleteDelayMs);
-    void runSteps(removal, { loop: this.context, what: "log: remove segments" });
+    this.#startRemoval(options.deleteDelayMs);
+  }
+
+  /** Removes a segment whose records were all deleted while it was still the active one. */
+  removeEmptiedSegment(): void {
+    if (!this.isBusy && !this.#isClosing && this.segments.indexOf(this.logStartOffset) > 0) {
+      this.#startRemoval();
+    }
+  }
+
+  #startRemoval(deleteDelayMs = this.#config.fileDeleteDelayMs): void {
+    void runSteps(this.#removeOld(deleteDelayMs), { loop: this.context, what: "log: remove segments" });
   }
 
   /** Removes the segments before the log start offset. */

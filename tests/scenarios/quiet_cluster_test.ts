@@ -1,6 +1,7 @@
 /** An idle cluster does little, and is as quick afterwards as before. */
 
 import assert from "node:assert/strict";
+import { trimPartitions } from "../../src/client/admin/topics.ts";
 import { DEFAULT_TIMES } from "./large_cluster.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";
 
@@ -50,3 +51,13 @@ for (const [mode, records] of [["fetched", 0], ["forwarded", 5]] as const) {
     assert.deepEqual(staged.cluster.lagging, []);
   });
 }
+
+Deno.test("each replica removes a segment that was trimmed completely before it rolled", async () => {
+  const staged = new StagedCluster([BOTH, BOTH, BOTH]);
+  await staged.start();
+  await staged.createTopic("t", [1, 2, 3], { "segment.ms": "2000" });
+  await staged.write("t", RECORD);
+  await staged.withClient((client) => trimPartitions(client, [{ topic: "t", partition: 0, offset: 1 }]));
+  await staged.wait(5_000);
+  assert.deepEqual([1, 2, 3].map((id) => staged.replica(id, "t")!.log.sizeBytes), [0, 0, 0]);
+});

@@ -114,6 +114,7 @@ function logChecker(
       if (log === undefined || !hasDeadline(log)) busyLogs.delete(name);
       if (log === undefined) continue;
       log.rollIfOld();
+      log.removeEmptiedSegment();
       if (unflushedMs(log, clock) >= log.config.flushMs) void log.flush();
       if (idle.has(name) || checkedEnds.get(log) !== log.logEndOffset) log.checkFiles([log.active]);
       checkedEnds.set(log, log.logEndOffset);
