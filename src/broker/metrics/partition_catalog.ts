@@ -158,7 +158,8 @@ export const partitionMetrics = labelled<ReplicaSample>(["topic", "partition"], 
     jmx: "kafka.cluster:type=Partition,name=UnderMinIsr,topic=*,partition=*",
   }),
   gauge("sluice_partition_replica_lag_records", {
-    help: "The lag of a follower behind this leader, in records.",
+    help:
+      "The lag of a follower behind this leader, in records; the whole log until it has fetched from this leader.",
     read: led(({ topic, partition, followerLags }) =>
       followerLags.map(({ brokerId, lag }) => [[topic, partition, brokerId], lag])
     ),

@@ -1,7 +1,7 @@
 /**
  * Runs unclean leader elections for leaderless partitions, if `unclean.leader.election.enable` allows it (KIP-966,
- * KAFKA-12670). A leader elected this way may lack records. The task runs right after a config change that may allow one, and also
- * periodically.
+ * KAFKA-12670). A leader elected this way may lack records. The task runs right after a config change that may allow
+ * one, and also periodically.
  */
 
 import { UNASSIGNED_DIRECTORY } from "../../metadata/directories.ts";

@@ -13,7 +13,7 @@ import * as catalog from "../../metrics/catalog.ts";
 import { PartitionTotals } from "../../metrics/partition_totals.ts";
 import type { GroupSample, PartitionSample } from "../../metrics/samples.ts";
 import { Traffic } from "../../metrics/traffic.ts";
-import { groupWeight, heaviest, partitionWeight, trafficWeight } from "./selection.ts";
+import { groupPartitionWeight, groupWeight, heaviest, partitionWeight, trafficWeight } from "./selection.ts";
 import type { SeesGroup } from "./shared_pages.ts";
 import { labelsText, type MetricsFormat, MetricsText } from "../../metrics/text.ts";
 
@@ -52,7 +52,10 @@ class Page {
       groups,
       ({ groupId, partitions }) => partitions.map((sample) => ({ groupId, sample })),
     )).flat();
-    const lagging = heaviest(groupPartitions, { limit: groupLimit, weightOf: ({ sample }) => sample.lag });
+    const lagging = heaviest(groupPartitions, {
+      limit: groupLimit,
+      weightOf: ({ sample }) => groupPartitionWeight(sample),
+    });
     yield;
     yield* this.#writeSample(catalog.nodeMetrics, {
       ...node,

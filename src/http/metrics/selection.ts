@@ -36,3 +36,8 @@ export function groupWeight(group: GroupSample): number {
   if (seconds > THRESHOLDS.groupLagSeconds) return ALERTING;
   return group.unknownPartitions > 0 || group.lags.some(Boolean) ? 1 + seconds : 0;
 }
+
+/** The lag in records. A partition that is old enough to fire the alert of its group comes before the others. */
+export function groupPartitionWeight({ lag, lagSeconds }: GroupSample["partitions"][number]): number {
+  return lagSeconds > THRESHOLDS.groupLagSeconds ? Number.MAX_SAFE_INTEGER + lag : lag;
+}

@@ -47,7 +47,8 @@ export function causeOfMissingOffsets(facts: GroupFacts): string | null {
   }
   if (fetches.length === 0) return null;
   if (fetches.every((one) => one.firstRecordsAgeMs < 0 && one.offset === one.endOffset)) {
-    return "its consumers began at the end and skip the existing records, as they do with auto.offset.reset=latest";
+    return "its consumers began at the end when they last connected; unless they had read the existing records before, " +
+      "they skip them, as they do with auto.offset.reset=latest";
   }
   // A connection's records may belong to the partitions that have offsets.
   if (hasOffsets || fetches.some(({ firstRecordsAgeMs }) => firstRecordsAgeMs < 0)) return null;

@@ -124,5 +124,6 @@ export function lagText(
   { lag, isLagComplete }: { readonly lag: number | null; readonly isLagComplete: boolean },
   format = count,
 ): string {
-  return isLagComplete || lag === null ? format(lag) : `at least ${format(lag)}`;
+  if (isLagComplete || lag === null) return format(lag);
+  return lag === 0 ? UNKNOWN : `at least ${format(lag)}`;
 }

@@ -137,3 +137,12 @@ Deno.test("at the metrics.max.group.partitions limit, partitions with equal lags
   const { samples } = await pageOf({ groups }, { "metrics.max.group.partitions": 2 });
   assert.deepEqual(valuesOf(samples, "sluice_group_partition_lag_records", "partition"), ["0 0", "2 900"]);
 });
+
+Deno.test("at the limit, the partition behind a lag alert keeps its series, although it lags by few records", async () => {
+  const group = groupOf("g", 50, 1);
+  const partitions = group.partitions.with(1, { ...group.partitions[1]!, lagSeconds: 7_200 });
+  const { samples } = await pageOf({ groups: () => [{ ...group, partitions }] }, {
+    "metrics.max.group.partitions": 1,
+  });
+  assert.deepEqual(valuesOf(samples, "sluice_group_partition_lag_records", "partition"), ["1 1"]);
+});

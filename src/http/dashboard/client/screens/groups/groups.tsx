@@ -1,7 +1,7 @@
 /** @jsxImportSource preact */
 /** All consumer groups. */
 
-import { lagText, plural, rate } from "../../format.ts";
+import { count, lagText, plural, rate } from "../../format.ts";
 import { Chip, Empty, GroupLink, Note, PageHead, Panel, type Tone } from "../../parts/basics.tsx";
 import { TextField } from "../../parts/fields.tsx";
 import { type SortableColumn, SortedTable } from "../../parts/table.tsx";
@@ -28,7 +28,14 @@ const columns: readonly SortableColumn<GroupView>[] = [
   { id: "state", head: "State", value: ({ state }) => state, cell: GroupState },
   { id: "type", head: "Type", value: ({ type }) => type },
   { id: "members", head: "Members", class: "number", value: ({ members }) => members.length },
-  { id: "topics", head: "Topics", class: "number", value: ({ topics }) => topics.length },
+  {
+    id: "topics",
+    head: "Topics",
+    class: "number",
+    value: ({ topics }) => topics.length,
+    // The offsets of the group may not have been read yet.
+    cell: ({ topics, isLagComplete }) => count(topics.length > 0 || isLagComplete ? topics.length : null),
+  },
   {
     id: "out",
     head: "Consumes",
