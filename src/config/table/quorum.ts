@@ -98,12 +98,12 @@ export const quorumConfigs = {
   ),
   "metadata.max.idle.interval.ms": int(
     "How often the active controller writes a no-op record when nothing else happens; 0 means never.",
-    60_000,
+    500,
     {
       min: 0,
       acts: true,
       differs:
-        "Kafka's default is 500 ms, and each record makes every node sync its disk. A node without followers writes none.",
+        "If it is not set, the interval is a minute, because each record makes every node sync its disk. A node without followers writes none.",
     },
   ),
   "metadata.max.retention.bytes": long(

@@ -6,10 +6,17 @@
 import type { ControllerContext } from "../context.ts";
 import type { UpkeepTask } from "./task.ts";
 
+/** Each record makes every node sync its disk, so they are rare unless the user has chosen an interval. */
+const UNSET_INTERVAL_MS = 60_000;
+
 export function idleRecords(controller: ControllerContext): UpkeepTask {
+  const { config } = controller;
   let lastOffset = -1;
   return {
-    intervalMs: () => controller.config.get("metadata.max.idle.interval.ms") || Infinity,
+    intervalMs: () =>
+      config.statics.has("metadata.max.idle.interval.ms")
+        ? config.get("metadata.max.idle.interval.ms") || Infinity
+        : UNSET_INTERVAL_MS,
     run: async () => {
       const { quorum } = controller;
       const { voters, observers } = quorum.describe();
