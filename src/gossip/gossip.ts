@@ -124,7 +124,8 @@ export class Gossip {
     const state = this.#state;
     const sender = state.members.get(message.from);
     if (message.to !== state.config.localId || sender === undefined) return;
-    heardOf(state, message.from, message.incarnation);
+    const isRefutation = message.news.some(({ id }) => id === sender.id);
+    heardOf(state, { id: sender.id, incarnation: message.incarnation }, { isRefutation });
     for (const news of message.news) learn(state, news);
     if (message.kind === "ask" && state.probes.size >= MAX_PROBES) return;
     handleMessage(state, message);

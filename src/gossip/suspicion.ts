@@ -48,13 +48,16 @@ function addWitnesses(member: Member, witnesses: Iterable<NodeId>): boolean {
  * Marks a node as alive if `incarnation` is higher than its last known incarnation number. A suspected node raises this
  * number to show that it is alive (SWIM).
  */
-export function heardOf(state: GossipState, id: NodeId, incarnation: number): void {
+export function heardOf(
+  state: GossipState,
+  { id, incarnation }: Pick<News, "id" | "incarnation">,
+  { isRefutation }: { readonly isRefutation: boolean },
+): void {
   const member = state.members.get(id);
   if (member === undefined || incarnation <= member.incarnation) return;
-  // Each node pings a new member itself, so a first contact is no news.
-  const isFirstContact = member.incarnation < 0 && member.standing === "alive";
   member.incarnation = incarnation;
-  if (!isFirstContact) setStanding(state, member, "alive");
+  // A first contact, or a stall that nobody has noticed, is no news for the other nodes.
+  if (isRefutation || member.standing !== "alive") setStanding(state, member, "alive");
 }
 
 /** Applies a membership update from another node (SWIM section 4.2). */
@@ -62,7 +65,7 @@ export function learn(state: GossipState, news: News): void {
   if (news.id === state.config.localId) return defend(state, news);
   const member = state.members.get(news.id);
   if (member === undefined || news.incarnation < member.incarnation) return;
-  if (news.standing === "alive") return heardOf(state, news.id, news.incarnation);
+  if (news.standing === "alive") return heardOf(state, news, { isRefutation: true });
   if (news.incarnation > member.incarnation) {
     member.incarnation = news.incarnation;
     member.witnesses.clear();

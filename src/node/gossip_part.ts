@@ -88,6 +88,7 @@ export class GossipPart {
   #brokers: MetadataImage["brokers"] | null = null;
   #controllers: MetadataImage["controllers"] | null = null;
   #voterIds = "";
+  #voterAddresses = "";
   /** The UDP socket. It is null until the cluster has another node. */
   #socket: DatagramSocket | null = null;
   #isOpening = false;
@@ -152,7 +153,9 @@ export class GossipPart {
 
   #setMembers(ids: readonly NodeId[]): void {
     const deciders = this.#place.member.quorum.voters.map(({ id }) => id);
-    this.#prepared = null;
+    const addresses = JSON.stringify(deciders.map((id) => [id, this.#peers.get(id)?.address]));
+    if (addresses !== this.#voterAddresses) this.#prepared = null;
+    this.#voterAddresses = addresses;
     this.#step({ type: "members", ids, deciders });
   }
 
