@@ -8,8 +8,10 @@ import type { Process } from "./process.ts";
 import { every } from "./time/repeater.ts";
 
 const INTERVAL_MS = 250;
-/** A process that uses this much CPU time in an interval counts as busy. */
+/** A process that uses more CPU time per interval than this, on average, counts as busy. */
 const BUSY_CPU_MS = 25;
+/** With this limit, a process stays busy for up to ten seconds after a burst, and so during a series of them. */
+const MAX_EXCESS_MS = 1_000;
 const IDLE_FACTOR = 20;
 
 /** Follows the load until the returned timer is cancelled. */
@@ -22,10 +24,12 @@ export function compileWhenBusy(
     return userMs + systemMs;
   };
   let beforeMs = usedMs();
+  let excessMs = 0;
   let factor: number | undefined;
   return every(platform, INTERVAL_MS, () => {
     const nowMs = usedMs();
-    const wanted = nowMs - beforeMs >= BUSY_CPU_MS ? 1 : IDLE_FACTOR;
+    excessMs = Math.min(Math.max(0, excessMs + nowMs - beforeMs - BUSY_CPU_MS), MAX_EXCESS_MS);
+    const wanted = excessMs > 0 ? 1 : IDLE_FACTOR;
     if (wanted !== factor) process.delayCompilation?.(wanted);
     factor = wanted;
     beforeMs = nowMs;

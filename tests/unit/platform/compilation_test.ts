@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { compileWhenBusy } from "../../../src/platform/compilation.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 
-Deno.test("compilation is delayed only while the process uses little CPU time", () => {
+Deno.test("compilation is delayed only while the process uses little CPU time, and not between bursts", () => {
   const time = new ManualTime();
   const cpu = { userMs: 900, systemMs: 0 };
   const factors: number[] = [];
@@ -10,7 +10,7 @@ Deno.test("compilation is delayed only while the process uses little CPU time", 
     cpu: () => cpu,
     delayCompilation: (factor) => void factors.push(factor),
   });
-  for (const usedMs of [2, 3, 200, 40, 1]) {
+  for (const usedMs of [2, 3, 60, 1, 60, 1, 1]) {
     cpu.userMs += usedMs;
     time.advance(250);
   }
