@@ -3,7 +3,7 @@
  * delivery state in the group. Only Sluice brokers support these requests.
  */
 
-import { askAboutJobs, mustServeJobs } from "../../client/admin/jobs.ts";
+import { askAboutJobs, missingJobSupport } from "../../client/admin/jobs.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { GroupAdmin } from "../../client/group/group_admin.ts";
@@ -184,8 +184,8 @@ async function groupPartitions(cluster: Cluster, group: string): Promise<TopicPa
   const { protocolType, coordinator } = await admin.describe();
   if (protocolType !== SHARE_PROTOCOL) {
     const failure = `cannot find the jobs of group "${group}"`;
-    await mustServeJobs(cluster, { brokerId: coordinator, failure });
-    const reason = "there is no share group with this id; its first worker creates it";
+    const advice = await missingJobSupport(cluster, coordinator) ?? "its first worker creates it";
+    const reason = `there is no share group with this id; ${advice}`;
     throw new BrokerError(failure, ErrorCode.GROUP_ID_NOT_FOUND, reason);
   }
   return (await admin.committed(SHARE_PROTOCOL)).map(({ topic, partition }) => ({ topic, partition })).sort(

@@ -19,15 +19,10 @@ const VERBS: Readonly<Record<string, string>> = {
   runNow: "run a job",
 };
 
-/** Throws a `BrokerError` that begins with `failure` if a broker does not support the request. */
-export async function mustServeJobs(
-  cluster: Cluster,
-  { brokerId, failure }: { readonly brokerId: number; readonly failure: string },
-): Promise<void> {
-  if ((await cluster.connectionTo(brokerId)).versionsOf(shareJobs) !== undefined) return;
-  const need =
-    "this requires Sluice 0.2.0 or later on the brokers; no Kafka version has requests for single jobs";
-  throw new BrokerError(failure, ErrorCode.UNSUPPORTED_VERSION, need);
+/** Says why a broker does not support the requests for single jobs; null if it does. */
+export async function missingJobSupport(cluster: Cluster, brokerId: number): Promise<string | null> {
+  if ((await cluster.connectionTo(brokerId)).versionsOf(shareJobs) !== undefined) return null;
+  return "this requires Sluice 0.2.0 or later on the brokers; no Kafka version has requests for single jobs";
 }
 
 /** Throws `BrokerError` if the leader refuses. */
@@ -41,7 +36,8 @@ export async function askAboutJobs(
   const [response] = await askLeaders(cluster, [place], {
     action,
     async ask(brokerId) {
-      await mustServeJobs(cluster, { brokerId, failure });
+      const missing = await missingJobSupport(cluster, brokerId);
+      if (missing !== null) throw new BrokerError(failure, ErrorCode.UNSUPPORTED_VERSION, missing);
       const { topicId } = await cluster.topic(place.topic);
       const result = await cluster.send(brokerId, shareJobs, {
         ...question,
