@@ -18,7 +18,8 @@ import { TransactionalIds } from "./records/write/transactional_ids.ts";
  */
 const MAX_STREAMS = 64;
 const MAX_WAITING = 64;
-const MAX_CONTROLLING = 32;
+/** Several times the requests that start in one event-loop iteration, so that a burst of quick ones is not refused. */
+const MAX_CONTROLLING = 128;
 
 export function sharedResources(context: ConsoleContext) {
   const http: RouteContext = context;
