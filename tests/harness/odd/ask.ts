@@ -186,13 +186,11 @@ function told(value: unknown, key: string): unknown {
   }
   if (typeof value === "object" && value !== null) {
     const isUnset = (name: string, one: unknown) =>
-      ["strays", "unopened", "build", "findings"].includes(name)
+      ["strays", "unopened", "build", "findings", "visibleTopics"].includes(name)
         ? (one as unknown[] | string).length === 0
         : name === "compaction" && one === null || "missingTo" in value && REPAIR_DEFAULTS[name] === one;
     const kept = Object.entries(value).filter(([name, one]) => !untold.test(name) && !isUnset(name, one))
       .map(([name, one]) => [name, told(one, name)] as const)
-      // The decoder supplies this default for a field of Sluice that was not sent.
-      .filter(([name, one]) => name !== "visibleTopics" || one !== "")
       .filter(([, one]) => one !== 0 && one !== false && one !== "NONE");
     return Object.fromEntries(kept);
   }
