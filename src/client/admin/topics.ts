@@ -51,11 +51,18 @@ export async function createTopics(
   }));
 }
 
-/** Creates the topics that do not exist yet. Throws `BrokerError`. */
+/** Creates the topics that do not exist yet, and waits until they are in the metadata. Throws `BrokerError`. */
 export async function createMissingTopics(cluster: Cluster, topics: readonly NewTopic[]): Promise<void> {
   for (const outcome of await createTopics(cluster, topics)) {
     if (outcome.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) continue;
     mustSucceed(`cannot create topic "${outcome.name}"`, outcome);
+  }
+  // Kafka responds before its brokers know a new topic. With `allowAutoCreate`, the client waits for an unknown topic.
+  for (const { name } of topics) {
+    await cluster.topic(name, { allowAutoCreate: true }).catch((error) => {
+      // A user can be allowed to create a topic, but not to describe it.
+      if (!(error instanceof BrokerError && error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED)) throw error;
+    });
   }
 }
 

@@ -8,7 +8,7 @@ import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
 import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
 import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { createTopics as create, listTopics } from "../../../src/client/admin/topics.ts";
+import { createMissingTopics, createTopics as create, listTopics } from "../../../src/client/admin/topics.ts";
 import { listPartitionReassignments } from "../../../src/protocol/messages/46_list_partition_reassignments.ts";
 import { until } from "../../harness/eventually.ts";
 import { NO_JITTER } from "../../harness/no_jitter.ts";
@@ -255,6 +255,24 @@ Deno.test("listTopics returns a topic that another caller removes from the cache
     "t",
     2,
   ]]);
+  cluster.close();
+  fake.close();
+});
+
+Deno.test("a missing topic can be used once it is created, even if the brokers learn of it after the response", async () => {
+  const fake = new FakeCluster();
+  let staleResponses = Infinity;
+  fake.handle(createTopics, () => {
+    staleResponses = 2;
+    return { topics: [{ name: "late", errorCode: ErrorCode.NONE, errorMessage: null }] };
+  });
+  fake.handle(metadata, (request) => {
+    if (staleResponses-- === 0) fake.createTopic("late");
+    return fake.metadataFor({ ...request, allowAutoTopicCreation: false });
+  });
+  const cluster = fake.client();
+  await createMissingTopics(cluster, [{ name: "late", partitions: 1, replicationFactor: 1, configs: [] }]);
+  assert.equal((await cluster.topic("late")).partitions.length, 1);
   cluster.close();
   fake.close();
 });

@@ -28,7 +28,7 @@ import { endsTask } from "../../task/task_error.ts";
 import type { Subtopology, Topology } from "../../graph/topology.ts";
 import { storedText } from "../../serdes/values.ts";
 import { isDenied } from "./application.ts";
-import { createAndWait } from "../topics/internal_topics.ts";
+import { createMissingTopics } from "../../../client/admin/topics.ts";
 import { logFailure } from "../background.ts";
 import type { RunningTask } from "../running_task.ts";
 
@@ -63,7 +63,12 @@ export async function prepareQueries(cluster: Cluster, applicationId: string): P
   try {
     await cluster.refresh([name]);
     if (cluster.known(name) !== undefined) return true;
-    await createAndWait(cluster, [{ name, partitions: 1, replicationFactor: -1, configs: topicConfigs }]);
+    await createMissingTopics(cluster, [{
+      name,
+      partitions: 1,
+      replicationFactor: -1,
+      configs: topicConfigs,
+    }]);
     return true;
   } catch (error) {
     if (!isDenied(error)) throw error;

@@ -108,7 +108,9 @@ export async function prepareTopics(
     }
   }
   await checkMissing(missing.map(({ name }) => name));
-  if (missing.length > 0) await createAndWait(cluster, await withSizeOfSources(cluster, topology, missing));
+  if (missing.length > 0) {
+    await createMissingTopics(cluster, await withSizeOfSources(cluster, topology, missing));
+  }
   return counts;
 }
 
@@ -163,15 +165,4 @@ export async function countExisting(cluster: Cluster, topology: Topology): Promi
     }
   }
   return counts;
-}
-
-/**
- * Creates the topics and waits until they are visible. It is not an error if another instance creates them at the same
- * time.
- */
-export async function createAndWait(cluster: Cluster, topics: readonly NewTopic[]): Promise<void> {
-  await createMissingTopics(cluster, topics);
-  // Waits until the new topics appear in the brokers' metadata. `allowAutoCreate` makes the client wait for an unknown
-  // topic instead of failing.
-  for (const { name } of topics) await cluster.topic(name, { allowAutoCreate: true });
 }
