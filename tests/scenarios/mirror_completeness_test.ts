@@ -17,6 +17,7 @@ import { uncleanMark } from "../../src/broker/replica/unclean_election.ts";
 import { mirrorClientId } from "../../src/metadata/mirrors.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { incrementalAlterConfigs } from "../../src/protocol/messages/44_incremental_alter_configs.ts";
+import { NO_TIMESTAMP } from "../../src/records/batch.ts";
 import {
   MIRROR as mirror,
   type MirrorLab,
@@ -25,6 +26,8 @@ import {
   TRANSACTIONS,
 } from "../simulator/mirror/mirror_lab.ts";
 import { mirrorTest, untilProblem } from "../harness/mirror_scenario.ts";
+
+const DELETED_HERE = /records that the source still has were deleted here/;
 
 const verify = ({ target }: MirrorLab) => verifyMirror.run(target.client, { mirror });
 const promote = ({ target }: MirrorLab, options = {}) =>
@@ -40,6 +43,17 @@ const setConfig = ({ client }: Side, resourceName: string, [name, value]: [strin
       configs: [{ name, configOperation: 0, value }],
     }],
   });
+
+/** Writes one batch to the source. */
+async function store(
+  { source }: MirrorLab,
+  topic: string,
+  records: Parameters<typeof storeRecords>[2],
+): Promise<void> {
+  const producer = new Producer(source.client, { createsTopics: false });
+  await producer.open(topic);
+  await storeRecords(producer, topic, records).finally(() => producer.abort());
+}
 
 /** Asserts that `status`, `verify` and `promote` all report a gap. */
 async function assertIncomplete(lab: MirrorLab, reason: RegExp): Promise<void> {
@@ -91,7 +105,7 @@ mirrorTest(
   "a mirror is reported as incomplete if records that the source still has were deleted from the mirrored topic",
   async (lab) => {
     await trim(lab.target, "orders", 1);
-    await assertIncomplete(lab, /records that the source still has were deleted here/);
+    await assertIncomplete(lab, DELETED_HERE);
   },
 );
 
@@ -412,7 +426,7 @@ mirrorTest(
   "a mirror is reported as incomplete while a group has unread records that only the source still has",
   async (lab) => {
     const topic = "orders-short";
-    await lab.source.createTopic(topic, 1, { "retention.bytes": "1000000" });
+    await lab.source.createTopic(topic, 1, { "retention.bytes": "1" });
     await lab.source.produce(topic, ["a", "b", "c"]);
     await lab.source.commit("billing", topic, 1);
     await lab.untilValues(topic, ["0:a", "1:b", "2:c"]);
@@ -629,11 +643,7 @@ for (const policy of ["compact", "compact,delete"]) {
     async (lab) => {
       for (const [topic, offset] of [["orders-replaced", 1], ["orders-live", 2]] as const) {
         await lab.source.createTopic(topic);
-        const producer = new Producer(lab.source.client, { createsTopics: false });
-        await producer.open(topic);
-        await storeRecords(producer, topic, ["a", "b", "a"].map((key) => recordOf(key, { key }))).finally(
-          () => producer.abort(),
-        );
+        await store(lab, topic, ["a", "b", "a"].map((key) => recordOf(key, { key })));
         await lab.untilValues(topic, ["0:a", "1:b", "2:a"]);
         await trim(lab.target, topic, offset);
         await setConfig(lab.source, topic, ["cleanup.policy", policy]);
@@ -641,6 +651,118 @@ for (const policy of ["compact", "compact,delete"]) {
       }
       await assertIncomplete(lab, /"orders-live": records that the source still has were deleted here/);
       await promote(lab, { topics: ["orders-replaced"], waitMs: 30_000 });
+    },
+  );
+}
+
+/** Mirrors the keys "a" and "b", and then deletes "a" only here. */
+async function loseKey(lab: MirrorLab, configs: Record<string, string>, fields = {}): Promise<void> {
+  const topic = "orders-table";
+  await lab.source.createTopic(topic, 1, configs);
+  await store(lab, topic, ["a", "b"].map((key) => ({ ...recordOf(key, { key }), ...fields })));
+  await lab.untilValues(topic, ["0:a", "1:b"]);
+  await trim(lab.target, topic, 1);
+}
+
+for (const policy of ["delete", "compact,delete"]) {
+  mirrorTest(
+    `a size limit that is not reached explains no deletion under the policy "${policy}"`,
+    async (lab) => {
+      await loseKey(lab, { "cleanup.policy": policy, "retention.bytes": "1000000" });
+      await assertIncomplete(lab, DELETED_HERE);
+    },
+  );
+
+  mirrorTest(`a deleted record without a timestamp is missing under the policy "${policy}"`, async (lab) => {
+    await loseKey(lab, { "cleanup.policy": policy }, { timestamp: NO_TIMESTAMP });
+    await assertIncomplete(lab, DELETED_HERE);
+  });
+
+  mirrorTest(`a deleted record that has expired is not missing under the policy "${policy}"`, async (lab) => {
+    await loseKey(lab, { "cleanup.policy": policy }, { timestamp: 1 });
+    assert.deepEqual((await promote(lab)).warnings, ["only the source still has offset 0 of orders-table-0"]);
+  });
+}
+
+/** Mirrors four keys. Only the mirror has a segment for each, so only its size limit deletes the first two. */
+async function exceedSizeLimit(lab: MirrorLab, policy: string): Promise<void> {
+  const topic = "orders-sized";
+  await lab.source.createTopic(topic, 1, {
+    "cleanup.policy": policy,
+    "retention.bytes": "2000",
+    // Compaction would merge the segments.
+    "min.compaction.lag.ms": "3600000",
+  });
+  await lab.status();
+  await setConfig(lab.target, topic, ["segment.ms", "1000"]);
+  for (const key of ["a", "b", "c", "d"]) {
+    await store(lab, topic, [recordOf("x".repeat(1_000), { key })]);
+    await lab.sleep(5_000);
+  }
+  // Retention runs every five minutes.
+  await lab.sleep(300_000);
+  assert.equal((await lab.target.values(topic)).length, 2);
+}
+
+mirrorTest(
+  "a size-limited topic with other segment boundaries here is promoted with a warning",
+  async (lab) => {
+    await exceedSizeLimit(lab, "delete");
+    const expected = ["only the source still has offsets 0 to 1 of orders-sized-0"];
+    const { isEqual, partitions, warnings } = await verify(lab);
+    assert.deepEqual([isEqual, partitions[1]!.records, warnings], [true, 2, expected]);
+    assert.deepEqual((await promote(lab)).warnings, expected);
+  },
+);
+
+mirrorTest("a compacted topic is incomplete if its size limit has deleted a key only here", async (lab) => {
+  await exceedSizeLimit(lab, "compact,delete");
+  await assertIncomplete(lab, /deleted here.*raise retention.bytes/);
+});
+
+mirrorTest(
+  "records without timestamps of a recreated topic without an id prevent a promotion",
+  async (lab) => {
+    const topic = "orders-old";
+    const storeUndated = (value: string) =>
+      store(lab, topic, [{ ...recordOf(value), timestamp: NO_TIMESTAMP }]);
+    lab.sourceFaults.hasTopicIds = false;
+    await lab.source.createTopic(topic);
+    await storeUndated("a");
+    await lab.untilValues(topic, ["0:a"]);
+    await whilePaused(lab, async () => {
+      await lab.sleep(2_000);
+      await deleteTopics(lab.source.client, [topic]);
+      await lab.source.createTopic(topic);
+      for (const value of ["x", "y", "z"]) await storeUndated(value);
+      await trim(lab.source, topic, 2);
+    });
+    await lab.untilValues(topic, ["0:a", "2:z"]);
+    await assertIncomplete(lab, /may belong to an earlier topic/);
+    await trim(lab.target, topic, 2);
+    await promote(lab, { waitMs: 30_000 });
+  },
+);
+
+for (
+  const { cause, key, act } of [
+    { cause: "a missed tombstone", key: "user", act: (lab: MirrorLab) => fallBehind(lab, null) },
+    {
+      cause: "a local trim",
+      key: "a",
+      act: (lab: MirrorLab) => loseKey(lab, { "cleanup.policy": "compact,delete" }),
+    },
+  ]
+) {
+  mirrorTest(
+    `verify makes a mirror complete once a key that differed after ${cause} is written again`,
+    async (lab) => {
+      await act(lab);
+      await untilProblem(lab, /"sluice mirror verify" repeats the comparison/);
+      await store(lab, "orders-table", [recordOf("healed", { key })]);
+      await lab.sleep(5_000);
+      assert.equal((await verify(lab)).isEqual, true);
+      assert.equal((await lab.status()).isComplete, true);
     },
   );
 }

@@ -196,7 +196,8 @@ export async function buildOf(cluster: Cluster, brokerId: number): Promise<strin
   }
 }
 
-async function logDirsOf(
+/** Describes the log directories of one broker. */
+export async function logDirsOf(
   cluster: Cluster,
   brokerId: number,
   request: Encodable<typeof describeLogDirsApi.request>,

@@ -50,7 +50,8 @@ export class MirrorCoordinator {
   readonly #results = new Map<Kind, SyncResult>();
   /** The tasks whose last periodic run has failed, wholly or for some topics or groups. */
   readonly #failing = new Set<Kind>();
-  #waitingPromotions = 0;
+  /** The purpose of each call of {@link synchronize} that has not returned yet. */
+  readonly #waiting: SyncPurpose[] = [];
   /** Whether the next run must read all schemas again. */
   #needsAllSchemas = false;
 
@@ -64,7 +65,7 @@ export class MirrorCoordinator {
     const runsOf = (kind: Kind, task: Task) => new SharedRuns(() => this.#run(kind, task));
     this.#runs = {
       topic: runsOf("topic", () => syncTopics(mirror)),
-      group: runsOf("group", () => this.#offsets.run({ isFinal: this.#waitingPromotions > 0 })),
+      group: runsOf("group", () => this.#offsets.run([...this.#waiting])),
       schemas: runsOf("schemas", () => {
         const isFull = this.#needsAllSchemas;
         this.#needsAllSchemas = false;
@@ -99,11 +100,11 @@ export class MirrorCoordinator {
       await this.#runs.group.run();
     };
     if (purpose !== "status") this.#needsAllSchemas = true;
-    if (purpose === "promote") this.#waitingPromotions++;
+    this.#waiting.push(purpose);
     await Promise.all([copyOffsets(), this.#runs.schemas.run()]);
     // Reading all schemas may take long, and the source may have got topics and commits meanwhile.
     if (purpose === "promote" && this.#schemas.subjects.size > 0) await copyOffsets();
-    if (purpose === "promote") this.#waitingPromotions--;
+    this.#waiting.splice(this.#waiting.indexOf(purpose), 1);
     if (!this.#mirror.isRunning) return null;
     const { report } = this;
     return purpose === "status"
@@ -117,7 +118,7 @@ export class MirrorCoordinator {
   }
 
   async #run(kind: Kind, task: Task): Promise<void> {
-    const isFinal = this.#waitingPromotions > 0;
+    const isFinal = this.#waiting.includes("promote");
     const result = await task().catch((error) => {
       const reason = withCause("the comparison with the source has failed", error);
       return { notices: [noticeOf("pending", { kind, name: "", topic: null, reason })], compared: -1 };

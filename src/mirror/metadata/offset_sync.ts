@@ -20,7 +20,7 @@ import { OFFSETS_TOPIC } from "../../core/topic_names.ts";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import { mirroredPartition, type Range } from "../../metadata/mirrors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import { isFailure, type MirrorNotice, withCause } from "../../protocol/own/mirrors.ts";
+import { isFailure, type MirrorNotice, type SyncPurpose, withCause } from "../../protocol/own/mirrors.ts";
 import { isRecreated, type MirrorContext } from "../context.ts";
 import { lazily } from "../../core/work/lazily.ts";
 import { noticeOf, type Severity, type SyncResult } from "./notices.ts";
@@ -70,7 +70,9 @@ export class OffsetSync {
     this.starts = new StartOffsetSync(mirror, local);
   }
 
-  async run({ isFinal }: { readonly isFinal: boolean }): Promise<SyncResult> {
+  /** `purposes` are the commands that wait for this pass. */
+  async run(purposes: readonly SyncPurpose[]): Promise<SyncResult> {
+    const isFinal = purposes.includes("promote");
     const topics = [...this.#mirror.mirroringTopics().keys()];
     if (topics.length === 0) return { notices: [], compared: 0 };
     const { source } = await this.#mirror.refreshedSource("metadata", topics);
@@ -108,7 +110,7 @@ export class OffsetSync {
     );
     await reportOffsetsBeyondEnd(pass);
     const lowestCommits = [...notices.values()].some(isFailure) ? null : pass.lowestCommits;
-    const startNotices = await this.starts.run({ ...pass, places, lowestCommits });
+    const startNotices = await this.starts.run({ ...pass, places, lowestCommits, purposes });
     reportUnreadRecords(pass, this.starts.differences);
     return {
       notices: [...notices.values(), ...startNotices],

@@ -13,9 +13,14 @@ import { EARLIEST, reachableOffsets } from "../../client/offsets.ts";
 import { BoundedMap } from "../../core/collections/bounded_map.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import { followsTrims, mirroredPartition, mirroredTopic, type Range } from "../../metadata/mirrors.ts";
-import { type MirrorDescription, type MirrorNotice, withCause } from "../../protocol/own/mirrors.ts";
+import {
+  type MirrorDescription,
+  type MirrorNotice,
+  type SyncPurpose,
+  withCause,
+} from "../../protocol/own/mirrors.ts";
 import { isRecreated, type MirrorContext } from "../context.ts";
-import { retentionOf } from "../retention.ts";
+import { partitionSizes, retentionOf } from "../retention.ts";
 import { topicNotice } from "./notices.ts";
 
 const MAX_KEPT_RESULTS = 10_000;
@@ -29,6 +34,8 @@ interface StartOffsetPass {
   readonly ranges: ReadonlyMap<string, Range | null>;
   /** The lowest local offset of the copied groups in each partition; null if the offsets of a group are unknown. */
   readonly lowestCommits: ReadonlyMap<string, number> | null;
+  /** The commands that wait for this pass; empty if it is only periodic. */
+  readonly purposes: readonly SyncPurpose[];
 }
 
 export class StartOffsetSync {
@@ -36,7 +43,7 @@ export class StartOffsetSync {
   differences: readonly Difference[] = [];
   readonly #mirror: MirrorContext;
   readonly #local: Cluster;
-  /** The results of `#hasLiveKey`, which may read a whole partition. */
+  /** The results of `#hasLiveKey`. */
   readonly #liveKeys = new BoundedMap<string, boolean>(MAX_KEPT_RESULTS);
 
   constructor(mirror: MirrorContext, local: Cluster) {
@@ -51,9 +58,7 @@ export class StartOffsetSync {
       try {
         if (followsTrims(this.#mirror.settings, name)) await this.#trim(name, ofTopic, pass);
         if (!await this.#lacksRetainedRecords(name, ofTopic, pass)) continue;
-        const reason =
-          "records that the source still has were deleted here before their retention time; delete the local topic to copy it again";
-        notices.push(topicNotice("skipped", { name, reason }));
+        notices.push(topicNotice("skipped", { name, reason: this.#lossText(name) }));
       } catch (error) {
         notices.push(
           topicNotice("pending", { name, reason: withCause("cannot synchronize its start offsets", error) }),
@@ -102,28 +107,57 @@ export class StartOffsetSync {
     await trimPartitions(this.#local, trims);
   }
 
+  #lossText(topic: string): string {
+    const { compacts, bytes } = retentionOf(this.#mirror, topic);
+    return "records that the source still has were deleted here before their retention time; " +
+      (compacts && bytes >= 0
+        ? "raise retention.bytes at the source if the topic has reached it, and "
+        : "") +
+      "delete the local topic to copy it again" +
+      (compacts ? '; "sluice mirror verify" repeats the comparison' : "");
+  }
+
   /** Each cluster applies retention and compaction on its own schedule, so records that they explain are not missing. */
   async #lacksRetainedRecords(
     topic: string,
     differences: readonly Difference[],
     pass: StartOffsetPass,
   ): Promise<boolean> {
-    const shorter = differences.filter(({ local, source }) => local > source);
+    let shorter = differences.filter(({ local, source }) => local > source);
     if (shorter.length === 0) return false;
-    const { compacts, ms, bytes, expiredTo } = retentionOf(this.#mirror, topic);
-    if (bytes >= 0) return false;
+    const { compacts, bytes, expiredTo } = retentionOf(this.#mirror, topic);
+    // The size limit never shrinks a log below it. It explains no lost key, because a source that has compacted more
+    // may keep that key forever.
+    if (bytes >= 0 && !compacts) {
+      const sizes = await partitionSizes(this.#local, shorter);
+      shorter = shorter.filter((_, index) => sizes[index]! < bytes);
+    }
     const retained = await expiredTo(pass.source, shorter);
     for (const [index, place] of shorter.entries()) {
       const range = { from: Math.max(retained[index]!, place.source), to: place.local };
       if (range.from >= range.to) continue;
-      if (!compacts) return true;
-      const key = `${pass.source.known(topic)?.topicId} ${keyOf(place)} ${range.to} ${ms}`;
-      const isLacking = this.#liveKeys.get(key) ??
-        await this.#hasLiveKey(await committedLog(pass.source, place), range);
-      this.#liveKeys.set(key, isLacking);
-      if (isLacking) return true;
+      if (!compacts || await this.#hasFoundLostKey(place, range, pass)) return true;
     }
     return false;
+  }
+
+  /**
+   * The search may read a whole partition, which delays the copying of committed offsets. So only a command starts it.
+   * `verify` and `promote` repeat a search that has found a key, which may have been written again since.
+   */
+  async #hasFoundLostKey(
+    place: TopicPartition,
+    range: Range,
+    { source, purposes }: StartOffsetPass,
+  ): Promise<boolean> {
+    const { ms } = retentionOf(this.#mirror, place.topic);
+    const key = `${source.known(place.topic)?.topicId} ${keyOf(place)} ${range.to} ${ms}`;
+    const known = this.#liveKeys.get(key);
+    const isDue = purposes.some((purpose) => known === undefined || (known && purpose !== "status"));
+    if (!isDue) return known === true;
+    const isLost = await this.#hasLiveKey(await committedLog(source, place), range);
+    this.#liveKeys.set(key, isLost);
+    return isLost;
   }
 
   /** Whether a range of the source has the current value of a key: it then differs from a log that is empty there. */

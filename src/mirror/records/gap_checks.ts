@@ -102,7 +102,8 @@ export class GapChecks {
     }
     const { difference } = await runSteps(compareLogs(logs, { isCompacted: true, work }), work);
     return difference &&
-      `it may keep deleted keys, because it has skipped source offsets and ${difference}; ${COPY_AGAIN}`;
+      `it may keep deleted keys, because it has skipped source offsets and ${difference}; ${COPY_AGAIN}; ` +
+        '"sluice mirror verify" repeats the comparison';
   }
 
   #paced(source: ComparedLog): ComparedLog {
