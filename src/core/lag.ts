@@ -112,3 +112,11 @@ export function lagGauge(facts: LagFacts): number | null {
 export function isWallClockTime(timestamp: number): boolean {
   return timestamp >= YEAR_2000_MS;
 }
+
+/**
+ * The time lag of a group whose next record has this timestamp, in milliseconds. It is 0 while the timestamp is in the
+ * future, and null if the timestamp is missing or tells no time.
+ */
+export function timeLagMs(timestamp: number | null, nowMs: number): number | null {
+  return timestamp !== null && isWallClockTime(timestamp) ? Math.max(0, nowMs - timestamp) : null;
+}

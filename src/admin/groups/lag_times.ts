@@ -2,7 +2,7 @@
 
 import type { Cluster } from "../../client/cluster.ts";
 import { boundsOf, type PartitionLag } from "../../client/group/lag.ts";
-import { isWallClockTime } from "../../core/lag.ts";
+import { timeLagMs } from "../../core/lag.ts";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import { nextTimestamp } from "./next_timestamp.ts";
 import { topicsAllowing } from "../../client/admin/access/permissions.ts";
@@ -26,9 +26,8 @@ export async function lagTimes(
     if (bounds === undefined) return;
     const offset = Math.max(bounds.start, Number(one.committedOffset ?? 0));
     const { timestamp } = await nextTimestamp(cluster, one, { offset, endOffset: bounds.end });
-    if (timestamp !== null && isWallClockTime(timestamp)) {
-      times.set(one, Math.max(0, Math.round(cluster.options.clock.wallMs() - timestamp)));
-    }
+    const lagMs = timeLagMs(timestamp, cluster.options.clock.wallMs());
+    if (lagMs !== null) times.set(one, Math.round(lagMs));
   };
   const runs = new LimitedRuns(FETCHES_AT_ONCE);
   await Promise.all(measured.map((one) => runs.run(() => measure(one))));

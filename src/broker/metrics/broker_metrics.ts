@@ -7,6 +7,7 @@ import {
   isWallClockTime,
   lacksOffsets,
   lagAt,
+  timeLagMs,
   uncommittedAmong,
   unlistedPartitions,
 } from "../../core/lag.ts";
@@ -259,23 +260,26 @@ export class BrokerMetrics {
     const lag = lagAt(committed, bounds.startOffset, bounds.highWatermark);
     if (lag === 0) return { lag, lagSeconds: 0 };
     const from = bounds.highWatermark - lag;
+    const latestMs = (partition && timestampAfter(partition.log, from)) ?? null;
     // Each source knows a time at which the record already existed, so the earlier time is closer to the truth.
     const estimatedMs = Math.min(
       remote?.readableSince(from) ?? Infinity,
       (partition && this.#readableSince(partition, from)) ?? Infinity,
-      (partition && timestampAfter(partition.log, from)) ?? Infinity,
+      latestMs ?? Infinity,
     );
     const next = { groupId, topic, partition: index, offset: from, endOffset: bounds.highWatermark };
     // Only the index of the local log makes an estimate good enough to stand in for a timestamp that cannot be read.
     const isInLog = isLocal && from >= partition.log.logStartOffset;
-    const isRecent = nowMs - estimatedMs <= ESTIMATED_UP_TO_MS &&
+    // A future timestamp differs from the arrival time, and hides the timestamps of later records from the index.
+    const mayBeFuture = latestMs !== null && latestMs > nowMs;
+    const isRecent = !mayBeFuture && nowMs - estimatedMs <= ESTIMATED_UP_TO_MS &&
       (isInLog || remote?.predatesHistory(from) === false);
-    const timestamp = isRecent ? estimatedMs : this.nextTimestamp({ ...next, hasEstimate: isInLog });
-    if (timestamp === null && !isInLog) return { lag, lagSeconds: -1 };
-    const sinceMs = timestamp === null || !isWallClockTime(timestamp)
+    const timestamp = isRecent
       ? estimatedMs
-      : Math.min(timestamp, nowMs);
-    return { lag, lagSeconds: sinceMs === Infinity ? -1 : Math.max(0, nowMs - sinceMs) / 1000 };
+      : this.nextTimestamp({ ...next, hasEstimate: isInLog && !mayBeFuture });
+    if (timestamp === null && !isInLog) return { lag, lagSeconds: -1 };
+    const lagMs = timeLagMs(timestamp, nowMs) ?? nowMs - estimatedMs;
+    return { lag, lagSeconds: lagMs < 0 ? -1 : lagMs / 1000 };
   }
 
   /** Estimates when a record of a local replica became readable, in Unix milliseconds; null when unknown. */

@@ -250,3 +250,25 @@ Deno.test("no view shows a group as caught up while a partition with records has
     [null, null, 1],
   );
 });
+
+Deno.test("the metrics and group describe agree on the time lag at and after a record with a future timestamp", async () => {
+  await using broker = await startBroker({ http: "127.0.0.1:0" });
+  const rest = new Rest(broker.httpUrl);
+  await rest.done("POST", "/topics/t", { partitions: 1 });
+  const records = [0.9, -2].map((hours) => ({ value: "v", timestamp: Date.now() + hours * HOUR_MS }));
+  await rest.done("POST", "/topics/t/produce", { records });
+  for (const [group, to] of [["at", "0"], ["after", "1"]]) {
+    await rest.done("POST", `/consumer-groups/${group}/reset`, { topics: [{ topic: "t" }], to });
+  }
+  // After a restart, the broker knows no arrival times.
+  await broker.stop();
+  await broker.start();
+  const lagsMs = async (group: string): Promise<number[]> => [
+    (await Scrape.of(broker.httpUrl)).value("sluice_group_max_lag_seconds", { group })! * 1_000,
+    (await new Rest(broker.httpUrl).done("GET", `/consumer-groups/${group}?times=true`)).partitions[0].lagMs,
+  ];
+  await eventually(async () => {
+    assert.deepEqual(await lagsMs("at"), [0, 0]);
+    assert.deepEqual((await lagsMs("after")).map((ms) => Math.round(ms / HOUR_MS)), [2, 2]);
+  });
+});
