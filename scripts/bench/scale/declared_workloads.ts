@@ -9,6 +9,7 @@ import { allApis } from "../../../tests/harness/permissions/apis.ts";
 import { sampleInputOf } from "../../../tests/harness/permissions/sample_inputs.ts";
 import { SAMPLES } from "../../../tests/harness/permissions/samples.ts";
 import { ID_OF, permissionsCases } from "../../../tests/harness/permissions_cases.ts";
+import { sleep } from "../peers/process.ts";
 import type { CompanyCluster } from "./company_cluster.ts";
 import type { Workload } from "./meter.ts";
 import { REQUEST_SAMPLES } from "./request_samples.ts";
@@ -17,6 +18,10 @@ type User = CompanyCluster["users"]["admin"];
 
 /** These would take the cluster apart, so they are only previewed. */
 const PREVIEWED_ROUTES = ["POST /cluster/reset", "POST /brokers/{broker}/drain"];
+
+const EVENTS_PATH = "/dashboard/events";
+/** The dashboard's sampler outlives its last page by about a second. A run within that time would reuse its data. */
+const SAMPLER_STOP_MS = 3_000;
 
 export async function declaredWorkloads(company: CompanyCluster, user: User): Promise<Workload[]> {
   return [
@@ -123,6 +128,7 @@ function endpoints(company: CompanyCluster, { rest }: User): Workload[] {
           ),
         // The cluster must keep its size, and no mirror or fault rule may go on running.
         async cleanUp() {
+          if (path === EVENTS_PATH) await sleep(SAMPLER_STOP_MS);
           if (name === "sample") return;
           if (path.startsWith("/mirrors")) await company.admin.ask("DELETE", `/mirrors/${name}`);
           if (path.startsWith("/faults")) await company.admin.ask("DELETE", "/faults");
@@ -140,7 +146,7 @@ function filled(path: string, valueOf: (param: string) => string): string {
 /** Reads a response. The dashboard's events never end, and are read until they have the groups. */
 async function remarkOn({ body, url, ok, status }: Response): Promise<string> {
   for await (const part of body?.pipeThrough(new TextDecoderStream()) ?? []) {
-    if (url.includes("/dashboard/events") && part.includes('"groups":[')) break;
+    if (url.includes(EVENTS_PATH) && part.includes('"groups":[')) break;
   }
   return ok ? "" : `status ${status}`;
 }

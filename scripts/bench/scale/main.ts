@@ -1,6 +1,5 @@
 /**
- * Shows how the cost of each request, operation and scenario grows with the cluster:
- * `deno task scale [--program PATH] [--sizes 1,10] [--nodes 1,3] [--users admin,restricted] [--only REGEX] [--no-stalls]`.
+ * Shows how the cost of each request, operation and scenario grows with the cluster.
  * Each result goes to standard error when it is known, and the tables go to standard output.
  */
 
@@ -13,6 +12,10 @@ import { declaredWorkloads } from "./declared_workloads.ts";
 import { measure, type Measured, type Workload } from "./meter.ts";
 import { groupScenarios, idleNode, mirrorScenarios } from "./scenarios.ts";
 
+const USAGE =
+  "usage: deno task scale [--program PATH] [--sizes 1,10] [--nodes 1,3] [--users admin,restricted] " +
+  "[--only REGEX] [--no-stalls]";
+
 const { values: options } = parseArgs({
   args: Deno.args,
   options: {
@@ -22,8 +25,13 @@ const { values: options } = parseArgs({
     "users": { type: "string", default: "admin,restricted" },
     "only": { type: "string", default: "" },
     "no-stalls": { type: "boolean", default: false },
+    "help": { type: "boolean", default: false },
   },
 });
+if (options.help) {
+  console.log(USAGE);
+  Deno.exit();
+}
 
 type Result = Partial<Measured> & Pick<Measured, "remark">;
 
