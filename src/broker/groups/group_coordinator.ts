@@ -36,7 +36,10 @@ export class GroupCoordinator {
   constructor(parts: GroupCoordinatorParts) {
     this.#parts = parts;
     this.readers = new ReaderIndex(parts.clock);
-    this.history = new GroupHistory(parts, this.readers);
+    this.history = new GroupHistory(parts, {
+      readers: this.readers,
+      hasGroup: (groupId) => this.shards.shardOf(groupId)?.shard.hasGroup(groupId) ?? false,
+    });
     this.#warnings = new WarningLimiter(parts);
     this.shards = new LedShards(OFFSETS_TOPIC, {
       ...parts,

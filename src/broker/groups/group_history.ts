@@ -6,13 +6,17 @@ import { EventLog, truncated } from "../../core/event_log.ts";
 import { firstOf } from "../../core/text/amounts.ts";
 import type { WarningLimiterParts } from "../../core/warning_limiter.ts";
 import { errorInfo } from "../../protocol/error_codes.ts";
-import type { ActivityKind, GroupActivity } from "../../protocol/own/group_activity.ts";
+import {
+  type ActivityKind,
+  type GroupActivity,
+  MAX_EVENTS_PER_KIND,
+} from "../../protocol/own/group_activity.ts";
 import type { FetchPosition, ReaderIndex } from "./reader_index.ts";
 
-/** Beyond this number, the group whose last event is the oldest is forgotten. */
-const MAX_GROUPS = 1_000;
-/** Each kind has its own limit, so that a series of refusals does not displace the rebalance that explains them. */
-const MAX_EVENTS_PER_KIND = 5;
+/** A refused request can name any group, so the events of groups that do not exist are limited. */
+const MAX_ABSENT_GROUPS = 1_000;
+/** An event adds at most one group, so checking two keeps the absent ones from accumulating. */
+const CHECKS_PER_EVENT = 2;
 const MAX_LOGGED_POSITIONS = 5;
 
 const MESSAGES: Readonly<Record<ActivityKind, string>> = {
@@ -34,35 +38,47 @@ const NEVER_COMMITTED =
   "its records may be read again or skipped; possible causes are a failure before its first commit, or " +
   "enable.auto.commit=false without a commit";
 
+const UNCHECKED = "not checked for uncommitted records: too many connections or topics";
+
+interface HistorySources {
+  readonly readers: Pick<ReaderIndex, "receivedBy">;
+  /** Whether the group exists, and this broker coordinates it. */
+  readonly hasGroup: (groupId: string) => boolean;
+}
+
 type KeptEvent = Omit<GroupActivity["events"][number], "ageMs"> & { readonly atMs: number };
 
 export class GroupHistory {
   readonly #clock: WarningLimiterParts["clock"];
-  readonly #readers: Pick<ReaderIndex, "receivedBy">;
+  readonly #sources: HistorySources;
   readonly #changes: EventLog;
   readonly #refusals: EventLog;
-  readonly #events = new BoundedMap<string, KeptEvent[]>(MAX_GROUPS);
+  /** In the order in which the groups are checked for existence. */
+  readonly #events = new Map<string, KeptEvent[]>();
+  readonly #ofAbsentGroups = new BoundedMap<string, KeptEvent[]>(MAX_ABSENT_GROUPS);
 
-  constructor(parts: WarningLimiterParts, readers: Pick<ReaderIndex, "receivedBy">) {
-    this.#readers = readers;
+  constructor(parts: WarningLimiterParts, sources: HistorySources) {
+    this.#sources = sources;
     this.#clock = parts.clock;
     this.#changes = new EventLog(parts);
     this.#refusals = new EventLog(parts, { linesPerSubject: 1 });
   }
 
   add(event: ActivityEvent): void {
-    this.#record(event, []);
     const { groupId, member, uncommitted } = event;
-    const received = member && uncommitted && this.#readers.receivedBy(member, uncommitted);
+    const received = member && uncommitted && this.#sources.readers.receivedBy(member, uncommitted);
+    if (received === "unknown") {
+      return this.#record({ ...event, reason: `${event.reason} (${UNCHECKED})`.trim() }, []);
+    }
+    this.#record(event, []);
     if (!received) return;
-    const positions = received.lastFetch.map(({ topic, partition, offset }) =>
+    const { lastFetch, isCut } = received;
+    const positions = lastFetch.map(({ topic, partition, offset }) =>
       `${topic}-${partition} at offset ${offset}`
     );
     const details = { lastFetch: firstOf(positions, MAX_LOGGED_POSITIONS) || undefined };
-    this.#record(
-      { kind: "never-committed", groupId, member, reason: NEVER_COMMITTED, details },
-      received.lastFetch,
-    );
+    const reason = NEVER_COMMITTED + (isCut ? "; only a part of its last fetch is known" : "");
+    this.#record({ kind: "never-committed", groupId, member, reason, details }, lastFetch);
   }
 
   #record(
@@ -82,7 +98,11 @@ export class GroupHistory {
     };
     if (error === undefined) this.#changes.info(MESSAGES[kind], fields, { subject: groupId });
     else this.#refusals.info(MESSAGES[kind], fields, { subject: `${error} ${groupId} ${member?.clientId}` });
-    if (kind === "deleted") return void this.#events.delete(groupId);
+    if (kind === "deleted") {
+      this.#events.delete(groupId);
+      this.#ofAbsentGroups.delete(groupId);
+      return;
+    }
     this.#keep(groupId, {
       kind,
       atMs: this.#clock.monotonicMs(),
@@ -98,7 +118,7 @@ export class GroupHistory {
   /** The recent events of a group, oldest first. */
   of(groupId: string): GroupActivity["events"] {
     const nowMs = this.#clock.monotonicMs();
-    return (this.#events.get(groupId) ?? []).map(({ atMs, ...event }) => ({
+    return this.#eventsOf(groupId).map(({ atMs, ...event }) => ({
       ...event,
       ageMs: Math.round(nowMs - atMs),
     }));
@@ -106,11 +126,25 @@ export class GroupHistory {
 
   #keep(groupId: string, event: KeptEvent): void {
     // The event of a finished rebalance has the same reason as that of its start, and replaces it.
-    const events = (this.#events.get(groupId) ?? []).filter(({ kind }) =>
+    const events = this.#eventsOf(groupId).filter(({ kind }) =>
       event.kind !== "rebalanced" || kind !== "rebalancing"
     );
     const ofKind = events.filter(({ kind }) => kind === event.kind);
     if (ofKind.length === MAX_EVENTS_PER_KIND) events.splice(events.indexOf(ofKind[0]!), 1);
     this.#events.set(groupId, [...events, event]);
+    this.#ofAbsentGroups.delete(groupId);
+    this.#checkNextGroups();
+  }
+
+  #eventsOf(groupId: string): KeptEvent[] {
+    return this.#events.get(groupId) ?? this.#ofAbsentGroups.get(groupId) ?? [];
+  }
+
+  /** A group can also disappear without an event, as when it moves to another coordinator. */
+  #checkNextGroups(): void {
+    for (const [groupId, events] of [...this.#events.entries().take(CHECKS_PER_EVENT)]) {
+      this.#events.delete(groupId);
+      (this.#sources.hasGroup(groupId) ? this.#events : this.#ofAbsentGroups).set(groupId, events);
+    }
   }
 }

@@ -38,8 +38,11 @@ export interface FetchPosition {
 
 interface PastReader extends Pick<Reader, "requestMs" | "lastRecordsMs"> {
   readonly topics: readonly string[];
-  /** The first positions of its last Fetch, if that returned records. */
+  /** The positions of its last Fetch, if that returned records. Those with records to read come first. */
   readonly lastFetch: readonly FetchPosition[];
+  /** Whether the lists of a closed connection were cut. */
+  readonly hasMoreTopics?: boolean;
+  readonly hasMorePositions?: boolean;
 }
 
 export class ReaderIndex {
@@ -48,6 +51,8 @@ export class ReaderIndex {
   readonly #byClient = new Map<string, Set<Reader>>();
   /** The last closed connection of each client, oldest first. */
   readonly #closed = new BoundedMap<string, PastReader>(MAX_CLOSED);
+  /** The time of the newest request among the connections that were evicted from `#closed`. */
+  #forgottenMs = -Infinity;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -85,20 +90,29 @@ export class ReaderIndex {
 
   /**
    * Returns null unless a client has received records since `sinceMs`, on each connection that has fetched one of
-   * `topics`. `lastFetch` has the positions at which it received records and then fetched no more.
+   * `topics`. `lastFetch` has the positions at which it received records and then fetched no more. Returns "unknown"
+   * if a limit of this index hides the result.
    */
   receivedBy(
     client: MemberClient,
     { topics, sinceMs }: { topics: readonly string[]; sinceMs: number },
-  ): { readonly lastFetch: FetchPosition[] } | null {
+  ): { readonly lastFetch: FetchPosition[]; readonly isCut: boolean } | "unknown" | null {
     const open = this.#openOf(client);
-    if (open === null) return null;
-    const readers = [...open.map(pastOf), this.#closed.get(keyOf(client)) ?? []].flat().filter((one) =>
-      one.requestMs >= sinceMs && one.topics.some((topic) => topics.includes(topic))
-    );
-    if (readers.length === 0 || readers.some((one) => one.lastRecordsMs < sinceMs)) return null;
-    const lastFetch = readers.flatMap((one) => one.lastFetch).filter(({ topic }) => topics.includes(topic));
-    return { lastFetch: lastFetch.slice(0, MAX_POSITIONS) };
+    if (open === null) return "unknown";
+    const wanted = new Set(topics);
+    const closed = this.#closed.get(keyOf(client));
+    const recent = [...open.map(pastOf), closed ?? []].flat().filter((one) => one.requestMs >= sinceMs);
+    const readers = recent.filter((one) => one.topics.some((topic) => wanted.has(topic)));
+    if (readers.length === 0) {
+      const mayBeForgotten = closed === undefined && this.#forgottenMs >= sinceMs;
+      return mayBeForgotten || recent.some((one) => one.hasMoreTopics) ? "unknown" : null;
+    }
+    if (readers.some((one) => one.lastRecordsMs < sinceMs)) return null;
+    const lastFetch = readers.flatMap((one) => one.lastFetch).filter(({ topic }) => wanted.has(topic));
+    return {
+      lastFetch: lastFetch.slice(0, MAX_POSITIONS),
+      isCut: lastFetch.length > MAX_POSITIONS || readers.some((one) => one.hasMorePositions),
+    };
   }
 
   #openOf(client: MemberClient): Reader[] | null {
@@ -122,9 +136,23 @@ export class ReaderIndex {
       this.#byConnection.delete(connection);
       readers.delete(reader);
       if (readers.size === 0) this.#byClient.delete(key);
-      this.#closed.set(key, pastOf(reader));
+      this.#keepClosed(key, pastOf(reader));
     });
     return reader;
+  }
+
+  #keepClosed(key: string, { topics, lastFetch, ...times }: PastReader): void {
+    if (this.#closed.size === MAX_CLOSED && !this.#closed.has(key)) {
+      const [evicted] = this.#closed.values();
+      this.#forgottenMs = Math.max(this.#forgottenMs, evicted!.requestMs);
+    }
+    this.#closed.set(key, {
+      ...times,
+      topics: topics.slice(0, MAX_TOPICS_OF_CLOSED),
+      lastFetch: lastFetch.slice(0, MAX_POSITIONS),
+      hasMoreTopics: topics.length > MAX_TOPICS_OF_CLOSED,
+      hasMorePositions: lastFetch.length > MAX_POSITIONS,
+    });
   }
 }
 
@@ -142,8 +170,10 @@ function positionOf({ topic, index, fetchOffset }: FetchedPartition): FetchPosit
 
 function pastOf(reader: Reader): PastReader {
   const { requestMs, lastRecordsMs } = reader;
-  const partitions = partitionsOf(reader);
-  const topics = [...new Set(partitions.map(({ topic }) => topic))].slice(0, MAX_TOPICS_OF_CLOSED);
-  const lastFetch = lastRecordsMs >= requestMs ? partitions.slice(0, MAX_POSITIONS).map(positionOf) : [];
+  const all = partitionsOf(reader);
+  const hasRecords = (one: FetchedPartition) => one.fetchOffset < one.toldHighWatermark;
+  const partitions = [...all.filter(hasRecords), ...all.filter((one) => !hasRecords(one))];
+  const topics = [...new Set(partitions.map(({ topic }) => topic))];
+  const lastFetch = lastRecordsMs >= requestMs ? partitions.map(positionOf) : [];
   return { topics, requestMs, lastRecordsMs, lastFetch };
 }

@@ -46,13 +46,11 @@ function* readersOf(
   members: readonly MemberClient[],
   mayDescribe: (topic: string) => boolean,
 ) {
-  const clients = new Map(members.map((one) => [`${one.clientHost} ${one.clientId}`, one]));
-  const found = yield* mapSteps(
-    [...clients.values()],
-    (client) => broker.groups.readers.describe(client, mayDescribe),
-  );
+  const clients = [...new Map(members.map((one) => [`${one.clientHost} ${one.clientId}`, one])).values()];
+  const found = yield* mapSteps(clients, (client) => broker.groups.readers.describe(client, mayDescribe));
   return {
     readers: found.flatMap((readers) => readers ?? []),
     hasAllReaders: broker.metadata.image.brokers.size === 1 && !found.includes(null),
+    omittedClientIds: clients.filter((_, index) => found[index] === null).map(({ clientId }) => clientId),
   };
 }

@@ -174,6 +174,10 @@ export class GroupShard {
     return group && activity.describe(group, { config, nowMs });
   }
 
+  hasGroup(groupId: string): boolean {
+    return this.#state.groups.has(groupId);
+  }
+
   get groupCount(): number {
     return this.#state.groups.size;
   }

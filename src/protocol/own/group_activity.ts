@@ -19,6 +19,9 @@ export type ActivityKind =
   | "offsets-expired"
   | "deleted";
 
+/** Each kind has its own limit, so that a series of refusals does not displace the rebalance that explains them. */
+export const MAX_EVENTS_PER_KIND = 5;
+
 const request = message("DescribeGroupActivityRequest", {
   versions: "0",
   flexible: "0+",
@@ -82,6 +85,8 @@ const response = message("DescribeGroupActivityResponse", {
       hasAllReaders: bool("0+", { default: false, tag: 2 }),
       /** The wall-clock time of the last commit, to compare with record timestamps; -1 like `commitAgeMs`. */
       commitTimestamp: int64("0+", { default: -1, tag: 3 }),
+      /** The client ids that `readers` omits, because too many connections from one host share them. */
+      omittedClientIds: arrayOf(string, "0+", { tag: 4 }),
     }),
   },
 });

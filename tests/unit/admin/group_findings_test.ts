@@ -36,6 +36,7 @@ const activityWith = (fields: Partial<GroupActivity>): GroupActivity => ({
   commitTimestamp: -1,
   readers: [],
   hasAllReaders: false,
+  omittedClientIds: [],
   ...fields,
 });
 
@@ -236,6 +237,9 @@ Deno.test("group diagnostics report a lagging member that does not commit or doe
   assert.equal(found(null), "no-fetches");
   assert.equal(found({ clientId: "other" }), "no-fetches");
   assert.equal(found(null, { hasAllReaders: false }), "");
+  const omitted = { hasAllReaders: false, omittedClientIds: ["c"] };
+  assert.equal(found(null, omitted), "unchecked-fetches");
+  assert.equal(found(null, { ...omitted, commitAgeMs: 4_000 }), "(unchecked-fetches)");
   const waiting = { firstRecordsAgeMs: -1, requestAgeMs: 20_000, minBytes: 1_000_000, maxWaitMs: 30_000 };
   assert.equal(found(waiting), "(delayed-fetches)");
 });

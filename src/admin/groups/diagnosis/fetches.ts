@@ -74,7 +74,15 @@ export function* fetchFindings(facts: GroupFacts): Generator<GroupFinding> {
     yield { kind: "delayed-fetches", text, mayBeNormal: true };
   }
   const { commitAgeMs, hasAllReaders, members } = activity;
-  if (!isSettled(facts) || (commitAgeMs >= 0 && commitAgeMs < LASTING_MS)) return;
+  const mayBeAdvancing = !isSettled(facts) || (commitAgeMs >= 0 && commitAgeMs < LASTING_MS);
+  if (lagging.length > 0 && activity.omittedClientIds.length > 0) {
+    const ids = Array.from(new Set(activity.omittedClientIds), (id) => `"${id}"`);
+    const text =
+      `the fetches of client ${firstOf(ids, MAX_NAMES)} were not checked, because too many connections ` +
+      "from one host share that id; give each consumer its own client.id";
+    yield { kind: "unchecked-fetches", text, mayBeNormal: mayBeAdvancing };
+  }
+  if (mayBeAdvancing) return;
 
   const uncommitted = lagging.filter((one) => isUncommitted(one, commitAgeMs));
   if (uncommitted.length > 0) {

@@ -3,7 +3,7 @@
 import { firstOf } from "../../../core/text/amounts.ts";
 import { inWords } from "../../../core/text/durations.ts";
 import { shortMemberId } from "../../../core/text/member_ids.ts";
-import type { GroupActivity } from "../../../protocol/own/group_activity.ts";
+import { type GroupActivity, MAX_EVENTS_PER_KIND } from "../../../protocol/own/group_activity.ts";
 import { type GroupFinding, LASTING_MS, MAX_NAMES, RECENT_MS } from "./facts.ts";
 
 /** The errors of commits that an ordinary rebalance does not cause. */
@@ -46,7 +46,8 @@ export function* memberFindings(activity: GroupActivity): Generator<GroupFinding
   const uncommitted = departuresWithoutCommit(activity);
   if (uncommitted.length > 0) {
     const { clientId, ageMs, reason } = uncommitted.at(-1)!;
-    const who = uncommitted.length === 1 ? "a member" : `${uncommitted.length} members in a row`;
+    const count = `${uncommitted.length < MAX_EVENTS_PER_KIND ? "" : "at least "}${uncommitted.length}`;
+    const who = uncommitted.length === 1 ? "a member" : `${count} members in a row`;
     const text = `${who} received records and left without a commit, last client "${clientId}" ${
       inWords(ageMs)
     } ago: ${reason}`;

@@ -64,7 +64,8 @@ function startedOn(
     onLoaded: () => {},
     counters: new GroupCounters(),
     history: new GroupHistory({ clock: { monotonicMs: () => 0 }, logger: silentLogger }, {
-      receivedBy: () => null,
+      readers: { receivedBy: () => null },
+      hasGroup: () => true,
     }),
     partition: partition as unknown as Partition,
     config: { ...defaultGroupConfig, offsetMetadataMaxBytes: 100_000 },
