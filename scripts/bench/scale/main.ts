@@ -47,14 +47,17 @@ const users = options.users.split(",").map((user) => {
   throw new Error(`invalid user "${user}"; expected admin or restricted`);
 });
 
-/** The rebalances come last, because they leave large groups behind. */
+/**
+ * The rebalances come late, because they leave large groups behind. The mirrors come last, because flushing and
+ * deleting their logs keeps the disk busy.
+ */
 async function workloadsOf(company: CompanyCluster): Promise<Workload[]> {
-  const workloads = [idleNode(company), ...mirrorScenarios(company)];
+  const workloads = [idleNode(company)];
   for (const user of users) {
     const declared = await declaredWorkloads(company, company.users[user]);
     workloads.push(...declared.map((one) => ({ ...one, name: `${user}: ${one.name}` })));
   }
-  return [...workloads, ...groupScenarios(company)].filter(({ name }) => only.test(name));
+  return [...workloads, ...groupScenarios(company), ...mirrorScenarios(company)].filter(({ name }) => only.test(name));
 }
 
 const figure = (value: number | null | undefined) => value?.toFixed(1) ?? "-";
