@@ -92,7 +92,7 @@ export const moveBetweenDisks = changeOperation({
   async plan(cluster, { moves, throttle }) {
     const byBroker = Map.groupBy(moves, (one) => one.brokerId);
     checkBrokers(byBroker.keys(), await runningBrokers(cluster, undefined));
-    const directories = await client.describeLogDirs(cluster);
+    const directories = await client.describeLogDirs(cluster, moves);
     const steps: Step[] = [];
     for (const [id, some] of byBroker) {
       steps.push(...await diskMoveSteps(cluster, some, directories.filter((one) => one.brokerId === id)));

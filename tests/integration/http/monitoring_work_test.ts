@@ -1,6 +1,7 @@
-/** The requests that a node sends for its own history and time lags, and those that describe a large group. */
+/** The requests that a node sends for its own history and time lags, and those of operations in a large cluster. */
 
 import assert from "node:assert/strict";
+import { moveBetweenDisks } from "../../../src/admin/cluster/disks.ts";
 import { describeGroup } from "../../../src/admin/groups/describe.ts";
 import { ClientConnection } from "../../../src/client/connection/connection.ts";
 import { GroupAdmin } from "../../../src/client/group/group_admin.ts";
@@ -115,4 +116,18 @@ Deno.test("describing a large group measures every lag, counts the unsampled top
     assert.deepEqual(group.findings.map(({ kind }) => kind), ["lag-of-one"]);
   });
   assert.deepEqual(requests.filter(({ name }) => name === "DescribeAcls"), []);
+});
+
+Deno.test("planning a move between disks describes only the partition that moves", async () => {
+  await using node = await startNode();
+  using cluster = clientOf([node.address]);
+  const topic = (await createCompany(cluster, { size: 0.01 })).topics[0]!;
+  const moves = [{ topic, partition: 0, brokerId: 1, directory: "/other" }];
+  const requests = await requestsDuring(() => moveBetweenDisks.preview(cluster, { moves }));
+  assert.deepEqual(
+    requests.filter(({ name }) => name === "DescribeLogDirs").map(({ request }) =>
+      (request as { topics: unknown }).topics
+    ),
+    [[{ topic, partitions: [0] }]],
+  );
 });
