@@ -57,7 +57,9 @@ async function workloadsOf(company: CompanyCluster): Promise<Workload[]> {
     const declared = await declaredWorkloads(company, company.users[user]);
     workloads.push(...declared.map((one) => ({ ...one, name: `${user}: ${one.name}` })));
   }
-  return [...workloads, ...groupScenarios(company), ...mirrorScenarios(company)].filter(({ name }) => only.test(name));
+  return [...workloads, ...groupScenarios(company), ...mirrorScenarios(company)].filter(({ name }) =>
+    only.test(name)
+  );
 }
 
 const figure = (value: number | null | undefined) => value?.toFixed(1) ?? "-";
