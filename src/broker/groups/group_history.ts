@@ -142,7 +142,8 @@ export class GroupHistory {
 
   /** A group can also disappear without an event, as when it moves to another coordinator. */
   #checkNextGroups(): void {
-    for (const [groupId, events] of [...this.#events.entries().take(CHECKS_PER_EVENT)]) {
+    for (let checks = 0; checks < CHECKS_PER_EVENT && this.#events.size > 0; checks++) {
+      const [groupId, events] = this.#events.entries().next().value!;
       this.#events.delete(groupId);
       (this.#sources.hasGroup(groupId) ? this.#events : this.#ofAbsentGroups).set(groupId, events);
     }
