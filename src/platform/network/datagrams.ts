@@ -20,7 +20,7 @@ export interface DatagramSocket {
    */
   send(bytes: Uint8Array, to: Address): void;
   /**
-   * Sets the datagrams that another thread sends if this one stalls for more than two rounds. `onSent` is called after
+   * Sets the datagrams that another thread sends if this one stalls for three rounds. `onSent` is called after
    * such a stall. Absent where nothing can stall.
    */
   sendInStalls?(series: readonly StallSeries[], onSent: () => void): void;

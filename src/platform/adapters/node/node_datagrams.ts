@@ -39,7 +39,6 @@ class NodeDatagramSocket implements DatagramSocket {
   send(bytes: Uint8Array, { host, port }: Address): void {
     const address = this.#addressOf(host);
     if (address === null || this.#isClosed || port === 0) return;
-    this.#stallSender?.beat();
     try {
       this.#socket.send(Uint8Array.from(bytes), port, address, () => {});
     } catch {

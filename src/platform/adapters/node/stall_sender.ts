@@ -1,15 +1,15 @@
 /**
  * Sends prepared gossip datagrams ("I am alive") from a worker thread while the main thread is stalled by disk I/O,
  * garbage collection or CPU contention, so that other nodes do not declare this node dead. The main thread increments a
- * shared heartbeat counter with each datagram that it sends. From the second round without a heartbeat, the worker
- * sends each recipient one datagram per round until they run out. A process that is suspended or has exited sends
- * nothing.
+ * shared heartbeat counter. After three rounds without a heartbeat, the worker sends each recipient one datagram per
+ * round until they run out. A process that is suspended or has exited sends nothing.
  */
 
-import { clearInterval, setInterval } from "node:timers";
 import { Worker } from "node:worker_threads";
 import { STALL_ROUND_MS } from "../../network/datagrams.ts";
 import type { Address } from "../../network/network.ts";
+import { every } from "../../time/repeater.ts";
+import { systemClock, systemTimers } from "../system_time.ts";
 
 /** The datagrams for one IP address, one for each round of a stall. */
 export interface ResolvedSeries extends Address {
@@ -26,37 +26,49 @@ export interface StallSenderParts {
 
 /** The thread starts after this time, so that it does not delay the node's startup. */
 const START_DELAY_MS = 3_000;
-/** A timer beats after this time without a datagram. Gossip sends more often, so the timer rarely wakes the process. */
-const MAX_BEAT_PAUSE_MS = 210;
+const BEAT_INTERVAL_MS = 250;
+/** The positions of the shared counters: the heartbeats, and the messages that were posted to the thread. */
+const [BEATS, POSTED] = [0, 1];
+/** The time that the thread gives its event loop to send datagrams or to receive a message. */
+const EVENT_LOOP_MS = 10;
 
-/**
- * The source code of the thread. It counts its own rounds instead of reading a clock, so that a pause of the whole
- * process is no stall. One round without a beat may be chance.
- */
+/** The source code of the thread. It waits outside its event loop, because that makes waking up much cheaper. */
 const SEND_IN_STALLS = `
 const { parentPort, workerData: { family, host, memory } } = require("node:worker_threads");
 const socket = require("node:dgram").createSocket("udp" + family);
-socket.on("error", () => {});
-socket.bind({ address: host, port: 0 });
-const beats = new Int32Array(memory);
-let [series, lastBeat, missed] = [[], 0, 0];
-parentPort.on("message", (next) => series = next);
-setInterval(() => {
-  const beat = Atomics.load(beats, 0);
-  missed = beat === lastBeat ? missed + 1 : 0;
-  lastBeat = beat;
-  if (missed === 2) parentPort.postMessage(null);
+const counters = new Int32Array(memory);
+let [series, received, lastBeat, round] = [[], 0, 0, 0];
+parentPort.on("message", (next) => {
+  series = next;
+  received++;
+});
+function sendRound() {
+  if (round === 0) parentPort.postMessage(null);
   for (const { host, port, datagrams } of series) {
-    const bytes = datagrams[missed - 2];
-    if (bytes !== undefined) socket.send(bytes, port, host, () => {});
+    if (round < datagrams.length) socket.send(datagrams[round], port, host, () => {});
   }
-}, ${STALL_ROUND_MS});
+  round++;
+}
+function watch() {
+  while (received === Atomics.load(counters, ${POSTED})) {
+    const waitMs = round === 0 ? ${3 * STALL_ROUND_MS} : ${STALL_ROUND_MS - EVENT_LOOP_MS};
+    if (Atomics.wait(counters, ${BEATS}, lastBeat, waitMs) === "timed-out") {
+      sendRound();
+      break;
+    }
+    lastBeat = Atomics.load(counters, ${BEATS});
+    round = 0;
+  }
+  setTimeout(watch, ${EVENT_LOOP_MS});
+}
+socket.on("error", () => {});
+socket.bind({ address: host, port: 0 }, () => setTimeout(watch, ${EVENT_LOOP_MS}));
 `;
 
 export class StallSender {
   readonly #parts: StallSenderParts;
-  readonly #beats = new Int32Array(new SharedArrayBuffer(4));
-  readonly #timer = setInterval(() => this.beat(), MAX_BEAT_PAUSE_MS);
+  readonly #counters = new Int32Array(new SharedArrayBuffer(8));
+  readonly #timer = every({ clock: systemClock, timers: systemTimers }, BEAT_INTERVAL_MS, () => this.#beat());
   readonly #startTimer = setTimeout(() => this.#start(), START_DELAY_MS);
   #thread: Worker | null = null;
   #posted: readonly ResolvedSeries[] = [];
@@ -68,24 +80,33 @@ export class StallSender {
   /** Gives the thread the current datagrams. */
   update(): void {
     const series = this.#parts.series();
-    if (this.#thread !== null && series !== this.#posted) this.#thread.postMessage(this.#posted = series);
+    if (this.#thread === null || series === this.#posted) return;
+    this.#thread.postMessage(this.#posted = series);
+    this.#interruptWait();
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    this.#timer.cancel();
     clearTimeout(this.#startTimer);
+    this.#interruptWait();
     void this.#thread?.terminate();
   }
 
+  /** Makes the thread run its event loop until it has received one more message. */
+  #interruptWait(): void {
+    Atomics.add(this.#counters, POSTED, 1);
+    this.#beat();
+  }
+
   /** Shows that the main thread is running. */
-  beat(): void {
-    Atomics.add(this.#beats, 0, 1);
-    this.#timer.refresh();
+  #beat(): void {
+    Atomics.add(this.#counters, BEATS, 1);
+    Atomics.notify(this.#counters, BEATS);
   }
 
   #start(): void {
     const { family, host, onSent } = this.#parts;
-    const workerData = { family, host, memory: this.#beats.buffer };
+    const workerData = { family, host, memory: this.#counters.buffer };
     this.#thread = new Worker(SEND_IN_STALLS, { eval: true, workerData });
     // Without the thread the node works as before, and a long stall counts as a failure.
     this.#thread.on("message", onSent).on("error", () => this.close()).unref();
