@@ -48,6 +48,8 @@ export interface ClientConnectionOptions {
   readonly requestTimeoutMs: number;
   /** The timeout for connecting, and for each request of the version negotiation and login, in milliseconds. */
   readonly connectTimeoutMs?: number;
+  /** Replaces that timeout for the version negotiation and the login. */
+  readonly handshakeTimeoutMs?: number;
   /**
    * Decides what happens when a request times out:
    * - true: only that request fails. The other pending requests keep waiting, but new requests are refused.
@@ -192,8 +194,9 @@ export class ClientConnection {
   ): Promise<ClientConnection> {
     // Applies the connect timeout to the first response, too. The operating system accepts connections even for a
     // frozen process, so only a response proves that the peer is running.
-    const timeoutMs = Math.min(options.connectTimeoutMs ?? Infinity, options.requestTimeoutMs);
-    const connecting = options.network.connect(address, { timeoutMs });
+    const connectMs = Math.min(options.connectTimeoutMs ?? Infinity, options.requestTimeoutMs);
+    const timeoutMs = options.handshakeTimeoutMs ?? connectMs;
+    const connecting = options.network.connect(address, { timeoutMs: connectMs });
     const stream = await unlessFenced(connecting, address, options).catch((error) => {
       connecting.then((late) => late.close(), () => {});
       throw error;

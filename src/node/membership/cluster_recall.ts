@@ -19,13 +19,20 @@ export interface ClusterRecallOptions {
   readonly search: ClusterSearchOptions;
 }
 
-/** Queries the brokers in the local metadata for the current controllers, and passes those to the quorum. */
+/**
+ * When the controllers are down or overloaded, every broker searches. Asking all others would open a connection for
+ * each pair of brokers, so each search asks only a few, chosen at random.
+ */
+const MAX_ASKED_BROKERS = 4;
+
+/** Queries some brokers in the local metadata for the current controllers, and passes those to the quorum. */
 export async function recallCluster(options: ClusterRecallOptions): Promise<void> {
   const { quorum, search } = options;
   try {
     const image = await quorum.readAll();
     const met = othersIn(image, options);
     if (met.length === 0) return;
+    while (met.length > MAX_ASKED_BROKERS) met.splice(search.random.below(met.length), 1);
     const { clusterId, controllers, leader } = await findCluster(met, 0, search);
     if (clusterId !== image.clusterId || leader === null || quorum.leadership.leaderId >= 0) return;
     search.logger.info("received the addresses of the controllers from another node", {

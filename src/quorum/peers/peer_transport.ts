@@ -21,6 +21,12 @@ const REFUSALS: Readonly<Record<number, string>> = {
     "it denies this node CLUSTER_ACTION (CLUSTER_AUTHORIZATION_FAILED)",
 };
 
+/**
+ * An overloaded controller accepts connections late. If nodes gave up as soon as on a request, it would spend its time
+ * on abandoned connections, and the votes of an election would never reach it.
+ */
+const HANDSHAKE_TIMEOUT_FACTOR = 4;
+
 export class PeerTransport implements QuorumTransport {
   readonly #connections: Connections;
   /**
@@ -31,7 +37,8 @@ export class PeerTransport implements QuorumTransport {
   #isClosed = false;
 
   constructor(options: ClientConnectionOptions) {
-    this.#connections = new Connections(options);
+    const handshakeTimeoutMs = HANDSHAKE_TIMEOUT_FACTOR * options.requestTimeoutMs;
+    this.#connections = new Connections({ ...options, handshakeTimeoutMs });
   }
 
   async send<A extends Api>(
