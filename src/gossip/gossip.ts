@@ -3,11 +3,15 @@
  * from the metadata log, and gossip makes no decisions about records.
  *
  * The protocol is SWIM (Das, Gupta, Motivala 2002):
- * 1. Each node pings one other node at a time, round-robin, so the cost per node does not grow with the cluster.
+ * 1. A node pings one other node at a time, round-robin, so the cost per node does not grow with the cluster.
  * 2. If the target does not respond, other nodes are asked to ping it.
  * 3. If that fails too, the target becomes a suspect, and all nodes are notified.
  * 4. Only the suspect itself can refute the suspicion, by sending a higher incarnation number.
  * 5. If it does not, and enough other nodes also fail to reach it, it counts as dead until it comes back.
+ *
+ * Unlike in SWIM, only the voters of the quorum suspect a node and declare it dead, so the work that an overload causes
+ * does not grow with the cluster. The other nodes ("observers") respond, help, and ping rarely to exchange news. They
+ * fetch metadata anyway, and the quorum leader pings one as soon as its fetch is overdue.
  *
  * The Lifeguard additions (Dadgar, Phillips, Currey 2017) handle the case that the pinging node is slow itself. If the
  * suspect's event loop is blocked, another thread refutes for it with prepared messages ("signs of life").
@@ -20,7 +24,7 @@ import { assert } from "../core/assert.ts";
 import type { NodeId } from "../core/ids.ts";
 import { GossipState } from "./gossip_state.ts";
 import type { GossipMessage } from "./messages.ts";
-import { greet, handleMessage, handleProbeTimeouts, pingNext, pingSuspects } from "./probing.ts";
+import { handleMessage, handleProbeTimeouts, pingNext, pingSuspects, pingUrgent } from "./probing.ts";
 import { deathMs, declareDead, heardOf, learn } from "./suspicion.ts";
 import type { GossipConfig, GossipEffects, GossipEvent, Standing } from "./types.ts";
 
@@ -50,13 +54,14 @@ export class Gossip {
     this.#extendTimeoutsAfterPause(nowMs - this.#deadlineMs);
     if (event.type === "members") this.#setMembers(event.ids, event.deciders);
     else if (event.type === "message") this.#receive(event.message);
+    else if (event.type === "overdue") this.#pingOutOfTurn(event.ids);
     else if (event.type === "stalled") state.incarnation += SIGNS_OF_LIFE + 1;
     handleProbeTimeouts(state);
     for (const member of state.members.suspects) {
       if (nowMs >= deathMs(state, member)) declareDead(state, member);
     }
     pingSuspects(state);
-    greet(state);
+    pingUrgent(state);
     pingNext(state);
     this.#deadlineMs = this.#nextDeadlineMs();
     return { effects: state.effects, nextDeadlineMs: this.#deadlineMs };
@@ -119,6 +124,14 @@ export class Gossip {
     }
   }
 
+  #pingOutOfTurn(ids: readonly NodeId[]): void {
+    const { members } = this.#state;
+    for (const id of ids) {
+      const member = members.get(id);
+      if (member?.hasResponded && member.standing !== "dead") members.urgent.add(member);
+    }
+  }
+
   /** Ignores messages from unknown nodes, and messages for another node that used this address before. */
   #receive(message: GossipMessage): void {
     const state = this.#state;
@@ -131,7 +144,7 @@ export class Gossip {
     handleMessage(state, message);
     // If the sender has never responded to a ping from this node, schedules a new first ping. The sender is clearly
     // running, so the earlier ping may have been lost.
-    if (!sender.hasResponded) state.members.ungreeted.add(sender);
+    if (!sender.hasResponded) state.members.urgent.add(sender);
   }
 
   #nextDeadlineMs(): number {

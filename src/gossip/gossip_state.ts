@@ -1,7 +1,7 @@
 /** The state of one node's gossip. The rules that change it are in probing.ts and suspicion.ts. */
 
 import type { NodeId } from "../core/ids.ts";
-import { Members, newsOf } from "./members.ts";
+import { type Member, Members, newsOf } from "./members.ts";
 import type { GossipMessage, MessageKind } from "./messages.ts";
 import type { Probe } from "./probing.ts";
 import { Rumours } from "./rumours.ts";
@@ -41,6 +41,10 @@ export class GossipState {
     this.incarnation = config.incarnation;
   }
 
+  get isDecider(): boolean {
+    return this.deciders.includes(this.config.localId);
+  }
+
   /** The multiplier for this node's timeouts. It grows when this node itself seems slow. */
   get timeoutFactor(): number {
     return 1 + this.#slowness / 2;
@@ -60,13 +64,24 @@ export class GossipState {
   }
 
   send(kind: MessageKind, to: NodeId, about: NodeId, number: number): void {
-    const { config, incarnation, members, rumours } = this;
+    const { members, rumours } = this;
     const member = members.get(to);
     // If this node considers the recipient suspect or dead, that state is the first update in the message. The
     // recipient can then announce that it is alive.
     const accusation = member === undefined || member.standing === "alive" ? null : newsOf(member);
-    const news = rumours.take(members.size, accusation);
-    const message: GossipMessage = { kind, from: config.localId, to, incarnation, number, about, news };
+    this.#emit({ kind, to, number, about, news: rumours.take(members.size, accusation) });
+  }
+
+  /** Sends the state of a member to all nodes that are not voters. They ping too rarely to hear of it soon. */
+  tellObservers(member: Member): void {
+    const news = [newsOf(member)];
+    for (const { id } of this.members) {
+      if (!this.deciders.includes(id)) this.#emit({ kind: "news", to: id, number: 0, about: id, news });
+    }
+  }
+
+  #emit(content: Omit<GossipMessage, "from" | "incarnation">): void {
+    const message = { ...content, from: this.config.localId, incarnation: this.incarnation };
     this.effects.push({ type: "send", message });
   }
 

@@ -29,13 +29,14 @@ const MAX_WITNESSES_NEEDED = 3;
 export class Members {
   /** The members in the state "suspect". With this set and the next, a step need not walk all members. */
   readonly suspects = new Set<Member>();
-  /** The members that get their first ping without waiting for their turn in the round-robin order. */
-  readonly ungreeted = new Set<Member>();
+  /** The members that get a ping without waiting for their turn in the round-robin order. */
+  readonly urgent = new Set<Member>();
   readonly #members = new Map<NodeId, Member>();
   readonly #random: (bound: number) => number;
   /** All members, in the order in which this node pings them. */
   #order: Member[] = [];
-  #next = 0;
+  /** The position in that order, which is separate for each kind of member. */
+  readonly #next = { decider: 0, other: 0 };
 
   constructor(random: (bound: number) => number) {
     this.#random = random;
@@ -59,7 +60,7 @@ export class Members {
     const gone = [...this.#members.keys()].filter((id) => !wanted.has(id));
     for (const id of gone) {
       this.suspects.delete(this.#members.get(id)!);
-      this.ungreeted.delete(this.#members.get(id)!);
+      this.urgent.delete(this.#members.get(id)!);
       this.#members.delete(id);
     }
     this.#order = this.#order.filter(({ id }) => wanted.has(id));
@@ -74,7 +75,7 @@ export class Members {
         witnesses: new Set(),
       };
       this.#members.set(id, member);
-      this.ungreeted.add(member);
+      this.urgent.add(member);
       // Inserts at a random position. Otherwise nodes that start together would all ping the same member at the same
       // time.
       this.#order.splice(this.#random(this.#order.length + 1), 0, member);
@@ -83,11 +84,16 @@ export class Members {
   }
 
   /**
-   * The next member to ping, in round-robin order, so that every member is pinged once per round (SWIM section 4.3).
+   * The next member to ping among `deciders`, or among the others. The order is round-robin, so that every member is
+   * pinged once per round (SWIM section 4.3).
    */
-  next(): Member | undefined {
-    if (this.#next >= this.#order.length) this.#next = 0;
-    return this.#order[this.#next++];
+  next(kind: "decider" | "other", deciders: readonly NodeId[]): Member | undefined {
+    for (let tried = 0; tried < this.#order.length; tried++) {
+      if (this.#next[kind] >= this.#order.length) this.#next[kind] = 0;
+      const member = this.#order[this.#next[kind]++]!;
+      if (deciders.includes(member.id) === (kind === "decider")) return member;
+    }
+    return undefined;
   }
 
   /** Picks up to `count` random live members to ping `target` on behalf of this node. */

@@ -21,10 +21,10 @@ const HELPER_TIMEOUT_FACTOR = 1.5;
  */
 const MAX_PINGED_SUSPECTS = 4;
 /**
- * While this many pings are in flight, the first pings to new members are postponed. Otherwise all members of a large
+ * While this many pings are in flight, pings out of turn are postponed. Otherwise all members of a large
  * cluster would respond at the same moment.
  */
-const MAX_FIRST_PINGS = 16;
+const MAX_URGENT_PINGS = 16;
 
 /** A ping without a response yet. */
 export interface Probe {
@@ -59,26 +59,34 @@ function isPinged(state: GossipState, id: NodeId): boolean {
 }
 
 /**
- * Pings new members at once, without waiting for their round-robin turn.
+ * Pings new and overdue members at once, without waiting for their round-robin turn.
  *
  * A member can be suspected of failure only after its first response. Without this early ping, a member that freezes
  * soon after its start would never be suspected.
  */
-export function greet(state: GossipState): void {
-  for (const member of state.members.ungreeted) {
-    if (state.probes.size >= MAX_FIRST_PINGS) return;
-    state.members.ungreeted.delete(member);
-    if (!isPinged(state, member.id)) ping(state, member.id, null);
+export function pingUrgent(state: GossipState): void {
+  for (const member of state.members.urgent) {
+    if (state.probes.size >= MAX_URGENT_PINGS) return;
+    // A ping in flight may have arrived before the member knew this node, so another follows if it fails.
+    if (isPinged(state, member.id)) continue;
+    state.members.urgent.delete(member);
+    ping(state, member.id, null);
   }
 }
 
-/** Pings the next member when it is time. */
+/** Pings the next member when it is time. A voter takes turns among the voters and among the other nodes. */
 export function pingNext(state: GossipState): void {
   const { nowMs, config, members } = state;
   if (nowMs < state.nextPingMs) return;
-  state.nextPingMs = Math.max(state.nextPingMs + config.pingIntervalMs, nowMs + config.pingIntervalMs / 2);
-  const member = members.next();
-  if (member !== undefined && !isPinged(state, member.id)) ping(state, member.id, null);
+  const { deciders, isDecider } = state;
+  const intervalMs = isDecider ? config.pingIntervalMs : config.observerPingIntervalMs;
+  state.nextPingMs = Math.max(state.nextPingMs + intervalMs, nowMs + intervalMs / 2);
+  const targets = isDecider
+    ? [members.next("decider", deciders), members.next("other", deciders)]
+    : [members.next("other", [])];
+  for (const member of targets) {
+    if (member !== undefined && !isPinged(state, member.id)) ping(state, member.id, null);
+  }
 }
 
 /** Handles the timeouts of pings. */
@@ -92,7 +100,7 @@ export function handleProbeTimeouts(state: GossipState): void {
       state.send("silence", probe.asker.id, probe.target, probe.asker.number);
     } else if (probe.isIndirect) {
       state.probes.delete(number);
-      onProbeFailed(state, probe);
+      if (state.isDecider) onProbeFailed(state, probe);
     } else askHelpers(state, number, probe);
   }
 }
@@ -103,7 +111,7 @@ function askHelpers(state: GossipState, number: number, probe: Probe): void {
   probe.deadlineMs = nowMs + config.pingTimeoutMs * HELPER_TIMEOUT_FACTOR * timeoutFactor;
   // Pings again, because the first datagram may have been lost.
   state.send("ping", probe.target, probe.target, number);
-  if (members.get(probe.target)?.hasResponded !== true) return;
+  if (!state.isDecider || members.get(probe.target)?.hasResponded !== true) return;
   const helpers = members.helpers(probe.target, HELPERS);
   probe.helperCount = helpers.length;
   for (const { id } of helpers) state.send("ask", id, probe.target, number);
@@ -119,17 +127,12 @@ function onProbeFailed(state: GossipState, { target, helperCount, witnesses }: P
   suspect(state, member, [state.config.localId, ...witnesses]);
 }
 
-/**
- * Keeps pinging the nodes that are suspected of failure. A quorum voter (listed in `deciders`) pings any suspected
- * node. Other nodes ping a suspected node only if they have failed to reach it themselves.
- */
+/** A voter keeps pinging the nodes that are suspected of failure. */
 export function pingSuspects(state: GossipState): void {
-  const { config: { localId }, deciders } = state;
-  const isDecider = deciders.includes(localId);
+  if (!state.isDecider) return;
   let pingedCount = 0;
   for (const member of state.members.suspects) {
-    const { hasResponded, witnesses } = member;
-    if (!hasResponded || !(isDecider || witnesses.has(localId))) continue;
+    if (!member.hasResponded) continue;
     if (++pingedCount > MAX_PINGED_SUSPECTS) return;
     if (!isPinged(state, member.id)) ping(state, member.id, null);
   }
@@ -156,10 +159,15 @@ export function handleMessage(state: GossipState, { kind, from, about, number }:
 }
 
 function handleResponse(state: GossipState, from: NodeId, about: NodeId, number: number): void {
+  // A late response counts too. Otherwise two slow nodes would answer each first ping with another, without end.
+  if (from === about) {
+    const member = state.members.get(from)!;
+    member.hasResponded = true;
+    state.members.urgent.delete(member);
+  }
   const probe = state.probes.get(number);
   if (probe?.target !== about) return;
   state.probes.delete(number);
-  if (from === about) state.members.get(from)!.hasResponded = true;
   if (probe.asker !== null) state.send("response", probe.asker.id, about, probe.asker.number);
   else state.onPingSucceeded();
 }

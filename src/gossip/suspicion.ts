@@ -11,6 +11,7 @@ import type { News, Standing } from "./types.ts";
 
 function setStanding(state: GossipState, member: Member, standing: Standing): void {
   const isNew = member.standing !== standing;
+  const hasDiedOrReturned = isNew && (standing === "dead" || member.standing === "dead");
   member.standing = standing;
   if (standing === "suspect") {
     if (isNew) member.suspectedMs = state.nowMs;
@@ -22,6 +23,8 @@ function setStanding(state: GossipState, member: Member, standing: Standing): vo
   }
   state.rumours.add(newsOf(member));
   if (isNew) state.effects.push({ type: "standing", id: member.id, standing });
+  // Every node follows the quorum leader, and must stop waiting for a dead one.
+  if (hasDiedOrReturned && state.isDecider && state.deciders.includes(member.id)) state.tellObservers(member);
 }
 
 /**
@@ -94,9 +97,10 @@ function defend(state: GossipState, { standing, incarnation }: News): void {
 
 /**
  * Returns the time at which a suspected node will be declared dead if it does not respond. Returns Infinity until
- * enough nodes have failed to reach the suspected node.
+ * enough nodes have failed to reach the suspected node, and on a node that is not a voter.
  */
 export function deathMs(state: GossipState, member: Member): number {
+  if (!state.isDecider) return Infinity;
   if (member.standing !== "suspect" || member.witnesses.size < state.members.witnessesNeeded(member.id)) {
     return Infinity;
   }

@@ -27,8 +27,10 @@ export interface GossipConfig {
   readonly localId: NodeId;
   /** The initial incarnation number. It must be higher than every number that this node used before its restart. */
   readonly incarnation: number;
-  /** How often a node pings another one. */
+  /** How often a voter pings another voter, and one of the other nodes. */
   readonly pingIntervalMs: number;
+  /** How often a node that is not a voter pings another node. */
+  readonly observerPingIntervalMs: number;
   readonly pingTimeoutMs: number;
   /** How long a suspected node has to respond. */
   readonly suspicionMs: number;
@@ -40,7 +42,12 @@ export interface GossipConfig {
  * The default times. They allow a node to pause for 300 ms and still respond in time, even if datagrams are lost or
  * late.
  */
-export const DEFAULT_TIMES = { pingIntervalMs: 200, pingTimeoutMs: 80, suspicionMs: 400 } as const;
+export const DEFAULT_TIMES = {
+  pingIntervalMs: 200,
+  observerPingIntervalMs: 2_000,
+  pingTimeoutMs: 80,
+  suspicionMs: 400,
+} as const;
 
 export type GossipEvent =
   /**
@@ -49,6 +56,8 @@ export type GossipEvent =
    */
   | { readonly type: "members"; readonly ids: readonly NodeId[]; readonly deciders: readonly NodeId[] }
   | { readonly type: "message"; readonly message: GossipMessage }
+  /** These nodes should have sent a request to this node by now. They are pinged out of turn. */
+  | { readonly type: "overdue"; readonly ids: readonly NodeId[] }
   /** This node's event loop was blocked, and another thread has sent refutations with higher incarnation numbers. */
   | { readonly type: "stalled" }
   /** A timer event. It is harmless if it comes too early. */

@@ -434,7 +434,8 @@ export const certificateMetrics: Metrics<readonly CertificateSample[]> = [
 export const gossipMetrics: Metrics<GossipSample> = [
   gauge("sluice_gossip_nodes", {
     help:
-      "Other nodes, by their gossip state; unheard means that no datagram has ever arrived from the node.",
+      "Other nodes, by their gossip state; unheard means that no datagram has ever arrived from the node. " +
+      "Only the voters of the quorum find a node suspect or dead; the other nodes learn of that later.",
     read: (one) => Object.entries(one.members),
     labels: ["state"],
   }),

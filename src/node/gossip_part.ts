@@ -23,6 +23,8 @@ import type { GossipSample } from "../metrics/samples.ts";
 import type { DatagramSocket } from "../platform/network/datagrams.ts";
 import type { Address } from "../platform/network/network.ts";
 import type { Timer } from "../platform/platform.ts";
+import { watchOverdueBrokers } from "../quorum/overdue_brokers.ts";
+import { observerFetchWaitMs } from "../quorum/raft_config.ts";
 import type { ClientListeners } from "./listeners/client_listeners.ts";
 import type { NodeContext } from "./node_context.ts";
 import { interBrokerListener } from "./login/peer_login.ts";
@@ -62,7 +64,14 @@ export function startGossip(
   const name = interBrokerListener(config);
   const address = listeners.addresses.get(name) ?? peers.address;
   if (keys === null || address === null) return null;
-  const gossip = new GossipPart(context, { id, address, listener: name, member, keys });
+  const gossip = new GossipPart(context, {
+    id,
+    address,
+    listener: name,
+    member,
+    keys,
+    fetchMaxWaitMs: observerFetchWaitMs(config),
+  });
   context.onFailure(() => gossip.stop());
   return gossip;
 }
@@ -76,12 +85,15 @@ export interface GossipPlace {
   readonly listener: string;
   readonly member: QuorumMember;
   readonly keys: GossipKeys;
+  /** How long the quorum leader holds an observer's fetch that has nothing to return. */
+  readonly fetchMaxWaitMs: number;
 }
 
 export class GossipPart {
   readonly #context: NodeContext;
   readonly #place: GossipPlace;
   readonly #gossip: Gossip;
+  readonly #overdueWatch: Timer;
   #peers: ReadonlyMap<NodeId, Peer> = new Map();
   /** The time at which each node was declared dead, on the monotonic clock. */
   readonly #deadMs = new Map<NodeId, number>();
@@ -100,7 +112,7 @@ export class GossipPart {
   readonly #traffic = { received: 0, receivedBytes: 0, sent: 0, sentBytes: 0, dropped: 0 };
 
   constructor(context: NodeContext, place: GossipPlace) {
-    const { clock, random } = context.platform;
+    const { clock, timers, random } = context.platform;
     this.#context = context;
     this.#place = place;
     this.#gossip = new Gossip({
@@ -110,6 +122,12 @@ export class GossipPart {
       incarnation: Math.max(0, Math.floor(clock.wallMs())),
       random: (bound) => random.below(bound),
       ...DEFAULT_TIMES,
+    });
+    this.#overdueWatch = watchOverdueBrokers(place.member.quorum, {
+      clock,
+      timers,
+      fetchMaxWaitMs: place.fetchMaxWaitMs,
+      onOverdue: (ids) => this.#step({ type: "overdue", ids }),
     });
     place.member.quorum.onImage((image) => this.#onImage(image));
     this.#onImage(place.member.quorum.image);
@@ -126,6 +144,7 @@ export class GossipPart {
 
   stop(): void {
     this.#isStopped = true;
+    this.#overdueWatch.cancel();
     this.#timer?.cancel();
     this.#socket?.close();
   }

@@ -7,7 +7,7 @@ import type { BrokerConfig } from "../config/broker_config.ts";
 import { UsageError } from "../core/errors.ts";
 import type { NodeId } from "../core/ids.ts";
 import { ZERO_UUID } from "../core/bytes/uuid.ts";
-import { silenceMs } from "../raft/rules/follower.ts";
+import { observerWaitMs, silenceMs } from "../raft/rules/follower.ts";
 import { type Endpoint, type RaftConfig, SUPPORTED_KRAFT_VERSIONS, type Voter } from "../raft/types.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import { isRemoved } from "../metadata/removed_nodes.ts";
@@ -52,6 +52,7 @@ export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage)
       !isRemoved(image(), meta.nodeId) &&
       (isConfiguredVoter || areRolesSet || hasReplacedDisk && voters.length % 2 === 0 ||
         mayJoin(image(), voters, meta.nodeId)),
+    nodeCount: () => image().brokers.size,
     bootstrapServerIds: servers.map((_, index) => (FIRST_BOOTSTRAP_ID - index) as NodeId),
     electionTimeoutMs: config.get("controller.quorum.election.timeout.ms"),
     fetchTimeoutMs,
@@ -75,6 +76,11 @@ function fetchMaxWaitMs(config: BrokerConfig): number {
  */
 export function livingSilenceMs(config: BrokerConfig): number {
   return silenceMs({ fetchMaxWaitMs: fetchMaxWaitMs(config) });
+}
+
+/** How long the leader holds an observer's fetch that has nothing to return. */
+export function observerFetchWaitMs(config: BrokerConfig): number {
+  return observerWaitMs({ fetchMaxWaitMs: fetchMaxWaitMs(config) });
 }
 
 /** Parses `controller.quorum.voters`. Throws {@link UsageError} if an entry does not have the form ID@HOST:PORT. */

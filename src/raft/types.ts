@@ -148,6 +148,8 @@ export interface RaftConfig {
    * Whether this node may automatically join the given voter set now. If the function is absent, joining is allowed.
    */
   readonly mayJoin?: (voters: readonly Voter[], hasReplacedDisk: boolean) => boolean;
+  /** About how many nodes replicate the log. The more there are, the less often each one asks for the leader. */
+  readonly nodeCount?: () => number;
   /**
    * The negative ids that the driver assigns to controller.quorum.bootstrap.servers. Raft queries these servers while
    * it knows no leader.

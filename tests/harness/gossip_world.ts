@@ -8,6 +8,9 @@ import { decodeMessage, encodeMessage } from "../../src/gossip/messages.ts";
 import { DEFAULT_TIMES, type GossipEvent, type Standing } from "../../src/gossip/types.ts";
 import { STALL_ROUND_MS } from "../../src/platform/network/datagrams.ts";
 
+const FETCH_INTERVAL_MS = 350;
+const OVERDUE_MS = 25;
+
 interface Due {
   readonly atMs: number;
   readonly order: number;
@@ -63,6 +66,19 @@ export class GossipWorld {
     this.prng = new Prng(this.#options.seed);
     this.ids = Array.from({ length: options.nodes }, (_, index) => nodeId(index + 1));
     for (const id of this.ids) this.start(id, 1000);
+    for (const id of this.ids.slice(this.#options.deciders)) {
+      this.at(this.prng.below(FETCH_INTERVAL_MS), () => this.#fetch(id));
+    }
+  }
+
+  /** Models the metadata fetches of an observer from the first node, which notices a missing one. */
+  #fetch(id: NodeId): void {
+    const leader = this.ids[0]!;
+    const isConnected = this.passes(id, leader) && this.passes(leader, id);
+    if (!isConnected || this.nowMs < this.#nodes.get(id)!.pausedUntilMs) {
+      this.at(this.nowMs + OVERDUE_MS, () => this.#step(leader, { type: "overdue", ids: [id] }));
+    }
+    this.at(this.nowMs + FETCH_INTERVAL_MS, () => this.#fetch(id));
   }
 
   /** Starts a node, or another process of it, which remembers nothing. */

@@ -12,6 +12,8 @@ import { StagedCluster } from "./staged_cluster.ts";
 const CONTROLLERS = 3;
 const VISITORS = 10;
 const PARTITIONS_PER_BROKER = 3;
+const FROZEN_BROKERS = 5;
+const FROZEN_MS = 1_100;
 const POLL_MS = 50;
 const TIMEOUT_MS = 60_000;
 /** Kafka's defaults, which other scenarios shorten. */
@@ -42,6 +44,7 @@ export async function* largeClusterEvents(brokers: number): AsyncGenerator<[even
     "idle": () => cluster.staged.wait(15_000),
     "controller failover": () => cluster.failOver(),
     "pause of all controllers": () => cluster.pauseControllers(),
+    "brokers freeze in turn": () => cluster.freezeInTurn(),
     "loss of a rack": () => cluster.loseRack(),
     "rolling restart": () => cluster.restartInTurn(),
     "ten brokers join and leave": () => cluster.hostVisitors(),
@@ -115,6 +118,16 @@ class LargeCluster {
     await this.staged.wait(24_000);
     assert(this.#isLedByOne());
     assert.deepEqual(epochs(), before);
+  }
+
+  /** Each must be fenced sooner than the routine pings of the controllers would reach every broker. */
+  async freezeInTurn(): Promise<void> {
+    for (const { plan: { id } } of this.#brokers.slice(0, FROZEN_BROKERS)) {
+      this.staged.pause(id, FROZEN_MS);
+      await this.staged.wait(FROZEN_MS);
+      assert(this.#partitions.every(({ leader }) => leader !== id), `broker ${id} still leads`);
+      await this.#until(() => this.staged.cluster.isWhole);
+    }
   }
 
   async loseRack(): Promise<void> {

@@ -232,6 +232,7 @@ export function followHighWatermark(replica: Replica, leaderHighWatermark: Offse
  * on a silent leader before the fetch timeout if most nodes also report the leader as unreachable.
  */
 const SILENCE_FACTOR = 1.5;
+const OBSERVER_WAIT_FACTOR = 0.7;
 /**
  * The minimum interval between pre-vote attempts, in milliseconds. It applies while the leader does not respond and
  * most nodes report it as unreachable.
@@ -244,6 +245,11 @@ const PREVOTE_RETRY_MS = 100;
  */
 export function silenceMs({ fetchMaxWaitMs }: Pick<RaftConfig, "fetchMaxWaitMs">): number {
   return fetchMaxWaitMs * SILENCE_FACTOR;
+}
+
+/** An observer's fetch waits less than a voter's, because a missing fetch is the first sign of its failure. */
+export function observerWaitMs({ fetchMaxWaitMs }: Pick<RaftConfig, "fetchMaxWaitMs">): number {
+  return Math.floor(fetchMaxWaitMs * OBSERVER_WAIT_FACTOR);
 }
 
 /**
@@ -275,7 +281,8 @@ export function pollFollower(replica: Replica, state: FollowerState): boolean {
   pollUpkeep(replica, state);
   if (!replica.peers.isReady(replica.leaderId, replica.nowMs) || !isFlushed(replica)) return false;
   if (state.download === null) {
-    sendFetch(replica, replica.leaderId, replica.leaderEndpoints, replica.config.fetchMaxWaitMs);
+    const waitMs = replica.isVoter ? replica.config.fetchMaxWaitMs : observerWaitMs(replica.config);
+    sendFetch(replica, replica.leaderId, replica.leaderEndpoints, waitMs);
   } else {
     replica.send(replica.leaderId, replica.leaderEndpoints, {
       type: "fetchSnapshot",
@@ -308,23 +315,37 @@ export function pollLeaderSearch(replica: Replica): void {
   const ready = targets.filter(({ id }) => peers.isReady(id, nowMs));
   const untried = ready.filter(({ id }) => !peers.hasFailed(id, nowMs));
   const askable = untried.length > 0 ? untried : ready;
-  const target = askable[replica.config.random(Math.max(1, askable.length))];
-  if (target === undefined) return;
+  if (askable.length === 0) return;
+  const { random, fetchMaxWaitMs } = replica.config;
+  const pauseMs = replica.canStand ? 0 : searchPauseMs(replica);
+  // With long pauses the nodes take turns, because asking a frozen one repeatedly could outlast the broker's session.
+  const target = pauseMs > fetchMaxWaitMs
+    ? nextInTurn(ready, replica.lastAskedId)
+    : askable[random(askable.length)]!;
+  replica.lastAskedId = target.id;
   sendFetch(replica, target.id, target.endpoints, 0);
-  if (!replica.canStand) paceSearch(replica);
+  if (pauseMs > 0) replica.searchAtMs = nowMs + pauseMs - random(Math.ceil(pauseMs / 2));
+}
+
+function nextInTurn<Node extends { readonly id: NodeId }>(nodes: readonly Node[], lastId: NodeId): Node {
+  const sorted = nodes.toSorted((one, other) => one.id - other.id);
+  return sorted.find(({ id }) => id > lastId) ?? sorted[0]!;
 }
 
 /** An ordinary election ends within this time, so observers query without a pause until then. */
 const EAGER_SEARCH_MS = 250;
 /** After that, the pause is at most this fraction of the time so far, so it prolongs an outage only a little. */
 const SEARCH_PAUSE_SHARE = 1 / 8;
+/** Above this size the pauses grow with the cluster, so that the queries of all nodes together do not. */
+const SMALL_CLUSTER_NODES = 16;
 
 /** Slows a long search, because the queries of a hundred brokers would keep busy voters from finishing an election. */
-function paceSearch(replica: Replica): void {
+function searchPauseMs(replica: Replica): number {
   const { config, nowMs } = replica;
   const overdueMs = nowMs - (replica.searchStartMs ??= nowMs) - EAGER_SEARCH_MS;
-  const pauseMs = Math.floor(Math.min(overdueMs * SEARCH_PAUSE_SHARE, config.fetchMaxWaitMs));
-  if (pauseMs > 0) replica.searchAtMs = nowMs + pauseMs - config.random(Math.ceil(pauseMs / 2));
+  const sizeFactor = Math.max(1, (config.nodeCount?.() ?? 0) / SMALL_CLUSTER_NODES);
+  const pauseMs = sizeFactor * Math.min(overdueMs * SEARCH_PAUSE_SHARE, config.fetchMaxWaitMs);
+  return Math.floor(Math.min(pauseMs, config.fetchTimeoutMs));
 }
 
 /**

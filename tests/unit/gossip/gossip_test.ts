@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { sum } from "../../../src/core/collections/lists.ts";
 import { nodeId } from "../../../src/core/ids.ts";
 import { GossipWorld } from "../../harness/gossip_world.ts";
 
@@ -92,17 +93,43 @@ Deno.test("gossip: a node that was declared dead is considered alive again after
   }
 });
 
-Deno.test("gossip: a node sends fewer than 12 datagrams per second in clusters of both 5 and 80 nodes", () => {
-  const sent = [5, 80].map((nodes) => {
+/** The datagrams per second of a voter and of all nodes together, after each pair has exchanged its first pings. */
+function traffic(world: GossipWorld): { voter: number; all: number } {
+  const sent = (ids: readonly number[]) => sum(ids.map((id) => world.sentBy(id).datagrams));
+  const [voter, all] = [sent([2]), sent(world.ids)];
+  world.run(20_000);
+  return { voter: (sent([2]) - voter) / 20, all: (sent(world.ids) - all) / 20 };
+}
+
+Deno.test("gossip: the traffic of a voter does not grow with the cluster, and an observer adds one datagram per second", () => {
+  for (const nodes of [5, 80]) {
     const world = new GossipWorld({ nodes, seed: 2 });
-    // At first each pair gets to know each other.
     world.run(1_000);
     const greetings = world.sentBy(2).datagrams;
     assert.ok(greetings < nodes * 5 + 20, `${greetings} for ${nodes}`);
-    world.run(20_000);
-    return (world.sentBy(2).datagrams - greetings) / 20;
+    const { voter, all } = traffic(world);
+    assert.ok(voter < 17 && all < 60 + nodes, `${voter} and ${all} for ${nodes}`);
+  }
+});
+
+Deno.test("gossip: when every response is late, as on an overloaded machine, traffic does not grow with the cluster", () => {
+  const [small, large] = [40, 100].map((nodes) => {
+    const world = new GossipWorld({ nodes, seed: 2, delayMs: [600, 900] });
+    world.run(10_000);
+    return traffic(world).all;
   });
-  assert.ok(sent.every((perSecond) => perSecond < 12), sent.join());
+  assert.ok(large! < 1.5 * small!, `${small} and ${large}`);
+});
+
+Deno.test("gossip: all observers learn within 1.1 s that a voter is dead, and then that it has returned", () => {
+  const world = new GossipWorld({ nodes: 60 });
+  const standings = () => new Set(world.ids.slice(3).map((id) => world.standingOf(id, 1)));
+  world.run(SETTLED_MS);
+  world.pause(nodeId(1), 2_000);
+  world.run(1_100);
+  assert.deepEqual(standings(), new Set(["dead"]));
+  world.run(1_500);
+  assert.deepEqual(standings(), new Set(["alive"]));
 });
 
 Deno.test("gossip: a node that freezes within a second of its own or a peer's start is declared dead within 1.6 s", () => {

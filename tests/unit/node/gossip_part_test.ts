@@ -21,7 +21,15 @@ Deno.test("gossip starts contacting a newly added quorum voter even though no br
   const peer = { id: 2, endpoints: [{ host: "127.0.0.1", port: 2 }] };
   const image = { brokers: new Map(), controllers: new Map([[2, peer]]) };
   let publish = (_image: unknown) => {};
-  const quorum = { image, voters: [{ id: 1 }], onImage: (listener: typeof publish) => publish = listener };
+  const quorum = {
+    image,
+    voters: [{ id: 1 }],
+    onLeadership: () => () => {},
+    onImage(listener: typeof publish) {
+      publish = listener;
+      return () => {};
+    },
+  };
   const place = { id: 1, member: { quorum }, keys: { signing: new Uint8Array(32) } };
   const part = new GossipPart({ platform } as never, place as never);
   await Promise.resolve();

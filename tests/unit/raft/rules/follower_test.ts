@@ -365,3 +365,20 @@ Deno.test("raft follower: a resigning leader's first successor runs for election
   assert.equal(stale.request({ ...end([1]), leaderEpoch: leaderEpoch(2) })?.errorCode, 74);
   assert.equal(stale.raft.role, "follower");
 });
+
+Deno.test("raft follower: in a long search, an observer of a large cluster asks rarely, and each voter in turn", () => {
+  const replica = new TestReplica({ id: 4, config: { nodeCount: () => 100 } });
+  replica.start();
+  const asked: number[] = [];
+  let seen = 0;
+  while (replica.nowMs < 23_000) {
+    const requests = replica.all("send").slice(seen);
+    seen += requests.length;
+    for (const { requestId, to } of requests) {
+      if (replica.nowMs >= 11_000) asked.push(to);
+      if (to !== 1) replica.step({ type: "requestFailed", requestId, refused: true });
+    }
+    if (replica.all("send").length === seen) replica.wait();
+  }
+  assert.deepEqual(asked.toSorted(), [1, 1, 2, 2, 3, 3]);
+});
