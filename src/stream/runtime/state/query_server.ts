@@ -69,6 +69,8 @@ export async function prepareQueries(cluster: Cluster, applicationId: string): P
       replicationFactor: -1,
       configs: topicConfigs,
     }]);
+    // Throws if the user may create the topic, but not describe it.
+    await cluster.topic(name);
     return true;
   } catch (error) {
     if (!isDenied(error)) throw error;
