@@ -183,3 +183,8 @@ export function problemBody(
     ...facts.plan && { plan: facts.plan },
   };
 }
+
+/** The refusal of a request that has changed nothing, because the node stops. */
+export function serverStopping(): Problem {
+  return new Problem(503, "the server is stopping; try another node");
+}

@@ -70,6 +70,8 @@ export interface HttpContext extends CommonContext {
   image(): MetadataImage;
   /** Whether any ACL applies only to some hosts. */
   hasHostAcls(): boolean;
+  /** The number of a topic's partitions, or 0. It only shows that a client's cached metadata is outdated. */
+  partitionCount(topic: string): number;
   /** The schema registry of this node, opened on first use. */
   registry(): Promise<Registry>;
   readonly metrics: MetricsSource;

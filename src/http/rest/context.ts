@@ -9,7 +9,7 @@ import { Cluster } from "../../client/cluster.ts";
 import type { ReadableRecords } from "../../registry/reading/readable_records.ts";
 import type { RouteContext } from "../context.ts";
 import type { Sender } from "../sender.ts";
-import { Problem } from "../../admin/problem.ts";
+import { serverStopping } from "../../admin/problem.ts";
 import type { BodyReader } from "./body/body.ts";
 import type { Memberships } from "./groups/memberships.ts";
 import type { Limiter } from "./limiter.ts";
@@ -62,7 +62,11 @@ export class RestContext {
     this.#stopTasks = shared.stopTasks;
     this.#client = client;
     this.producers = new Producers(
-      { open: () => this.#open(), close: (cluster) => this.#close(cluster) },
+      {
+        open: () => this.#open(),
+        close: (cluster) => this.#close(cluster),
+        ..."node" in http && { partitionCount: http.partitionCount },
+      },
       http.config.get("auto.create.topics.enable"),
     );
   }
@@ -89,7 +93,7 @@ export class RestContext {
   }
 
   /**
-   * Runs `use` with exclusive access to a pooled Kafka client. Throws a {@link Problem} with status 429 if `limiter`
+   * Runs `use` with exclusive access to a pooled Kafka client. Throws a `Problem` with status 429 if `limiter`
    * has no free slot.
    *
    * Use this for slow requests, such as a waiting Fetch, a JoinGroup, or a request to an unreachable controller.
@@ -126,9 +130,9 @@ export class RestContext {
     for (const cluster of this.#opened) cluster.close();
   }
 
-  /** Throws a {@link Problem} with status 503 if the node is stopping. */
+  /** Throws a `Problem` with status 503 if the node is stopping. */
   checkServing(): void {
-    if (this.http.stopping.aborted) throw new Problem(503, "the server is stopping; try another node");
+    if (this.http.stopping.aborted) throw serverStopping();
   }
 
   #open(): Cluster {

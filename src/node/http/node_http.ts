@@ -269,6 +269,7 @@ export class NodeHttp {
       image: () => node.serving?.broker.image ?? node.quorum.image,
       cluster: () => serving.cluster ??= clients.open("sluice-http"),
       clientOptions: (client) => this.#users.clientOptions(client),
+      partitionCount: (topic) => node.serving?.broker.image.topics.byName.get(topic)?.partitions.length ?? 0,
       hasHostAcls: () => this.#users.access.hasHostAcls,
       registry: () => schemas.open(),
       stopping: serving.stopping.signal,

@@ -456,6 +456,17 @@ Deno.test("an event stream delivers new records, and resumes after an event id",
   assert.equal(reset, 'event: reset\ndata: {"partition":0,"from":1,"to":2}');
 });
 
+Deno.test("right after a topic has grown, keys go to the same partitions as in a new topic of that size", async () => {
+  const records = Array.from({ length: 20 }, (_, index) => ({ key: `key-${index}`, value: "v" }));
+  const partitionsIn = async (topic: string) =>
+    (await done("POST", `/topics/${topic}/produce`, { records })).records
+      .map(({ partition }: { partition: number }) => partition);
+  const [used, unused] = [await newTopic(), await newTopic()];
+  await partitionsIn(used);
+  for (const topic of [used, unused]) await done("PATCH", `/topics/${topic}`, { partitions: 6 });
+  assert.deepEqual(await partitionsIn(used), await partitionsIn(unused));
+});
+
 Deno.test("a resumed event stream skips no records of a recreated topic or of a newly added partition", async () => {
   const topic = await newTopic();
   const send = (values: string[]) =>

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Producers } from "../../../../src/http/rest/records/write/producers.ts";
+import { runningTime } from "../../../harness/running_time.ts";
 import { FakeCluster } from "../../client/fake_cluster.ts";
 
 Deno.test("the REST API closes and replaces a producer that has written to more than 1,000 topics, without losing records", async () => {
@@ -54,4 +55,11 @@ Deno.test("records with a schema get a separate producer connection per topic, u
   assert.equal(clients.length, 17, "the number of connections is bounded");
   for (const client of clients) client.close();
   fake.close();
+});
+
+Deno.test("a request whose body arrives after the producers were closed is refused with status 503", async () => {
+  const producers = new Producers({ open: () => assert.fail("no client is opened"), close() {} }, false);
+  await producers.close(runningTime);
+  const late = producers.use({ topic: "t", acks: "all" }, [], () => assert.fail("nothing is sent"));
+  await assert.rejects(late, { status: 503 });
 });

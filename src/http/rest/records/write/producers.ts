@@ -8,6 +8,7 @@
  * record, and all later requests on the same connection would have to wait.
  */
 
+import { serverStopping } from "../../../../admin/problem.ts";
 import type { Cluster } from "../../../../client/cluster.ts";
 import { Producer } from "../../../../client/producer/producer.ts";
 import type { Timers } from "../../../../platform/platform.ts";
@@ -73,6 +74,8 @@ const newSlot = (): ProducerSlot => ({ open: null, topic: "", requests: 0 });
 interface Clients {
   open(): Cluster;
   close(cluster: Cluster): void;
+  /** The number of a topic's partitions in the node's own metadata, which is newer than the cache of a client. */
+  partitionCount?(topic: string): number;
 }
 
 export class Producers {
@@ -85,6 +88,7 @@ export class Producers {
   readonly #byAcks = new Map(
     acksNames.map((acks) => [acks, { plain: newSlot(), slots: Array.from({ length: MAX_SLOTS }, newSlot) }]),
   );
+  #isClosed = false;
 
   constructor(clients: Clients, createsTopics: boolean) {
     this.#clients = clients;
@@ -93,25 +97,34 @@ export class Producers {
 
   /** Closes the producers. Waits briefly for pending records, and then aborts the rest. */
   async close(timers: Timers): Promise<void> {
+    this.#isClosed = true;
     const producers = [...this.#byAcks.values()].flatMap(({ plain, slots }) => [plain, ...slots])
       .flatMap(({ open }) => open?.producer ?? []);
     await within(timers, CLOSE_MS, Promise.all(producers.map((one) => one.close())));
     for (const producer of producers) producer.abort();
   }
 
-  /** Calls `send` with the producer for the records of one request. Looks for new partitions if a record names one. */
+  /**
+   * Calls `send` with the producer for the records of one request. New partitions are used at once, because all nodes
+   * must choose the same partition for a key.
+   */
   async use<T>(
     { topic, acks }: ProduceTarget,
     records: readonly ProducerRecord[],
     send: (producer: Producer) => Promise<T>,
   ): Promise<T> {
+    if (this.#isClosed) throw serverStopping();
     const { plain, slots } = this.#byAcks.get(acks)!;
     const slot = records.some(namesSchema) ? slotFor(topic, slots) : plain;
     if (slot.requests++ === 0) slot.topic = topic;
     try {
       const { producer, cluster } = this.#producerOf(slot, acks);
       const count = cluster.known(topic)?.partitions.length ?? Infinity;
-      if (records.some(({ partition = -1 }) => partition >= count)) await cluster.refresh([topic]);
+      const hasGrown = (this.#clients.partitionCount?.(topic) ?? 0) > count;
+      if (hasGrown || records.some(({ partition = -1 }) => partition >= count)) {
+        await cluster.refresh([topic]);
+      }
+      if (this.#isClosed) throw serverStopping();
       producer.useNewPartitions(topic);
       return await send(producer);
     } finally {
