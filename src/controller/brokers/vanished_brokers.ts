@@ -7,13 +7,23 @@
  * - Most other nodes report the broker as unreachable.
  * - The broker has stopped sending requests to the active controller. A live broker fetches metadata at least twice a
  *   second, so this is detected quickly.
+ *
+ * While several brokers are silent although they are reachable, the machines are probably overloaded. An unreachable
+ * broker then gets more time.
  */
 
 import type { NodeId } from "../../core/ids.ts";
+import { lazily } from "../../core/work/lazily.ts";
 import type { BrokerImage } from "../../metadata/image.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { livingSilenceMs } from "../../quorum/raft_config.ts";
 import type { ControllerContext } from "../context.ts";
+
+/** This many silent but reachable brokers are a sign of overload. */
+const MIN_LATE_BROKERS = 2;
+const OVERLOAD_GRACE_MS = 2_500;
+/** How often to check whether the overload has ended. */
+const OVERLOAD_CHECK_MS = 250;
 
 export class VanishedBrokers {
   readonly #controller: ControllerContext;
@@ -56,12 +66,17 @@ export class VanishedBrokers {
     if (this.#activeMs === Infinity) return;
     const { quorum, platform: { clock, timers } } = this.#controller;
     const nowMs = clock.monotonicMs();
+    const isOverloaded = lazily(() => this.#isOverloaded(nowMs));
     let nextMs = Infinity;
     for (const id of this.#unreachable) {
       const broker = quorum.image.brokers.get(id);
       if (broker === undefined) continue;
       const dueMs = this.#dueMs(broker);
-      if (nowMs >= dueMs && !broker.fenced) void this.#fence(broker);
+      if (nowMs >= dueMs && !broker.fenced) {
+        const waits = nowMs < dueMs + OVERLOAD_GRACE_MS && isOverloaded();
+        if (waits) nextMs = Math.min(nextMs, nowMs + OVERLOAD_CHECK_MS);
+        else void this.#fence(broker);
+      }
       // Keeps checking a broker even after it is fenced, because it may be unfenced and then fail again. Nothing else
       // would trigger a check if the other nodes' reports stay "unreachable" the whole time.
       nextMs = Math.min(nextMs, nowMs >= dueMs ? nowMs + this.#silenceMs : dueMs);
@@ -69,11 +84,19 @@ export class VanishedBrokers {
     if (nextMs < Infinity) this.#timer = timers.after(nextMs - nowMs, () => this.#check());
   }
 
+  #isOverloaded(nowMs: number): boolean {
+    const { quorum } = this.#controller;
+    const description = quorum.describe();
+    const late = [...quorum.image.brokers.values()].filter((broker) =>
+      !broker.fenced && broker.id !== description.leaderId && !this.#unreachable.has(broker.id) &&
+      nowMs >= this.#dueMs(broker, description)
+    );
+    return late.length >= MIN_LATE_BROKERS;
+  }
+
   /** The time at which a broker counts as vanished, based on its last request to this controller. */
-  #dueMs(broker: BrokerImage): number {
-    const { quorum, heartbeats } = this.#controller;
-    const { voters, observers } = quorum.describe();
-    let heardMs = heartbeats.heardMs(broker);
+  #dueMs(broker: BrokerImage, { voters, observers } = this.#controller.quorum.describe()): number {
+    let heardMs = this.#controller.heartbeats.heardMs(broker);
     for (const { id, lastFetchMs } of [...voters, ...observers]) {
       if (id === broker.id) heardMs = Math.max(heardMs, lastFetchMs);
     }

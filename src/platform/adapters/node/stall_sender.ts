@@ -25,7 +25,7 @@ export interface StallSenderParts {
 }
 
 /** The thread starts after this time, so that it does not delay the node's startup. */
-const START_DELAY_MS = 3_000;
+const START_DELAY_MS = 500;
 const BEAT_INTERVAL_MS = 250;
 /** The positions of the shared counters: the heartbeats, and the messages that were posted to the thread. */
 const [BEATS, POSTED] = [0, 1];

@@ -59,3 +59,23 @@ Deno.test("a newly active controller waits more than a second before fencing a b
   await world.until(() => isFenced(world, 2) === true);
   await world.controller.shutdown();
 });
+
+for (
+  const [ending, silent, unreachable, withinMs] of [
+    ["they respond again", [2], [2], 350],
+    ["they are unreachable too", [2, 3, 4], [2, 3, 4], 50],
+    ["three seconds have passed", [2, 3, 4], [2], 1_600],
+  ] as const
+) {
+  Deno.test(`while two reachable brokers are late, an unreachable one is fenced only when ${ending}`, async () => {
+    const world = await startCluster();
+    await world.addBroker(4);
+    world.controller.setUnreachable(new Set([nodeId(2)]));
+    await pass(world, 2_000, [2, 3, 4]);
+    assert.equal(isFenced(world, 2), false);
+    world.controller.setUnreachable(new Set(unreachable.map(nodeId)));
+    await pass(world, withinMs, silent);
+    await world.until(() => isFenced(world, 2) === true);
+    await world.controller.shutdown();
+  });
+}

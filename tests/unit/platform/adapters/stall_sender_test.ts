@@ -12,7 +12,7 @@ Deno.test("a second thread sends the prepared datagrams in order while the main 
     let stalls = 0;
     const datagrams = [Uint8Array.of(1), Uint8Array.of(2)];
     sender.sendInStalls!([{ to: receiver.address, datagrams }], () => stalls++);
-    // The thread starts after some seconds.
+    // The thread starts after a delay.
     await eventually(async () => {
       await new Promise((resolve) => setTimeout(resolve, 6 * STALL_ROUND_MS));
       if (heard.includes(2) && stalls > 0) return;
