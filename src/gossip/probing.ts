@@ -5,6 +5,7 @@
 
 import type { NodeId } from "../core/ids.ts";
 import type { GossipState } from "./gossip_state.ts";
+import type { Member } from "./members.ts";
 import type { GossipMessage } from "./messages.ts";
 import { suspect } from "./suspicion.ts";
 
@@ -81,9 +82,10 @@ export function pingNext(state: GossipState): void {
   const { deciders, isDecider } = state;
   const intervalMs = isDecider ? config.pingIntervalMs : config.observerPingIntervalMs;
   state.nextPingMs = Math.max(state.nextPingMs + intervalMs, nowMs + intervalMs / 2);
+  const votes = ({ id }: Member) => deciders.includes(id);
   const targets = isDecider
-    ? [members.next("decider", deciders), members.next("other", deciders)]
-    : [members.next("other", [])];
+    ? [members.next("decider", votes), members.next("other", (one) => !votes(one))]
+    : [members.next("other", () => true)];
   for (const member of targets) {
     if (member !== undefined && !isPinged(state, member.id)) ping(state, member.id, null);
   }
@@ -168,6 +170,18 @@ function handleResponse(state: GossipState, from: NodeId, about: NodeId, number:
   const probe = state.probes.get(number);
   if (probe?.target !== about) return;
   state.probes.delete(number);
-  if (probe.asker !== null) state.send("response", probe.asker.id, about, probe.asker.number);
-  else state.onPingSucceeded();
+  if (probe.asker !== null) return state.send("response", probe.asker.id, about, probe.asker.number);
+  state.onPingSucceeded();
+  if (!state.isDecider && !probe.isIndirect) checkDoubted(state, about);
+}
+
+/**
+ * An observer's round is long, and it may have missed that a node has returned. So after each prompt response, it pings
+ * one node that it does not know to be alive. In an overload, responses are late, and this adds no traffic.
+ */
+function checkDoubted({ members }: GossipState, except: NodeId): void {
+  const isDoubted = ({ id, hasResponded, standing }: Member) =>
+    id !== except && (!hasResponded || standing !== "alive");
+  const member = members.next("doubted", isDoubted);
+  if (member !== undefined) members.urgent.add(member);
 }

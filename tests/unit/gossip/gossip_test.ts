@@ -121,6 +121,16 @@ Deno.test("gossip: when every response is late, as on an overloaded machine, tra
   assert.ok(large! < 1.5 * small!, `${small} and ${large}`);
 });
 
+Deno.test("gossip: two observers that missed each other's first pings meet soon after their link heals (seed 8275)", () => {
+  const world = new GossipWorld({ nodes: 30 });
+  world.passes = (from, to) => from < 29 || to < 29;
+  world.run(10_000);
+  assert.equal(world.standingOf(29, 30), null);
+  world.passes = () => true;
+  world.run(2_100);
+  assert.deepEqual([world.standingOf(29, 30), world.standingOf(30, 29)], ["alive", "alive"]);
+});
+
 Deno.test("gossip: all observers learn within 1.1 s that a voter is dead, and then that it has returned", () => {
   const world = new GossipWorld({ nodes: 60 });
   const standings = () => new Set(world.ids.slice(3).map((id) => world.standingOf(id, 1)));
