@@ -51,7 +51,10 @@ Deno.test({
     Deno.writeTextFileSync(file, "1\n2\n3\n4\n");
     const slowly = ["produce", topic, "-f", file, "--rate", "4", "-b", bootstrapOf(shared.address)];
     const { stderr } = await runCommand(slowly, { isTerminal: true });
-    assert.match(stderr, /records stored, 3 B \(100%\) read/);
+    // A timer draws the line, so it can show any point of the input. Each value has one byte.
+    const [, stored, bytes] = /(\d) records stored, ([1-4]) B \(100%\) read/.exec(stderr) ?? [];
+    assert(Number(stored) <= Number(bytes), stderr);
+    assert.match(stderr, /4 records stored\n$/);
 
     await done(["config", "set", "retention.ms=7d", "--topic", topic]);
     assert.equal(await done(["config", "get", "retention.ms", "--topic", topic]), "604800000\n");
