@@ -3,7 +3,7 @@
  * no broker or controller code.
  */
 
-import type { Cluster, ClusterOptions } from "../client/cluster.ts";
+import type { Cluster, ClusterOptions, TopicMetadata } from "../client/cluster.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import type { Logger } from "../core/logger.ts";
 import type { MetadataImage } from "../metadata/image.ts";
@@ -70,8 +70,8 @@ export interface HttpContext extends CommonContext {
   image(): MetadataImage;
   /** Whether any ACL applies only to some hosts. */
   hasHostAcls(): boolean;
-  /** The number of a topic's partitions, or 0. It only shows that a client's cached metadata is outdated. */
-  partitionCount(topic: string): number;
+  /** Whether a topic has grown, or was created again, since a client cached its metadata. */
+  isOutdated(cached: TopicMetadata): boolean;
   /** The schema registry of this node, opened on first use. */
   registry(): Promise<Registry>;
   readonly metrics: MetricsSource;

@@ -65,7 +65,7 @@ export class RestContext {
       {
         open: () => this.#open(),
         close: (cluster) => this.#close(cluster),
-        ..."node" in http && { partitionCount: http.partitionCount },
+        ..."node" in http && { isOutdated: http.isOutdated },
       },
       http.config.get("auto.create.topics.enable"),
     );

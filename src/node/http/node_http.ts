@@ -269,7 +269,10 @@ export class NodeHttp {
       image: () => node.serving?.broker.image ?? node.quorum.image,
       cluster: () => serving.cluster ??= clients.open("sluice-http"),
       clientOptions: (client) => this.#users.clientOptions(client),
-      partitionCount: (topic) => node.serving?.broker.image.topics.byName.get(topic)?.partitions.length ?? 0,
+      isOutdated({ name, topicId, partitions }) {
+        const topic = node.serving?.broker.image.topics.byName.get(name);
+        return topic !== undefined && (topic.id !== topicId || topic.partitions.length > partitions.length);
+      },
       hasHostAcls: () => this.#users.access.hasHostAcls,
       registry: () => schemas.open(),
       stopping: serving.stopping.signal,

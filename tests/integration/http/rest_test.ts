@@ -467,6 +467,22 @@ Deno.test("right after a topic has grown, keys go to the same partitions as in a
   assert.deepEqual(await partitionsIn(used), await partitionsIn(unused));
 });
 
+Deno.test("a record with acks=0 reaches a topic that was deleted and created again", async () => {
+  const topic = await newTopic();
+  const storeOne = async (value: string) => {
+    await done("POST", `/topics/${topic}/produce?acks=0`, { value });
+    const headers = { accept: "text/event-stream" };
+    const response = await node.rest.request("GET", `/topics/${topic}/stream?from=earliest&limit=1`, {
+      headers,
+    });
+    assert.match(await response.text(), new RegExp(`"value":"${value}"`));
+  };
+  await storeOne("old");
+  await done("DELETE", `/topics/${topic}`);
+  await done("POST", `/topics/${topic}`, { partitions: 1 });
+  await storeOne("new");
+});
+
 Deno.test("a resumed event stream skips no records of a recreated topic or of a newly added partition", async () => {
   const topic = await newTopic();
   const send = (values: string[]) =>

@@ -131,7 +131,7 @@ export function fakeContext(
       throw new Error("this context has no cluster");
     },
     hasHostAcls: () => false,
-    partitionCount: () => 0,
+    isOutdated: () => false,
     cluster: () => {
       throw new Error("these tests need no cluster");
     },

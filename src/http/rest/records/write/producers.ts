@@ -9,7 +9,7 @@
  */
 
 import { serverStopping } from "../../../../admin/problem.ts";
-import type { Cluster } from "../../../../client/cluster.ts";
+import type { Cluster, TopicMetadata } from "../../../../client/cluster.ts";
 import { Producer } from "../../../../client/producer/producer.ts";
 import type { Timers } from "../../../../platform/platform.ts";
 import { within } from "../../../../platform/time/within.ts";
@@ -74,8 +74,8 @@ const newSlot = (): ProducerSlot => ({ open: null, topic: "", requests: 0 });
 interface Clients {
   open(): Cluster;
   close(cluster: Cluster): void;
-  /** The number of a topic's partitions in the node's own metadata, which is newer than the cache of a client. */
-  partitionCount?(topic: string): number;
+  /** Compares a client's cache with the node's own metadata. With acks=0, no response would report a change. */
+  isOutdated?(cached: TopicMetadata): boolean;
 }
 
 export class Producers {
@@ -119,9 +119,10 @@ export class Producers {
     if (slot.requests++ === 0) slot.topic = topic;
     try {
       const { producer, cluster } = this.#producerOf(slot, acks);
-      const count = cluster.known(topic)?.partitions.length ?? Infinity;
-      const hasGrown = (this.#clients.partitionCount?.(topic) ?? 0) > count;
-      if (hasGrown || records.some(({ partition = -1 }) => partition >= count)) {
+      const cached = cluster.known(topic);
+      const count = cached?.partitions.length ?? Infinity;
+      const isOutdated = cached !== undefined && this.#clients.isOutdated?.(cached);
+      if (isOutdated || records.some(({ partition = -1 }) => partition >= count)) {
         await cluster.refresh([topic]);
       }
       if (this.#isClosed) throw serverStopping();
