@@ -39,6 +39,8 @@ export interface Ticket {
   readonly order: number;
   /** The partition that the caller has named, if any. */
   readonly partition: number | undefined;
+  /** The hash that the caller has chosen, for a record that must be placed again. */
+  readonly hash: ProducerRecord["hash"];
 }
 
 /** A record that was read back from a batch. */
@@ -163,6 +165,7 @@ export class ProducerBatch {
         value,
         headers,
         partition: ticket?.partition,
+        ...ticket?.hash !== undefined && { hash: ticket.hash },
         sinceMs: this.createdMs,
       };
       held.push({ record, ticket });

@@ -128,8 +128,8 @@ export class Producer {
   }
 
   #accept(topic: string, record: ProducerRecord, callback: RecordCallback | undefined): void {
-    const { withdrawal, partition } = record;
-    const ticket = callback && { callback, withdrawal, partition, order: this.#nextOrder++ };
+    const { withdrawal, partition, hash } = record;
+    const ticket = callback && { callback, withdrawal, partition, hash, order: this.#nextOrder++ };
     const woken = this.#add(this.#topics.get(topic)!, record, ticket);
     if (woken !== null) this.#sender.wake(woken);
   }

@@ -63,3 +63,27 @@ Deno.test("a request whose body arrives after the producers were closed is refus
   const late = producers.use({ topic: "t", acks: "all" }, [], () => assert.fail("nothing is sent"));
   await assert.rejects(late, { status: 503 });
 });
+
+Deno.test("records in flight keep their partitioner when their topic is created again with other partitions", async () => {
+  const fake = new FakeCluster();
+  const cluster = fake.client();
+  const producers = new Producers({ open: () => cluster, close() {} }, false);
+  const records = Array.from("abcdefghij", (letter) => {
+    const key = new TextEncoder().encode(letter);
+    return { key, value: key, hash: "librdkafka" } as const;
+  });
+  const store = (topic: string) =>
+    producers.use({ topic, acks: "all" }, records, async (producer) => {
+      for (const record of records) await producer.send(topic, record, () => {});
+      await producer.flush();
+    });
+  fake.createTopic("again", [0, 0]);
+  await store("again");
+  for (const topic of ["again", "new"]) {
+    fake.createTopic(topic, [0, 0, 0]);
+    await store(topic);
+  }
+  for (const index of [0, 1, 2]) assert.deepEqual(fake.values("again", index), fake.values("new", index));
+  cluster.close();
+  fake.close();
+});
