@@ -52,7 +52,7 @@ export class Gossip {
     state.nowMs = nowMs;
     state.effects = [];
     this.#extendTimeoutsAfterPause(nowMs - this.#deadlineMs);
-    if (event.type === "members") this.#setMembers(event.ids, event.deciders);
+    if (event.type === "members") this.#setMembers(event.ids, event.voters);
     else if (event.type === "message") this.#receive(event.message);
     else if (event.type === "overdue") this.#pingOutOfTurn(event.ids);
     else if (event.type === "stalled") state.incarnation += SIGNS_OF_LIFE + 1;
@@ -111,9 +111,9 @@ export class Gossip {
     this.#state.onSlow();
   }
 
-  #setMembers(ids: readonly NodeId[], deciders: readonly NodeId[]): void {
+  #setMembers(ids: readonly NodeId[], voters: readonly NodeId[]): void {
     const { members, rumours, probes, config, nowMs } = this.#state;
-    this.#state.deciders = deciders;
+    this.#state.voters = voters;
     for (const id of members.replace(ids.filter((one) => one !== config.localId))) {
       rumours.forget(id);
       for (const [number, { target }] of probes) if (target === id) probes.delete(number);

@@ -20,7 +20,7 @@ export class GossipState {
    * The nodes that act when another node fails: the voters of the controller quorum. They are notified of state changes
    * immediately.
    */
-  deciders: readonly NodeId[] = [];
+  voters: readonly NodeId[] = [];
   incarnation: number;
   nowMs = 0;
   nextPingMs = Infinity;
@@ -41,8 +41,8 @@ export class GossipState {
     this.incarnation = config.incarnation;
   }
 
-  get isDecider(): boolean {
-    return this.deciders.includes(this.config.localId);
+  get isVoter(): boolean {
+    return this.voters.includes(this.config.localId);
   }
 
   /** The multiplier for this node's timeouts. It grows when this node itself seems slow. */
@@ -76,7 +76,7 @@ export class GossipState {
   tellObservers(member: Member): void {
     const news = [newsOf(member)];
     for (const { id } of this.members) {
-      if (!this.deciders.includes(id)) this.#emit({ kind: "news", to: id, number: 0, about: id, news });
+      if (!this.voters.includes(id)) this.#emit({ kind: "news", to: id, number: 0, about: id, news });
     }
   }
 
@@ -86,10 +86,10 @@ export class GossipState {
   }
 
   /**
-   * Sends the pending membership updates to the quorum voters (`deciders`) at once, without waiting for the next ping.
+   * Sends the pending membership updates to the quorum voters at once, without waiting for the next ping.
    */
-  tellDeciders(except: NodeId): void {
-    for (const id of this.deciders) {
+  tellVoters(except: NodeId): void {
+    for (const id of this.voters) {
       if (id !== except && id !== this.config.localId) this.send("news", id, id, 0);
     }
   }

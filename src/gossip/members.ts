@@ -36,7 +36,7 @@ export class Members {
   /** All members, in the order in which this node pings them. */
   #order: Member[] = [];
   /** The position in that order, which is separate for each kind of member. */
-  readonly #next = { decider: 0, doubted: 0, other: 0 };
+  readonly #next = { voter: 0, doubted: 0, other: 0 };
 
   constructor(random: (bound: number) => number) {
     this.#random = random;
@@ -87,7 +87,7 @@ export class Members {
    * The next member of a kind to ping. The order is round-robin, so that every member is pinged once per round (SWIM
    * section 4.3).
    */
-  next(kind: "decider" | "doubted" | "other", isOfKind: (member: Member) => boolean): Member | undefined {
+  next(kind: "voter" | "doubted" | "other", isOfKind: (member: Member) => boolean): Member | undefined {
     for (let tried = 0; tried < this.#order.length; tried++) {
       if (this.#next[kind] >= this.#order.length) this.#next[kind] = 0;
       const member = this.#order[this.#next[kind]++]!;

@@ -79,12 +79,12 @@ export function pingUrgent(state: GossipState): void {
 export function pingNext(state: GossipState): void {
   const { nowMs, config, members } = state;
   if (nowMs < state.nextPingMs) return;
-  const { deciders, isDecider } = state;
-  const intervalMs = isDecider ? config.pingIntervalMs : config.observerPingIntervalMs;
+  const { voters, isVoter } = state;
+  const intervalMs = isVoter ? config.pingIntervalMs : config.observerPingIntervalMs;
   state.nextPingMs = Math.max(state.nextPingMs + intervalMs, nowMs + intervalMs / 2);
-  const votes = ({ id }: Member) => deciders.includes(id);
-  const targets = isDecider
-    ? [members.next("decider", votes), members.next("other", (one) => !votes(one))]
+  const votes = ({ id }: Member) => voters.includes(id);
+  const targets = isVoter
+    ? [members.next("voter", votes), members.next("other", (one) => !votes(one))]
     : [members.next("other", () => true)];
   for (const member of targets) {
     if (member !== undefined && !isPinged(state, member.id)) ping(state, member.id, null);
@@ -102,7 +102,7 @@ export function handleProbeTimeouts(state: GossipState): void {
       state.send("silence", probe.asker.id, probe.target, probe.asker.number);
     } else if (probe.isIndirect) {
       state.probes.delete(number);
-      if (state.isDecider) onProbeFailed(state, probe);
+      if (state.isVoter) onProbeFailed(state, probe);
     } else askHelpers(state, number, probe);
   }
 }
@@ -113,7 +113,7 @@ function askHelpers(state: GossipState, number: number, probe: Probe): void {
   probe.deadlineMs = nowMs + config.pingTimeoutMs * HELPER_TIMEOUT_FACTOR * timeoutFactor;
   // Pings again, because the first datagram may have been lost.
   state.send("ping", probe.target, probe.target, number);
-  if (!state.isDecider || members.get(probe.target)?.hasResponded !== true) return;
+  if (!state.isVoter || members.get(probe.target)?.hasResponded !== true) return;
   const helpers = members.helpers(probe.target, HELPERS);
   probe.helperCount = helpers.length;
   for (const { id } of helpers) state.send("ask", id, probe.target, number);
@@ -131,7 +131,7 @@ function onProbeFailed(state: GossipState, { target, helperCount, witnesses }: P
 
 /** A voter keeps pinging the nodes that are suspected of failure. */
 export function pingSuspects(state: GossipState): void {
-  if (!state.isDecider) return;
+  if (!state.isVoter) return;
   let pingedCount = 0;
   for (const member of state.members.suspects) {
     if (!member.hasResponded) continue;
@@ -172,7 +172,7 @@ function handleResponse(state: GossipState, from: NodeId, about: NodeId, number:
   state.probes.delete(number);
   if (probe.asker !== null) return state.send("response", probe.asker.id, about, probe.asker.number);
   state.onPingSucceeded();
-  if (!state.isDecider && !probe.isIndirect) checkDoubted(state, about);
+  if (!state.isVoter && !probe.isIndirect) checkDoubted(state, about);
 }
 
 /**

@@ -24,7 +24,7 @@ function setStanding(state: GossipState, member: Member, standing: Standing): vo
   state.rumours.add(newsOf(member));
   if (isNew) state.effects.push({ type: "standing", id: member.id, standing });
   // Every node follows the quorum leader, and must stop waiting for a dead one.
-  if (hasDiedOrReturned && state.isDecider && state.deciders.includes(member.id)) state.tellObservers(member);
+  if (hasDiedOrReturned && state.isVoter && state.voters.includes(member.id)) state.tellObservers(member);
 }
 
 /**
@@ -36,7 +36,7 @@ export function suspect(state: GossipState, member: Member, witnesses: Iterable<
   const isNew = addWitnesses(member, witnesses) || member.standing === "alive";
   if (!isNew) return;
   setStanding(state, member, "suspect");
-  state.tellDeciders(member.id);
+  state.tellVoters(member.id);
 }
 
 function addWitnesses(member: Member, witnesses: Iterable<NodeId>): boolean {
@@ -92,7 +92,7 @@ function defend(state: GossipState, { standing, incarnation }: News): void {
   state.onSlow();
   const id = state.config.localId;
   state.rumours.add({ id, incarnation: state.incarnation, standing: "alive", witnesses: [] });
-  state.tellDeciders(id);
+  state.tellVoters(id);
 }
 
 /**
@@ -100,7 +100,7 @@ function defend(state: GossipState, { standing, incarnation }: News): void {
  * enough nodes have failed to reach the suspected node, and on a node that is not a voter.
  */
 export function deathMs(state: GossipState, member: Member): number {
-  if (!state.isDecider) return Infinity;
+  if (!state.isVoter) return Infinity;
   if (member.standing !== "suspect" || member.witnesses.size < state.members.witnessesNeeded(member.id)) {
     return Infinity;
   }
@@ -109,5 +109,5 @@ export function deathMs(state: GossipState, member: Member): number {
 
 export function declareDead(state: GossipState, member: Member): void {
   setStanding(state, member, "dead");
-  state.tellDeciders(member.id);
+  state.tellVoters(member.id);
 }

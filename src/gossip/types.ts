@@ -51,10 +51,10 @@ export const DEFAULT_TIMES = {
 
 export type GossipEvent =
   /**
-   * Sets the membership. `ids` are the other nodes of the cluster. `deciders` are the nodes that act when a node fails
-   * (the quorum voters). They are notified of failures at once.
+   * Sets the membership. `ids` are the other nodes of the cluster. `voters` are the voters of the quorum, which
+   * act when a node fails. They are notified of failures at once.
    */
-  | { readonly type: "members"; readonly ids: readonly NodeId[]; readonly deciders: readonly NodeId[] }
+  | { readonly type: "members"; readonly ids: readonly NodeId[]; readonly voters: readonly NodeId[] }
   | { readonly type: "message"; readonly message: GossipMessage }
   /** These nodes should have sent a request to this node by now. They are pinged out of turn. */
   | { readonly type: "overdue"; readonly ids: readonly NodeId[] }

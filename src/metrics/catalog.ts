@@ -435,7 +435,8 @@ export const gossipMetrics: Metrics<GossipSample> = [
   gauge("sluice_gossip_nodes", {
     help:
       "Other nodes, by their gossip state; unheard means that no datagram has ever arrived from the node. " +
-      "Only the voters of the quorum find a node suspect or dead; the other nodes learn of that later.",
+      "Only the voters of the quorum declare a node suspect or dead; the other nodes show what they last heard. " +
+      "While no voter is running, failed nodes still count as alive, including a cluster's only controller.",
     read: (one) => Object.entries(one.members),
     labels: ["state"],
   }),

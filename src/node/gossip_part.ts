@@ -171,11 +171,11 @@ export class GossipPart {
   }
 
   #setMembers(ids: readonly NodeId[]): void {
-    const deciders = this.#place.member.quorum.voters.map(({ id }) => id);
-    const addresses = JSON.stringify(deciders.map((id) => [id, this.#peers.get(id)?.address]));
+    const voters = this.#place.member.quorum.voters.map(({ id }) => id);
+    const addresses = JSON.stringify(voters.map((id) => [id, this.#peers.get(id)?.address]));
     if (addresses !== this.#voterAddresses) this.#prepared = null;
     this.#voterAddresses = addresses;
-    this.#step({ type: "members", ids, deciders });
+    this.#step({ type: "members", ids, voters });
   }
 
   async #open(): Promise<void> {

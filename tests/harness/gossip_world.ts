@@ -43,8 +43,8 @@ export interface GossipWorldOptions {
   /** The share of datagrams that is lost. */
   readonly loss?: number;
   readonly delayMs?: readonly [number, number];
-  /** How many of the nodes act on the news; all, up to three, unless set. */
-  readonly deciders?: number;
+  /** How many of the nodes are voters; all, up to three, unless set. */
+  readonly voters?: number;
 }
 
 export class GossipWorld {
@@ -62,11 +62,11 @@ export class GossipWorld {
   #order = 0;
 
   constructor(options: GossipWorldOptions) {
-    this.#options = { seed: 1, loss: 0, delayMs: [0.1, 1], deciders: 3, ...options };
+    this.#options = { seed: 1, loss: 0, delayMs: [0.1, 1], voters: 3, ...options };
     this.prng = new Prng(this.#options.seed);
     this.ids = Array.from({ length: options.nodes }, (_, index) => nodeId(index + 1));
     for (const id of this.ids) this.start(id, 1000);
-    for (const id of this.ids.slice(this.#options.deciders)) {
+    for (const id of this.ids.slice(this.#options.voters)) {
       this.at(this.prng.below(FETCH_INTERVAL_MS), () => this.#fetch(id));
     }
   }
@@ -95,8 +95,8 @@ export class GossipWorld {
       sentBytes: 0,
       sentCount: 0,
     });
-    const deciders = this.ids.slice(0, this.#options.deciders);
-    this.#step(id, { type: "members", ids: this.ids, deciders });
+    const voters = this.ids.slice(0, this.#options.voters);
+    this.#step(id, { type: "members", ids: this.ids, voters });
   }
 
   /** Lets a process stand still, as SIGSTOP or a long collection of garbage does. */
@@ -109,7 +109,7 @@ export class GossipWorld {
   stall(id: NodeId, durationMs: number): void {
     const node = this.#nodes.get(id)!;
     this.pause(id, durationMs);
-    for (const to of this.ids.slice(0, this.#options.deciders).filter((one) => one !== id)) {
+    for (const to of this.ids.slice(0, this.#options.voters).filter((one) => one !== id)) {
       for (const [round, message] of node.gossip.signsOfLife(to).entries()) {
         const afterMs = (round + 3) * STALL_ROUND_MS;
         if (afterMs < durationMs) {

@@ -40,7 +40,7 @@ class FirstNode {
 
 Deno.test("gossip: when a node's death lowers the confirmations required, a second suspect is declared dead at once (seed 3900060)", () => {
   const node = new FirstNode();
-  node.step({ type: "members", ids, deciders: [nodeId(1)] });
+  node.step({ type: "members", ids, voters: [nodeId(1)] });
   node.runTo(1_000);
   const suspect = (id: number, ...witnesses: number[]) => {
     node.silent.add(nodeId(id));
