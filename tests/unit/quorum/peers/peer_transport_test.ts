@@ -1,4 +1,4 @@
-/** Requests to other controllers, over connections that end. */
+/** Requests to other controllers, over connections that end or are accepted late. */
 
 import assert from "node:assert/strict";
 import { PeerTransport } from "../../../../src/quorum/peers/peer_transport.ts";
@@ -11,6 +11,7 @@ import { describeCluster } from "../../../../src/protocol/messages/60_describe_c
 import { handlerTable } from "../../../../src/server/shared_apis/api_versions.ts";
 import { type ConnectionInfo, handler } from "../../../../src/server/handlers.ts";
 import { Server } from "../../../../src/server/server.ts";
+import { ManualTime } from "../../../harness/log_world.ts";
 
 const LIMITS = {
   maxRequestBytes: 1 << 20,
@@ -20,7 +21,13 @@ const LIMITS = {
   maxInFlight: 8,
 };
 
-function startPeer() {
+const REQUEST_TIMEOUT_MS = 2_000;
+
+/** The network is in memory, so all that can happen without the clock happens before the next timer. */
+const settle = () => new Promise((resolve) => setTimeout(resolve, 0));
+
+function startPeer({ isAccepting = true } = {}) {
+  const time = new ManualTime();
   const platform = denoPlatform();
   const network = new MemoryNetwork();
   const server = new Server({ ...platform, network, logger: silentLogger, limits: LIMITS });
@@ -30,34 +37,36 @@ function startPeer() {
     connections.push(connection);
     return { errorCode: ErrorCode.NONE, errorMessage: null, clusterId: "c", controllerId: 1, brokers: [] };
   });
-  server.serve(
-    "CONTROLLER",
-    handlerTable([answers], () => ({ supported: [], finalized: new Map(), finalizedEpoch: 0 })),
-  );
+  const accept = () =>
+    server.serve(
+      "CONTROLLER",
+      handlerTable([answers], () => ({ supported: [], finalized: new Map(), finalizedEpoch: 0 })),
+    );
+  if (isAccepting) accept();
   const transport = new PeerTransport({
     network,
-    timers: platform.timers,
+    timers: time,
     clientId: "test",
     softwareVersion: "1",
-    requestTimeoutMs: 60_000,
+    requestTimeoutMs: REQUEST_TIMEOUT_MS,
   });
   const ask = () =>
     transport.send([{ name: "CONTROLLER", ...address }], describeCluster, {
       includeClusterAuthorizedOperations: false,
-    }, 60_000);
+    }, REQUEST_TIMEOUT_MS);
   const stopPeer = () => server.stop(100);
   const stop = async () => {
     transport.close();
     await stopPeer();
   };
-  return { ask, connections, stopPeer, stop };
+  return { time, accept, ask, connections, stopPeer, stop };
 }
 
 Deno.test("a connection that the peer closed while idle is reopened, and the peer does not count as dead", async () => {
   const { ask, connections, stop } = startPeer();
   assert.equal((await ask()).clusterId, "c");
   connections[0]!.close();
-  await new Promise((resolve) => setTimeout(resolve, 0));
+  await settle();
   assert.equal((await ask()).clusterId, "c");
   assert.notEqual(connections[0]!.id, connections[1]!.id);
   await stop();
@@ -68,5 +77,30 @@ Deno.test("a request to a peer whose process has exited fails with a connection-
   await ask();
   await stopPeer();
   await assert.rejects(ask, (error) => error instanceof NetworkError && error.code === "refused");
+  await stop();
+});
+
+Deno.test("a request reaches an overloaded peer that accepts the connection within four request timeouts", async () => {
+  const { time, accept, ask, stop } = startPeer({ isAccepting: false });
+  const outcome = ask().then(({ clusterId }) => clusterId, String);
+  await settle();
+  time.advance(4 * REQUEST_TIMEOUT_MS - 1);
+  await settle();
+  accept();
+  assert.equal(await outcome, "c");
+  await stop();
+});
+
+Deno.test("a request to a peer that never accepts the connection fails after four request timeouts", async () => {
+  const { time, ask, stop } = startPeer({ isAccepting: false });
+  const codes: string[] = [];
+  ask().catch((error: NetworkError) => codes.push(error.code));
+  await settle();
+  time.advance(4 * REQUEST_TIMEOUT_MS - 1);
+  await settle();
+  assert.equal(codes.length, 0);
+  time.advance(1);
+  await settle();
+  assert.deepEqual(codes, ["timeout"]);
   await stop();
 });
