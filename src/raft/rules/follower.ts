@@ -219,6 +219,7 @@ function heardFromLeader(replica: Replica, state: FollowerState): void {
   state.hasFetched = true;
   replica.lostLeaders = 0;
   replica.searchStartMs = null;
+  replica.lastAskedId = null;
   state.fetchDeadlineMs = replica.fetchDeadlineMs();
 }
 
@@ -304,8 +305,8 @@ function isFlushed(replica: Replica): boolean {
 }
 
 /**
- * Queries a random voter or bootstrap server for the leader, preferring nodes whose last request did not fail. The
- * query is a Fetch, whose response names the leader if that node knows one.
+ * Queries the voters and bootstrap servers in turn for the leader. The query is a Fetch, whose response names the
+ * leader if that node knows one.
  */
 export function pollLeaderSearch(replica: Replica): void {
   if (!isFlushed(replica) || replica.nowMs < replica.searchAtMs) return;
@@ -313,23 +314,25 @@ export function pollLeaderSearch(replica: Replica): void {
   const targets = searchTargets(replica);
   if (targets.some(({ id }) => heldUntilMs(replica, id) > nowMs)) return;
   const ready = targets.filter(({ id }) => peers.isReady(id, nowMs));
-  const untried = ready.filter(({ id }) => !peers.hasFailed(id, nowMs));
-  const askable = untried.length > 0 ? untried : ready;
-  if (askable.length === 0) return;
-  const { random, fetchMaxWaitMs } = replica.config;
-  const pauseMs = replica.canStand ? 0 : searchPauseMs(replica);
-  // With long pauses the nodes take turns, because asking a frozen one repeatedly could outlast the broker's session.
-  const target = pauseMs > fetchMaxWaitMs
-    ? nextInTurn(ready, replica.lastAskedId)
-    : askable[random(askable.length)]!;
+  if (ready.length === 0) return;
+  const target = nextInTurn(replica, ready);
   replica.lastAskedId = target.id;
   sendFetch(replica, target.id, target.endpoints, 0);
-  if (pauseMs > 0) replica.searchAtMs = nowMs + pauseMs - random(Math.ceil(pauseMs / 2));
+  const pauseMs = replica.canStand ? 0 : searchPauseMs(replica);
+  if (pauseMs > 0) replica.searchAtMs = nowMs + pauseMs - replica.config.random(Math.ceil(pauseMs / 2));
 }
 
-function nextInTurn<Node extends { readonly id: NodeId }>(nodes: readonly Node[], lastId: NodeId): Node {
+/**
+ * A search starts at a random node, so that the brokers do not all query the same one. It continues in the order of the
+ * ids, because querying a frozen node repeatedly could outlast the broker's session.
+ */
+function nextInTurn<Node extends { readonly id: NodeId }>(
+  { config, lastAskedId }: Replica,
+  nodes: readonly Node[],
+): Node {
+  if (lastAskedId === null) return nodes[config.random(nodes.length)]!;
   const sorted = nodes.toSorted((one, other) => one.id - other.id);
-  return sorted.find(({ id }) => id > lastId) ?? sorted[0]!;
+  return sorted.find(({ id }) => id > lastAskedId) ?? sorted[0]!;
 }
 
 /** An ordinary election ends within this time, so observers query without a pause until then. */

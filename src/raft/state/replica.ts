@@ -54,8 +54,8 @@ export class Replica {
   searchAtMs = 0;
   /** When this observer first asked for the leader; null once a leader has responded. */
   searchStartMs: number | null = null;
-  /** The node that this replica last asked for the leader. */
-  lastAskedId: NodeId = NO_NODE;
+  /** The node that this replica last asked for the leader; null once a leader has responded. */
+  lastAskedId: NodeId | null = null;
 
   /** Nodes besides the voters that may know the leader. */
   serverIds: readonly NodeId[];

@@ -382,3 +382,17 @@ Deno.test("raft follower: in a long search, an observer of a large cluster asks 
   }
   assert.deepEqual(asked.toSorted(), [1, 1, 2, 2, 3, 3]);
 });
+
+Deno.test("raft follower: a search starts at a random voter, and continues in turn", () => {
+  const replica = new TestReplica({ id: 4, config: { random: (bound) => Math.min(1, bound - 1) } });
+  replica.start();
+  const asked: number[] = [];
+  while (asked.length < 6) {
+    const { requestId, to } = replica.sent("fetch")!;
+    asked.push(to);
+    if (to === 3) replica.step({ type: "requestFailed", requestId, refused: true });
+    else replica.answerFetch({ errorCode: 6, leaderId: nodeId(-1), leaderEpoch: leaderEpoch(0) });
+    replica.wait();
+  }
+  assert.deepEqual(asked, [2, 3, 1, 2, 3, 1]);
+});
