@@ -269,6 +269,11 @@ export class MetadataQuorum {
     return this.#driver.raft.describe();
   }
 
+  /** The monotonic time at which node `id` last fetched from this leader; -1 if unknown, or on a follower. */
+  lastFetchMs(id: NodeId): number {
+    return this.#driver.raft.lastFetchMs(id);
+  }
+
   /** Calls `listener` for every committed image from now on. Returns a function that removes the listener. */
   onImage(listener: ImageListener): () => void {
     this.#imageListeners.add(listener);

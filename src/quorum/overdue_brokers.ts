@@ -23,8 +23,11 @@ export interface OverdueWatch extends Pick<Platform, "clock" | "timers"> {
  */
 export function watchOverdueBrokers(quorum: MetadataQuorum, watch: OverdueWatch): Timer {
   const { clock, timers, fetchMaxWaitMs, onOverdue } = watch;
-  /** When each broker last fetched, or was reported. */
-  let sinceMs = new Map<NodeId, number>();
+  const allowedMs = fetchMaxWaitMs + ROUND_TRIP_MS;
+  const isWatched = (id: NodeId) =>
+    quorum.image.brokers.get(id)?.fenced === false && !quorum.voters.some((voter) => voter.id === id);
+  /** When each watched broker last fetched, or was reported. */
+  const sinceMs = new Map<NodeId, number>();
   let dueMs = Infinity;
   const checks = new Repeater(timers, () => {
     const nowMs = clock.monotonicMs();
@@ -32,23 +35,22 @@ export function watchOverdueBrokers(quorum: MetadataQuorum, watch: OverdueWatch)
     dueMs = nowMs + ROUND_TRIP_MS;
     // If this node is late itself, the fetches may be waiting in its sockets.
     if (isLate) return ROUND_TRIP_MS;
-    const before = sinceMs;
-    sinceMs = new Map();
-    if (!quorum.leadership.isActive) return null;
-    const { voters, observers } = quorum.describe();
-    for (const { id, fenced } of quorum.image.brokers.values()) {
-      if (!fenced) sinceMs.set(id, before.get(id) ?? nowMs);
+    const { isActive } = quorum.leadership;
+    for (const id of sinceMs.keys()) {
+      if (!isActive || !isWatched(id)) sinceMs.delete(id);
     }
-    for (const { id } of voters) sinceMs.delete(id);
+    if (!isActive) return null;
+    const overdue: NodeId[] = [];
+    for (const id of quorum.image.brokers.keys()) {
+      if (!isWatched(id)) continue;
+      const lastMs = Math.max(sinceMs.get(id) ?? nowMs, quorum.lastFetchMs(id));
+      const isOverdue = lastMs <= nowMs - allowedMs;
+      if (isOverdue) overdue.push(id);
+      sinceMs.set(id, isOverdue ? nowMs : lastMs);
+    }
     if (sinceMs.size === 0) return null;
-    for (const { id, lastFetchMs } of observers) {
-      if (lastFetchMs > (sinceMs.get(id) ?? Infinity)) sinceMs.set(id, lastFetchMs);
-    }
-    const limitMs = nowMs - fetchMaxWaitMs - ROUND_TRIP_MS;
-    const overdue = [...sinceMs.keys()].filter((id) => sinceMs.get(id)! <= limitMs);
-    for (const id of overdue) sinceMs.set(id, nowMs);
     if (overdue.length > 0) onOverdue(overdue);
-    dueMs = Math.max(dueMs, Math.min(...sinceMs.values()) + fetchMaxWaitMs + ROUND_TRIP_MS);
+    dueMs = Math.max(dueMs, Math.min(...sinceMs.values()) + allowedMs);
     return dueMs - nowMs;
   }).runAfter(0);
   const subscriptions = [

@@ -86,20 +86,18 @@ export class VanishedBrokers {
 
   #isOverloaded(nowMs: number): boolean {
     const { quorum } = this.#controller;
-    const description = quorum.describe();
+    const { leaderId } = quorum.leadership;
     const late = [...quorum.image.brokers.values()].filter((broker) =>
-      !broker.fenced && broker.id !== description.leaderId && !this.#unreachable.has(broker.id) &&
-      nowMs >= this.#dueMs(broker, description)
+      !broker.fenced && broker.id !== leaderId && !this.#unreachable.has(broker.id) &&
+      nowMs >= this.#dueMs(broker)
     );
     return late.length >= MIN_LATE_BROKERS;
   }
 
   /** The time at which a broker counts as vanished, based on its last request to this controller. */
-  #dueMs(broker: BrokerImage, { voters, observers } = this.#controller.quorum.describe()): number {
-    let heardMs = this.#controller.heartbeats.heardMs(broker);
-    for (const { id, lastFetchMs } of [...voters, ...observers]) {
-      if (id === broker.id) heardMs = Math.max(heardMs, lastFetchMs);
-    }
+  #dueMs(broker: BrokerImage): number {
+    const { heartbeats, quorum } = this.#controller;
+    const heardMs = Math.max(heartbeats.heardMs(broker), quorum.lastFetchMs(broker.id));
     if (heardMs >= 0) return heardMs + this.#silenceMs;
     // The broker has sent no request to this controller yet.
     // - If the broker is the previous quorum leader, and the other nodes report it as unreachable, it is fenced at

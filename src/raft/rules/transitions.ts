@@ -153,6 +153,7 @@ export function becomeLeader(replica: Replica): void {
     electedMs: replica.nowMs,
     epochStartOffset: replica.log.logEndOffset,
     replicas: new Map(),
+    lastFetchMsByNode: new Map(),
     voters: null,
     held: new HeldFetches(),
     sweepAtMs: replica.nowMs,

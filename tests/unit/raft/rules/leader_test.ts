@@ -315,3 +315,19 @@ Deno.test("raft leader: the quorum description has each voter's log end offset, 
   assert.equal(second?.lastCaughtUpMs, replica.nowMs - 10);
   assert.deepEqual([third?.logEndOffset, third?.lastFetchMs, third?.lastCaughtUpMs], [-1, -1, -1]);
 });
+
+Deno.test("raft leader: knows each node's last fetch until it forgets the observer or stops leading", () => {
+  const replica = leaderOfThree();
+  const lastFetches = () => [2, 3, 4].map((id) => replica.raft.lastFetchMs(nodeId(id)));
+  replica.request(fetchRequest(4, 1, [3, 1]));
+  replica.advance(100);
+  replica.request(fetchRequest(2, 1, [3, 1]));
+  assert.deepEqual(lastFetches(), [replica.nowMs, -1, replica.nowMs - 100]);
+  for (let second = 0; second < 700; second++) {
+    replica.advance(1_000);
+    replica.request(fetchRequest(2, 1, [3, 1]));
+  }
+  assert.deepEqual(lastFetches(), [replica.nowMs, -1, -1]);
+  replica.advance(10_000);
+  assert.deepEqual(lastFetches(), [-1, -1, -1]);
+});
