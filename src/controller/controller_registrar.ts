@@ -12,6 +12,7 @@ import type { Uuid } from "../core/ids.ts";
 import { MetadataVersion, SUPPORTED_FEATURES } from "../metadata/features.ts";
 import { metadataVersionOf } from "../metadata/image.ts";
 import { featureRanges } from "../metadata/replay/image_snapshot.ts";
+import { Retries } from "../platform/time/retries.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { controllerRegistration } from "../protocol/messages/70_controller_registration.ts";
 import type { ControllerContext } from "./context.ts";
@@ -54,11 +55,12 @@ export class ControllerRegistrar {
   }
 
   async #register(): Promise<void> {
+    const retries = new Retries(this.#options.platform, { backoffMs: RETRY_MS, maxBackoffMs: RETRY_MS });
     while (!this.#isClosed && this.#isNeeded) {
       const reason = this.#controller.isActive ? await this.#registerHere() : await this.#registerAtLeader();
       if (reason === null) return;
       this.#options.logger.debug("could not register this controller yet", { reason });
-      await this.#options.platform.timers.sleep(RETRY_MS);
+      await retries.next();
     }
   }
 

@@ -13,6 +13,7 @@ import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
 import { messageOf } from "../../../core/errors.ts";
 import { DatabaseError } from "../../../platform/database.ts";
 import type { Timer } from "../../../platform/platform.ts";
+import { Repeater } from "../../../platform/time/repeater.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { markIn } from "../../task/marks.ts";
 import type { Subtopology } from "../../graph/topology.ts";
@@ -67,14 +68,14 @@ export class Standbys {
   #reported: ReadonlySet<string> = new Set();
   #isRestoring = false;
   #isClosed = false;
-  #timer: Timer | null = null;
+  readonly #reading: Timer;
 
   constructor(parts: StandbysParts) {
     this.#parts = parts;
     // Uses a separate connection, so that large fetches do not delay commits.
     this.#cluster = new Cluster(parts.cluster.options);
     parts.memory.onFull = () => this.#freeMemory();
-    this.#setTimer(0);
+    this.#reading = new Repeater(this.#cluster.options.timers, () => this.#catchUp()).runAfter(0);
   }
 
   /**
@@ -117,7 +118,7 @@ export class Standbys {
 
   close(): void {
     this.#isClosed = true;
-    this.#timer?.cancel();
+    this.#reading.cancel();
     for (const copy of this.#copies.values()) this.#drop(copy);
     this.#cluster.close();
   }
@@ -143,15 +144,15 @@ export class Standbys {
     this.#copies.set(name, copy);
   }
 
-  #setTimer(delayMs: number): void {
-    if (this.#isClosed) return;
-    const { timers, logger } = this.#cluster.options;
-    this.#timer = timers.after(delayMs, () => {
-      this.#readRound().then((hasMore) => this.#setTimer(hasMore ? 0 : INTERVAL_MS), (error) => {
-        if (!this.#isClosed) logger.debug("could not read changelogs", { reason: messageOf(error) });
-        this.#setTimer(INTERVAL_MS);
-      });
-    });
+  /** Reads one round, and returns the pause before the next one. */
+  async #catchUp(): Promise<number> {
+    try {
+      return await this.#readRound() ? 0 : INTERVAL_MS;
+    } catch (error) {
+      const { logger } = this.#cluster.options;
+      if (!this.#isClosed) logger.debug("could not read changelogs", { reason: messageOf(error) });
+      return INTERVAL_MS;
+    }
   }
 
   /** Fetches once from each changelog with new records; returns whether there are more. */
