@@ -7,8 +7,11 @@
  * CAP_NET_ADMIN. Connections stay open then and say nothing. --fill leaves no room on a node's disk, which needs root,
  * and shows the longest time in which no write succeeded. With SLUICE_BINARY set, that executable is measured instead
  * of the sources.
+ *
+ * --non-voter adds a fourth node that is only a broker, and measures only its loss as the leader of a partition.
  */
 
+import { setTimeout as sleep } from "node:timers/promises";
 import { describeQuorum } from "../../../src/client/admin/quorum.ts";
 import { alterConfigs, ResourceType } from "../../../src/client/admin/configs.ts";
 import { NetworkLab } from "../../../tests/chaos/namespaces.ts";
@@ -22,18 +25,35 @@ import {
   produceAgain,
   untilServed,
 } from "../../../tests/harness/outage.ts";
+import { countArgument, FLAG, refuse, taskArguments, TEXT } from "../../arguments.ts";
 
-const at = Deno.args.findIndex((word) => word === "--rounds" || word === "--kills");
-const rounds = at < 0 ? 50 : Number(Deno.args[at + 1]);
-const ways = ["--freeze", "--cut", "--deafen", "--silence", "--fill"] as const;
-const way = ways.find((one) => Deno.args.includes(one)) ?? "--kill";
+const VOTERS = 3;
+/** Longer than the intervals of pings and of metadata fetches. */
+const MAX_QUIET_MS = 1_000;
+
+const { values } = taskArguments(import.meta, {
+  "freeze": FLAG,
+  "cut": FLAG,
+  "deafen": FLAG,
+  "silence": FLAG,
+  "fill": FLAG,
+  "non-voter": FLAG,
+  "rounds": TEXT,
+});
+const rounds = countArgument("rounds", values.rounds, 50);
+const ways = (["freeze", "cut", "deafen", "silence", "fill"] as const).filter((one) => values[one]);
+if (ways.length > 1) refuse(`cannot combine --${ways.join(" and --")}; expected one kind of failure`);
+const way = `--${ways[0] ?? "kill"}` as const;
+const nodeCount = values["non-voter"] ? VOTERS + 1 : VOTERS;
 const isOnNetwork = way === "--cut" || way === "--deafen" || way === "--silence";
-const lab = isOnNetwork ? await NetworkLab.open(3) : null;
+const lab = isOnNetwork ? await NetworkLab.open(nodeCount) : null;
 const cutOff = new Set<number>();
 const DISK_BYTES = 256 * 1024 * 1024;
 /** How long after a disk is full its effects are looked for. */
 const FULL_MS = 4_000;
-const disks = way === "--fill" ? await Promise.all([1, 2, 3].map(() => mountTinyDisk(DISK_BYTES))) : [];
+const disks = way === "--fill"
+  ? await Promise.all(Array.from({ length: nodeCount }, () => mountTinyDisk(DISK_BYTES)))
+  : [];
 if (disks.includes(null)) throw new Error("--fill: a disk of its own for each node could not be mounted");
 
 /** The links that a cut takes away. */
@@ -97,12 +117,25 @@ async function loseLeader(nodes: TestCluster, isController: boolean): Promise<nu
   const client = nodes.client();
   const { leaderId: controller } = await describeQuorum(client);
   const [partition, leader] = await partitionLedBy(client, (one) => (one === controller) === isController);
+  return await produceOutage(nodes, partition, leader);
+}
+
+/** Ends the leader of a partition that is not a voter. */
+async function loseNonVoter(nodes: TestCluster, round: number): Promise<number> {
+  const [partition, leader] = await partitionLedBy(nodes.client(), (one) => one > VOTERS);
+  // The election has just renewed the broker's metadata fetch. The rounds must fail at different points of that fetch.
+  await sleep(MAX_QUIET_MS * round / rounds);
+  return await produceOutage(nodes, partition, leader);
+}
+
+/** Takes node `id` away, and returns how long `partition` accepts no records. */
+async function produceOutage(nodes: TestCluster, partition: number, id: number): Promise<number> {
   const produce = produceAgain(nodes, partition, () => reachable(nodes));
   await untilServed(0, produce);
   const startMs = performance.now();
-  await strike(nodes, leader);
+  await strike(nodes, id);
   const ms = await outage(startMs, produce);
-  await heal(nodes, leader);
+  await heal(nodes, id);
   return ms;
 }
 
@@ -111,14 +144,7 @@ async function loseFollower(nodes: TestCluster): Promise<number> {
   const client = nodes.client();
   const { leaderId: controller } = await describeQuorum(client);
   const [partition] = await partitionLedBy(client, (one) => one === controller);
-  const produce = produceAgain(nodes, partition, () => reachable(nodes));
-  await untilServed(0, produce);
-  const follower = nodes.ids.find((id) => id !== controller)!;
-  const startMs = performance.now();
-  await strike(nodes, follower);
-  const ms = await outage(startMs, produce);
-  await heal(nodes, follower);
-  return ms;
+  return await produceOutage(nodes, partition, nodes.ids.find((id) => id !== controller)!);
 }
 
 async function loseController(nodes: TestCluster): Promise<number> {
@@ -146,24 +172,27 @@ function report(what: string, outages: readonly number[]): void {
 }
 
 await using nodes = await startCluster({
+  nodes: nodeCount,
+  ...(values["non-voter"] ? { form: "controllers", voters: VOTERS } : {}),
   node: (id) => ({
     ...(lab === null ? {} : { host: lab.hostOf(id), prefix: lab.prefixOf(id) }),
     ...(disks.length === 0 ? {} : { dataDir: `${disks[id - 1]}/data` }),
   }),
 });
 const topic = await createFailoverTopic(nodes);
-const series = [
+const nonVoterSeries = [["partition leader, not a voter: acks=all produce", loseNonVoter]] as const;
+const voterSeries = [
   ["partition leader: acks=all produce", (nodes: TestCluster) => loseLeader(nodes, false)],
   ["leader and controller in one: acks=all produce", (nodes: TestCluster) => loseLeader(nodes, true)],
   ["replica in sync: acks=all produce", loseFollower],
   ["active controller: a change of metadata", loseController],
 ] as const;
 console.log("until it succeeds again, at default settings");
-for (const [what, lose] of series) {
+for (const [what, lose] of values["non-voter"] ? nonVoterSeries : voterSeries) {
   const outages: number[] = [];
   for (let round = 0; round < rounds; round++) {
     await eventually(() => isWhole(nodes), 60_000);
-    outages.push(await lose(nodes));
+    outages.push(await lose(nodes, round));
   }
   report(what, outages);
 }
