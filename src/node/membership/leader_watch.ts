@@ -89,11 +89,11 @@ export class LeaderWatch {
     const misses = this.#misses = quorum.isInTouch ? 0 : hadContact ? 1 : this.#misses + 1;
     if (misses === FIRST_MISSES) this.onWaiting();
     if (misses === 0 || misses !== FIRST_MISSES && misses % WARNING_MISSES !== 0) return;
-    const { isDenied } = this.#transport;
+    const { isDenied, troubles } = this.#transport;
     const message = isDenied ? DENIED : "this node cannot find an active controller";
     this.#logger[misses === WARNING_MISSES ? "warn" : "info"](message, {
       voters: quorum.voters.map(({ id }) => id).join(),
-      reasons: this.#transport.troubles.join("; "),
+      ...troubles.length > 0 && { reasons: troubles.join("; ") },
       ...quorum.logEndOffset === 0 && controller !== null && { help: EMPTY_HELP },
       ...isDenied && { help: DENIED_HELP },
     });

@@ -5,12 +5,12 @@ import type { Timers } from "../../../../src/platform/platform.ts";
 
 Deno.test("a node reports a missing controller only after it has recovered its logs and joined the quorum", () => {
   const due: (() => void)[] = [];
-  const warnings: string[] = [];
+  const warnings: unknown[] = [];
   const quorum = { isInTouch: false, lastContactMs: 0, leadership: { leaderId: -1 }, voters: [{ id: 1 }] };
   const watch = new LeaderWatch({ member: { quorum }, transport: { troubles: [] } } as never, {
     clock: { wallMs: () => 0, monotonicMs: () => 0 },
     timers: { after: (_: number, task: () => void) => (due.push(task), { cancel() {} }) } as Timers,
-    logger: { ...silentLogger, warn: (message: string) => void warnings.push(message) },
+    logger: { ...silentLogger, warn: (message, fields) => void warnings.push([message, fields]) },
     recall: () => Promise.resolve(),
   });
   assert.equal(due.length, 0);
@@ -23,5 +23,5 @@ Deno.test("a node reports a missing controller only after it has recovered its l
   for (let look = 0; look < 2; look++) due.shift()!();
   assert.deepEqual(warnings, []);
   for (let look = 0; look < 30; look++) due.shift()!();
-  assert.deepEqual(warnings, ["this node cannot find an active controller"]);
+  assert.deepEqual(warnings, [["this node cannot find an active controller", { voters: "1" }]]);
 });
