@@ -177,14 +177,21 @@ export function problemBody(
     status,
     detail: message,
     ...(instance === undefined ? {} : { instance }),
-    ...(info === undefined ? {} : { error: info.name, errorCode: info.code, retriable: info.retriable }),
+    ...(info === undefined ? {} : {
+      error: info.name,
+      errorCode: info.code,
+      retriable: info.retriable || facts.retryAfterS !== undefined,
+    }),
     ...(facts.faults === undefined ? {} : { faults: [...facts.faults] }),
     ...facts.changes && { changes: facts.changes },
     ...facts.plan && { plan: facts.plan },
   };
 }
 
-/** The refusal of a request that has changed nothing, because the node stops. */
+/** The error of a request that is refused or interrupted because the node stops. */
 export function serverStopping(): Problem {
-  return new Problem(503, "the server is stopping; try another node");
+  return new Problem(503, "the server is stopping; try another node", {
+    code: ErrorCode.BROKER_NOT_AVAILABLE,
+    retryAfterS: 1,
+  });
 }

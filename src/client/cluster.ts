@@ -1,7 +1,7 @@
 /**
  * A client's view of a cluster. It holds one connection to each broker that the client uses, and the metadata of the
  * client's topics. There is no periodic refresh: callers use `refresh` or `expire` when a response shows that the
- * metadata is out of date.
+ * metadata is out of date, and {@link MetadataCache} decides which entries are current.
  *
  * `send` makes one attempt at one broker. `sendToAny` and `sendToController` resend a request to other brokers after a
  * connection error, even a request that is not idempotent. None of them checks error codes.
@@ -9,7 +9,6 @@
 
 import { messageOf } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
-import { RecentMap } from "../core/collections/recent_map.ts";
 import { type Address, type Network, NetworkError } from "../platform/network/network.ts";
 import type { Clock, Random, Timers } from "../platform/platform.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
@@ -31,6 +30,7 @@ import {
 import { Connections } from "./connection/connections.ts";
 import { BrokerError, isConnectionError, UnreachableError } from "./errors.ts";
 import { firstOpen } from "./connection/first_open.ts";
+import { MetadataCache, type MetadataCacheOptions } from "./metadata_cache.ts";
 
 /** The cluster id and broker addresses that an earlier client saw. */
 export interface MetBrokers {
@@ -41,7 +41,9 @@ export interface MetBrokers {
 
 /** The services and timeouts of a client. */
 export interface ClusterOptions
-  extends Pick<ClientConnectionOptions, "verify" | "fallbackVersions" | "nodeSecret" | "skipsFaults"> {
+  extends
+    Pick<ClientConnectionOptions, "verify" | "fallbackVersions" | "nodeSecret" | "skipsFaults">,
+    Pick<MetadataCacheOptions, "localTopic"> {
   readonly network: Network;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -102,11 +104,6 @@ export interface PartitionMetadata {
 const LEADERS_WAIT_MS = 2_000;
 /** How long to wait for the automatic creation of a topic, in milliseconds. */
 const CREATION_WAIT_MS = 5_000;
-/**
- * The minimum time that the metadata of an unused topic stays cached. It matches `metadata.max.idle.ms` of Kafka's
- * producer.
- */
-const MAX_IDLE_MS = 300_000;
 /** The requests that may go to several brokers at once, because a second one does no harm. */
 const LOOKUPS: ReadonlySet<Api> = new Set<Api>([metadata, findCoordinator, apiVersions, initProducerId]);
 /** How long a lookup waits for one broker before it also asks the next, in milliseconds. A fetch may be ahead of it. */
@@ -122,8 +119,12 @@ export class Cluster {
   readonly connectionOptions: ClientConnectionOptions & { readonly watch: BrokerWatch };
   readonly #brokers = new Map<number, Address>();
   readonly #connections: Connections;
-  readonly #topics: RecentMap<string, TopicMetadata>;
-  readonly #expired = new WeakSet<TopicMetadata>();
+  readonly #topics: MetadataCache<TopicMetadata>;
+  /**
+   * Whether records are sent with acks=0. A broker refuses those by closing the connection, so a lost connection then
+   * expires all topics.
+   */
+  sendsUnacknowledged = false;
   clusterId: string | null = null;
   controllerId = -1;
   /**
@@ -152,8 +153,14 @@ export class Cluster {
       },
     });
     this.connectionOptions = { ...options, fallbackVersions, watch };
-    this.#connections = new Connections(this.connectionOptions);
-    this.#topics = new RecentMap(MAX_IDLE_MS, () => options.clock.monotonicMs());
+    this.#topics = new MetadataCache(options);
+    this.#connections = new Connections({
+      ...this.connectionOptions,
+      onLost: (address, error) => {
+        if (this.sendsUnacknowledged) this.#topics.expireAll();
+        options.onLost?.(address, error);
+      },
+    });
   }
 
   /** The brokers in the last metadata, by id. */
@@ -194,7 +201,41 @@ export class Cluster {
 
   /** The last metadata of a topic, even if it has expired. Undefined if it was not looked up, or was not found. */
   known(topic: string): TopicMetadata | undefined {
-    return this.#topics.get(topic);
+    return this.#topics.known(topic);
+  }
+
+  /** The cached metadata of a topic, unless it is outdated. `maxAgeMs` applies only to a client outside a node. */
+  current(topic: string, maxAgeMs?: number): TopicMetadata | undefined {
+    return this.#topics.current(topic, maxAgeMs);
+  }
+
+  /** The cached metadata of a topic, unless it or the leader of `partition` is outdated. */
+  currentFor(topic: string, partition: number): TopicMetadata | undefined {
+    return this.#topics.currentFor(topic, partition);
+  }
+
+  /**
+   * Like {@link refresh}, but a client inside a node repeats the request until the response agrees with the node's
+   * metadata. Either side may lag, and topic ids do not show which. Throws {@link BrokerError} if that takes too long.
+   */
+  async lookUp(
+    topics: readonly string[],
+    options: { allowAutoCreate?: boolean; timeoutMs?: number } = {},
+  ): Promise<Decoded<typeof metadata.response>> {
+    const { timeoutMs = this.options.requestTimeoutMs } = options;
+    const retries = new Retries(this.options, { timeoutMs });
+    while (true) {
+      const response = await this.refresh(topics, options);
+      const disputed = response.topics.find(({ name, errorCode }) =>
+        (errorCode === ErrorCode.NONE || errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) &&
+        name !== null && this.#topics.isContradicted(name)
+      );
+      if (disputed === undefined) return response;
+      if (!retries.isWithin(LOOKUP_PATIENCE_MS)) this.askAnother();
+      if (await retries.next()) continue;
+      const reason = "the metadata of this node differs from that of the brokers; try another node";
+      throw new BrokerError(`topic "${disputed.name}"`, ErrorCode.LEADER_NOT_AVAILABLE, reason);
+    }
   }
 
   /**
@@ -236,16 +277,16 @@ export class Cluster {
    */
   async topic(
     name: string,
-    options: { allowAutoCreate?: boolean; timeoutMs?: number } = {},
+    options: { allowAutoCreate?: boolean; timeoutMs?: number; waitsForLeaders?: boolean } = {},
   ): Promise<TopicMetadata> {
-    const known = this.#topics.get(name);
-    if (known !== undefined && !this.#expired.has(known)) return known;
-    const { timeoutMs = this.options.requestTimeoutMs } = options;
+    const current = this.current(name);
+    if (current !== undefined) return current;
+    const { timeoutMs = this.options.requestTimeoutMs, waitsForLeaders = true } = options;
     const retries = new Retries(this.options, { timeoutMs });
     while (true) {
-      const response = await this.refresh([name], options);
-      const found = this.#topics.get(name);
-      const isReady = found?.partitions.every((one) => one.leaderId >= 0);
+      const response = await this.lookUp([name], options);
+      const found = this.known(name);
+      const isReady = !waitsForLeaders || found?.partitions.every((one) => one.leaderId >= 0);
       if (found !== undefined && (isReady || !retries.isWithin(LEADERS_WAIT_MS))) return found;
       const code = response.topics[0]?.errorCode || ErrorCode.LEADER_NOT_AVAILABLE;
       const mayBeCreated = options.allowAutoCreate === true && retries.isWithin(CREATION_WAIT_MS);
@@ -260,8 +301,7 @@ export class Cluster {
    * users of this client would otherwise conclude that it does not exist.
    */
   expire(topic: string): void {
-    const known = this.#topics.get(topic);
-    if (known !== undefined) this.#expired.add(known);
+    this.#topics.expire(topic);
   }
 
   /** Removes a topic from the cache. On a shared client, use it only for a topic that was deleted. */
@@ -450,7 +490,7 @@ export class Cluster {
     for (const topic of response.topics) {
       if (topic.name === null) continue;
       if (topic.errorCode !== ErrorCode.NONE) this.#topics.delete(topic.name);
-      else this.#topics.set(topic.name, topicMetadataOf(topic.name, topic));
+      else this.#topics.set(topicMetadataOf(topic.name, topic));
     }
   }
 }

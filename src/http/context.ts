@@ -3,7 +3,7 @@
  * no broker or controller code.
  */
 
-import type { Cluster, ClusterOptions, TopicMetadata } from "../client/cluster.ts";
+import type { Cluster, ClusterOptions } from "../client/cluster.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import type { Logger } from "../core/logger.ts";
 import type { MetadataImage } from "../metadata/image.ts";
@@ -43,6 +43,8 @@ interface CommonContext {
   clientOptions(client: Client): ClusterOptions;
   /** Aborts when the server starts to stop; streaming responses end then. */
   readonly stopping: AbortSignal;
+  /** Lets a listener of `stopping` finish `work` while the brokers are still reachable. The work must be bounded. */
+  delayStop(work: Promise<void>): void;
   readonly load: HttpLoad;
   /** Returns the recorded metrics history for the dashboard's charts; empty when the node has just started. */
   past(): Past;
@@ -70,8 +72,6 @@ export interface HttpContext extends CommonContext {
   image(): MetadataImage;
   /** Whether any ACL applies only to some hosts. */
   hasHostAcls(): boolean;
-  /** Whether a topic has grown, or was created again, since a client cached its metadata. */
-  isOutdated(cached: TopicMetadata): boolean;
   /** The schema registry of this node, opened on first use. */
   registry(): Promise<Registry>;
   readonly metrics: MetricsSource;

@@ -278,7 +278,7 @@ export class Node {
 
   async #stop(): Promise<void> {
     const { broker, quorum, gossip, http, schemas, tls, ballast, locks } = this.#parts;
-    http?.retire();
+    if (http) await http.retire();
     schemas.close();
     await broker?.stop();
     await quorum.stop();

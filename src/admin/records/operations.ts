@@ -8,7 +8,7 @@ import type { Declaration } from "../operation.ts";
 import type { Shape } from "../schema.ts";
 import { PartitionRead, startingPoint } from "./read_partition.ts";
 import { searchInput, searchProgress, searchTopic } from "./search_topic.ts";
-import { mustBeSendable, sendAtomically, sendRecords } from "./send.ts";
+import { abortSending, mustBeSendable, sendAtomically, sendRecords } from "./send.ts";
 
 export type RecordOperation = Required<
   Pick<Declaration<Shape, never>, "name" | "route" | "tag" | "summary" | "description" | "needs">
@@ -65,4 +65,5 @@ export const produceAtomically = recordOperation({
     "cluster or WRITE on the transactional ids with the prefix `sluice-rest-`.",
   needs: [],
   run: sendAtomically,
+  abort: abortSending,
 });

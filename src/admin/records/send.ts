@@ -3,9 +3,11 @@
  * (certainly not stored) or "unknown" (possibly stored).
  */
 
+import { abortTransaction } from "../../client/admin/transactions.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { ProducerOptions, RecordResult } from "../../client/producer/options.ts";
 import { Producer } from "../../client/producer/producer.ts";
+import { withPinnedTopics } from "../../client/transactions/pinned_topics.ts";
 import { Transaction } from "../../client/transactions/transaction.ts";
 import { asError } from "../../core/errors.ts";
 import { APPLICATIONS_TOPIC } from "../../protocol/records/stream_applications.ts";
@@ -57,26 +59,38 @@ export async function sendAtomically(
   },
 ): Promise<SendResult[]> {
   for (const { topic } of records) mustBeSendable(topic);
-  // The cached metadata may lack partitions that were added.
-  await cluster.refresh([...new Set(records.map(({ topic }) => topic))]);
-  const transaction = await Transaction.begin(cluster, {
-    transactionalId,
-    timeoutMs: TRANSACTION_TIMEOUT_MS,
-  });
-  const deliveryTimeoutMs = transaction.timeoutMs / 2;
-  const producer = new Producer(cluster, { ...options, transaction, lingerMs: 0, deliveryTimeoutMs });
-  try {
-    const results = await sendAll(producer, records);
-    const failed = results.find(({ error }) => error !== null);
-    if (failed?.error) throw failed.error;
-    await transaction.commit();
-    return results;
-  } catch (error) {
-    await transaction.abort().catch(() => {});
-    throw error;
-  } finally {
-    producer.abort();
-  }
+  const topics = [...new Set(records.map(({ topic }) => topic))];
+  return await withPinnedTopics(
+    cluster,
+    { topics, createsTopics: options.createsTopics },
+    async (checkTopics) => {
+      const transaction = await Transaction.begin(cluster, {
+        transactionalId,
+        timeoutMs: TRANSACTION_TIMEOUT_MS,
+        onUnknownPartition: checkTopics,
+      });
+      const deliveryTimeoutMs = transaction.timeoutMs / 2;
+      const producer = new Producer(cluster, { ...options, transaction, lingerMs: 0, deliveryTimeoutMs });
+      try {
+        const results = await sendAll(producer, records);
+        await checkTopics();
+        const failed = results.find(({ error }) => error !== null);
+        if (failed?.error) throw failed.error;
+        await transaction.commit();
+        return results;
+      } catch (error) {
+        await transaction.abort().catch(() => {});
+        throw error;
+      } finally {
+        producer.abort();
+      }
+    },
+  );
+}
+
+/** Aborts the open transaction of an id, if it has one, and fences its requests that are still on their way. */
+export async function abortSending(cluster: Cluster, transactionalId: string): Promise<void> {
+  await abortTransaction(cluster, { transactionalId, timeoutMs: TRANSACTION_TIMEOUT_MS });
 }
 
 /** Superseded records go first, so that compaction keeps the newer ones. The results are in the order of `records`. */

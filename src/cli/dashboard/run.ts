@@ -75,7 +75,7 @@ export async function runDashboard(options: DashboardOptions, context: CliContex
     await stopped;
   } finally {
     certificates?.close();
-    remote.close();
+    await remote.close();
     await server.stop(STOP_GRACE_MS);
     interrupts.release();
   }

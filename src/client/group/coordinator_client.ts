@@ -31,6 +31,8 @@ export interface AskOptions<R> {
   readonly errorOf?: (response: R) => number;
   /** Additional error codes that count as temporary, so that the request is retried. */
   readonly passing?: ReadonlySet<number>;
+  /** Called after an error in `passing`. It may reject, which ends the retries. */
+  readonly onPassing?: (() => Promise<void>) | undefined;
   /** The timeout of one request, in milliseconds. Default: the cluster's request timeout. */
   readonly requestTimeoutMs?: number;
   /** How long to keep retrying, in milliseconds. 0 means one attempt. Default: the cluster's request timeout. */
@@ -130,6 +132,7 @@ export class CoordinatorClient {
         problem = error instanceof BrokerError ? error : new UnreachableError(messageOf(error), brokerId);
         this.forget();
       }
+      if (problem instanceof BrokerError && options.passing?.has(problem.code)) await options.onPassing?.();
       if (!await retries.next() || abandoned !== this.#abandoned[channel]) throw problem;
     }
   }

@@ -84,8 +84,14 @@ export class LeaderLookup {
   }
 }
 
-/** The broker that leads a partition; -1 when none is known, or when another topic has the name now. */
-export function leaderOf(cluster: Cluster, { topic, topicId, partition }: PartitionQueue): number {
-  const known = cluster.known(topic);
+/**
+ * The broker that leads a partition; -1 when none is known, or when another topic has the name now. A batch with acks=0
+ * has only one attempt, so it needs current metadata.
+ */
+export function leaderOf(
+  cluster: Cluster,
+  { topic, topicId, partition, isAcknowledged }: PartitionQueue,
+): number {
+  const known = isAcknowledged ? cluster.known(topic) : cluster.currentFor(topic, partition);
   return known?.topicId === topicId ? known.partitions[partition]?.leaderId ?? -1 : -1;
 }

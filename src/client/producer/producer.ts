@@ -58,6 +58,7 @@ export class Producer {
     this.#options = { ...defaultProducerOptions, idempotent: acks === -1, ...options };
     assert(!this.#options.idempotent || acks === -1, "an idempotent producer waits for all replicas");
     assert(!this.#options.idempotent || this.#options.maxInFlight <= 5, "a broker remembers five batches");
+    if (acks === 0) cluster.sendsUnacknowledged = true;
     this.#sender = new Sender(cluster, this.#options, {
       seal: (batch) => this.#seal(batch),
       onSplit: (batch, halves) => {
@@ -67,7 +68,8 @@ export class Producer {
       onDone: (batch, error, response) => this.#onDone(batch, error, response),
       onMetadata: () => this.#onMetadata(),
       mayCreate: (topic) =>
-        this.#options.createsTopics && this.#topics.get(topic)?.isOfFormerCluster === true,
+        this.#options.createsTopics &&
+        (this.#options.recreatesTopics || this.#topics.get(topic)?.isOfFormerCluster === true),
       onTopicGone: (topic) => {
         const writer = this.#topics.get(topic);
         if (writer !== undefined) writer.exists = false;
@@ -147,11 +149,24 @@ export class Producer {
     this.#accept(topic, record, callback);
   }
 
+  /** Makes the next records of a topic wait for a lookup, unless its metadata is current (see `Cluster.current`). */
+  revalidate(topic: string, maxAgeMs: number): void {
+    const writer = this.#topics.get(topic);
+    if (writer === undefined) return;
+    const metadata = this.#cluster.current(topic, maxAgeMs);
+    if (metadata !== undefined) return this.#updateIfChanged(writer, metadata);
+    this.#cluster.expire(topic);
+    writer.exists = false;
+  }
+
   /** Starts using the partitions in the cached metadata, if the topic has grown or was created again. */
   useNewPartitions(topic: string): void {
     const writer = this.#topics.get(topic);
     const metadata = this.#cluster.known(topic);
-    if (writer === undefined || metadata === undefined) return;
+    if (writer !== undefined && metadata !== undefined) this.#updateIfChanged(writer, metadata);
+  }
+
+  #updateIfChanged(writer: TopicWriter, metadata: TopicMetadata): void {
     if (metadata.partitions.length > writer.partitionCount || metadata.topicId !== writer.topicId) {
       this.#update(writer, metadata);
     }
@@ -222,7 +237,12 @@ export class Producer {
   }
 
   async #lookUp(name: string): Promise<void> {
-    this.#use(name, await this.#cluster.topic(name, { allowAutoCreate: this.#options.createsTopics }));
+    // One partition without a leader must not pause a topic that is in use.
+    const options = {
+      allowAutoCreate: this.#options.createsTopics,
+      waitsForLeaders: !this.#topics.has(name),
+    };
+    this.#use(name, await this.#cluster.topic(name, options));
   }
 
   #use(name: string, metadata: TopicMetadata): void {

@@ -68,6 +68,11 @@ export class PartitionQueue {
     return this.#topicId;
   }
 
+  /** Whether a broker responds to the batches, so that a refused one can be sent again. */
+  get isAcknowledged(): boolean {
+    return this.#options.acks !== 0;
+  }
+
   useTopicId(topicId: string): void {
     if (topicId === this.#topicId) return;
     assert(this.inFlight.length === 0, "a queue changes its topic while no batch is in flight");
@@ -105,7 +110,7 @@ export class PartitionQueue {
   #isHeldBack(head: ProducerBatch, nowMs: number): boolean {
     const { inFlight } = this;
     // With acks=0 a batch is never retried, so batches cannot be reordered.
-    if (inFlight.length === 0 || this.#options.acks === 0) return false;
+    if (inFlight.length === 0 || !this.isAcknowledged) return false;
     if (!this.#options.idempotent || this.#mustRestart || head.attempts > 0) return true;
     // A broker accepts any sequence number from a producer that it does not know. If it refused the first batch, it
     // would store the second.

@@ -16,7 +16,7 @@ export class TopicWriter {
   readonly queues: PartitionQueue[] = [];
   topicId = "";
   partitionCount = 0;
-  /** False after the topic was deleted, until it is looked up again. */
+  /** False after the topic was deleted or may have been, until it is looked up again. */
   exists = true;
   /** True after the cluster was replaced, until the topic is found in the new one. */
   isOfFormerCluster = false;

@@ -60,6 +60,7 @@ export class Transaction {
   readonly timeoutMs: number;
   readonly #cluster: Cluster;
   readonly #coordinator: CoordinatorClient;
+  readonly #onUnknownPartition: TransactionOptions["onUnknownPartition"];
   readonly #entered = new Set<string>();
   /** The groups whose offsets are part of the transaction. */
   readonly #groups = new Set<string>();
@@ -68,7 +69,7 @@ export class Transaction {
   failure: Error | null = null;
 
   private constructor(
-    { transactionalId, protocol = 1 }: TransactionOptions,
+    { transactionalId, protocol = 1, onUnknownPartition }: TransactionOptions,
     { identity, timeoutMs }: TakenId,
     parts: { readonly cluster: Cluster; readonly coordinator: CoordinatorClient },
   ) {
@@ -78,6 +79,7 @@ export class Transaction {
     this.timeoutMs = timeoutMs;
     this.#coordinator = parts.coordinator;
     this.#cluster = parts.cluster;
+    this.#onUnknownPartition = onUnknownPartition;
   }
 
   /** Initializes a transactional id. Throws {@link BrokerError} or `UnreachableError`. */
@@ -115,6 +117,7 @@ export class Transaction {
     }, {
       errorOf: reasonIn,
       passing: MISSING_TOPIC_ERRORS,
+      onPassing: this.#onUnknownPartition,
       version: LAST_VERSION.addPartitions,
     });
     mustSucceed(`cannot continue transaction "${this.id}"`, { errorCode: reasonIn(response) });

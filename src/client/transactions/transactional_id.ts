@@ -30,6 +30,8 @@ export interface TransactionOptions {
   readonly previous?: ProducerIdentity | undefined;
   /** The version of the transaction protocol: 1 by default; 2 needs `transaction.version` 2 (KIP-890). */
   readonly protocol?: 1 | 2;
+  /** Called when the coordinator does not know a partition. If it rejects, the transaction fails instead of waiting. */
+  readonly onUnknownPartition?: () => Promise<void>;
 }
 
 /** The producer id and epoch of a transactional id. */

@@ -99,12 +99,14 @@ export class Logins {
     return null;
   }
 
-  close(): void {
-    for (const name of [...this.#users.keys()]) this.#drop(name);
+  async close(): Promise<void> {
+    const closing = [...this.#users.values()].map(({ site }) => site.close());
+    this.#users.clear();
+    await Promise.all(closing);
   }
 
   #drop(name: string): void {
-    this.#users.get(name)?.site.close();
+    void this.#users.get(name)?.site.close();
     this.#users.delete(name);
   }
 }

@@ -58,7 +58,7 @@ interface SiteProvider {
     request: Request,
     info: HttpRequestInfo,
   ): Promise<Response | UserSite>;
-  close(): void;
+  close(): Promise<void>;
 }
 
 interface UserSite {
@@ -92,8 +92,8 @@ export class RemoteServer {
     );
   }
 
-  close(): void {
-    for (const provider of this.#siteProviders.values()) provider.close();
+  async close(): Promise<void> {
+    await Promise.all([...this.#siteProviders.values()].map((provider) => provider.close()));
   }
 
   async #handle(sent: Request, info: HttpRequestInfo): Promise<Response> {
@@ -178,7 +178,7 @@ function sharedSiteProvider(access: RemoteAccess, siteOptions: SiteOptions): Sit
   let site: Site | undefined;
   return {
     enter: () => Promise.resolve({ site: site ??= new Site(access, siteOptions), user: null }),
-    close: () => site?.close(),
+    close: async () => await site?.close(),
   };
 }
 

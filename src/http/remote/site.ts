@@ -58,6 +58,7 @@ export class Site {
   readonly #router: SentHandler;
   readonly #cluster: Cluster;
   readonly #stopping = new AbortController();
+  readonly #finalWork: Promise<void>[] = [];
   readonly #registry: RemoteRegistry;
 
   constructor(
@@ -76,6 +77,7 @@ export class Site {
       cluster: () => cluster,
       clientOptions: () => options,
       stopping: this.#stopping.signal,
+      delayStop: (work) => void this.#finalWork.push(work),
       schemas: isVisitor ? guardedSchemas(openSchemas(cluster), cluster) : openSchemas(cluster),
       past: () => recorder.past,
     };
@@ -117,8 +119,10 @@ export class Site {
     return jsonResponse({ demo: false, remote } satisfies Session);
   }
 
-  close(): void {
+  /** Resolves when the running REST writes have ended. */
+  async close(): Promise<void> {
     this.#stopping.abort();
+    await Promise.all(this.#finalWork);
   }
 
   /**

@@ -16,7 +16,7 @@ import type { Limiter } from "./limiter.ts";
 import { Partitioners } from "./records/write/partitioners.ts";
 import { Producers } from "./records/write/producers.ts";
 import { RecordView, type ViewChoice } from "./records/record_view.ts";
-import type { TransactionalIds } from "./records/write/transactional_ids.ts";
+import { RunningTransactions } from "./records/write/running_transactions.ts";
 import type { Client } from "../../security/acl/authorizer.ts";
 import type { SharedResources } from "./shared.ts";
 
@@ -35,7 +35,7 @@ export class RestContext {
   readonly waiting: Limiter;
   readonly controlling: Limiter;
   readonly producers: Producers;
-  readonly transactionalIds: TransactionalIds;
+  readonly transactions: RunningTransactions;
   readonly bodies: BodyReader;
   readonly readable: ReadableRecords;
   readonly partitioners: Partitioners;
@@ -54,7 +54,12 @@ export class RestContext {
     this.streams = shared.streams;
     this.waiting = shared.waiting;
     this.controlling = shared.controlling;
-    this.transactionalIds = shared.transactionalIds;
+    this.transactions = new RunningTransactions({
+      ids: shared.transactionalIds,
+      timers: http.timers,
+      logger: http.logger,
+      open: () => this.#open(),
+    });
     this.bodies = shared.bodies;
     this.readable = shared.readable;
     this.memberships = shared.memberships;
@@ -62,11 +67,7 @@ export class RestContext {
     this.#stopTasks = shared.stopTasks;
     this.#client = client;
     this.producers = new Producers(
-      {
-        open: () => this.#open(),
-        close: (cluster) => this.#close(cluster),
-        ..."node" in http && { isOutdated: http.isOutdated },
-      },
+      { open: () => this.#open(), close: (cluster) => this.#close(cluster) },
       http.config.get("auto.create.topics.enable"),
     );
   }
@@ -124,9 +125,9 @@ export class RestContext {
     this.#stopTasks.delete(task);
   }
 
-  /** Waits briefly for records that are being stored, and closes the clients. Streams have their own clients. */
+  /** Waits briefly for running writes, ends open transactions, and closes the clients. Streams have their own clients. */
   async close(): Promise<void> {
-    await this.producers.close(this.http.timers);
+    await Promise.all([this.producers.close(this.http.timers), this.transactions.close()]);
     for (const cluster of this.#opened) cluster.close();
   }
 

@@ -38,7 +38,7 @@ export class UserContexts {
 
   constructor(http: ConsoleContext) {
     this.#shared = sharedResources(http);
-    http.stopping.addEventListener("abort", () => void this.#close());
+    http.stopping.addEventListener("abort", () => http.delayStop(this.#close()));
   }
 
   /** Handles a request with the context of its sender. The context stays open until `handle` has finished. */

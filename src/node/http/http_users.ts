@@ -58,6 +58,7 @@ export class HttpUsers {
     };
     const options: ClusterOptions = {
       ...this.#context.clients.options("sluice-rest"),
+      localTopic: (name) => this.#context.image().topics.byName.get(name),
       impersonation: { user: principal.name, host: remote.host, authorizeLocally },
     };
     return options;

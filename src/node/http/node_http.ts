@@ -92,6 +92,8 @@ export class NodeHttp {
   #registryHandler: HttpHandler = this.#handler;
   readonly #users: HttpUsers;
   readonly #room: ConnectionRoom;
+  /** The work that must end before the broker stops. */
+  readonly #finalWork: Promise<void>[] = [];
   #serving: Serving | null = null;
   #timer: Timer | undefined;
   #historyTimer: Timer | undefined;
@@ -225,15 +227,19 @@ export class NodeHttp {
     this.#historyTimer = this.#context.platform.timers.after(HISTORY_AFTER_MS, () => void whole());
   }
 
-  /** Marks the node as stopping. Health checks then report "not ready", and streaming HTTP responses end. */
-  retire(): void {
+  /**
+   * Marks the node as stopping. Health checks then report "not ready", and streaming HTTP responses end. Resolves when
+   * the running REST writes have ended.
+   */
+  async retire(): Promise<void> {
     if (this.#serving === null) return;
     this.#serving.health.isStopping = true;
     this.#serving.stopping.abort();
+    await Promise.all(this.#finalWork);
   }
 
   async stop(): Promise<void> {
-    this.retire();
+    await this.retire();
     this.#timer?.cancel();
     this.#historyTimer?.cancel();
     this.#serving?.loopDelay.stop();
@@ -269,13 +275,10 @@ export class NodeHttp {
       image: () => node.serving?.broker.image ?? node.quorum.image,
       cluster: () => serving.cluster ??= clients.open("sluice-http"),
       clientOptions: (client) => this.#users.clientOptions(client),
-      isOutdated({ name, topicId, partitions }) {
-        const topic = node.serving?.broker.image.topics.byName.get(name);
-        return topic !== undefined && (topic.id !== topicId || topic.partitions.length > partitions.length);
-      },
       hasHostAcls: () => this.#users.access.hasHostAcls,
       registry: () => schemas.open(),
       stopping: serving.stopping.signal,
+      delayStop: (work) => void this.#finalWork.push(work),
       metrics: serving.metrics,
       health: serving.health,
       load,

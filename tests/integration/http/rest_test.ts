@@ -337,14 +337,20 @@ Deno.test("the single-record fast path of REST produce refuses invalid bodies wi
   }
 });
 
-Deno.test("producing to a deleted topic gets 404 despite cached metadata, and starts at offset 0 once the topic is recreated", async () => {
-  const topic = await newTopic();
-  await done("POST", `/topics/${topic}/produce`, { value: 1, partition: 0 });
-  await done("DELETE", `/topics/${topic}`);
-  await node.rest.refused(404, "POST", `/topics/${topic}/produce`, { body: { value: 2 } });
-  await done("POST", `/topics/${topic}`, {});
-  const again = await done("POST", `/topics/${topic}/produce`, { value: 3 });
-  assert.equal(again.offset, 0);
+Deno.test("a write to a deleted topic creates it again, despite cached metadata", async () => {
+  const topic = await newTopic({ partitions: 3 });
+  const record = { key: "k", value: 1 };
+  const writes = [
+    () => done("POST", `/topics/${topic}/produce`, record),
+    () => done("POST", `/topics/${topic}/produce?acks=1`, record),
+    async () => (await done("POST", "/transactions", { topics: { [topic]: [record] } })).topics[topic][0],
+  ];
+  for (const write of writes) {
+    await write();
+    await done("DELETE", `/topics/${topic}`);
+    const { partition, offset } = await write();
+    assert.deepEqual({ partition, offset }, { partition: 0, offset: 0 });
+  }
 });
 
 Deno.test("a REST read starts at earliest, latest, an absolute offset, a negative relative offset or a timestamp", async () => {

@@ -131,7 +131,7 @@ export function fakeContext(
       throw new Error("this context has no cluster");
     },
     hasHostAcls: () => false,
-    isOutdated: () => false,
+    delayStop: () => {},
     cluster: () => {
       throw new Error("these tests need no cluster");
     },

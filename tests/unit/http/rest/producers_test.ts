@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { sendRecords } from "../../../../src/admin/records/send.ts";
 import { Producers } from "../../../../src/http/rest/records/write/producers.ts";
 import { runningTime } from "../../../harness/running_time.ts";
 import { FakeCluster } from "../../client/fake_cluster.ts";
@@ -84,6 +85,50 @@ Deno.test("records in flight keep their partitioner when their topic is created 
     await store(topic);
   }
   for (const index of [0, 1, 2]) assert.deepEqual(fake.values("again", index), fake.values("new", index));
+  cluster.close();
+  fake.close();
+});
+
+Deno.test("outside a node, a write uses added partitions once the metadata is a second old", async () => {
+  const fake = new FakeCluster();
+  let nowMs = 0;
+  const cluster = fake.client({ clock: { wallMs: () => 0, monotonicMs: () => nowMs } });
+  const producers = new Producers({ open: () => cluster, close() {} }, false);
+  const records = Array.from(
+    "abcdefghij",
+    (letter) => ({ key: new TextEncoder().encode(letter), value: null }),
+  );
+  const usedPartitions = async () => {
+    const results = await producers.use(
+      { topic: "t", acks: "1" },
+      records,
+      (one) => sendRecords(one, "t", records),
+    );
+    return new Set(results.map(({ partition }) => partition)).size;
+  };
+  const { partitions } = fake.createTopic("t", [0, 0]);
+  const added = partitions.pop()!;
+  assert.equal(await usedPartitions(), 1);
+  partitions.push(added);
+  nowMs += 1_000;
+  assert.equal(await usedPartitions(), 2);
+  await producers.close(runningTime);
+  cluster.close();
+  fake.close();
+});
+
+Deno.test("a record in flight creates its deleted topic again", async () => {
+  const fake = new FakeCluster();
+  const cluster = fake.client();
+  const producers = new Producers({ open: () => cluster, close() {} }, true);
+  fake.onProduce = () => {
+    fake.onProduce = () => undefined;
+    return void fake.topics.delete("t");
+  };
+  const records = [{ key: null, value: null }];
+  await producers.use({ topic: "t", acks: "all" }, records, (one) => sendRecords(one, "t", records));
+  assert.deepEqual(fake.values("t"), ["(null)"]);
+  await producers.close(runningTime);
   cluster.close();
   fake.close();
 });

@@ -9,7 +9,7 @@
  */
 
 import { serverStopping } from "../../../../admin/problem.ts";
-import type { Cluster, TopicMetadata } from "../../../../client/cluster.ts";
+import type { Cluster } from "../../../../client/cluster.ts";
 import { Producer } from "../../../../client/producer/producer.ts";
 import type { Timers } from "../../../../platform/platform.ts";
 import { within } from "../../../../platform/time/within.ts";
@@ -36,6 +36,7 @@ const options: Partial<ProducerOptions> = {
   // While two requests are in flight, the producer collects new records into the next batch.
   maxInFlight: 2,
   isShared: true,
+  recreatesTopics: true,
   batchBytes: 262_144,
   // Sets no real limit here, because the broker enforces each topic's size limit.
   maxRequestBytes: MAX_RECORD_BYTES,
@@ -49,6 +50,9 @@ const options: Partial<ProducerOptions> = {
  * for every topic.
  */
 const MAX_TOPICS = 1_000;
+
+/** How long `sluice dashboard` trusts the metadata of a topic, in milliseconds. A node notices a change at once. */
+const METADATA_MAX_AGE_MS = 1_000;
 
 /** How long shutdown waits for pending records to be stored, in milliseconds. */
 const CLOSE_MS = 1_000;
@@ -74,8 +78,6 @@ const newSlot = (): ProducerSlot => ({ open: null, topic: "", requests: 0 });
 interface Clients {
   open(): Cluster;
   close(cluster: Cluster): void;
-  /** Compares a client's cache with the node's own metadata. With acks=0, no response would report a change. */
-  isOutdated?(cached: TopicMetadata): boolean;
 }
 
 export class Producers {
@@ -119,14 +121,11 @@ export class Producers {
     if (slot.requests++ === 0) slot.topic = topic;
     try {
       const { producer, cluster } = this.#producerOf(slot, acks);
-      const cached = cluster.known(topic);
-      const count = cached?.partitions.length ?? Infinity;
-      const isOutdated = cached !== undefined && this.#clients.isOutdated?.(cached);
-      if (isOutdated || records.some(({ partition = -1 }) => partition >= count)) {
-        await cluster.refresh([topic]);
-      }
-      if (this.#isClosed) throw serverStopping();
-      producer.useNewPartitions(topic);
+      // The sender may know of new partitions before this server does.
+      const isUnknown = ({ partition }: ProducerRecord) =>
+        partition !== undefined && cluster.known(topic)?.partitions[partition] === undefined;
+      if (records.some(isUnknown)) cluster.expire(topic);
+      producer.revalidate(topic, METADATA_MAX_AGE_MS);
       return await send(producer);
     } finally {
       slot.requests--;

@@ -33,13 +33,18 @@ export class TargetLookup {
    * describe it.
    */
   async examine(user: Cluster, topic: string): Promise<Target> {
-    await user.refresh([topic]);
+    await user.lookUp([topic]);
     const target = new Target(user, topic, OPTION_NAMES);
     if (user.known(topic) === undefined) return target;
-    const { requestTimeoutMs, connectTimeoutMs } = user.options;
-    const client = this.#client ??= new Cluster({ ...this.#options(), requestTimeoutMs, connectTimeoutMs });
+    const { requestTimeoutMs, connectTimeoutMs, localTopic } = user.options;
+    const client = this.#client ??= new Cluster({
+      ...this.#options(),
+      requestTimeoutMs,
+      connectTimeoutMs,
+      ...localTopic && { localTopic },
+    });
     if (this.#isClosed) client.close();
-    const [configs] = await Promise.all([readableTopicConfigs(client, topic), client.refresh([topic])]);
+    const [configs] = await Promise.all([readableTopicConfigs(client, topic), client.lookUp([topic])]);
     // The broker that has described the configs may lag behind this node.
     const partitioner = this.configuredPartitioner(topic);
     await target.examine(

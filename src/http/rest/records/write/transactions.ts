@@ -86,16 +86,18 @@ export const transactionRoute = route({
       chosen: partitioner,
       sender,
     });
-    const results = await rest.alone((cluster) => {
-      const transactionalId = rest.transactionalIds.take();
-      const createsTopics = rest.http.config.get("auto.create.topics.enable");
-      return produceAtomically.run(cluster, records, {
-        transactionalId,
-        createsTopics,
-        maxRequestBytes: MAX_RECORD_BYTES,
-      })
-        .finally(() => rest.transactionalIds.giveBack(transactionalId));
-    }, rest.waiting);
+    const options = {
+      createsTopics: rest.http.config.get("auto.create.topics.enable"),
+      maxRequestBytes: MAX_RECORD_BYTES,
+    };
+    const results = await rest.alone(
+      (cluster) =>
+        rest.transactions.run(
+          cluster,
+          (transactionalId) => produceAtomically.run(cluster, records, { ...options, transactionalId }),
+        ),
+      rest.waiting,
+    );
     const byTopic = Map.groupBy(records.keys(), (index) => records[index]!.topic);
     const topics = await Promise.all([...byTopic].map(async ([topic, indexes]) => {
       const sent = await withExpiryWarnings(rest, topic, indexes.map((index) => records[index]!.record));
