@@ -7,6 +7,8 @@ import { WireClient } from "../../../tests/harness/wire.ts";
 import { sleep } from "../peers/process.ts";
 
 const PROBE_MS = 3;
+/** The cheapest run counts, because others include JIT compilation or the nodes' periodic work. */
+const SHORT_RUNS = 5;
 
 /** One run of a workload, after its preparation. */
 export interface Run {
@@ -62,10 +64,10 @@ export async function measure(
       await cleanUp?.();
     }
   };
-  const first = await runOnce(false);
-  const second = workload.isLong ? first : await runOnce(false);
+  const runs: Measured[] = [];
+  while (runs.length < (workload.isLong ? 1 : SHORT_RUNS)) runs.push(await runOnce(false));
   const stallMs = findsStalls ? (await runOnce(true)).stallMs : null;
-  return { cpuMs: Math.min(first.cpuMs, second.cpuMs), stallMs, remark: second.remark };
+  return { cpuMs: Math.min(...runs.map(({ cpuMs }) => cpuMs)), stallMs, remark: runs.at(-1)!.remark };
 }
 
 /** The most CPU time that a node uses while a small request waits. Time that other processes take does not count. */
