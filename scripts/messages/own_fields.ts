@@ -37,6 +37,14 @@ export const toleratedNulls: readonly string[] = [
   "PushTelemetryRequest.metrics",
 ];
 
+const omitsRepeats = [
+  "/** Sluice extension: the client understands `sameTopicsAs`. */",
+  'omitsRepeats: bool("0+", { tag: OWN_TAGS }),',
+];
+const sameTopicsAs = [
+  "/** Sluice extension: the position, from 1, of an earlier member whose topic names apply; otherwise 0. */",
+  'sameTopicsAs: int32("0+", { tag: OWN_TAGS }),',
+];
 const fullLogDirs = "/** Sluice extension: the broker's log directories whose disk is nearly full. */";
 const machine = "/** Sluice extension: an id of the machine that the broker runs on; empty if unknown. */";
 
@@ -112,6 +120,10 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     '  host: string("0+"),',
     '}, { nullable: "0+", default: null, tag: OWN_TAGS }),',
   ],
+  ConsumerGroupDescribeRequest: omitsRepeats,
+  "ConsumerGroupDescribeResponse.groups.members": sameTopicsAs,
+  ShareGroupDescribeRequest: omitsRepeats,
+  "ShareGroupDescribeResponse.groups.members": sameTopicsAs,
   MetadataRequest: [
     "/** Sluice extension: asks for `clockMs`. */",
     'wantsClock: bool("9+", { tag: OWN_TAGS }),',

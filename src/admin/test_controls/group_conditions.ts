@@ -3,7 +3,7 @@
 import { listTopics } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { CONSUMER_PROTOCOL } from "../../client/group/consumer_protocol.ts";
-import { GroupAdmin, type GroupDescription } from "../../client/group/group_admin.ts";
+import { GroupAdmin, type GroupDescription, subscribedTopics } from "../../client/group/group_admin.ts";
 import { boundsOf, lagOf, type PartitionLag } from "../../client/group/lag.ts";
 import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { flatten, keyOf } from "../../client/group/topic_partitions.ts";
@@ -34,7 +34,7 @@ export async function unmetMembership(
   if (state !== "Stable") return `its state is ${state}, not Stable`;
   // A group is also stable between the two rounds of a cooperative rebalance, and before its members see a new topic.
   const assigned = new Set(members.flatMap((one) => flatten(one.assigned ?? new Map())).map(keyOf));
-  const subscribed = await partitionsOf(cluster, group.subscriptions?.flat() ?? []);
+  const subscribed = await partitionsOf(cluster, subscribedTopics(group));
   const unassigned = subscribed.filter((place) => !assigned.has(keyOf(place)));
   return unassigned.length === 0 ? null : `no member is assigned ${namesOf(unassigned)}`;
 }
@@ -53,7 +53,7 @@ export async function lagWithin(
   const lags = await lagOf(cluster, group, committed);
   const places = await partitionsOf(cluster, [
     ...lags.map(({ topic }) => topic),
-    ...subscriptions.flat(),
+    ...subscribedTopics(group),
     ...await matchingTopics(cluster, patterns),
     ...topics,
   ]);

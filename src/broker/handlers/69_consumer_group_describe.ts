@@ -9,15 +9,18 @@ import { eachOnce } from "../../core/collections/lists.ts";
 import { mapInGroups } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { consumerGroupDescribe } from "../../protocol/messages/69_consumer_group_describe.ts";
+import { withoutRepeatedSubscriptions } from "../../protocol/repeated_subscriptions.ts";
 import { ResourceType } from "../../security/acl/names.ts";
 import { GroupPermission, TopicPermission } from "../../security/acl/permissions.ts";
 import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 export function consumerGroupDescribeHandler(broker: BrokerContext): Handler {
-  return handler(consumerGroupDescribe, function* ({ groupIds, includeAuthorizedOperations }, context) {
+  return handler(consumerGroupDescribe, function* (request, context) {
+    const { groupIds, includeAuthorizedOperations, omitsRepeats } = request;
     const describeWithPermissions = async (groupId: string) => {
-      const group = await describe(broker, groupId, context);
+      const found = await describe(broker, groupId, context);
+      const group = omitsRepeats ? withoutRepeatedSubscriptions(found) : found;
       if (!includeAuthorizedOperations || group.errorCode !== ErrorCode.NONE) return group;
       const authorizedOperations = broker.access.operations(context, ResourceType.GROUP, groupId);
       return { ...group, authorizedOperations };

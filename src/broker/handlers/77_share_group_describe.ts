@@ -6,15 +6,18 @@ import { eachOnce } from "../../core/collections/lists.ts";
 import { mapInGroups } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { shareGroupDescribe } from "../../protocol/messages/77_share_group_describe.ts";
+import { withoutRepeatedSubscriptions } from "../../protocol/repeated_subscriptions.ts";
 import { ResourceType } from "../../security/acl/names.ts";
 import { GroupPermission, TopicPermission } from "../../security/acl/permissions.ts";
 import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 export function shareGroupDescribeHandler(broker: BrokerContext): Handler {
-  return handler(shareGroupDescribe, function* ({ groupIds, includeAuthorizedOperations }, context) {
+  return handler(shareGroupDescribe, function* (request, context) {
+    const { groupIds, includeAuthorizedOperations, omitsRepeats } = request;
     const describeWithPermissions = async (groupId: string) => {
-      const group = await describe(broker, groupId, context);
+      const found = await describe(broker, groupId, context);
+      const group = omitsRepeats ? withoutRepeatedSubscriptions(found) : found;
       if (!includeAuthorizedOperations || group.errorCode !== ErrorCode.NONE) return group;
       return {
         ...group,

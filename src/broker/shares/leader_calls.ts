@@ -97,7 +97,7 @@ export class LeaderCalls {
     const response = await this.#send(
       { topic, index: partitionForName(groupId, topic.partitions.length) },
       { api: shareGroupDescribe, local: "describeGroup" },
-      { groupIds: [groupId], includeAuthorizedOperations: false },
+      { groupIds: [groupId], includeAuthorizedOperations: false, omitsRepeats: true },
     );
     if (!("groups" in response)) return null;
     const { errorCode, members } = response.groups[0]!;

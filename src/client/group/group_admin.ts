@@ -11,6 +11,7 @@ import { deleteGroups as deleteGroupsApi } from "../../protocol/messages/42_dele
 import { consumerGroupDescribe } from "../../protocol/messages/69_consumer_group_describe.ts";
 import { shareGroupDescribe } from "../../protocol/messages/77_share_group_describe.ts";
 import { streamsGroupDescribe } from "../../protocol/messages/89_streams_group_describe.ts";
+import { subscriptionsOf } from "../../protocol/repeated_subscriptions.ts";
 import type { Decoded } from "../../protocol/schema.ts";
 import { askUntilServed, type Outcome } from "../admin/call.ts";
 import type { Cluster } from "../cluster.ts";
@@ -82,7 +83,10 @@ export interface GroupDescription {
   readonly protocol: string;
   readonly coordinator: number;
   readonly members: readonly GroupMember[];
-  /** The topics that each member subscribes to by name. Members whose subscription is unknown are left out. */
+  /**
+   * The topics that each member subscribes to by name. Members whose subscription is unknown are left out. Many members
+   * may share one list.
+   */
   readonly subscriptions?: readonly (readonly string[])[];
   /** The regular expressions by which members of the consumer protocol subscribe to further topics. */
   readonly patterns?: readonly string[];
@@ -190,10 +194,9 @@ export class GroupAdmin {
    * support that API.
    */
   async #describeAs(type: AssignedType): Promise<GroupDescription | null> {
-    const asked = { groupIds: [this.#groupId], includeAuthorizedOperations: false };
     let group: AssignedGroup;
     try {
-      const { groups } = await this.#coordinator.ask(describeApis[type], asked);
+      const { groups } = await this.#coordinator.ask(describeApis[type], describeRequest([this.#groupId]));
       group = groups[0]!;
     } catch (error) {
       if (error instanceof NotServedError) return null;
@@ -284,10 +287,7 @@ export async function describeGroups(
     const isFound = ({ errorCode }: { readonly errorCode: number }) => errorCode === ErrorCode.NONE;
     try {
       if (type === "consumer" || type === "share" || type === "streams") {
-        const { groups } = await cluster.send(coordinator, describeApis[type], {
-          groupIds,
-          includeAuthorizedOperations: false,
-        });
+        const { groups } = await cluster.send(coordinator, describeApis[type], describeRequest(groupIds));
         const found = (groups as AssignedGroup[]).filter(isFound);
         return await Promise.all(found.map((group) => assignedGroupOf(cluster, group, type, coordinator)));
       }
@@ -300,6 +300,15 @@ export async function describeGroups(
     }
   }));
   return new Map(described.flat().map((group) => [group.groupId, group]));
+}
+
+/** The topics that at least one member subscribes to by name. */
+export function subscribedTopics({ subscriptions }: GroupDescription): string[] {
+  return [...new Set([...new Set(subscriptions)].flat())];
+}
+
+function describeRequest(groupIds: readonly string[]) {
+  return { groupIds, includeAuthorizedOperations: false, omitsRepeats: true };
 }
 
 function classicGroupOf(
@@ -352,9 +361,7 @@ async function assignedGroupOf(
       host: member.clientHost.replace(/^\//, ""),
       ...work.members[index]!,
     })),
-    subscriptions: group.members.flatMap((one) =>
-      "subscribedTopicNames" in one ? [one.subscribedTopicNames] : []
-    ),
+    subscriptions: "topology" in group ? [] : subscriptionsOf(group.members),
     patterns: group.members.flatMap((one) => "subscribedTopicRegex" in one && one.subscribedTopicRegex || []),
     topology: null,
   };

@@ -13,6 +13,7 @@ import {
   int32,
   int8,
   message,
+  OWN_TAGS,
   string,
   struct,
   uuid,
@@ -34,6 +35,8 @@ export const consumerGroupDescribeRequest = message("ConsumerGroupDescribeReques
   fields: {
     groupIds: arrayOf(string, "0+"),
     includeAuthorizedOperations: bool("0+"),
+    /** Sluice extension: the client understands `sameTopicsAs`. */
+    omitsRepeats: bool("0+", { tag: OWN_TAGS }),
   },
 });
 
@@ -62,6 +65,8 @@ export const consumerGroupDescribeResponse = message("ConsumerGroupDescribeRespo
         assignment: struct("0+", assignment),
         targetAssignment: struct("0+", assignment),
         memberType: int8("1+", { default: -1 }),
+        /** Sluice extension: the position, from 1, of an earlier member whose topic names apply; otherwise 0. */
+        sameTopicsAs: int32("0+", { tag: OWN_TAGS }),
       }),
       authorizedOperations: int32("0+", { default: -2147483648 }),
     }),

@@ -12,6 +12,7 @@ import {
   int16,
   int32,
   message,
+  OWN_TAGS,
   string,
   struct,
   uuid,
@@ -33,6 +34,8 @@ export const shareGroupDescribeRequest = message("ShareGroupDescribeRequest", {
   fields: {
     groupIds: arrayOf(string, "0+"),
     includeAuthorizedOperations: bool("0+"),
+    /** Sluice extension: the client understands `sameTopicsAs`. */
+    omitsRepeats: bool("0+", { tag: OWN_TAGS }),
   },
 });
 
@@ -57,6 +60,8 @@ export const shareGroupDescribeResponse = message("ShareGroupDescribeResponse", 
         clientHost: string("0+"),
         subscribedTopicNames: arrayOf(string, "0+"),
         assignment: struct("0+", assignment),
+        /** Sluice extension: the position, from 1, of an earlier member whose topic names apply; otherwise 0. */
+        sameTopicsAs: int32("0+", { tag: OWN_TAGS }),
       }),
       authorizedOperations: int32("0+", { default: -2147483648 }),
     }),

@@ -1,6 +1,7 @@
 /** Explains why the consumers of groups may receive no records, for `group describe`, the dashboard and `doctor`. */
 
 import type { Cluster } from "../../../client/cluster.ts";
+import { subscribedTopics } from "../../../client/group/group_admin.ts";
 import { runSteps } from "../../../core/work/runner.ts";
 import { mapSteps } from "../../../core/work/steps.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
@@ -20,7 +21,7 @@ export async function diagnose(
 ): Promise<GroupFinding[][]> {
   const counts = await partitionCounts(
     cluster,
-    groups.flatMap(({ description }) => description.subscriptions?.flat() ?? []),
+    groups.flatMap(({ description }) => subscribedTopics(description)),
   );
   const uncommitted = await uncommittedPartitions(
     cluster,
@@ -34,7 +35,9 @@ export async function diagnose(
     groups.flatMap(({ partitions }, index) => mayBeBlocked[index] ? partitions : []),
   );
   const allFacts = groups.map((group, index) => ({ ...group, uncommitted: uncommitted[index]! }));
-  const batchAt = await readNextBatches(cluster, allFacts.flatMap(positionsToRead));
+  const work = { loop: cluster.options, what: "diagnosis of groups" };
+  const positions = await runSteps(mapSteps(allFacts, positionsToRead), work);
+  const batchAt = await readNextBatches(cluster, positions.flat());
   const findings = mapSteps(allFacts, (facts, index) => [
     ...facts.activity === undefined ? [] : memberFindings(facts.activity),
     ...subscriptionFindings(facts, counts),
@@ -43,7 +46,7 @@ export async function diagnose(
     ...fetchFindings(facts),
     ...progressFindings(facts, batchAt),
   ]);
-  return await runSteps(findings, { loop: cluster.options, what: "diagnosis of groups" });
+  return await runSteps(findings, work);
 }
 
 async function partitionCounts(cluster: Cluster, names: readonly string[]): Promise<PartitionCounts> {

@@ -88,8 +88,9 @@ function causeOfUnread({ description, uncommitted }: GroupFacts): string | null 
   ) {
     return null;
   }
+  const sets = new Map(Array.from(new Set(subscriptions), (topics) => [topics, new Set(topics)]));
   // A subscription by pattern names no topics.
-  const subscribed = subscriptions?.map((topics) => new Set(topics));
+  const subscribed = subscriptions?.map((topics) => sets.get(topics)!);
   const maySubscribe = (index: number, topic: string) =>
     subscribed?.length !== members.length || subscribed[index]!.size === 0 || subscribed[index]!.has(topic);
   const read = new Set(

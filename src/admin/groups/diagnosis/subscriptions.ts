@@ -1,6 +1,7 @@
 /** The findings that follow from comparing a group's subscriptions with the topics and with its assignment. */
 
 import { CONSUMER_PROTOCOL } from "../../../client/group/consumer_protocol.ts";
+import { subscribedTopics } from "../../../client/group/group_admin.ts";
 import { flatten, keyOf } from "../../../client/group/topic_partitions.ts";
 import { counted, firstOf } from "../../../core/text/amounts.ts";
 import { shortMemberId } from "../../../core/text/member_ids.ts";
@@ -14,7 +15,7 @@ const PLAIN_ASSIGNORS = /^(range|round-?robin(assigner)?|(cooperative-)?sticky|u
 
 export function* subscriptionFindings(facts: GroupFacts, counts: PartitionCounts): Generator<GroupFinding> {
   const { subscriptions = [], state, protocolType, protocol, members } = facts.description;
-  const topics = [...new Set(subscriptions.flat())].filter((topic) => counts.has(topic));
+  const topics = subscribedTopics(facts.description).filter((topic) => counts.has(topic));
   const missing = topics.filter((topic) => counts.get(topic) === 0);
   if (missing.length > 0) {
     const what = missing.length === 1 ? "a topic that does" : "topics that do";
@@ -25,7 +26,7 @@ export function* subscriptionFindings(facts: GroupFacts, counts: PartitionCounts
     members.every(({ assigned }) => assigned !== null);
   if (state !== "Stable" || !hasPlainAssignment) return;
 
-  const sets = subscriptions.map((names) => new Set(names));
+  const sets = Array.from(new Set(subscriptions), (names) => new Set(names));
   const unshared = topics.filter((topic) => sets.some((names) => !names.has(topic)));
   if (unshared.length > 0) {
     const text = `only some of its members subscribe to ${firstOf(unshared, MAX_NAMES)}; ` +

@@ -67,7 +67,7 @@ function describeMember(
     clientId,
     clientHost,
     memberEpoch: member.epoch,
-    subscribedTopicNames: [...member.topicNames],
+    subscribedTopicNames: member.topicNames,
     subscribedTopicRegex: member.pattern,
     assignment: named(had, topics),
     targetAssignment: named(targets.get(memberId) ?? NO_PARTITIONS, topics),

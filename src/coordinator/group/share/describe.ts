@@ -29,7 +29,7 @@ export function stepDescribeShareGroup(
       clientId,
       clientHost,
       memberEpoch: member.epoch,
-      subscribedTopicNames: [...member.topicNames],
+      subscribedTopicNames: member.topicNames,
       assignment: named(member.assigned, shard.topics!),
     })),
   });
