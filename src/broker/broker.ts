@@ -237,7 +237,9 @@ export class Broker {
     this.#replication = this.#newReplication(this.#context, others);
     this.#assignments = new DirectoryAssignments({
       channel,
+      clock,
       timers,
+      random,
       logger,
       broker: () => this.#self,
       image: () => metadata.image,

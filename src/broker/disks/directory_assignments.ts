@@ -15,18 +15,18 @@ import type { Uuid } from "../../core/ids.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import type { MetadataImage, TopicImage } from "../../metadata/image.ts";
 import { LOST_DIRECTORY } from "../../metadata/directories.ts";
-import type { Timers } from "../../platform/platform.ts";
+import type { Platform } from "../../platform/platform.ts";
+import { Retries } from "../../platform/time/retries.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { assignReplicasToDirs } from "../../protocol/messages/73_assign_replicas_to_dirs.ts";
 import type { ControllerChannel } from "../controller_link/controller_channel.ts";
 import type { Logger } from "../../core/logger.ts";
 import type { Partition } from "../replica/partition.ts";
 
-export interface DirectoryAssignmentsParts {
+export interface DirectoryAssignmentsParts extends Pick<Platform, "clock" | "timers" | "random"> {
   readonly channel: ControllerChannel;
   readonly logger: Logger;
   readonly broker: () => { readonly id: number; readonly epoch: number };
-  readonly timers: Timers;
   readonly image: () => MetadataImage;
   readonly find: (topic: string, index: number) => Partition | undefined;
   /**
@@ -146,13 +146,14 @@ export class DirectoryAssignments {
 
   async #sendAll(): Promise<void> {
     this.#isSending = true;
+    const retries = new Retries(this.#parts, { backoffMs: RETRY_MS, maxBackoffMs: RETRY_MS });
     // Yield first, so that all changes of one image go into one request.
     await this.#parts.timers.yield();
     while (this.#pending.size > 0 && !this.#stopped) {
       const batch = this.#take();
       if (batch.length === 0 || await this.#send(batch)) continue;
       for (const { topicId, index } of batch) this.#add(topicId, index);
-      await this.#parts.timers.sleep(RETRY_MS);
+      await retries.next();
     }
     this.#isSending = false;
   }

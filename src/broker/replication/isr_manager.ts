@@ -13,6 +13,7 @@ import { runSteps } from "../../core/work/runner.ts";
 import type { PlainSteps } from "../../core/work/steps.ts";
 import type { LeaderRecoveryState } from "../../metadata/image.ts";
 import type { Platform, Timer } from "../../platform/platform.ts";
+import { Retries } from "../../platform/time/retries.ts";
 import { every } from "../../platform/time/repeater.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { alterPartition } from "../../protocol/messages/56_alter_partition.ts";
@@ -24,7 +25,7 @@ import type { BrokerCounters } from "../../metrics/traffic.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { IsrProposal } from "../replica/partition_context.ts";
 
-export interface IsrManagerParts extends Pick<Platform, "clock" | "timers"> {
+export interface IsrManagerParts extends Pick<Platform, "clock" | "timers" | "random"> {
   readonly channel: ControllerChannel;
   readonly logger: Logger;
   readonly broker: () => { readonly id: number; readonly epoch: number };
@@ -94,12 +95,13 @@ export class IsrManager {
 
   async #sendQueued(): Promise<void> {
     this.#isSending = true;
+    const retries = new Retries(this.#parts, { backoffMs: RETRY_MS, maxBackoffMs: RETRY_MS });
     // Yields first, so that all changes caused by one image or one fetch go into one request.
     await this.#parts.timers.yield();
     while (!this.#stopped) {
       const wishes = this.#take();
       if (wishes.length === 0) break;
-      if (!await this.#send(wishes) && !this.#stopped) await this.#parts.timers.sleep(RETRY_MS);
+      if (!await this.#send(wishes) && !this.#stopped) await retries.next();
     }
     this.#warnings.clear();
     this.#isSending = false;

@@ -47,12 +47,13 @@ export class Replication {
 
   constructor(parts: ReplicationParts) {
     this.#parts = parts;
-    const { self, channel, clock, timers, logger, replicas, config } = parts;
+    const { self, channel, clock, timers, random, logger, replicas, config } = parts;
     this.isr = new IsrManager({
       broker: self,
       channel,
       clock,
       timers,
+      random,
       logger,
       partitions: () => replicas.partitions(),
       counters: replicas.counters,

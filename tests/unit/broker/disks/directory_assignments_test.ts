@@ -11,6 +11,7 @@ import type { MetadataChange } from "../../../../src/metadata/change.ts";
 import type { MetadataImage } from "../../../../src/metadata/image.ts";
 import type { AssignReplicasToDirsRequest } from "../../../../src/protocol/messages/73_assign_replicas_to_dirs.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
+import { NO_JITTER } from "../../../harness/no_jitter.ts";
 
 Deno.test("a broker sends AssignReplicasToDirs for its replicas after a metadata upgrade adds directory ids", async () => {
   const [topicId, directory] = ["t" as Uuid, "d" as Uuid];
@@ -22,13 +23,16 @@ Deno.test("a broker sends AssignReplicasToDirs for its replicas after a metadata
       return Promise.resolve({ errorCode: 0 });
     },
   };
+  const time = new ManualTime();
   const assignments = new DirectoryAssignments({
     awaitedDirectory: () => undefined,
     openFailure: () => undefined,
     onKnown: () => {},
     channel: channel as unknown as ControllerChannel,
     logger: silentLogger,
-    timers: new ManualTime(),
+    clock: time.clock,
+    timers: time,
+    random: NO_JITTER,
     broker: () => ({ id: 1, epoch: 5 }),
     image: () => ({ topics: { byId: new Map([[topicId, topic]]) } }) as unknown as MetadataImage,
     find: () => ({}) as Partition,

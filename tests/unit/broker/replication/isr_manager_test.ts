@@ -9,6 +9,7 @@ import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import type { AlterPartitionRequest } from "../../../../src/protocol/messages/56_alter_partition.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 import { appendTo, fetchFrom, replicaOn, stateOf, type TestReplica } from "../../../harness/replica.ts";
+import { NO_JITTER } from "../../../harness/no_jitter.ts";
 
 /** Lets everything run that waits for nothing but promises. */
 async function settle(): Promise<void> {
@@ -62,6 +63,7 @@ async function world(state = stateOf({ isr: [1, 2] })) {
     channel: controller as unknown as ControllerChannel,
     clock: time.clock,
     timers: time,
+    random: NO_JITTER,
     logger: silentLogger,
     counters: new BrokerCounters(),
     partitions: () => [leader.partition],
