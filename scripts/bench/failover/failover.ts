@@ -39,8 +39,9 @@ const { values } = taskArguments(import.meta, {
   "fill": FLAG,
   "non-voter": FLAG,
   "rounds": TEXT,
+  "kills": TEXT,
 });
-const rounds = countArgument("rounds", values.rounds, 50);
+const rounds = countArgument("rounds", values.rounds ?? values.kills, 50);
 const ways = (["freeze", "cut", "deafen", "silence", "fill"] as const).filter((one) => values[one]);
 if (ways.length > 1) refuse(`cannot combine --${ways.join(" and --")}; expected one kind of failure`);
 const way = `--${ways[0] ?? "kill"}` as const;

@@ -37,12 +37,21 @@ export function withChildren(parent: number): number[] {
 }
 
 function statusBytes(pids: readonly number[], field: string): number {
+  return statusTotal(pids, field) * 1024;
+}
+
+function statusTotal(pids: readonly number[], field: string): number {
   let total = 0;
   for (const pid of pids) {
     const text = Deno.readTextFileSync(`/proc/${pid}/status`);
-    total += Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(text)?.[1] ?? 0) * 1024;
+    total += Number(new RegExp(`^${field}:\\s+(\\d+)`, "m").exec(text)?.[1] ?? 0);
   }
   return total;
+}
+
+/** How often the main threads of these processes have slept. */
+export function wakeUps(pids: readonly number[]): number {
+  return statusTotal(pids, "voluntary_ctxt_switches");
 }
 
 /** The physical memory that these processes use now, in bytes. */
