@@ -32,8 +32,6 @@ export interface ProducerOptions {
   readonly isShared: boolean;
   /** Whether metadata requests allow brokers to create missing topics automatically. */
   readonly createsTopics: boolean;
-  /** Whether `createsTopics` also applies to a topic that is deleted while records wait. Otherwise they fail. */
-  readonly recreatesTopics?: boolean;
   /** Called when the producer drops its state for a topic that it has not used for a while. */
   readonly onTopicForgotten?: (topic: string) => void;
   /** The maximum number of requests in flight to one broker. */

@@ -68,8 +68,7 @@ export class Producer {
       onDone: (batch, error, response) => this.#onDone(batch, error, response),
       onMetadata: () => this.#onMetadata(),
       mayCreate: (topic) =>
-        this.#options.createsTopics &&
-        (this.#options.recreatesTopics || this.#topics.get(topic)?.isOfFormerCluster === true),
+        this.#options.createsTopics && this.#topics.get(topic)?.isOfFormerCluster === true,
       onTopicGone: (topic) => {
         const writer = this.#topics.get(topic);
         if (writer !== undefined) writer.exists = false;
@@ -156,6 +155,7 @@ export class Producer {
     const metadata = this.#cluster.current(topic, maxAgeMs);
     if (metadata !== undefined) return this.#updateIfChanged(writer, metadata);
     this.#cluster.expire(topic);
+    writer.isInDoubt ||= writer.exists;
     writer.exists = false;
   }
 
@@ -237,11 +237,14 @@ export class Producer {
   }
 
   async #lookUp(name: string): Promise<void> {
-    // One partition without a leader must not pause a topic that is in use.
+    const writer = this.#topics.get(name);
     const options = {
-      allowAutoCreate: this.#options.createsTopics,
-      waitsForLeaders: !this.#topics.has(name),
+      // The records that find their topic deleted fail. Only later ones may create it again.
+      allowAutoCreate: this.#options.createsTopics && !writer?.isInDoubt,
+      // One partition without a leader must not pause a topic that is in use.
+      waitsForLeaders: writer === undefined,
     };
+    if (writer !== undefined) writer.isInDoubt = false;
     this.#use(name, await this.#cluster.topic(name, options));
   }
 

@@ -18,6 +18,8 @@ export class TopicWriter {
   partitionCount = 0;
   /** False after the topic was deleted or may have been, until it is looked up again. */
   exists = true;
+  /** True if the next lookup must find out whether the topic still exists. */
+  isInDoubt = false;
   /** True after the cluster was replaced, until the topic is found in the new one. */
   isOfFormerCluster = false;
   readonly sticky: StickyPartitioner;

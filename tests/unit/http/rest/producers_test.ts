@@ -116,19 +116,3 @@ Deno.test("outside a node, a write uses added partitions once the metadata is a 
   cluster.close();
   fake.close();
 });
-
-Deno.test("a record in flight creates its deleted topic again", async () => {
-  const fake = new FakeCluster();
-  const cluster = fake.client();
-  const producers = new Producers({ open: () => cluster, close() {} }, true);
-  fake.onProduce = () => {
-    fake.onProduce = () => undefined;
-    return void fake.topics.delete("t");
-  };
-  const records = [{ key: null, value: null }];
-  await producers.use({ topic: "t", acks: "all" }, records, (one) => sendRecords(one, "t", records));
-  assert.deepEqual(fake.values("t"), ["(null)"]);
-  await producers.close(runningTime);
-  cluster.close();
-  fake.close();
-});

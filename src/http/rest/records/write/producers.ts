@@ -36,7 +36,6 @@ const options: Partial<ProducerOptions> = {
   // While two requests are in flight, the producer collects new records into the next batch.
   maxInFlight: 2,
   isShared: true,
-  recreatesTopics: true,
   batchBytes: 262_144,
   // Sets no real limit here, because the broker enforces each topic's size limit.
   maxRequestBytes: MAX_RECORD_BYTES,
