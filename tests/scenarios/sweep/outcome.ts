@@ -1,7 +1,7 @@
 /** Starts a cluster with corrupt files, and judges what it serves. */
 
 import assert from "node:assert/strict";
-import { reportedMissing } from "../../../src/broker/repair/corrupt_replicas.ts";
+import { type MissingRecords, reportedMissing } from "../../../src/broker/repair/corrupt_replicas.ts";
 import { parentOf } from "../../../src/log/files/paths.ts";
 import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
 import { fileOf, place } from "../../simulator/disk/copies.ts";
@@ -40,6 +40,22 @@ export async function outcomeOf(used: UsedDisks, changes: Changes): Promise<Outc
 }
 
 async function judge(staged: StagedCluster, used: UsedDisks): Promise<Outcome> {
+  let lost = await checkRecords(staged, used);
+  // Node 1 may hand a partition over to repair it. It must finish that repair, and then serve the records itself.
+  if (used.disks.length > 1 && lost.some(({ isLost }) => !isLost)) {
+    await staged.reach(() =>
+      TOPICS.every((topic) => reportedMissing(staged.replica(1, topic)!).every(({ isLost }) => isLost))
+    );
+    await staged.preferLeaders();
+    lost = await checkRecords(staged, used);
+  }
+  assert(await staged.write("events", [{ value: "next" }]) >= used.endOffset, "an offset is used twice");
+  assert(staged.cluster.newestImage!.topics.byName.has("later"), "a topic is forgotten");
+  return OUTCOMES[lost.length === 0 ? 0 : 1];
+}
+
+/** Fails unless the served records are right, apart from the ranges that node 1 reports. Returns those ranges. */
+async function checkRecords(staged: StagedCluster, used: UsedDisks): Promise<MissingRecords[]> {
   const events = await staged.read("events");
   const added = [...events.keys()].filter((offset) => !used.served.events.has(offset));
   assert.deepEqual(added, [], "trimmed or aborted records are served");
@@ -60,9 +76,7 @@ async function judge(staged: StagedCluster, used: UsedDisks): Promise<Outcome> {
     assert.deepEqual([...events], [...used.served.events]);
     await checkTimes(staged, used);
   }
-  assert(await staged.write("events", [{ value: "next" }]) >= used.endOffset, "an offset is used twice");
-  assert(staged.cluster.newestImage!.topics.byName.has("later"), "a topic is forgotten");
-  return OUTCOMES[lost.length === 0 ? 0 : 1];
+  return lost;
 }
 
 /** A search by time never skips a record. */
