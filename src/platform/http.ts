@@ -30,8 +30,11 @@ export interface HttpServer {
    * responses themselves.
    */
   stop(graceMs: number): Promise<void>;
-  /** Closes idle connections, where the runtime can. Returns whether it closed any. */
-  closeIdle(): boolean;
+  /**
+   * Closes idle connections, where the runtime can. Returns whether it closed any. A new connection gets
+   * `firstRequestMs` for its first request, because clients do not repeat that one.
+   */
+  closeIdle(firstRequestMs?: number): boolean;
   /** Called when a connection was closed because it speaks the Kafka protocol. Deno.serve does not report that. */
   onKafkaClient?: (remote: Address) => void;
 }

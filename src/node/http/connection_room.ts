@@ -4,7 +4,7 @@
  */
 
 import type { Disk } from "../../platform/disk.ts";
-import type { HttpHandler, HttpRequestInfo } from "../../platform/http.ts";
+import type { HttpHandler, HttpRequestInfo, HttpServer } from "../../platform/http.ts";
 import { isCrowded } from "../open_files.ts";
 
 /**
@@ -12,27 +12,29 @@ import { isCrowded } from "../open_files.ts";
  * is measured in requests because each request may have opened a connection.
  */
 const CHECK_INTERVAL_FRACTION = 1 / 16;
+/** How long a new connection may wait for its first request, unless the descriptors have run out. */
+const FIRST_REQUEST_MS = 1_000;
 
 export class ConnectionRoom {
   readonly #disk: Disk;
-  readonly #closeIdle: () => boolean;
+  readonly #closeIdle: HttpServer["closeIdle"];
   readonly #unsubscribe: (() => void) | undefined;
   #isCrowded = false;
   readonly #requestsPerCheck: number;
   #requests = 0;
 
-  constructor(disk: Disk, closeIdle: () => boolean) {
+  constructor(disk: Disk, closeIdle: HttpServer["closeIdle"]) {
     this.#disk = disk;
     this.#closeIdle = closeIdle;
     this.#requestsPerCheck = Math.ceil((disk.openFilesLimit || Infinity) * CHECK_INTERVAL_FRACTION);
-    this.#unsubscribe = disk.onScarceFiles?.(closeIdle);
+    this.#unsubscribe = disk.onScarceFiles?.(() => closeIdle());
   }
 
   /** Counts the open files, and closes idle connections if descriptors are scarce. Call it about every second. */
   look(): void {
     this.#requests = 0;
     this.#isCrowded = isCrowded(this.#disk);
-    if (this.#isCrowded) this.#closeIdle();
+    if (this.#isCrowded) this.#closeIdle(FIRST_REQUEST_MS);
   }
 
   /** Passes a request to `handler`. If file descriptors are scarce, closes the connection after the response. */

@@ -101,9 +101,9 @@ export class NodeHttp {
   private constructor(context: NodeContext) {
     this.#context = context;
     this.#users = new HttpUsers(context);
-    this.#room = new ConnectionRoom(context.platform.disk, () => {
+    this.#room = new ConnectionRoom(context.platform.disk, (firstRequestMs) => {
       const servers = [this.#server, ...this.#registries];
-      return servers.map((one) => one?.closeIdle()).includes(true);
+      return servers.map((one) => one?.closeIdle(firstRequestMs)).includes(true);
     });
   }
 

@@ -47,6 +47,8 @@ class ServedConnection {
   #isDisconnected = false;
   /** True while the connection waits for the next request. */
   isIdle = true;
+  /** When the connection was accepted, in monotonic milliseconds; null once it has had a request. */
+  unusedSinceMs: number | null = systemClock.monotonicMs();
   #isWatched = false;
   /**
    * The start of the idle timeout, in monotonic milliseconds: when the wait for a request or the response began, or the
@@ -116,6 +118,7 @@ class ServedConnection {
       return await this.#linger();
     }
     this.isIdle = false;
+    this.unusedSinceMs = null;
     const incoming = new Incoming(body, () => this.#sendContinue(head));
     this.#lastProgressMs = null;
     const response = await this.#handle(head, incoming);
@@ -289,8 +292,11 @@ class Http1Server implements HttpServer {
     for (const one of this.#connections) if (one.isTimedOut(nowMs)) one.close();
   }
 
-  closeIdle(): boolean {
-    const idle = [...this.#connections].filter(({ isIdle }) => isIdle);
+  closeIdle(firstRequestMs = 0): boolean {
+    const limitMs = systemClock.monotonicMs() - firstRequestMs;
+    const idle = [...this.#connections].filter(({ isIdle, unusedSinceMs }) =>
+      isIdle && (unusedSinceMs === null || unusedSinceMs <= limitMs)
+    );
     for (const one of idle) one.close();
     return idle.length > 0;
   }

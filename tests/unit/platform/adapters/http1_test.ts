@@ -131,6 +131,23 @@ Deno.test("closeIdle() returns true when it closes an idle connection, and false
   assert.equal(isClosedAgain, false);
 });
 
+Deno.test("closeIdle() spares a new connection whose first request has not arrived yet", async () => {
+  const server = await http1(denoPlatform().network).serve(
+    { host: "127.0.0.1", port: 0 },
+    () => new Response(),
+  );
+  const connect = () => Deno.connect({ hostname: "127.0.0.1", port: server.address.port });
+  const isServed = async (client: Deno.TcpConn) => {
+    await client.write(new TextEncoder().encode("GET / HTTP/1.1\r\nhost: a\r\n\r\n"));
+    return await client.read(new Uint8Array(1_000)) !== null;
+  };
+  using unused = await connect();
+  using used = await connect();
+  assert.ok(await isServed(used));
+  while (!server.closeIdle(Infinity)) await new Promise((resolve) => setTimeout(resolve, 1));
+  assert.ok(await isServed(unused).finally(() => server.stop(0)));
+});
+
 Deno.test("the HTTPS server does not serve a client whose certificate is expired or signed by an untrusted CA", async () => {
   const { network, tls } = denoPlatform();
   const authority = await TestAuthority.make();
