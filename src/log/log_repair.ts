@@ -137,7 +137,16 @@ export class LogRepair {
   onEndLost(offset = 0): void {
     const { integrity } = this.#parts;
     integrity.isEndProven = false;
+    integrity.isRecopying = false;
     integrity.expectedEnd = Math.max(integrity.expectedEnd, offset);
+  }
+
+  /** Like {@link onEndLost}, before a follower removes intact records to copy them again. That is not corruption. */
+  onRecopy(offset: number): void {
+    const { integrity } = this.#parts;
+    const isIntact = !this.#log.isShort || integrity.isRecopying;
+    this.onEndLost(offset);
+    integrity.isRecopying = isIntact;
   }
 
   /** Called when the log is known to have every committed record. */

@@ -319,7 +319,7 @@ export class LogRepairs {
       // The controller may elect this replica for the records that it has had, so it must know that it lacks them.
       const { isr, elr } = partition.state;
       if ([...isr, ...elr].includes(this.#parts.localId) && sharedEnd > leaderLogStartOffset) {
-        log.repair.onEndLost(sharedEnd);
+        log.repair.onRecopy(sharedEnd);
       }
       return log.truncateFullyAndStartAt(leaderLogStartOffset, producers);
     });

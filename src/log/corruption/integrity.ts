@@ -30,6 +30,8 @@ export interface SavedCorruption {
   readonly ranges: readonly CorruptRange[];
   /** If the log has lost its last records, the end offset that the log should have. Otherwise 0. */
   readonly expectedEnd: number;
+  /** True if a follower has removed those records itself, to copy them again. Earlier releases ignore this field. */
+  readonly isRecopying?: boolean;
   /**
    * The offsets whose batches are valid, but must be replaced with the leader's, for example because this replica
    * missed tombstones; null if there are none.
@@ -54,6 +56,7 @@ export type KnownIntegrity = Readonly<Omit<LogIntegrity, "add" | "remove" | `on$
 
 export class LogIntegrity implements SavedCorruption {
   expectedEnd: number;
+  isRecopying: boolean;
   stale: OffsetRange | null;
   /**
    * False if the newest records may be missing, which holds for every log that was opened from the disk. The local
@@ -83,8 +86,9 @@ export class LogIntegrity implements SavedCorruption {
   /** The accepted ranges that the running repair looks for again. Not saved. */
   #acceptedBefore: readonly OffsetRange[] = [];
 
-  constructor({ ranges, expectedEnd, stale }: SavedCorruption = NO_CORRUPTION) {
+  constructor({ ranges, expectedEnd, isRecopying = false, stale }: SavedCorruption = NO_CORRUPTION) {
     this.stale = stale;
+    this.isRecopying = isRecopying;
     this.expectedEnd = expectedEnd;
     for (const range of ranges) this.add(range);
   }
@@ -190,6 +194,7 @@ export class LogIntegrity implements SavedCorruption {
    */
   onTruncated(offset: number, expectedEnd: number): void {
     this.remove({ from: offset, to: Infinity }, ...CORRUPTION_KINDS);
+    this.isRecopying &&= expectedEnd === this.expectedEnd;
     this.expectedEnd = expectedEnd;
     this.endAtStop = Math.min(this.endAtStop, offset);
     if (this.stale !== null && offset < this.stale.to) {

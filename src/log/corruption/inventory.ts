@@ -104,7 +104,8 @@ export class Inventory {
   }
 
   #inventory(): SavedInventory {
-    const { segments: { list }, integrity: { ranges, expectedEnd, stale }, logEndOffset } = this.#log;
+    const { segments: { list }, integrity: { ranges, expectedEnd, isRecopying, stale }, logEndOffset } =
+      this.#log;
     const { firstDirtyOffset, compaction } = this.#log;
     const { settledOffset } = this.#flusher;
     const settled = list.filter((_, index) => (list[index + 1]?.baseOffset ?? Infinity) <= settledOffset);
@@ -124,6 +125,7 @@ export class Inventory {
       aborted: [...aborted, ...ofOpen ?? []],
       ranges,
       expectedEnd,
+      ...isRecopying && expectedEnd > 0 && { isRecopying },
       stale,
       cleanedTo: firstDirtyOffset,
       compaction,

@@ -129,10 +129,9 @@ function checkLogEnd(
   for (const { epoch, startOffset } of committedEpochs) {
     if (epoch > former.latestEpoch) former.assign(epoch, startOffset);
   }
-  const { expectedEnd } = log.integrity;
-  log.repair.expectEnd(
-    Math.max(expectedEnd, recoveryPoint, listedEnd, committedEnd, minimumEnd),
-    former.entries,
-  );
+  const { expectedEnd, isRecopying } = log.integrity;
+  const writtenEnd = Math.max(recoveryPoint, listedEnd, committedEnd, minimumEnd);
+  if (isRecopying && writtenEnd <= logEndOffset) log.repair.onRecopy(expectedEnd);
+  else log.repair.expectEnd(Math.max(expectedEnd, writtenEnd), former.entries);
   if (log.isShort) onLoss?.();
 }

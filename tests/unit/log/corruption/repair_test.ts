@@ -266,6 +266,25 @@ Deno.test("a log that ends before its recovery point is flagged as truncated and
   assert.deepEqual([log.isShort, log.integrity.expectedEnd, losses > 0], [true, all.length, true]);
 });
 
+Deno.test("a log that was emptied to be copied again is short after a restart, but corrupt only if it loses records", async () => {
+  const { all, reopen } = await closedLog();
+  const { log: emptied } = await reopen();
+  emptied.repair.onRecopy(all.length);
+  await emptied.truncateFullyAndStartAt(0);
+  await emptied.close();
+  for (const [recoveryPoint, isCorrupt] of [[0, false], [1, true], [0, true]] as const) {
+    let hasLoss = false;
+    const { log, events } = await reopen({ recoveryPoint, onLoss: () => hasLoss = true });
+    assert.deepEqual([log.integrity.expectedEnd, log.integrity.isEndProven, hasLoss], [
+      all.length,
+      false,
+      true,
+    ]);
+    assert.equal(events.some(({ kind }) => kind === "damaged"), isCorrupt);
+    await log.close();
+  }
+});
+
 Deno.test("a repair during a full truncation of the log fetches nothing from replicas", async () => {
   const { disk, bases, reopen, remove } = await closedLog();
   remove(bases[1]!);
