@@ -77,7 +77,7 @@ export interface ServeOptions {
   readonly name?: NameCertificate | null;
 }
 
-/** The maximum number of accepts, closes and authentication requests handled in one iteration of the event loop. */
+/** The number of accepts, closes and authentication requests handled in one short iteration of the event loop. */
 const NEWCOMERS_PER_TURN = 4;
 /**
  * The maximum number of failed authentications and requests that a listener logs per second. Further failures are only
@@ -125,7 +125,11 @@ export class Server {
     const openConnections = () => this.#connections;
     this.#openConnectionsLog = new OpenConnectionsLog({ ...options, openConnections });
     this.#memory = new RequestMemory(options.limits.maxQueuedBytes ?? -1, options);
-    this.#newcomers = new TurnGate(NEWCOMERS_PER_TURN, () => options.timers.yield(true));
+    this.#newcomers = new TurnGate(
+      NEWCOMERS_PER_TURN,
+      () => options.timers.yield(true),
+      () => options.clock.monotonicMs(),
+    );
     this.#fairTurns = new FairTurns(options);
     const { maxUnsentBytes = -1 } = options.limits;
     this.#unsent = maxUnsentBytes < 0 ? null : new UnsentResponses(maxUnsentBytes, options);

@@ -46,3 +46,17 @@ Deno.test("a TurnGate of eight starts eight callers per event-loop iteration, an
   come(19);
   assert.deepEqual(begun, [19]);
 });
+
+Deno.test("a TurnGate with a clock admits more callers after a long iteration, up to a limit", async () => {
+  const turns = turnsByHand();
+  let nowMs = 0;
+  const gate = new TurnGate(4, turns.yield, () => nowMs);
+  let count = 0;
+  for (let index = 0; index < 1000; index++) void gate.pass()?.then(() => count++);
+  for (const [turnMs, admitted] of [[1, 4], [100, 40], [19, 4], [60_000, 128], [0, 4]] as const) {
+    count = 0;
+    nowMs += turnMs;
+    await turns.next();
+    assert.equal(count, admitted, `after ${turnMs} ms`);
+  }
+});
