@@ -14,6 +14,8 @@ import { isRemoved } from "../metadata/removed_nodes.ts";
 import type { QuorumOptions } from "./options.ts";
 
 const MAX_FETCH_WAIT_MS = 500;
+/** A timeout closes the connection, and a hundred new connections would overload a leader that is already slow. */
+const MAX_OBSERVER_TIMEOUT_MS = 8_000;
 
 /** The id of the first bootstrap server in raft. Further ids count down from here; -1 is reserved for "no node". */
 const FIRST_BOOTSTRAP_ID = -2;
@@ -33,6 +35,7 @@ export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage)
   const areRolesSet = (config.statics.get("process.roles")?.origin ?? "node") !== "node";
   const isAlone = named.length === 0 && servers.length === 0 && canBeVoter;
   const fetchTimeoutMs = config.get("controller.quorum.fetch.timeout.ms");
+  const requestTimeoutMs = config.get("controller.quorum.request.timeout.ms");
   return {
     localKey,
     localEndpoints: endpoints,
@@ -57,7 +60,10 @@ export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage)
     electionTimeoutMs: config.get("controller.quorum.election.timeout.ms"),
     fetchTimeoutMs,
     electionBackoffMaxMs: config.get("controller.quorum.election.backoff.max.ms"),
-    requestTimeoutMs: config.get("controller.quorum.request.timeout.ms"),
+    requestTimeoutMs,
+    maxObserverTimeoutMs: config.statics.has("controller.quorum.request.timeout.ms")
+      ? requestTimeoutMs
+      : MAX_OBSERVER_TIMEOUT_MS,
     retryBackoffMs: config.get("controller.quorum.retry.backoff.ms"),
     fetchMaxWaitMs: fetchMaxWaitMs(config),
     random: (bound) => platform.random.below(bound),

@@ -60,6 +60,7 @@ export type Effect =
     /** The endpoints of the node `to`. Empty for a bootstrap server, whose address only the driver knows. */
     readonly endpoints: readonly Endpoint[];
     readonly request: RaftRequest;
+    readonly timeoutMs: number;
   }
   /** Respond to the request that came with `token`. Each request event gets exactly one reply. */
   | { readonly type: "reply"; readonly token: number; readonly reply: RaftReply }

@@ -43,7 +43,7 @@ import { assert, unreachable } from "../core/assert.ts";
 import { type LeaderEpoch, NO_NODE, type NodeId, type Offset } from "../core/ids.ts";
 import type { Effects } from "./effects.ts";
 import { electionDeadlineMs, handleVoteRequest, handleVoteResponse, pollElection } from "./rules/election.ts";
-import { BROKER_NOT_AVAILABLE } from "./error_codes.ts";
+import { BROKER_NOT_AVAILABLE, NONE } from "./error_codes.ts";
 import type { EventOf, RaftEvent } from "./events.ts";
 import {
   followerDeadlineMs,
@@ -316,7 +316,8 @@ export class Raft {
     if (response.type === "vote" && !response.voteGranted && response.leaderEpoch > 0) {
       replica.refusedMs = replica.nowMs;
     }
-    if (!observeLeader(replica, response)) return;
+    const hasSameRole = observeLeader(replica, response);
+    if (!hasSameRole && !(response.errorCode === NONE && replica.stillAwaits(sent))) return;
     switch (response.type) {
       case "vote":
         return handleVoteResponse(replica, sent, response);

@@ -169,6 +169,8 @@ export interface RaftConfig {
   readonly electionBackoffMaxMs: number;
   /** controller.quorum.request.timeout.ms */
   readonly requestTimeoutMs: number;
+  /** The limit of an observer's request timeout, which grows with the cluster. */
+  readonly maxObserverTimeoutMs: number;
   /** controller.quorum.retry.backoff.ms */
   readonly retryBackoffMs: number;
   /** How long a leader may hold a fetch that has nothing to return. Well under `fetchTimeoutMs`. */

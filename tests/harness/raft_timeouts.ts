@@ -4,6 +4,7 @@ export const DEFAULT_TIMEOUTS = {
   fetchTimeoutMs: 2000,
   electionBackoffMaxMs: 1000,
   requestTimeoutMs: 2000,
+  maxObserverTimeoutMs: 8000,
   retryBackoffMs: 20,
   fetchMaxWaitMs: 500,
 } as const;

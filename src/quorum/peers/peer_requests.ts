@@ -54,13 +54,12 @@ export class PeerRequests {
    * Sends a raft request to a peer. Resolves with the response, or with null if the response is invalid. Rejects with
    * `NetworkError`.
    */
-  async ask({ to, endpoints, request }: EffectOf<"send">): Promise<PeerResponse | null> {
+  async ask({ to, endpoints, request, timeoutMs }: EffectOf<"send">): Promise<PeerResponse | null> {
     const { config, meta, transport, gossipKeys } = this.#options;
     const targets = this.#targets(to, endpoints);
     if (targets.length === 0) {
       throw new NetworkError("unresolved", `cannot reach node ${to}: its address is unknown`);
     }
-    const timeoutMs = config.get("controller.quorum.request.timeout.ms");
     try {
       const reply = await askPeer(request, (api, body) => transport.send(targets, api, body, timeoutMs), {
         clusterId: meta.clusterId,

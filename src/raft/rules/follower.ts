@@ -26,7 +26,7 @@ import { sameReplica } from "../state/voters.ts";
 
 /**
  * Applies the leader information from a message of this epoch or a newer epoch. Returns false if this replica's role
- * has changed. The caller must then ignore the rest of the response, which was meant for the old role.
+ * has changed. The rest of the response was then meant for the old role.
  */
 export function observeLeader(replica: Replica, info: Omit<LeaderInfo, "errorCode">): boolean {
   const leader = { id: info.leaderId, endpoints: info.leaderEndpoints };
@@ -339,15 +339,12 @@ function nextInTurn<Node extends { readonly id: NodeId }>(
 const EAGER_SEARCH_MS = 250;
 /** After that, the pause is at most this fraction of the time so far, so it prolongs an outage only a little. */
 const SEARCH_PAUSE_SHARE = 1 / 8;
-/** Above this size the pauses grow with the cluster, so that the queries of all nodes together do not. */
-const SMALL_CLUSTER_NODES = 16;
 
 /** Slows a long search, because the queries of a hundred brokers would keep busy voters from finishing an election. */
 function searchPauseMs(replica: Replica): number {
   const { config, nowMs } = replica;
   const overdueMs = nowMs - (replica.searchStartMs ??= nowMs) - EAGER_SEARCH_MS;
-  const sizeFactor = Math.max(1, (config.nodeCount?.() ?? 0) / SMALL_CLUSTER_NODES);
-  const pauseMs = sizeFactor * Math.min(overdueMs * SEARCH_PAUSE_SHARE, config.fetchMaxWaitMs);
+  const pauseMs = replica.sizeFactor * Math.min(overdueMs * SEARCH_PAUSE_SHARE, config.fetchMaxWaitMs);
   return Math.floor(Math.min(pauseMs, config.fetchTimeoutMs));
 }
 

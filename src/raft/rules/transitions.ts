@@ -19,7 +19,7 @@ import { keyOf } from "../state/voters.ts";
 function enter(replica: Replica, state: RoleState): void {
   const old = replica.state;
   replica.state = state;
-  replica.peers.forgetAll();
+  replica.peers.forgetExcept((sent) => replica.stillAwaits(sent));
   replica.persist();
   replica.announceLeader();
   if (old.role === "leader" && state.role !== "leader") dismiss(replica, old);

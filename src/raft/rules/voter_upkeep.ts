@@ -90,5 +90,6 @@ export function pollUpkeep(replica: Replica, state: FollowerState): void {
     to: replica.leaderId,
     endpoints: replica.leaderEndpoints,
     request,
+    timeoutMs: replica.config.requestTimeoutMs,
   });
 }

@@ -12,6 +12,7 @@ export interface Outstanding {
   readonly requestId: number;
   readonly to: NodeId;
   readonly request: RaftRequest;
+  readonly sentMs: number;
   readonly deadlineMs: number;
 }
 
@@ -61,7 +62,7 @@ export class Peers {
     const outstanding = this.#peers.get(id)?.outstanding ?? null;
     if (outstanding === null) return this.readyAtMs(id);
     const { requestTimeoutMs, fetchTimeoutMs } = this.#config;
-    return outstanding.deadlineMs - requestTimeoutMs + Math.min(requestTimeoutMs, fetchTimeoutMs / 8);
+    return outstanding.sentMs + Math.min(requestTimeoutMs, fetchTimeoutMs / 8);
   }
 
   /** Also used directly for a follower's requests about its own voter entry, which are not tracked here. */
@@ -70,10 +71,9 @@ export class Peers {
   }
 
   /** Registers an outgoing request and returns its request id. */
-  sent(to: NodeId, request: RaftRequest, nowMs: number): number {
+  sent(to: NodeId, request: RaftRequest, nowMs: number, timeoutMs: number): number {
     const requestId = this.newRequestId();
-    const deadlineMs = nowMs + this.#config.requestTimeoutMs;
-    this.#peer(to).outstanding = { requestId, to, request, deadlineMs };
+    this.#peer(to).outstanding = { requestId, to, request, sentMs: nowMs, deadlineMs: nowMs + timeoutMs };
     return requestId;
   }
 
@@ -116,9 +116,11 @@ export class Peers {
     }
   }
 
-  /** Forgets all requests, because the role or the epoch has changed. */
-  forgetAll(): void {
-    this.#peers.clear();
+  /** Forgets the requests and back-offs, because the role or the epoch has changed. */
+  forgetExcept(isKept: (outstanding: Outstanding) => boolean): void {
+    for (const [id, { outstanding }] of this.#peers) {
+      if (outstanding === null || !isKept(outstanding)) this.#peers.delete(id);
+    }
   }
 
   #peer(id: NodeId): Peer {

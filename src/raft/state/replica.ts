@@ -10,10 +10,12 @@ import type { Effect } from "../effects.ts";
 import { NONE } from "../error_codes.ts";
 import { LogState } from "./log_state.ts";
 import type { LeaderInfo, RaftReply, RaftRequest } from "../messages.ts";
-import { Peers } from "./peers.ts";
+import { type Outstanding, Peers } from "./peers.ts";
 import type { PendingWork, RoleState } from "./role_state.ts";
 import type { Endpoint, LogSummary, QuorumState, RaftConfig, ReplicaKey } from "../types.ts";
 import { keyText, VoterHistory } from "./voters.ts";
+
+const SMALL_CLUSTER_NODES = 16;
 
 export class Replica {
   readonly config: RaftConfig;
@@ -123,6 +125,15 @@ export class Replica {
     return this.config.canBeVoter && this.log.lostEnd === null && this.voters.mayNeed(this.localKey);
   }
 
+  get #isObserver(): boolean {
+    return !this.isVoter && !this.canStand;
+  }
+
+  /** In a large cluster, an observer's pauses and timeouts grow by this factor, so that the sum of all retries does not. */
+  get sizeFactor(): number {
+    return Math.max(1, (this.config.nodeCount?.() ?? 0) / SMALL_CLUSTER_NODES);
+  }
+
   get isOnlyVoter(): boolean {
     return this.isVoter && this.voters.voters.length === 1;
   }
@@ -171,8 +182,21 @@ export class Replica {
   }
 
   send(to: NodeId, endpoints: readonly Endpoint[], request: RaftRequest): void {
-    const requestId = this.peers.sent(to, request, this.nowMs);
-    this.emit({ type: "send", requestId, to, endpoints, request });
+    const { requestTimeoutMs, maxObserverTimeoutMs } = this.config;
+    const timeoutMs = this.#isObserver
+      ? Math.min(maxObserverTimeoutMs, Math.floor(requestTimeoutMs * this.sizeFactor))
+      : requestTimeoutMs;
+    const requestId = this.peers.sent(to, request, this.nowMs, timeoutMs);
+    this.emit({ type: "send", requestId, to, endpoints, request, timeoutMs });
+  }
+
+  /**
+   * Whether a request stays valid in a new role. An observer that searches for the leader keeps waiting for its fetch,
+   * because a leader that is only slow would otherwise do all its work in vain. The log cannot change meanwhile.
+   */
+  stillAwaits({ to, request }: Outstanding): boolean {
+    return this.#isObserver && request.type === "fetch" && request.currentLeaderEpoch === this.epoch &&
+      (this.leaderId === NO_NODE || this.leaderId === to) && !this.unreachable.has(to);
   }
 
   reply(token: number, reply: RaftReply): void {

@@ -38,6 +38,9 @@ const TIMEOUTS = {
   fetchTimeoutMs: 200,
   electionBackoffMaxMs: 100,
   requestTimeoutMs: 80,
+  // As in a large cluster, the fetch of an observer outlasts its search for the leader.
+  maxObserverTimeoutMs: 320,
+  nodeCount: () => 64,
   retryBackoffMs: 5,
   fetchMaxWaitMs: 50,
 } as const;

@@ -277,6 +277,29 @@ Deno.test("raft follower: an observer searches again when the leader is silent, 
   assert.equal(replica.sent("vote"), undefined);
 });
 
+for (
+  const [when, namedEpoch, isUsed] of [["during its search", null, true], [
+    "when a voter has named the same leader",
+    3,
+    true,
+  ], ["after an election", 4, false]] as const
+) {
+  Deno.test(`raft follower: an observer ${isUsed ? "uses" : "ignores"} a slow leader's response ${when}`, () => {
+    const replica = new TestReplica({ id: 4, log: logOf([1, 1]), config: { nodeCount: () => 100 } });
+    replica.follow(2, 3);
+    const { requestId } = replica.sent("fetch")!;
+    const response = replica.fetchResponse({ highWatermark: offset(2) });
+    replica.advance(3000);
+    assert.equal(replica.raft.role, "unattached");
+    if (namedEpoch !== null) {
+      replica.answerFetch({ errorCode: 6, leaderId: nodeId(2), leaderEpoch: leaderEpoch(namedEpoch) });
+    }
+    assert.equal(replica.sent("fetch", 2)!.requestId === requestId, isUsed);
+    replica.step({ type: "response", requestId, response });
+    assert.deepEqual([replica.raft.leaderId, replica.raft.highWatermark], [2, isUsed ? 2 : 0]);
+  });
+}
+
 Deno.test("raft follower: a snapshot is fetched in chunks and replaces the log (KIP-630)", () => {
   const replica = followerOfTwo(logOf([1, 1]));
   const snapshotId = { offset: offset(10), epoch: leaderEpoch(2) };
@@ -380,7 +403,11 @@ Deno.test("raft follower: in a long search, an observer of a large cluster asks 
     }
     if (replica.all("send").length === seen) replica.wait();
   }
-  assert.deepEqual(asked.toSorted(), [1, 1, 2, 2, 3, 3]);
+  assert.deepEqual(
+    asked.toSorted(),
+    [1, 2, 2, 2, 3, 3],
+    "the silent voter is skipped while its request is pending",
+  );
 });
 
 Deno.test("raft follower: a search starts at a random voter, and continues in turn", () => {

@@ -26,7 +26,7 @@ function peers(random: (bound: number) => number = () => 0): Peers {
 
 Deno.test("raft peers: no further request may be sent to a peer with a request in flight, while other peers are unaffected", () => {
   const all = peers();
-  const requestId = all.sent(PEER, request, 0);
+  const requestId = all.sent(PEER, request, 0, 100);
   assert.equal(all.isReady(PEER, 0), false);
   assert.equal(all.isReady(nodeId(3), 0), true);
   assert.equal(all.onResponse(requestId)?.to, PEER);
@@ -35,14 +35,14 @@ Deno.test("raft peers: no further request may be sent to a peer with a request i
 
 Deno.test("raft peers: a duplicate response, or one that arrives after the request timeout, is ignored", () => {
   const all = peers();
-  const first = all.sent(PEER, request, 0);
+  const first = all.sent(PEER, request, 0, 100);
   assert.equal(all.readyAtMs(PEER), 100);
   all.expire(99);
   assert.equal(all.isReady(PEER, 99), false);
   all.expire(100);
   assert.equal(all.isReady(PEER, 100), true);
   assert.equal(all.onResponse(first), null);
-  const second = all.sent(PEER, request, 100);
+  const second = all.sent(PEER, request, 100, 100);
   assert.ok(all.onResponse(second));
   assert.equal(all.onResponse(second), null);
 });
@@ -51,18 +51,18 @@ Deno.test("raft peers: each consecutive failure doubles the backoff, and a succe
   const all = peers();
   const waits: number[] = [];
   for (let failure = 0; failure < 7; failure++) {
-    all.failed(all.sent(PEER, request, 0), 0);
+    all.failed(all.sent(PEER, request, 0, 100), 0);
     waits.push(all.readyAtMs(PEER));
   }
   assert.deepEqual(waits, [20, 40, 80, 160, 320, 500, 500]);
-  all.onResponse(all.sent(PEER, request, 500));
+  all.onResponse(all.sent(PEER, request, 500, 100));
   assert.equal(all.isReady(PEER, 500), true);
-  all.failed(all.sent(PEER, request, 500), 500);
+  all.failed(all.sent(PEER, request, 500, 100), 500);
   assert.equal(all.readyAtMs(PEER), 520);
 });
 
 Deno.test("raft peers: jitter shortens a backoff by at most half", () => {
   const all = peers((bound) => bound - 1);
-  all.failed(all.sent(PEER, request, 0), 0);
+  all.failed(all.sent(PEER, request, 0, 100), 0);
   assert.equal(all.readyAtMs(PEER), 10);
 });
