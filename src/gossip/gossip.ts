@@ -84,6 +84,11 @@ export class Gossip {
     );
   }
 
+  /** Whether a message is a sign of life from a node that this node does not doubt. It may then be skipped. */
+  isNeedless({ kind, from, news }: GossipMessage): boolean {
+    return kind === "news" && news.length === 0 && this.standingOf(from) === "alive";
+  }
+
   /** The state of a node; null if it is not a member, or has never responded and is not reported as failing. */
   standingOf(id: NodeId): Standing | null {
     const member = this.#state.members.get(id);

@@ -119,8 +119,9 @@ export class Members {
     let others = 1;
     for (const { id, hasResponded, standing } of this.#members.values()) {
       if (id !== target && hasResponded && standing !== "dead") others++;
+      if (others === 2 * (MAX_WITNESSES_NEEDED - 1)) break;
     }
-    return Math.min(MAX_WITNESSES_NEEDED, Math.floor(others / 2) + 1);
+    return Math.floor(others / 2) + 1;
   }
 }
 

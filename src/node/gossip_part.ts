@@ -201,19 +201,17 @@ export class GossipPart {
     if (this.#isStopped) return;
     this.#traffic.received++;
     this.#traffic.receivedBytes += bytes.length;
-    const message = this.#verified(bytes);
-    if (message === null) this.#traffic.dropped++;
+    const content = bytes.subarray(0, -HMAC_BYTES);
+    const message = decodeMessage(content);
+    // Bun reads a UDP socket until it is empty. A hundred stalled brokers send signs of life faster than a voter on the
+    // same machine can verify them, so it would do nothing else.
+    if (message !== null && this.#gossip.isNeedless(message)) return;
+    if (message === null || !this.#isSigned(content, bytes.subarray(-HMAC_BYTES))) this.#traffic.dropped++;
     else this.#step({ type: "message", message });
   }
 
-  /** Verifies the HMAC of a datagram and decodes it. Returns null if it is not from this cluster. */
-  #verified(bytes: Uint8Array): GossipMessage | null {
-    const end = bytes.length - HMAC_BYTES;
-    if (end <= 0) return null;
-    const content = bytes.subarray(0, end);
-    const code = bytes.subarray(end);
-    const isKnown = this.#place.keys.accepted.some((key) => timingSafeEqual(hmacOf(content, key), code));
-    return isKnown ? decodeMessage(content) : null;
+  #isSigned(content: Uint8Array, code: Uint8Array): boolean {
+    return this.#place.keys.accepted.some((key) => timingSafeEqual(hmacOf(content, key), code));
   }
 
   #step(event: GossipEvent): void {

@@ -31,10 +31,15 @@ export function watchOverdueBrokers(quorum: MetadataQuorum, watch: OverdueWatch)
   let dueMs = Infinity;
   const checks = new Repeater(timers, () => {
     const nowMs = clock.monotonicMs();
-    const isLate = nowMs > dueMs + ROUND_TRIP_MS;
+    const lateMs = nowMs - dueMs;
     dueMs = nowMs + ROUND_TRIP_MS;
-    // If this node is late itself, the fetches may be waiting in its sockets.
-    if (isLate) return ROUND_TRIP_MS;
+    // If this node is late itself, so are its responses, and the next fetches may be waiting in its sockets.
+    if (lateMs > ROUND_TRIP_MS) {
+      for (const [id, atMs] of sinceMs) {
+        sinceMs.set(id, Math.min(nowMs, Math.max(atMs, quorum.lastFetchMs(id)) + lateMs));
+      }
+      return ROUND_TRIP_MS;
+    }
     const { isActive } = quorum.leadership;
     for (const id of sinceMs.keys()) {
       if (!isActive || !isWatched(id)) sinceMs.delete(id);
