@@ -158,7 +158,7 @@ export class Controller {
       return { records: first, result: null };
     });
     this.#sessions.start();
-    this.#context.probes.start();
+    this.#context.probes.start(this.#formerLeader);
     this.#vanished.start(this.#formerLeader);
     this.#upkeep.start(this.image);
   }

@@ -5,6 +5,7 @@ import { sum } from "../../src/core/collections/lists.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
 import { unregisterBroker } from "../../src/protocol/messages/64_unregister_broker.ts";
+import { chargeForTraffic } from "../simulator/calm/starvation.ts";
 import { type NodeRole, rackOf } from "../simulator/cluster/cluster_plan.ts";
 import type { SimNode } from "../simulator/cluster/sim_node.ts";
 import { StagedCluster } from "./staged_cluster.ts";
@@ -14,6 +15,8 @@ const VISITORS = 10;
 const PARTITIONS_PER_BROKER = 3;
 const FROZEN_BROKERS = 5;
 const FROZEN_MS = 1_100;
+const OVERLOADED_ROUND_MS = 300;
+const OVERLOAD_MS = 60_000;
 const POLL_MS = 50;
 const TIMEOUT_MS = 60_000;
 /** Kafka's defaults, which other scenarios shorten. */
@@ -52,7 +55,7 @@ export async function* largeClusterEvents(brokers: number): AsyncGenerator<[even
   for (const [name, run] of Object.entries(events)) yield [name, await cluster.costOf(run)];
 }
 
-class LargeCluster {
+export class LargeCluster {
   readonly staged: StagedCluster;
   readonly #controllers: readonly SimNode[];
   readonly #brokers: readonly SimNode[];
@@ -112,12 +115,30 @@ class LargeCluster {
 
   /** The pause is longer than a session, as on an overloaded machine. No broker may be fenced for it. */
   async pauseControllers(): Promise<void> {
-    const epochs = () => this.#partitions.map(({ leaderEpoch }) => leaderEpoch);
-    const before = epochs();
+    const before = this.#leaderEpochs;
     for (const { plan } of this.#controllers) this.staged.pause(plan.id, 12_000);
     await this.staged.wait(24_000);
     assert(this.#isLedByOne());
-    assert.deepEqual(epochs(), before);
+    assert.deepEqual(this.#leaderEpochs, before);
+  }
+
+  /**
+   * The controllers get so little CPU time that one message to each broker takes `OVERLOADED_ROUND_MS` in all, and the
+   * first leader freezes meanwhile. Retries and new connections add to the work. No broker may be fenced for that.
+   */
+  async overloadControllers(): Promise<void> {
+    const { staged } = this;
+    const before = this.#leaderEpochs;
+    const leaderId = staged.cluster.activeController!.plan.id;
+    const costUs = 1000 * OVERLOADED_ROUND_MS / this.#brokers.length;
+    const charges = this.#controllers.map((node) => chargeForTraffic(node, staged.world, costUs));
+    await staged.wait(OVERLOAD_MS / 2);
+    staged.pause(leaderId, 6_000);
+    await staged.wait(OVERLOAD_MS / 2);
+    for (const end of charges) end();
+    await staged.wait(10_000);
+    assert(this.#isLedByOne());
+    assert.deepEqual(this.#leaderEpochs, before);
   }
 
   /** Each must be fenced sooner than the routine pings of the controllers would reach every broker. */
@@ -160,6 +181,10 @@ class LargeCluster {
 
   get #partitions() {
     return this.staged.cluster.newestImage!.topics.byName.get("wide")!.partitions;
+  }
+
+  get #leaderEpochs() {
+    return this.#partitions.map(({ leaderEpoch }) => leaderEpoch);
   }
 
   #isLedByOne(): boolean {

@@ -41,7 +41,7 @@ export class BrokerProbes {
   readonly #controller: ControllerContext;
   /** The connection on which each broker sends its heartbeats. */
   readonly #watched = new Map<NodeId, Watched>();
-  /** Brokers that are being probed. */
+  /** Brokers that are being probed repeatedly. */
   readonly #suspects = new Set<NodeId>();
   readonly #probes = new LimitedRuns(MAX_PROBES);
 
@@ -52,10 +52,15 @@ export class BrokerProbes {
   /**
    * Checks the process of every unfenced broker by connecting to its port. A newly active controller has received no
    * heartbeats yet, so it does not know which brokers are alive.
+   *
+   * In a large cluster, repeated attempts would delay those heartbeats, so only the former leader gets them.
    */
-  start(): void {
-    for (const broker of this.#controller.quorum.image.brokers.values()) {
-      if (!broker.fenced) this.suspect(broker.id);
+  start(formerLeader: NodeId | null): void {
+    const { brokers } = this.#controller.quorum.image;
+    for (const { id, fenced } of brokers.values()) {
+      if (fenced) continue;
+      if (id === formerLeader || brokers.size <= MAX_PROBES) this.#suspect(id);
+      else this.probe(id);
     }
   }
 
@@ -72,7 +77,7 @@ export class BrokerProbes {
     const forget = connection.onClose(() => {
       if (this.#watched.get(id)?.connection !== connection) return;
       this.#watched.delete(id);
-      this.suspect(id);
+      this.#suspect(id);
     });
     if (!connection.closed) this.#watched.set(id, { connection, forget });
   }
@@ -80,7 +85,7 @@ export class BrokerProbes {
   /** Watches the connection on which a broker has registered, because its heartbeats will use the same connection. */
   onRegistered(id: NodeId, connection: ConnectionInfo): void {
     this.onHeartbeat(id, connection);
-    if (connection.closed) this.suspect(id);
+    if (connection.closed) this.#suspect(id);
   }
 
   /**
@@ -114,11 +119,16 @@ export class BrokerProbes {
     return isGone;
   }
 
-  /** Probes a broker and fences it when its process has ended. */
-  suspect(id: NodeId): void {
+  /** Connects to a broker once, and fences it if its process has ended. */
+  probe(id: NodeId): void {
+    if (!this.#suspects.has(id)) void this.#investigate(id, [0]);
+  }
+
+  /** Like {@link probe}, for a process that may be exiting at this moment. */
+  #suspect(id: NodeId): void {
     if (this.#suspects.has(id) || this.#controller.network === undefined) return;
     this.#suspects.add(id);
-    void this.#investigate(id).finally(() => this.#suspects.delete(id));
+    void this.#investigate(id, PROBE_PAUSES_MS).finally(() => this.#suspects.delete(id));
   }
 
   /** Whether connections to a broker's registered endpoint are refused. */
@@ -137,11 +147,11 @@ export class BrokerProbes {
     });
   }
 
-  async #investigate(id: NodeId): Promise<void> {
+  async #investigate(id: NodeId, pausesMs: readonly number[]): Promise<void> {
     const { platform: { clock, timers }, quorum, heartbeats } = this.#controller;
     const sinceMs = clock.monotonicMs();
     const epoch = quorum.image.brokers.get(id)?.epoch;
-    for (const pauseMs of PROBE_PAUSES_MS) {
+    for (const pauseMs of pausesMs) {
       if (pauseMs > 0) await timers.sleep(pauseMs);
       const broker = quorum.image.brokers.get(id);
       const isOpen = this.#controller.isActive && broker !== undefined && broker.epoch === epoch &&

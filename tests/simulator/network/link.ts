@@ -30,8 +30,8 @@ export class Link {
   conduct: LinkConduct = soundLink;
   /** Nothing arrives while a link is cut; sent data are retransmitted until they arrive. */
   cut = false;
-  /** The writes and datagrams that were sent over it. */
-  readonly sent = { messages: 0, bytes: 0 };
+  /** What was sent over it: writes and datagrams (`messages`), and packets without data, as for a connect. */
+  readonly sent = { messages: 0, signals: 0, bytes: 0 };
   /** The hosts at its two ends. */
   readonly from: string;
   readonly to: string;
@@ -46,6 +46,7 @@ export class Link {
   /** Counts a transfer of this number of bytes, and returns its latency. */
   latencyUs(bytes: number): number {
     if (bytes > 0) this.sent.messages++;
+    else this.sent.signals++;
     this.sent.bytes += bytes;
     const { latencyUs: [from, to], slowChance, slowUs, bytesPerUs } = this.conduct;
     const us = from + this.#prng.below(to - from + 1) + Math.ceil(bytes / bytesPerUs);
