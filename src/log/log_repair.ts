@@ -9,7 +9,13 @@
  */
 
 import type { BatchSource } from "./compaction/compaction_bounds.ts";
-import { CORRUPTION_KINDS, isReported, isUnreadable } from "./corruption/integrity.ts";
+import {
+  CORRUPTION_KINDS,
+  isReported,
+  isUnreadable,
+  type LogIntegrity,
+  type SavedCorruption,
+} from "./corruption/integrity.ts";
 import type { FoundCorruption } from "./corruption/inventory_check.ts";
 import { type CopySource, repairSegments, replaceStaleSegments } from "./corruption/segment_repair.ts";
 import type { EpochEntry } from "./files/leader_epoch_cache.ts";
@@ -131,6 +137,16 @@ export class LogRepair {
     this.reportCorruption(
       `records are missing at its end: at least ${rangeText({ from: logEndOffset, to: offset })}`,
     );
+  }
+
+  /** Like {@link expectEnd}, for a log that is opened again. It has had the records below `writtenEnd`. */
+  inheritEnd(
+    { expectedEnd, isRecopying }: SavedCorruption,
+    writtenEnd: number,
+    formerEpochs: LogIntegrity["formerEpochs"],
+  ): void {
+    if (isRecopying && writtenEnd <= this.#parts.state.logEndOffset) this.onRecopy(expectedEnd);
+    else this.expectEnd(Math.max(expectedEnd, writtenEnd), formerEpochs);
   }
 
   /** Called when the log may lack committed records, and must reach `offset` again before it may lead. */

@@ -488,8 +488,8 @@ export class PartitionLog {
     this.raiseLogStartOffset(log.logStartOffset);
     // The move repairs nothing: the newest records may still be missing (unless `isEndProven`), and the `stale` offset
     // range must still be replaced with the leader's batches.
-    const { expectedEnd, formerEpochs, isEndProven, stale } = log.integrity;
-    Object.assign(integrity, { expectedEnd, formerEpochs, isEndProven, stale });
+    const { expectedEnd, formerEpochs, isEndProven, isRecopying, stale } = log.integrity;
+    Object.assign(integrity, { expectedEnd, formerEpochs, isEndProven, isRecopying, stale });
     this.takePlaceOf(log);
     this.isFuture = false;
   }

@@ -161,11 +161,8 @@ export class OpenLogs {
       isRepairable: true,
     });
     try {
-      const { expectedEnd, formerEpochs } = log.integrity;
-      next.repair.expectEnd(
-        Math.max(log.logEndOffset, expectedEnd),
-        log.isShort ? formerEpochs : log.epochs.entries,
-      );
+      const formerEpochs = log.isShort ? log.integrity.formerEpochs : log.epochs.entries;
+      next.repair.inheritEnd(log.integrity, log.logEndOffset, formerEpochs);
       if (next.topicId === null && topicId !== null) await next.saveTopicId(topicId);
       await next.inventory.save();
       if (!isCurrent()) return null;

@@ -129,9 +129,7 @@ function checkLogEnd(
   for (const { epoch, startOffset } of committedEpochs) {
     if (epoch > former.latestEpoch) former.assign(epoch, startOffset);
   }
-  const { expectedEnd, isRecopying } = log.integrity;
   const writtenEnd = Math.max(recoveryPoint, listedEnd, committedEnd, minimumEnd);
-  if (isRecopying && writtenEnd <= logEndOffset) log.repair.onRecopy(expectedEnd);
-  else log.repair.expectEnd(Math.max(expectedEnd, writtenEnd), former.entries);
+  log.repair.inheritEnd(log.integrity, writtenEnd, former.entries);
   if (log.isShort) onLoss?.();
 }

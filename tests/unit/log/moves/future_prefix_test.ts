@@ -139,3 +139,16 @@ Deno.test("retention.ms raised during a move also applies to the future log, whi
   assert.equal(await node.last(), "old");
   node.logs.abandon();
 });
+
+Deno.test("a log that is being copied again keeps that reason for its missing end when it is moved or reopened", async () => {
+  const node = await start(tinyConfig);
+  for (const key of ["a", "b"]) await node.write(key, "x");
+  const state = () => [node.log().integrity.expectedEnd, node.log().integrity.isRecopying];
+  await node.copy(1);
+  node.log().repair.onRecopy(10);
+  await node.finish();
+  assert.deepEqual(state(), [10, true]);
+  assert.equal(await node.logs.reopen(node.log()), node.log());
+  assert.deepEqual(state(), [10, true]);
+  node.logs.abandon();
+});
