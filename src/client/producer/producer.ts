@@ -71,7 +71,7 @@ export class Producer {
         this.#options.createsTopics && this.#topics.get(topic)?.isOfFormerCluster === true,
       onTopicGone: (topic) => {
         const writer = this.#topics.get(topic);
-        if (writer !== undefined) writer.exists = false;
+        if (writer?.state === "exists") writer.state = "missing";
       },
     });
   }
@@ -91,7 +91,7 @@ export class Producer {
    * it returns.
    */
   isReadyFor(topic: string): boolean {
-    return this.#topics.get(topic)?.exists === true && this.#bufferedBytes < this.#options.bufferBytes;
+    return this.#topics.get(topic)?.state === "exists" && this.#bufferedBytes < this.#options.bufferBytes;
   }
 
   /**
@@ -137,7 +137,7 @@ export class Producer {
 
   async #sendLater(topic: string, record: ProducerRecord, callback?: RecordCallback): Promise<void> {
     while (!this.isReadyFor(topic)) {
-      if (this.#topics.get(topic)?.exists !== true) await this.open(topic);
+      if (this.#topics.get(topic)?.state !== "exists") await this.open(topic);
       else {
         await new Promise<void>((resolve) => {
           this.#bufferWaiters.push(resolve);
@@ -155,8 +155,7 @@ export class Producer {
     const metadata = this.#cluster.current(topic, maxAgeMs);
     if (metadata !== undefined) return this.#updateIfChanged(writer, metadata);
     this.#cluster.expire(topic);
-    writer.isInDoubt ||= writer.exists;
-    writer.exists = false;
+    if (writer.state === "exists") writer.state = "doubted";
   }
 
   /** Starts using the partitions in the cached metadata, if the topic has grown or was created again. */
@@ -240,11 +239,11 @@ export class Producer {
     const writer = this.#topics.get(name);
     const options = {
       // The records that find their topic deleted fail. Only later ones may create it again.
-      allowAutoCreate: this.#options.createsTopics && !writer?.isInDoubt,
+      allowAutoCreate: this.#options.createsTopics && writer?.state !== "doubted",
       // One partition without a leader must not pause a topic that is in use.
       waitsForLeaders: writer === undefined,
     };
-    if (writer !== undefined) writer.isInDoubt = false;
+    if (writer?.state === "doubted") writer.state = "missing";
     this.#use(name, await this.#cluster.topic(name, options));
   }
 
@@ -252,7 +251,7 @@ export class Producer {
     const writer = this.#topics.get(name) ??
       new TopicWriter(name, this.#options, this.#cluster.options.random);
     this.#topics.set(name, writer);
-    writer.exists = true;
+    writer.state = "exists";
     writer.openedMs = this.#cluster.options.clock.monotonicMs();
     this.#update(writer, metadata);
     this.#forgetIdleTopics(writer.openedMs);

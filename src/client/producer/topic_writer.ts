@@ -16,10 +16,8 @@ export class TopicWriter {
   readonly queues: PartitionQueue[] = [];
   topicId = "";
   partitionCount = 0;
-  /** False after the topic was deleted or may have been, until it is looked up again. */
-  exists = true;
-  /** True if the next lookup must find out whether the topic still exists. */
-  isInDoubt = false;
+  /** Records wait for a lookup unless the topic exists. The lookup of a doubted topic does not create it. */
+  state: "exists" | "doubted" | "missing" = "exists";
   /** True after the cluster was replaced, until the topic is found in the new one. */
   isOfFormerCluster = false;
   readonly sticky: StickyPartitioner;
@@ -47,7 +45,7 @@ export class TopicWriter {
   update({ topicId, partitions }: TopicMetadata): void {
     this.partitionCount = Math.max(topicId === this.topicId ? this.partitionCount : 0, partitions.length);
     this.topicId = topicId;
-    this.exists = true;
+    this.state = "exists";
     this.#usable = partitions.filter((one) => one.leaderId >= 0).map((one) => one.index);
     this.sticky.moveOn();
     while (this.queues.length < this.partitionCount) {
