@@ -157,8 +157,9 @@ export class Fetcher {
         this.#fetchSignal.open();
         return result;
       }
+      const isNewTopic = reading.takenTopicId !== result.topicId;
       reading.takenTopicId = result.topicId;
-      this.#options.onReset?.(reading, result.from, result.to);
+      this.#options.onReset?.(reading, result.from, result.to, isNewTopic);
     }
     if (this.#failure !== null) throw this.#failure;
     return null;

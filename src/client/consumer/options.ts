@@ -29,7 +29,7 @@ export interface FetcherOptions {
    * Called when reading jumps to `to`, because the offset was out of range, the leader's log has diverged, or the topic
    * was created again. The call comes after all earlier records have been returned.
    */
-  readonly onReset?: (place: TopicPartition, from: number, to: number) => void;
+  readonly onReset?: (place: TopicPartition, from: number, to: number, isNewTopic: boolean) => void;
   /**
    * Called when the batch at `offset` is corrupt. That partition is retried, and the others continue. Without this
    * callback, a corrupt batch ends all reading with an error.

@@ -72,9 +72,9 @@ export class MemberReader {
         this.#pendingSeeks.delete(this.positions.of(place)!);
         this.#located.open();
       },
-      onReset: (place, from, to) => {
+      onReset: (place, from, to, isNewTopic) => {
         this.positions.seek(place, to);
-        fetcher.onReset?.(place, from, to);
+        fetcher.onReset?.(place, from, to, isNewTopic);
       },
     });
   }

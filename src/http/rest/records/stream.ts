@@ -146,13 +146,15 @@ export class RecordStream {
       maxBufferedBytes: MAX_BUFFERED_BYTES,
       outageTimeoutMs: UNREACHABLE_MS,
       // Called while `#pull` waits for a fetch, so no event is partly sent.
-      onReset: (place, from, to) => {
+      onReset: (place, from, to, isNewTopic) => {
         if (this.#ended) return;
         const { partition } = place;
         const topicId = this.#fetcher.topicIdOf(place);
         if (isKnownId(topicId)) this.#topicId = topicId;
         options.offsets.set(partition, to);
-        this.#controller!.enqueue(encodeUtf8(resetEvent({ partition, from, to })));
+        this.#controller!.enqueue(
+          encodeUtf8(resetEvent({ partition, from, to, ...isNewTopic && { isNewTopic } })),
+        );
       },
     });
   }

@@ -139,7 +139,10 @@ Deno.test("when its topic is recreated, an event stream sends a reset event and 
     fake.topics.delete("t");
     const { topicId } = fake.createTopic("t");
     await produce(0, "new");
-    assert.match(await readUntil(reader, `id: 0-1,topic=${topicId}\n`), /event: reset[^]*"value":"new"/);
+    assert.match(
+      await readUntil(reader, `id: 0-1,topic=${topicId}\n`),
+      /event: reset\n.*"isNewTopic":true[^]*"value":"new"/,
+    );
   });
 });
 
