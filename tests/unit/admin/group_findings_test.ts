@@ -110,6 +110,10 @@ Deno.test("group diagnostics report idle members and subscriptions to missing to
   assert.equal(found([[0], [1], []], { protocol: "stream" }), "");
   assert.equal(found([[0], []], { state: "Reconciling" }), "");
   assert.equal(found([[0, 1]], { subscriptions: [["t", "missing"]] }), "missing-topic");
+  assert.equal(
+    found([[0, 1], []], { subscriptions: [["t"], ["missing"]] }),
+    "missing-topic (different-subscriptions)",
+  );
   assert.equal(found([[0], [1]], { subscriptions: [["t"], ["t", "hidden"]] }), "");
   assert.equal(
     found([[0], [1]], { subscriptions: [["t"], ["other"]] }),

@@ -43,7 +43,12 @@ export function* subscriptionFindings(facts: GroupFacts, counts: PartitionCounts
     const text = `no member is assigned ${firstOf(unassigned, MAX_NAMES)}; ` +
       "the group leader may have other subscriptions, or may not have seen new partitions yet (metadata.max.age.ms)";
     yield { kind: "unassigned-partitions", text, mayBeNormal: !isSettled(facts) };
-  } else if (assigned.size > 0 || missing.length === 0) yield* idleMembers(facts, assigned.size);
+    return;
+  }
+  const lacksAllTopics = (names: ReadonlySet<string>) =>
+    names.size > 0 && [...names].every((topic) => counts.get(topic) === 0);
+  const isExplained = missing.length > 0 && (assigned.size === 0 || sets.some(lacksAllTopics));
+  if (!isExplained) yield* idleMembers(facts, assigned.size);
 }
 
 function* idleMembers(
