@@ -119,6 +119,7 @@ export class Members {
     let others = 1;
     for (const { id, hasResponded, standing } of this.#members.values()) {
       if (id !== target && hasResponded && standing !== "dead") others++;
+      // More members would not raise the result, and this runs for every suspect at every step.
       if (others === 2 * (MAX_WITNESSES_NEEDED - 1)) break;
     }
     return Math.floor(others / 2) + 1;

@@ -39,10 +39,7 @@ export const quorumConfigs = {
   "controller.quorum.request.timeout.ms": int(
     "The timeout of requests between controllers. If unset, the other nodes of a large cluster wait up to 8 s.",
     2000,
-    {
-      min: 0,
-      acts: true,
-    },
+    { min: 0, acts: true },
   ),
   "controller.quorum.retry.backoff.ms": int(
     "How long a controller waits before it repeats a failed request.",

@@ -14,8 +14,8 @@ import type { ControllerContext } from "../context.ts";
  */
 const CHECKS_PER_SESSION = 6;
 /**
- * While `MANY_LATE_BROKERS` are late, each interval has this many checks. They reveal the many short pauses of a controller that
- * lacks CPU time, and that is therefore slow to accept connections and heartbeats.
+ * While `MANY_LATE_BROKERS` are late, each interval has this many checks. They reveal the many short pauses of a
+ * controller that lacks CPU time, and that is therefore slow to accept connections and heartbeats.
  */
 const CLOSE_CHECKS = 15;
 const MANY_LATE_BROKERS = 5;
@@ -57,14 +57,14 @@ export class SessionWatch {
   #check(lateMs: number): Promise<void> | null {
     const { heartbeats, platform: { clock } } = this.#controller;
     const nowMs = clock.monotonicMs();
-    const late = heartbeats.silentSince(nowMs - this.#probeAfterMs);
     // Does not count the time during which this process was paused, for example while a laptop was asleep. No heartbeat
     // could arrive during that time.
     if (lateMs > this.#intervalMs) heartbeats.forgive(lateMs, nowMs);
     // A late heartbeat may mean that the broker's process has exited. Probing the broker detects that before its
     // session times out.
+    const late = heartbeats.silentSince(nowMs - this.#probeAfterMs);
     if (this.#lateChecks % CLOSE_CHECKS === 0) {
-      for (const id of heartbeats.silentSince(nowMs - this.#probeAfterMs)) this.#controller.probes.probe(id);
+      for (const id of late) this.#controller.probes.probe(id);
     }
     this.#lateChecks = late.length >= MANY_LATE_BROKERS ? this.#lateChecks + 1 : 0;
     this.#warnOfMissed(nowMs);

@@ -129,7 +129,7 @@ export class Replica {
     return !this.isVoter && !this.canStand;
   }
 
-  /** In a large cluster, an observer's pauses and timeouts grow by this factor, so that the sum of all retries does not. */
+  /** Lengthens an observer's pauses and timeouts in a large cluster, to limit the retries of all nodes together. */
   get sizeFactor(): number {
     return Math.max(1, (this.config.nodeCount?.() ?? 0) / SMALL_CLUSTER_NODES);
   }
