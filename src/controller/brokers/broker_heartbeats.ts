@@ -10,6 +10,8 @@ import type { BrokerImage } from "../../metadata/image.ts";
 interface Session {
   readonly epoch: number;
   lastContactMs: number;
+  /** The last contact, postponed by the pauses of the controller since then. */
+  renewedMs: number;
   /**
    * Whether the broker's registered process has sent a request to this controller. If true, no other process can
    * register with the same broker id until the session times out or the registered process is found to have exited.
@@ -47,9 +49,16 @@ export interface HeartbeatState {
 export class BrokerHeartbeats {
   readonly #sessions = new Map<NodeId, Session>();
   readonly #sessionTimeoutMs: number;
+  readonly #listeners = new Set<(id: NodeId) => void>();
 
   constructor(sessionTimeoutMs: number) {
     this.#sessionTimeoutMs = sessionTimeoutMs;
+  }
+
+  /** Calls `listener` whenever {@link isBehind} may have changed for a broker. Returns a function that ends this. */
+  onChange(listener: (id: NodeId) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
   }
 
   /** Resets all sessions, so that every broker gets a full session timeout to find the new controller. */
@@ -62,6 +71,7 @@ export class BrokerHeartbeats {
     this.#sessions.set(broker.id, {
       epoch: broker.epoch,
       lastContactMs: nowMs,
+      renewedMs: nowMs,
       isSeen,
       fenced: broker.fenced,
       metadataOffset: -1,
@@ -71,10 +81,12 @@ export class BrokerHeartbeats {
       confirmsChanges: false,
       overdueOffset: -1,
     });
+    this.#notify(broker.id);
   }
 
   remove(id: NodeId): void {
     this.#sessions.delete(id);
+    this.#notify(id);
   }
 
   /** Records a heartbeat, which renews the broker's session. */
@@ -84,12 +96,13 @@ export class BrokerHeartbeats {
       this.register({ ...broker, fenced: state.fenced }, nowMs);
       session = this.#sessions.get(broker.id)!;
     }
-    session.lastContactMs = nowMs;
+    session.lastContactMs = session.renewedMs = nowMs;
     session.isSeen = true;
     session.fenced = state.fenced;
     session.metadataOffset = state.metadataOffset;
     session.confirmsChanges = state.confirmsChanges ?? false;
     session.shutdownOffset = Math.max(session.shutdownOffset, state.shutdownOffset);
+    this.#notify(broker.id);
   }
 
   /** Stores the slow disks that a broker reports. */
@@ -105,7 +118,8 @@ export class BrokerHeartbeats {
 
   /** Whether the session of a broker's registered process is valid. */
   hasValidSession(broker: Pick<BrokerImage, "id" | "epoch">, nowMs: number): boolean {
-    return nowMs < this.heardMs(broker) + this.#sessionTimeoutMs;
+    return this.heardMs(broker) !== -Infinity &&
+      nowMs < this.#sessions.get(broker.id)!.renewedMs + this.#sessionTimeoutMs;
   }
 
   /**
@@ -122,13 +136,13 @@ export class BrokerHeartbeats {
     const session = this.#sessions.get(broker.id);
     if (session?.epoch !== broker.epoch) return;
     session.isSeen = false;
-    session.fenced = true;
+    this.fence(broker.id);
   }
 
   /** Returns the unfenced brokers that have sent no request after `sinceMs`. */
   silentSince(sinceMs: number): NodeId[] {
     return [...this.#sessions]
-      .filter(([, { fenced, lastContactMs }]) => !fenced && lastContactMs <= sinceMs)
+      .filter(([, { fenced, renewedMs }]) => !fenced && renewedMs <= sinceMs)
       .map(([id]) => id);
   }
 
@@ -143,7 +157,7 @@ export class BrokerHeartbeats {
    */
   forgive(durationMs: number, nowMs: number): void {
     for (const session of this.#sessions.values()) {
-      session.lastContactMs = Math.min(nowMs, session.lastContactMs + durationMs);
+      session.renewedMs = Math.min(nowMs, session.renewedMs + durationMs);
     }
   }
 
@@ -151,6 +165,7 @@ export class BrokerHeartbeats {
   fence(id: NodeId): void {
     const session = this.#sessions.get(id);
     if (session !== undefined) session.fenced = true;
+    this.#notify(id);
   }
 
   /**
@@ -184,18 +199,29 @@ export class BrokerHeartbeats {
   }
 
   /**
-   * Returns the unfenced brokers that have not applied the metadata up to `offset`, except those that do not confirm
-   * changes at once or have not reached their `overdueOffset`.
+   * Whether an unfenced broker has not applied the metadata up to `offset`. False for a broker that does not confirm
+   * changes at once, or has not reached its `overdueOffset`.
    */
+  isBehind(id: NodeId, offset: number): boolean {
+    const session = this.#sessions.get(id);
+    if (session === undefined) return false;
+    const { fenced, confirmsChanges, metadataOffset, overdueOffset } = session;
+    return !fenced && confirmsChanges && metadataOffset < offset && metadataOffset >= overdueOffset;
+  }
+
+  /** Returns the brokers for which {@link isBehind} is true. */
   behind(offset: number): NodeId[] {
-    const isBehind = ({ fenced, confirmsChanges, metadataOffset, overdueOffset }: Session) =>
-      !fenced && confirmsChanges && metadataOffset < offset && metadataOffset >= overdueOffset;
-    return [...this.#sessions].filter(([, session]) => isBehind(session)).map(([id]) => id);
+    return [...this.#sessions.keys()].filter((id) => this.isBehind(id, offset));
   }
 
   /** Notes that a broker has not applied the metadata up to `offset` in time. */
   noteOverdue(id: NodeId, offset: number): void {
     this.#sessions.get(id)!.overdueOffset = offset;
+    this.#notify(id);
+  }
+
+  #notify(id: NodeId): void {
+    for (const listener of this.#listeners) listener(id);
   }
 
   /** The sessions of all other unfenced brokers. */
