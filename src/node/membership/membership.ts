@@ -13,6 +13,7 @@ import { messageOf, UsageError } from "../../core/errors.ts";
 import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import { formatAddress, parsePeerAddress } from "../../platform/network/address.ts";
 import type { Address } from "../../platform/network/network.ts";
+import { Retries } from "../../platform/time/retries.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { brokerRegistration } from "../../protocol/messages/62_broker_registration.ts";
 import { type ClusterFacts, type ClusterSearchOptions, findCluster, waitingLog } from "./cluster_search.ts";
@@ -163,7 +164,8 @@ export async function nodeIdOf(
     : free;
 }
 
-const RETRY_MS = 200;
+/** Nodes that join together choose the same id, and the jitter of the back-off separates their next attempts. */
+const BACKOFF = { backoffMs: 200, maxBackoffMs: 200 };
 const MAX_ATTEMPTS = 50;
 
 /** The id that a new broker asks for. */
@@ -183,6 +185,7 @@ async function registerAs(
   let wantsFormerId = true;
   let reason = "no controller is active";
   const logWaiting = waitingLog(search, "waiting for a node id from the controller");
+  const retries = new Retries(search, BACKOFF);
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     if (facts.leader !== null) {
       try {
@@ -212,7 +215,7 @@ async function registerAs(
       }
     }
     logWaiting(reason);
-    await search.timers.sleep(RETRY_MS);
+    await retries.next();
     facts = await findCluster(facts.controllers, FIRST_JOIN_TIMEOUT_MS, search);
   }
   throw new UnreachableError(`cluster.join: failed to get a node id: ${reason}`);
