@@ -38,9 +38,12 @@ const HMAC_BYTES = 16;
  * How long a node counts as unreachable after gossip declares it dead, in milliseconds. After this time, only the
  * normal timeouts apply to the node.
  *
- * The limit exists because gossip can be wrong, for example if a firewall blocks UDP to a healthy node.
+ * The limit exists because gossip can be wrong, for example if a firewall blocks UDP to a healthy node. For a broker
+ * that is not a voter, the time runs only while the quorum has a leader that could fence the broker.
  */
 const DEATH_VALID_MS = 10_000;
+/** After this long without contact, the quorum counts as having no leader. */
+const QUORUM_OUTAGE_MS = 2_000;
 
 /** Another node, as it is registered in the cluster metadata. */
 interface Peer {
@@ -270,11 +273,19 @@ export class GossipPart {
   /** Notifies the quorum and the controller when the set of unreachable nodes changes. */
   #reportUnreachable(): void {
     if (this.#deadMs.size === 0 && this.#unreachable.size === 0) return;
-    const sinceMs = this.#context.platform.clock.monotonicMs() - DEATH_VALID_MS;
+    const { quorum, controller } = this.#place.member;
+    const nowMs = this.#context.platform.clock.monotonicMs();
+    if (nowMs - quorum.lastContactMs > QUORUM_OUTAGE_MS) {
+      for (const id of this.#unreachable) {
+        if (this.#deadMs.has(id) && !quorum.voters.some((voter) => voter.id === id)) {
+          this.#deadMs.set(id, nowMs);
+        }
+      }
+    }
+    const sinceMs = nowMs - DEATH_VALID_MS;
     const ids = new Set([...this.#deadMs].filter(([, deadMs]) => deadMs > sinceMs).map(([id]) => id));
     if (ids.size === this.#unreachable.size && [...ids].every((id) => this.#unreachable.has(id))) return;
     this.#unreachable = ids;
-    const { quorum, controller } = this.#place.member;
     quorum.setUnreachable(ids);
     controller?.setUnreachable(ids);
   }
