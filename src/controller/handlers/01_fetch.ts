@@ -8,7 +8,6 @@
 
 import type { LeaderEpoch, Offset } from "../../core/ids.ts";
 import { METADATA_TOPIC_ID } from "../../core/bytes/uuid.ts";
-import { TurnGate } from "../../core/work/turn_gate.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { fetch, type FetchRequest } from "../../protocol/messages/01_fetch.ts";
 import type { OffsetAndEpoch } from "../../raft/types.ts";
@@ -24,14 +23,8 @@ const HAS_HIGH_WATERMARK = 18;
 const NO_HIGH_WATERMARK = -2;
 /** The first version that names topics by id only. */
 const HAS_TOPIC_IDS = 13;
-/**
- * How many observers get their response in one iteration of the event loop. A new record ends the fetches of all
- * brokers at once. On a busy machine, voters that waited behind them would elect another leader.
- */
-const OBSERVERS_PER_TURN = 8;
 
 export function fetchHandler(controller: ControllerContext): Handler {
-  const observers = new TurnGate(OBSERVERS_PER_TURN, () => controller.platform.timers.yield(true));
   return handler(fetch, async (request, { apiVersion }) => {
     const problem = clusterProblem(controller, request.clusterId);
     if (problem !== null) return { errorCode: problem, responses: [] };
@@ -47,7 +40,6 @@ export function fetchHandler(controller: ControllerContext): Handler {
       highWatermark: apiVersion >= HAS_HIGH_WATERMARK ? partition.highWatermark : NO_HIGH_WATERMARK,
       maxWaitMs: request.maxWaitMs,
     }, Math.min(request.maxBytes, controller.config.get("controller.quorum.fetch.max.bytes")));
-    if (!controller.quorum.voters.some(({ id }) => id === replicaId)) await observers.pass();
     const fetched = reply.type === "fetch" ? reply : null;
     return {
       errorCode: ErrorCode.NONE,
