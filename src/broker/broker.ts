@@ -57,6 +57,7 @@ import { OtherReplicas } from "./repair/other_replicas.ts";
 import { RestoredRecords } from "./repair/restored_records.ts";
 import { ReplicaManager, type UnopenedReplica } from "./replica/replica_manager.ts";
 import { HANDOVER_MS } from "./replica/role.ts";
+import type { PausedMs } from "../platform/time/pauses.ts";
 import { Replication } from "./replication/replication.ts";
 import { SchemaChecks } from "./produce/schema_checks.ts";
 import { type SharePeers, Shares } from "./shares/shares.ts";
@@ -85,6 +86,8 @@ export interface BrokerOptions {
   readonly logins?: NodeLogins;
   /** Whether this node has contact with the quorum. Default: always true. */
   readonly isInTouch?: () => boolean;
+  /** The pauses of this process, which do not count toward the timeouts of requests to the controller. */
+  readonly pausedMs?: PausedMs;
   readonly softwareVersion: string;
   /** Proves to brokers that a connection belongs to this node. */
   readonly nodeSecret?: string | undefined;
@@ -705,6 +708,7 @@ function channelToController(
     softwareVersion: options.softwareVersion,
     requestTimeoutMs: config.get("request.timeout.ms"),
     login: options.logins?.controllers ?? null,
+    pausedMs: options.pausedMs,
     controllerAddress: options.controllerAddress,
     onControllerChange: options.onControllerChange,
     ...times,

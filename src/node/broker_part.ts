@@ -129,6 +129,7 @@ export class BrokerPart {
       controllerAddress: () => quorum.member.activeAddress,
       onControllerChange: (listener) => quorum.member.quorum.onLeadership(listener),
       isInTouch: () => quorum.member.quorum.isInTouch,
+      pausedMs: quorum.member.quorum.pausedMs,
       logins: context.logins,
       softwareVersion: VERSION,
       nodeSecret: context.nodeSecret,

@@ -116,7 +116,8 @@ export class QuorumPart {
     search: ClusterSearchOptions,
   ): Promise<QuorumPart> {
     const { platform, logger, options: { onFailure } } = context;
-    const transport = new PeerTransport({ ...search, clientId: `node-${place.meta.nodeId}` });
+    const pausedMs = (): number => member.quorum.pausedMs();
+    const transport = new PeerTransport({ ...search, pausedMs, clientId: `node-${place.meta.nodeId}` });
     context.onFailure(() => transport.close());
     const hasGossip = place.config.get("gossip.enable") && platform.datagrams !== undefined;
     const gossipKeys = hasGossip ? new GossipKeys((length) => platform.random.bytes(length)) : null;

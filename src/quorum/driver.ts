@@ -12,6 +12,7 @@ import type { Logger } from "../core/logger.ts";
 import { inOneTurn } from "../core/work/runner.ts";
 import { NetworkError, type NetworkErrorCode } from "../platform/network/network.ts";
 import type { Platform, Timer } from "../platform/platform.ts";
+import type { PausedMs } from "../platform/time/pauses.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import type { Effect, EffectOf } from "../raft/effects.ts";
 import type { RaftEvent } from "../raft/events.ts";
@@ -89,6 +90,7 @@ export interface CompletedReply {
 
 export interface DriverOptions {
   readonly platform: Pick<Platform, "clock" | "timers">;
+  readonly pausedMs: PausedMs;
   readonly logger: Logger;
   readonly raftConfig: RaftConfig;
   readonly saved: QuorumState;
@@ -237,7 +239,8 @@ export class Driver {
         : inOneTurn(this.#options.platform, "metadata log", () => this.#prepare(work));
       const requestId = event?.type === "response" ? event.requestId : -1;
       while (event !== null && !this.#isClosed) {
-        const { effects, nextDeadlineMs } = this.raft.step(event, this.#options.platform.clock.monotonicMs());
+        const { platform: { clock }, pausedMs } = this.#options;
+        const { effects, nextDeadlineMs } = this.raft.step(event, clock.monotonicMs(), pausedMs());
         this.#elections.onStep(event, effects, this.raft);
         for (const effect of effects) {
           const time = this.#perform(effect);

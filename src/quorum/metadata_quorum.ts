@@ -14,6 +14,7 @@ import { compareImages } from "../metadata/replay/compare_images.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import { ImageLoader, type ImageUpdate } from "../metadata/replay/image_loader.ts";
 import type { Address } from "../platform/network/network.ts";
+import { type PausedMs, PauseMeter } from "../platform/time/pauses.ts";
 import type { RaftRequest, UpgradeKRaftVersionRequest } from "../raft/messages.ts";
 import type { Endpoint, OffsetAndEpoch, QuorumDescription, Role, Voter } from "../raft/types.ts";
 import { type AppendRefusal, Appends, type MakeRecords } from "./appends.ts";
@@ -71,6 +72,7 @@ export class MetadataQuorum {
   readonly #log: MetadataLog;
   readonly #peers: PeerRequests;
   readonly #driver: Driver;
+  #pauses: PauseMeter | null = null;
   readonly #commits: CommitLog;
   readonly #mark: CommitMark;
   readonly #loader: ImageLoader;
@@ -109,7 +111,7 @@ export class MetadataQuorum {
       onBatch: (batch, updates) => this.#onBatch(batch, updates),
       onFailure: (error) => this.#fail(error),
     });
-    this.#driver = new Driver({ ...parts.driver, listener: this.#listener() });
+    this.#driver = new Driver({ ...parts.driver, pausedMs: this.pausedMs, listener: this.#listener() });
     this.#appends = new Appends({
       platform: options.platform,
       propose: (proposal) => this.#driver.propose(proposal),
@@ -161,12 +163,14 @@ export class MetadataQuorum {
   }
 
   start(): void {
+    this.#pauses = new PauseMeter(this.#options.platform, () => this.#pauseCheckMs);
     this.#driver.start();
   }
 
   /** Hands over leadership within `timeoutMs`, and closes the log. */
   async shutdown(timeoutMs: number): Promise<void> {
     await this.#driver.shutdown(timeoutMs);
+    this.#pauses?.cancel();
     this.#setLeadership({ ...this.#leadership, isActive: false });
     this.#commits.close();
     await this.#mark.save();
@@ -177,8 +181,19 @@ export class MetadataQuorum {
   abandon(): void {
     this.#driver.close();
     this.#commits.close();
+    this.#pauses?.cancel();
     this.#mark.cancel();
     this.#log.abandon();
+  }
+
+  /** The pauses of this process since {@link start}. They do not count toward the timeouts for other nodes. */
+  readonly pausedMs: PausedMs = () => this.#pauses?.pausedMs() ?? 0;
+
+  /** A single node need not wake up as often, because only the session of its own broker could time out. */
+  get #pauseCheckMs(): number {
+    const { brokers } = this.image;
+    const isAlone = this.voters.length === 1 && brokers.size === 1 && brokers.has(this.voters[0]!.id);
+    return Math.min(isAlone ? 1_000 : 250, this.#options.config.get("broker.session.timeout.ms") / 4);
   }
 
   /** The numbers of waiting requests, buffered fetch responses and queued events in the driver. */
@@ -417,5 +432,5 @@ interface QuorumParts {
   readonly mark: CommitMark;
   readonly image: MetadataImage;
   readonly snapshot: SnapshotContent | null;
-  readonly driver: Omit<DriverOptions, "listener">;
+  readonly driver: Omit<DriverOptions, "listener" | "pausedMs">;
 }

@@ -67,6 +67,7 @@ import {
 } from "./rules/leader.ts";
 import { handleLogReport, propose } from "./rules/log_changes.ts";
 import { handleChangeVoter } from "./rules/membership.ts";
+import { extendTimeouts } from "./rules/pauses.ts";
 import { describeQuorum } from "./state/progress.ts";
 import { Replica } from "./state/replica.ts";
 import { becomeFollower, becomeResigned, becomeUnattached } from "./rules/transitions.ts";
@@ -95,14 +96,18 @@ export class Raft {
     this.#replica = new Replica(config, saved, log);
   }
 
-  /** Handles one event. `nowMs` is monotonic. The effects must be carried out before the next step. */
-  step(event: RaftEvent, nowMs: number): Effects {
+  /**
+   * Handles one event. `nowMs` is monotonic, and `pausedMs` is the total length of this process's pauses so far. The
+   * effects must be carried out before the next step.
+   */
+  step(event: RaftEvent, nowMs: number, pausedMs = 0): Effects {
     const replica = this.#replica;
     assert(nowMs >= replica.nowMs, () => `time never moves back: ${nowMs} after ${replica.nowMs}`);
     assert(this.#isStarted !== (event.type === "start"), "a replica is started once, before everything else");
     if (this.#isStarted && nowMs - replica.nowMs > this.#maxSilenceMs) replica.resumedMs = nowMs;
     replica.nowMs = nowMs;
     replica.effects = [];
+    extendTimeouts(replica, pausedMs);
     replica.peers.expire(nowMs);
     if (replica.isClosed) this.#refuse(event);
     else {
@@ -309,7 +314,7 @@ export class Raft {
 
   #handleResponse({ requestId, response }: EventOf<"response">): void {
     const replica = this.#replica;
-    const sent = replica.peers.onResponse(requestId);
+    const sent = replica.peers.onResponse(requestId, replica.nowMs);
     if (sent === null || sent.request.type !== response.type) return;
     // Ignores a response from an earlier epoch and backs off, so that the peer has time to catch up.
     if (response.leaderEpoch < replica.epoch) return replica.peers.backOff(sent.to, replica.nowMs);

@@ -103,10 +103,11 @@ export class ControllerChannel {
       readonly leaderTimeoutMs?: number;
     } = {},
   ): Promise<Response> {
-    const { clock, random, requestTimeoutMs } = this.#options;
-    const leaderlessMs = clock.monotonicMs() + (options.leaderTimeoutMs ?? Infinity);
-    const deadlineMs = clock.monotonicMs() + (options.timeoutMs ?? requestTimeoutMs);
-    const leftMs = () => this.#closed ? 0 : Math.min(deadlineMs, leaderlessMs) - clock.monotonicMs();
+    const { clock, random, requestTimeoutMs, pausedMs } = this.#options;
+    const nowMs = () => clock.monotonicMs() - (pausedMs?.() ?? 0);
+    const leaderlessMs = nowMs() + (options.leaderTimeoutMs ?? Infinity);
+    const deadlineMs = nowMs() + (options.timeoutMs ?? requestTimeoutMs);
+    const leftMs = () => this.#closed ? 0 : Math.min(deadlineMs, leaderlessMs) - nowMs();
     for (let failures = 1;; failures++) {
       const link = this.#connect();
       let reason: unknown = "no controller is active; check that a majority of the controllers is running";
@@ -114,7 +115,7 @@ export class ControllerChannel {
         let connection: ClientConnection | undefined;
         try {
           connection = await link.connection;
-          const timeoutMs = Math.floor(deadlineMs - clock.monotonicMs());
+          const timeoutMs = Math.floor(deadlineMs - nowMs());
           if (timeoutMs > 0) {
             const response = await send(connection, timeoutMs);
             if (!isNotController(response)) return response;

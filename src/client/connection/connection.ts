@@ -13,6 +13,7 @@ import { MEMORY_HOST } from "../../platform/network/compose_networks.ts";
 import { type Address, type Connection, type Network, NetworkError } from "../../platform/network/network.ts";
 import { formatAddress } from "../../platform/network/address.ts";
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
+import type { PausedMs } from "../../platform/time/pauses.ts";
 import { codecOf, isFlexible } from "../../protocol/codec.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { requestHeader } from "../../protocol/header.ts";
@@ -48,6 +49,8 @@ export interface ClientConnectionOptions {
   readonly requestTimeoutMs: number;
   /** The timeout for connecting, and for each request of the version negotiation and login, in milliseconds. */
   readonly connectTimeoutMs?: number;
+  /** With this, the time in which this process is paused does not count toward the timeout of a response. */
+  readonly pausedMs?: PausedMs | undefined;
   /** Replaces that timeout for the version negotiation and the login. */
   readonly handshakeTimeoutMs?: number;
   /**
@@ -433,14 +436,16 @@ export class ClientConnection {
     }
   }
 
-  /** Calls `task` after `timeoutMs`. The time for which the broker throttles this connection does not count. */
+  /** Calls `task` after `timeoutMs`. The broker's throttle time and the pauses of this process do not count. */
   #afterTimeout(pending: Pending, timeoutMs: number, task: () => void): Timer {
-    const { timers, watch } = this.#options;
-    let grantedMs = this.#throttledMs - this.#lastThrottleMs;
+    const { timers, watch, pausedMs } = this.#options;
+    const excusedMs = () => this.#throttledMs + (pausedMs?.() ?? 0);
+    let grantedMs = excusedMs() - this.#lastThrottleMs;
     const onTime = () => {
-      if (grantedMs === this.#throttledMs) return task();
-      timer = timers.after(this.#throttledMs - grantedMs, onTime);
-      grantedMs = this.#throttledMs;
+      const moreMs = excusedMs() - grantedMs;
+      if (moreMs < 1) return task();
+      grantedMs += moreMs;
+      timer = timers.after(moreMs, onTime);
     };
     let timer = watch === undefined
       ? timers.after(timeoutMs, onTime)

@@ -37,7 +37,7 @@ export const quorumConfigs = {
     { min: 0, acts: true },
   ),
   "controller.quorum.request.timeout.ms": int(
-    "The timeout of requests between controllers. If unset, the other nodes of a large cluster wait up to 8 s.",
+    "The timeout of requests between controllers. If unset, other nodes wait up to 8 s in a large cluster, and for a slow controller.",
     2000,
     { min: 0, acts: true },
   ),

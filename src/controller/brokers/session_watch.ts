@@ -9,16 +9,9 @@ import type { Timer } from "../../platform/platform.ts";
 import { every } from "../../platform/time/repeater.ts";
 import type { ControllerContext } from "../context.ts";
 
-/**
- * The number of checks per session timeout. Frequent checks let the controller notice when its own process was paused.
- */
 const CHECKS_PER_SESSION = 6;
-/**
- * While `MANY_LATE_BROKERS` are late, each interval has this many checks. They reveal the many short pauses of a
- * controller that lacks CPU time, and that is therefore slow to accept connections and heartbeats.
- */
-const CLOSE_CHECKS = 15;
-const MANY_LATE_BROKERS = 5;
+/** In an overload all brokers are late, and a connection to each would delay their heartbeats further. */
+const MAX_PROBES_PER_CHECK = 4;
 /** A fenced broker that returns within this time, in milliseconds, causes no warning. */
 const RETURN_MS = 10_000;
 
@@ -28,8 +21,8 @@ export class SessionWatch {
   /** How long a broker may be silent before the controller probes it. */
   readonly #probeAfterMs: number;
   #timer: Timer | null = null;
-  /** The checks in a row that have found many late brokers. */
-  #lateChecks = 0;
+  /** The total length of this process's pauses at the last check. */
+  #pausedMs = 0;
 
   constructor(controller: ControllerContext) {
     this.#controller = controller;
@@ -39,9 +32,9 @@ export class SessionWatch {
 
   start(): void {
     this.stop();
-    this.#lateChecks = 0;
-    const interval = { intervalMs: () => this.#intervalMs };
-    this.#timer = every(this.#controller.platform, interval, (lateMs) => this.#check(lateMs));
+    this.#pausedMs = this.#controller.quorum.pausedMs();
+    const intervalMs = this.#sessionTimeoutMs / CHECKS_PER_SESSION;
+    this.#timer = every(this.#controller.platform, intervalMs, () => this.#check());
   }
 
   stop(): void {
@@ -50,23 +43,18 @@ export class SessionWatch {
     this.#controller.missedBrokers.clear();
   }
 
-  get #intervalMs(): number {
-    return this.#sessionTimeoutMs / CHECKS_PER_SESSION / (this.#lateChecks > 0 ? CLOSE_CHECKS : 1);
-  }
-
-  #check(lateMs: number): Promise<void> | null {
+  #check(): Promise<void> | null {
     const { heartbeats, platform: { clock } } = this.#controller;
     const nowMs = clock.monotonicMs();
     // Does not count the time during which this process was paused, for example while a laptop was asleep. No heartbeat
     // could arrive during that time.
-    if (lateMs > this.#intervalMs) heartbeats.forgive(lateMs, nowMs);
+    const pausedMs = this.#controller.quorum.pausedMs();
+    heartbeats.forgive(pausedMs - this.#pausedMs, nowMs);
+    this.#pausedMs = pausedMs;
     // A late heartbeat may mean that the broker's process has exited. Probing the broker detects that before its
     // session times out.
     const late = heartbeats.silentSince(nowMs - this.#probeAfterMs);
-    if (this.#lateChecks % CLOSE_CHECKS === 0) {
-      for (const id of late) this.#controller.probes.probe(id);
-    }
-    this.#lateChecks = late.length >= MANY_LATE_BROKERS ? this.#lateChecks + 1 : 0;
+    for (const id of late.slice(0, MAX_PROBES_PER_CHECK)) this.#controller.probes.probe(id);
     this.#warnOfMissed(nowMs);
     const expired = heartbeats.expired(nowMs);
     return expired.length === 0 ? null : this.#fence(expired);

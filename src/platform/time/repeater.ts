@@ -67,6 +67,11 @@ export class Repeater implements Timer {
  */
 const TICK_MS = 250;
 
+/** Shortens a pause that is a multiple of `TICK_MS`, so that it ends on a tick. */
+export function untilTickMs(nowMs: number, pauseMs: number): number {
+  return pauseMs > 0 && pauseMs % TICK_MS === 0 ? pauseMs - Math.round(nowMs) % TICK_MS : pauseMs;
+}
+
 /** Milliseconds, or a function that returns them before each pause, with the first pause if it differs. */
 export type Interval = number | { readonly intervalMs: () => number; readonly firstMs?: number | undefined };
 
@@ -83,9 +88,7 @@ export function every(
   let dueMs = 0;
   const schedule = (wantedMs: number) => {
     const nowMs = clock.monotonicMs();
-    const pauseMs = wantedMs > 0 && wantedMs % TICK_MS === 0
-      ? wantedMs - Math.round(nowMs) % TICK_MS
-      : wantedMs;
+    const pauseMs = untilTickMs(nowMs, wantedMs);
     dueMs = nowMs + pauseMs;
     return pauseMs;
   };

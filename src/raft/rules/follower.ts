@@ -276,7 +276,9 @@ export function pollFollower(replica: Replica, state: FollowerState): boolean {
   }
   if (replica.nowMs >= silentLeaderMs(replica)) {
     replica.nextSuspicionMs = replica.nowMs + PREVOTE_RETRY_MS;
+    const { leaderId } = replica;
     suspectLeader(replica, state);
+    replica.peers.slow.add(leaderId);
     if (replica.state !== state) return true;
   }
   pollUpkeep(replica, state);

@@ -172,8 +172,11 @@ export function majorityHeardMs(replica: Replica, leader: LeaderState): number {
 }
 
 /** Returns the time at which the leader must resign unless a majority of the voters contacts it. */
-function quorumDeadlineMs(replica: Replica, leader: LeaderState): number {
-  return majorityHeardMs(replica, leader) + replica.config.fetchTimeoutMs * 1.5;
+export function quorumDeadlineMs(replica: Replica, leader: LeaderState): number {
+  return Math.max(
+    majorityHeardMs(replica, leader) + replica.config.fetchTimeoutMs * 1.5,
+    leader.leadsUntilMs,
+  );
 }
 
 /**

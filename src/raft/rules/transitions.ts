@@ -151,6 +151,7 @@ export function becomeLeader(replica: Replica): void {
   enter(replica, {
     role: "leader",
     electedMs: replica.nowMs,
+    leadsUntilMs: replica.nowMs,
     epochStartOffset: replica.log.logEndOffset,
     replicas: new Map(),
     lastFetchMsByNode: new Map(),

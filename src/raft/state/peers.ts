@@ -13,7 +13,7 @@ export interface Outstanding {
   readonly to: NodeId;
   readonly request: RaftRequest;
   readonly sentMs: number;
-  readonly deadlineMs: number;
+  deadlineMs: number;
 }
 
 interface Peer {
@@ -23,6 +23,8 @@ interface Peer {
 }
 
 export class Peers {
+  /** The peers on which this replica has given up, and that have not responded in the usual time since. */
+  readonly slow = new Set<NodeId>();
   readonly #config: RaftConfig;
   readonly #peers = new Map<NodeId, Peer>();
   #nextRequestId = 1;
@@ -81,10 +83,11 @@ export class Peers {
    * Removes and returns the request that got a response. Returns null if the request has expired or was dropped at a
    * role change.
    */
-  onResponse(requestId: number): Outstanding | null {
+  onResponse(requestId: number, nowMs: number): Outstanding | null {
     const peer = this.#peerAwaiting(requestId);
     if (peer === null) return null;
-    const outstanding = peer.outstanding;
+    const outstanding = peer.outstanding!;
+    if (nowMs < outstanding.sentMs + this.#config.requestTimeoutMs) this.slow.delete(outstanding.to);
     peer.outstanding = null;
     peer.failures = 0;
     peer.retryAtMs = 0;
@@ -109,10 +112,19 @@ export class Peers {
     this.#backOff(this.#peer(id), nowMs);
   }
 
+  /** Gives the requests in flight more time. */
+  postpone(delayMs: number): void {
+    for (const { outstanding } of this.#peers.values()) {
+      if (outstanding !== null) outstanding.deadlineMs += delayMs;
+    }
+  }
+
   /** Drops requests that have timed out. A timeout does not count as a failure, and starts no back-off. */
   expire(nowMs: number): void {
-    for (const peer of this.#peers.values()) {
-      if (peer.outstanding !== null && peer.outstanding.deadlineMs <= nowMs) peer.outstanding = null;
+    for (const [id, peer] of this.#peers) {
+      if (peer.outstanding === null || peer.outstanding.deadlineMs > nowMs) continue;
+      peer.outstanding = null;
+      this.slow.add(id);
     }
   }
 

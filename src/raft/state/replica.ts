@@ -73,6 +73,8 @@ export class Replica {
   heardEpoch: LeaderEpoch = NO_EPOCH;
   /** The time at which this process last resumed after a pause. */
   resumedMs = -Infinity;
+  /** The total length of this process's pauses, as of the last step. */
+  pausedMs = 0;
   /** The earliest time at which a follower may start another pre-vote because its leader seems unreachable. */
   nextSuspicionMs = 0;
   /** When this replica was started, or when a voter with an epoch above 0 last refused it a vote. */
@@ -182,21 +184,28 @@ export class Replica {
   }
 
   send(to: NodeId, endpoints: readonly Endpoint[], request: RaftRequest): void {
-    const { requestTimeoutMs, maxObserverTimeoutMs } = this.config;
-    const timeoutMs = this.#isObserver
-      ? Math.min(maxObserverTimeoutMs, Math.floor(requestTimeoutMs * this.sizeFactor))
-      : requestTimeoutMs;
+    const timeoutMs = this.#requestTimeoutMs(to);
     const requestId = this.peers.sent(to, request, this.nowMs, timeoutMs);
     this.emit({ type: "send", requestId, to, endpoints, request, timeoutMs });
+  }
+
+  /** A timeout closes the connection, so an observer waits longer in a large cluster, and for a slow peer. */
+  #requestTimeoutMs(to: NodeId): number {
+    const { requestTimeoutMs, maxObserverTimeoutMs } = this.config;
+    if (!this.#isObserver) return requestTimeoutMs;
+    if (this.peers.slow.has(to)) return maxObserverTimeoutMs;
+    return Math.min(maxObserverTimeoutMs, Math.floor(requestTimeoutMs * this.sizeFactor));
   }
 
   /**
    * Whether a request stays valid in a new role. An observer that searches for the leader keeps waiting for its fetch,
    * because a leader that is only slow would otherwise do all its work in vain. The log cannot change meanwhile.
+   * The first fetch from an unreachable leader is dropped, because its connection may be broken.
    */
   stillAwaits({ to, request }: Outstanding): boolean {
     return this.#isObserver && request.type === "fetch" && request.currentLeaderEpoch === this.epoch &&
-      (this.leaderId === NO_NODE || this.leaderId === to) && !this.unreachable.has(to);
+      (this.leaderId === NO_NODE || this.leaderId === to) &&
+      (!this.unreachable.has(to) || this.peers.slow.has(to));
   }
 
   reply(token: number, reply: RaftReply): void {

@@ -20,7 +20,7 @@ export interface UnattachedState {
 export interface ProspectiveState {
   readonly role: "prospective";
   readonly tally: VoteTally;
-  readonly electionDeadlineMs: number;
+  electionDeadlineMs: number;
   /**
    * The earliest time at which this replica may become a candidate. If a replica with a lower id also wants to be
    * elected, this time is postponed to let that replica go first.
@@ -77,6 +77,8 @@ export interface VoterChange {
 export interface LeaderState {
   readonly role: "leader";
   readonly electedMs: number;
+  /** A leader that was paused does not resign for lack of a majority before this time. */
+  leadsUntilMs: number;
   /** The offset of the LeaderChange record that starts this epoch. */
   readonly epochStartOffset: Offset;
   /** The progress of all voters and observers. The map key is the result of `canonicalKey`, as a string. */

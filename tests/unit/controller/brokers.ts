@@ -26,7 +26,7 @@ export class Brokers {
   /** Lets time pass while all brokers are alive; what is being copied is copied at once. */
   async pass(durationMs: number, copies = true): Promise<void> {
     for (let passedMs = 0; passedMs < durationMs; passedMs += 500) {
-      this.world.time.advance(500);
+      this.world.run(500);
       for (const [id, epoch] of this.epochs) await this.world.heartbeat(id, epoch);
       if (copies) await this.finishMoves();
     }

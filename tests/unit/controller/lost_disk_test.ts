@@ -12,7 +12,7 @@ import { World } from "./world.ts";
 
 /** Lets a broker come back whose last process was killed. */
 async function comeBack(world: World, id: number, previousEpoch: number, logDirs?: readonly string[]) {
-  for (let ms = 0; ms < 12_000; ms += 1000) world.time.advance(1000);
+  world.run(12_000);
   await world.until(() => [...world.controller.image.brokers.values()].every(({ fenced }) => fenced));
   return await world.addBroker(id, {
     previousEpoch,

@@ -99,6 +99,11 @@ export class World {
     }
   }
 
+  /** Lets time pass in small steps. To the controller, one long step is a pause of its process. */
+  run(forMs: number): void {
+    for (let ms = 0; ms < forMs; ms += 10) this.time.advance(10);
+  }
+
   /** Stops cleanly and starts again. */
   async restart(): Promise<void> {
     await this.controller.shutdown();

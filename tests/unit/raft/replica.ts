@@ -77,6 +77,7 @@ export class TestReplica {
   /** Everything since the last call of {@link take}. */
   #effects: Effect[] = [];
   #token = 100;
+  #pausedMs = 0;
 
   constructor(options: TestReplicaOptions = {}) {
     const { id = 1, voters = [1, 2, 3] } = options;
@@ -99,7 +100,7 @@ export class TestReplica {
 
   /** Steps, carries out what the log must do, and returns the effects of it all. */
   step(event: RaftEvent): readonly Effect[] {
-    const { effects, nextDeadlineMs } = this.raft.step(event, this.nowMs);
+    const { effects, nextDeadlineMs } = this.raft.step(event, this.nowMs, this.#pausedMs);
     this.nextDeadlineMs = nextDeadlineMs;
     this.#effects.push(...effects);
     const recordCount = event.type === "propose" ? event.recordCount : 0;
@@ -121,6 +122,12 @@ export class TestReplica {
   advance(byMs: number): readonly Effect[] {
     this.nowMs += byMs;
     return this.step({ type: "tick" });
+  }
+
+  /** Lets time pass in which the replica's process does not run. */
+  pause(forMs: number): readonly Effect[] {
+    this.#pausedMs += forMs;
+    return this.advance(forMs);
   }
 
   /** Lets time pass until the next deadline. */

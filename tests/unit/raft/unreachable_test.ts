@@ -72,17 +72,19 @@ Deno.test("raft: an observer retries a leader reported unreachable if all other 
   observer.step({ type: "unreachable", ids: LEADER });
   observer.advance(750);
   const named = { errorCode: 6, leaderId: nodeId(2), leaderEpoch: leaderEpoch(3) };
-  let asked = { requestId: -1, atMs: 0 };
-  let answered = false;
-  for (let ms = 0; ms < 2_000 && !answered; ms += 10) {
+  const response = observer.fetchResponse({ ...named, errorCode: 0 });
+  const lostMs = observer.nowMs;
+  // The connection of the first request is broken.
+  let asked = { requestId: observer.sent("fetch", 2)!.requestId, atMs: Infinity };
+  for (let ms = 0; ms < 2_000 && observer.raft.lastContactMs < lostMs; ms += 10) {
     observer.advance(10);
-    const { requestId, to } = observer.sent("fetch")!;
+    const { requestId } = observer.sent("fetch", 2)!;
     if (requestId !== asked.requestId) asked = { requestId, atMs: observer.nowMs };
-    // A login comes before the first answer of the leader.
-    answered = to === 2 && observer.raft.leaderId === 2 && observer.nowMs >= asked.atMs + 200;
-    if (to !== 2) observer.answerFetch(named);
+    // A login comes before the first response of the leader.
+    if (observer.nowMs >= asked.atMs + 200) observer.step({ type: "response", requestId, response });
+    if (observer.sent("fetch")!.to !== 2) observer.answerFetch(named);
   }
-  assert.equal(answered, true);
+  assert(observer.raft.lastContactMs > lostMs);
 });
 
 Deno.test("raft: a follower counts as connected only shortly after a timely fetch response, and a sole voter always does", () => {

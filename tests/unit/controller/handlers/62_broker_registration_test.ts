@@ -71,7 +71,7 @@ Deno.test("a second process with the same broker id gets DUPLICATE_BROKER_REGIST
   const world = await World.start();
   const epoch = await world.addBroker(1);
   assert.equal((await register(world)).errorCode, ErrorCode.DUPLICATE_BROKER_REGISTRATION);
-  for (let ms = 0; ms < SESSION_MS; ms += 1000) world.time.advance(1000);
+  world.run(SESSION_MS);
   assert.equal((await register(world)).errorCode, ErrorCode.NONE);
   assert.equal((await world.heartbeat(1, epoch)).errorCode, ErrorCode.STALE_BROKER_EPOCH);
   await world.controller.shutdown();
@@ -147,7 +147,7 @@ Deno.test("a broker that stops sending heartbeats is fenced, and its partitions 
   await world.createTopic("t", { assignments: [[1, 2]] });
   // Sessions are looked at now and then, so it may take a little longer.
   for (let ms = 0; ms < SESSION_MS + 2000; ms += 1000) {
-    world.time.advance(1000);
+    world.run(1000);
     assert.equal((await world.heartbeat(2, alive)).errorCode, 0);
   }
   await world.until(() => world.controller.image.brokers.get(one)?.fenced === true);
@@ -165,7 +165,7 @@ Deno.test("no broker is fenced for missed heartbeats while the controller itself
   world.time.advance(10 * SESSION_MS);
   await world.addBroker(2);
   assert.equal(world.controller.image.brokers.get(one)?.fenced, false);
-  for (let ms = 0; ms < SESSION_MS; ms += 1000) world.time.advance(1000);
+  world.run(SESSION_MS);
   await world.until(() => world.controller.image.brokers.get(one)?.fenced === true);
   await world.controller.shutdown();
 });

@@ -129,7 +129,7 @@ Deno.test("partitions on a slow disk get another in-sync leader, and no replica 
   // The preferred leader does not lead again before its disk is well.
   const pass = async (slowLogDirs: readonly Uuid[]) => {
     for (let turn = 0; turn < 30; turn++) {
-      world.time.advance(1000);
+      world.run(1000);
       await world.heartbeat(2, epochs[2]!, { slowLogDirs });
       for (const id of [1, 3]) await world.heartbeat(id, epochs[id]!);
     }

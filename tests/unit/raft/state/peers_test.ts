@@ -29,7 +29,7 @@ Deno.test("raft peers: no further request may be sent to a peer with a request i
   const requestId = all.sent(PEER, request, 0, 100);
   assert.equal(all.isReady(PEER, 0), false);
   assert.equal(all.isReady(nodeId(3), 0), true);
-  assert.equal(all.onResponse(requestId)?.to, PEER);
+  assert.equal(all.onResponse(requestId, 100)?.to, PEER);
   assert.equal(all.isReady(PEER, 0), true);
 });
 
@@ -41,10 +41,10 @@ Deno.test("raft peers: a duplicate response, or one that arrives after the reque
   assert.equal(all.isReady(PEER, 99), false);
   all.expire(100);
   assert.equal(all.isReady(PEER, 100), true);
-  assert.equal(all.onResponse(first), null);
+  assert.equal(all.onResponse(first, 100), null);
   const second = all.sent(PEER, request, 100, 100);
-  assert.ok(all.onResponse(second));
-  assert.equal(all.onResponse(second), null);
+  assert.ok(all.onResponse(second, 100));
+  assert.equal(all.onResponse(second, 100), null);
 });
 
 Deno.test("raft peers: each consecutive failure doubles the backoff, and a success resets it", () => {
@@ -55,7 +55,7 @@ Deno.test("raft peers: each consecutive failure doubles the backoff, and a succe
     waits.push(all.readyAtMs(PEER));
   }
   assert.deepEqual(waits, [20, 40, 80, 160, 320, 500, 500]);
-  all.onResponse(all.sent(PEER, request, 500, 100));
+  all.onResponse(all.sent(PEER, request, 500, 100), 500);
   assert.equal(all.isReady(PEER, 500), true);
   all.failed(all.sent(PEER, request, 500, 100), 500);
   assert.equal(all.readyAtMs(PEER), 520);
