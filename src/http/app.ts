@@ -15,11 +15,12 @@ import { openRest } from "./rest/index.ts";
 import { notFound } from "./rest/serve.ts";
 import { routerOf } from "./router.ts";
 import type { Sender, SentHandler } from "./sender.ts";
+import type { HttpRequest, HttpResponse } from "../platform/http_messages.ts";
 
 export interface App {
   readonly handle: SentHandler;
   /** Handles very frequent requests without the router. Returns null for all other requests. */
-  readonly quick?: (request: Request, sender: Sender) => Promise<Response> | null;
+  readonly quick?: (request: HttpRequest, sender: Sender) => Promise<HttpResponse> | null;
 }
 
 /** Creates all endpoints. Resources are opened when the first request needs them. */

@@ -15,6 +15,13 @@ import type { HttpLoad } from "./load.ts";
 import { Problem, problemOf } from "../admin/problem.ts";
 import { problemResponse } from "./problem_response.ts";
 import { anybody, type SentHandler } from "./sender.ts";
+import {
+  asGetRequest,
+  type HttpHeaders,
+  type HttpRequest,
+  type HttpResponse,
+  withoutBody,
+} from "../platform/http_messages.ts";
 
 /** The loaders of the routes. Each loader is called when its routes are first needed. */
 export interface Apps {
@@ -30,14 +37,14 @@ export interface GateLimits {
 }
 
 /** Returns the size of the headers in bytes, in HTTP/1.1 format. */
-function headerBytes(headers: Headers): number {
+function headerBytes(headers: HttpHeaders): number {
   let total = 0;
   for (const [name, value] of headers) total += name.length + value.length + 4;
   return total;
 }
 
 /** Whether the request is for health or metrics. */
-function isProbe({ url }: Request): boolean {
+function isProbe({ url }: HttpRequest): boolean {
   return /^\/(metrics|health)(\/|$)/.test(pathOf(url));
 }
 
@@ -62,7 +69,7 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
   let probes: Promise<App> | undefined;
   let all: Promise<App> | undefined;
   let loaded: App | undefined;
-  const appFor = async (request: Request) => {
+  const appFor = async (request: HttpRequest) => {
     if (isProbe(request)) return await (probes ??= apps.probes());
     return loaded = await (all ??= apps.all());
   };
@@ -70,17 +77,10 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
     checkSize(request, limits);
     const app = loaded ?? await appFor(request);
     if (request.method !== "HEAD") return await app.handle(request, info);
-    const { status, headers, body } = await app.handle(
-      new Request(request.url, { headers: request.headers }),
-      info,
-    );
-    // A HEAD request is handled as a GET request whose response body is discarded. The body must be cancelled, because
-    // an open stream would keep counting toward a concurrency limit.
-    await body?.cancel();
-    return new Response(null, { status, headers });
+    return await withoutBody(await app.handle(asGetRequest(request), info));
   };
   return async (request, info) => {
-    let response: Response;
+    let response: HttpResponse;
     const isFull = counters.active - load.awaitedBodies >= limits.maxRequests;
     // Health and metrics requests bypass the concurrency limit. An overloaded node is still healthy, and an
     // orchestrator must not restart it.
@@ -108,7 +108,7 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
   };
 }
 
-function refuse(problem: Problem, { url }: Request): Response {
+function refuse(problem: Problem, { url }: HttpRequest): HttpResponse {
   return problemResponse(problem, pathOf(url));
 }
 
@@ -120,7 +120,7 @@ function tooBusy({ maxRequests }: GateLimits): Problem {
 }
 
 /** Throws a {@link Problem} for a request that is too large. */
-function checkSize({ headers }: Request, { maxBodyBytes, maxHeaderBytes }: GateLimits): void {
+function checkSize({ headers }: HttpRequest, { maxBodyBytes, maxHeaderBytes }: GateLimits): void {
   const length = Number(headers.get("content-length") ?? 0);
   if (length > maxBodyBytes) {
     throw new Problem(

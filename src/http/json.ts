@@ -8,7 +8,7 @@ import { toBase64 } from "../core/bytes/base64.ts";
 import { membersOf, printExact, WrittenJson } from "../core/text/exact_json.ts";
 import { encodeUtf8 } from "../core/bytes/utf8.ts";
 import type { PlainSteps } from "../core/work/steps.ts";
-import { TextResponse } from "../platform/http_messages.ts";
+import { type HttpResponse, TextResponse } from "../platform/http_messages.ts";
 
 /**
  * The nesting depth down to which JSON is serialized in small steps. Deeper values are serialized in one step. This
@@ -83,8 +83,8 @@ export function jsonText(value: unknown): string {
 }
 
 /** Creates a JSON response for a small value. */
-export function jsonResponse(value: unknown, status = 200): Response {
-  return new TextResponse(jsonText(value), { status, headers: { "content-type": "application/json" } });
+export function jsonResponse(value: unknown, status = 200): HttpResponse {
+  return new TextResponse(jsonText(value), { status, contentType: "application/json" });
 }
 
 /** Like {@link jsonText}, but yields between list items, for plain data that may be large. */

@@ -8,10 +8,11 @@ import { Problem } from "../admin/problem.ts";
 import type { Permission } from "../security/acl/permissions.ts";
 import { pathOf } from "./origin/url.ts";
 import { anybody, type Sender, type SentHandler } from "./sender.ts";
+import type { HttpRequest, HttpResponse } from "../platform/http_messages.ts";
 
 /** A request that matched an endpoint. */
 export interface Call {
-  readonly request: Request;
+  readonly request: HttpRequest;
   /** The decoded parameters of the endpoint's path. */
   readonly params: Readonly<Record<string, string>>;
   readonly sender: Sender;
@@ -26,7 +27,7 @@ export interface Endpoint<Context = void> extends Routed {
    * its response by the user's permissions.
    */
   readonly orAnyTopic?: true;
-  handle(call: Call, context: Context): Response | Promise<Response>;
+  handle(call: Call, context: Context): HttpResponse | Promise<HttpResponse>;
 }
 
 /** Declares a GET endpoint. */
@@ -49,7 +50,7 @@ export function withContext<Context>(endpoints: readonly Endpoint<Context>[], co
  */
 export function routerOf(
   endpoints: readonly Endpoint[],
-  otherwise: (request: Request, sender: Sender) => Response | Promise<Response>,
+  otherwise: (request: HttpRequest, sender: Sender) => HttpResponse | Promise<HttpResponse>,
 ): SentHandler {
   const match = matcherOf(endpoints);
   return (request, { sender = anybody }) => {

@@ -2,6 +2,7 @@
 
 import type { ChangeResult } from "../admin/change.ts";
 import type { HttpRequestInfo } from "../platform/http.ts";
+import type { HttpRequest, HttpResponse } from "../platform/http_messages.ts";
 import type { Client } from "../security/acl/authorizer.ts";
 import type { Permission } from "../security/acl/permissions.ts";
 
@@ -35,4 +36,4 @@ export interface SentInfo extends HttpRequestInfo {
 }
 
 /** Handles a request with the permissions of its sender. */
-export type SentHandler = (request: Request, info: SentInfo) => Response | Promise<Response>;
+export type SentHandler = (request: HttpRequest, info: SentInfo) => HttpResponse | Promise<HttpResponse>;

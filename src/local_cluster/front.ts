@@ -12,6 +12,7 @@ import { Problem } from "../admin/problem.ts";
 import { problemResponse } from "../http/problem_response.ts";
 import { messageOf } from "../core/errors.ts";
 import { type Http, type HttpHandler, isEventStream } from "../platform/http.ts";
+import type { HttpRequest } from "../platform/http_messages.ts";
 import type { SupervisedNode } from "./supervised_node.ts";
 
 /** Headers that the proxy does not forward, because they apply to only one hop. */
@@ -59,7 +60,7 @@ export class Front {
     for (const end of this.#openRequests.get(node) ?? []) end();
   }
 
-  async #forward(request: Request): Promise<Response> {
+  async #forward(request: HttpRequest): Promise<Response> {
     const body = request.body === null ? null : await request.arrayBuffer();
     let reason = "no node is healthy";
     for (const node of this.#nodes.filter(({ isHealthy }) => isHealthy)) {
@@ -72,9 +73,9 @@ export class Front {
     throw new Problem(503, `no node of the demo cluster responds: ${reason}`, { retryAfterS: 1 });
   }
 
-  async #forwardTo(node: SupervisedNode, request: Request, sent: ArrayBuffer | null): Promise<Response> {
+  async #forwardTo(node: SupervisedNode, request: HttpRequest, sent: ArrayBuffer | null): Promise<Response> {
     const { pathname, search } = new URL(request.url);
-    const headers = new Headers(request.headers);
+    const headers = new Headers([...request.headers]);
     for (const name of HOP_HEADERS) headers.delete(name);
     headers.set("accept-encoding", "identity");
     const { signal, end, release } = this.#trackRequest(node);

@@ -1,10 +1,11 @@
 /**
- * The interface for HTTP. A server passes every request to a handler function. `Request` and `Response` are the classes
- * of the Fetch standard, which all runtimes have.
+ * The interface for HTTP. A server passes every request to a handler function. A client uses `Request` and `Response`,
+ * the classes of the Fetch standard, which all runtimes have.
  */
 
 import type { Address } from "./network/network.ts";
 import type { TlsMaterial, TlsServerSide } from "./network/tls.ts";
+import { type HttpRequest, type HttpResponse, TextResponse } from "./http_messages.ts";
 
 /** A request has failed before the server could read it, as without a connection or a TLS handshake. */
 export class NotSentError extends Error {}
@@ -16,7 +17,10 @@ export interface HttpRequestInfo {
 }
 
 /** Handles one request. An error becomes an empty response with status 500. */
-export type HttpHandler = (request: Request, info: HttpRequestInfo) => Response | Promise<Response>;
+export type HttpHandler = (
+  request: HttpRequest,
+  info: HttpRequestInfo,
+) => HttpResponse | Promise<HttpResponse>;
 
 /** A running HTTP server. */
 export interface HttpServer {
@@ -49,13 +53,16 @@ export interface HttpTls {
 /** The content type of server-sent events. Such responses may stay open without traffic. */
 const EVENT_STREAM = "text/event-stream";
 
-export function isEventStream(response: Response): boolean {
+export function isEventStream(response: HttpResponse): boolean {
   return response.headers.get("content-type")?.startsWith(EVENT_STREAM) === true;
 }
 
 /** Ends a stream of events before the first event for which `goesOn` is false. Other responses stay as they are. */
-export function streamedWhile(response: Response, goesOn: () => boolean | Promise<boolean>): Response {
-  if (!isEventStream(response) || response.body === null) return response;
+export function streamedWhile(
+  response: HttpResponse,
+  goesOn: () => boolean | Promise<boolean>,
+): HttpResponse {
+  if (response instanceof TextResponse || !isEventStream(response) || response.body === null) return response;
   const checks = new TransformStream<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>({
     transform: async (events, controller) =>
       await goesOn() ? controller.enqueue(events) : controller.terminate(),

@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
 import { files } from "#dashboard";
+import type { HttpRequest } from "../../platform/http_messages.ts";
 
 const PAGE = "index.html";
 
@@ -79,7 +80,7 @@ function assetOf(name: string): Asset | null {
 }
 
 /** The HTML page. Browsers check on each visit whether it has changed. */
-export function pageResponse(request: Request): Response {
+export function pageResponse(request: HttpRequest): Response {
   return respond(request, assetOf(PAGE)!, "no-cache");
 }
 
@@ -87,12 +88,12 @@ export function pageResponse(request: Request): Response {
  * Returns the response for a static file, or null if there is no such file. The response may be cached forever, because
  * the file's name changes with its content.
  */
-export function assetResponse(request: Request, name: string): Response | null {
+export function assetResponse(request: HttpRequest, name: string): Response | null {
   const asset = name === PAGE ? null : assetOf(name);
   return asset === null ? null : respond(request, asset, "public, max-age=31536000, immutable");
 }
 
-function respond(request: Request, { plain, gzipped, etag, type }: Asset, caching: string): Response {
+function respond(request: HttpRequest, { plain, gzipped, etag, type }: Asset, caching: string): Response {
   const headers = { ...securityHeaders, "cache-control": caching, etag, vary: "accept-encoding" };
   if (request.headers.get("if-none-match")?.includes(etag)) {
     return new Response(null, { status: 304, headers });

@@ -15,6 +15,7 @@ import { Problem } from "../../admin/problem.ts";
 import type { Session } from "./snapshot.ts";
 import { seriesFilter } from "./acl_filter.ts";
 import { Watch } from "./watch.ts";
+import type { HttpRequest } from "../../platform/http_messages.ts";
 
 /** Loads the static files on first use, because they are large and many nodes never serve them. */
 const assets = () => import("./assets.ts");
@@ -81,7 +82,7 @@ const compress = promisify(gzip);
  * compress well.
  */
 async function historyResponse(
-  { headers }: Request,
+  { headers }: HttpRequest,
   { past, load }: ConsoleContext,
   sender: Sender,
 ): Promise<Response> {

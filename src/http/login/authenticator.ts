@@ -9,6 +9,7 @@ import type { Logger } from "../../core/logger.ts";
 import { perSecond, WarningLimiter } from "../../core/warning_limiter.ts";
 import type { HttpRequestInfo } from "../../platform/http.ts";
 import type { Clock, Random, Timers } from "../../platform/platform.ts";
+import type { HttpRequest } from "../../platform/http_messages.ts";
 import type { Principal } from "../../security/principal.ts";
 import type { CheckToken } from "../../security/sasl/oauth/oauth_bearer.ts";
 import { pathOf } from "../origin/url.ts";
@@ -57,7 +58,7 @@ export class Authenticator {
    * Authenticates a request, and handles `/login` and `/logout`. Returns the principal, or else the response to send,
    * such as a 401 or a redirect.
    */
-  async identify(request: Request, info: HttpRequestInfo): Promise<Principal | Response> {
+  async identify(request: HttpRequest, info: HttpRequestInfo): Promise<Principal | Response> {
     const pathname = pathOf(request.url);
     if (pathname === "/login") return await this.#onLogin(request, info);
     if (pathname === "/logout") return this.#onLogout(request);
@@ -68,7 +69,7 @@ export class Authenticator {
     return typeof found === "string" ? await this.#refuse(request, info, found) : found;
   }
 
-  #byHeader(request: Request): Promise<AuthenticationResult> | null {
+  #byHeader(request: HttpRequest): Promise<AuthenticationResult> | null {
     const match = /^(basic|bearer) +(\S+)$/i.exec(request.headers.get("authorization") ?? "");
     if (match === null) return null;
     const value = match[2]!;
@@ -103,7 +104,7 @@ export class Authenticator {
     }
   }
 
-  async #onLogin(request: Request, info: HttpRequestInfo): Promise<Response> {
+  async #onLogin(request: HttpRequest, info: HttpRequestInfo): Promise<Response> {
     if (request.method !== "POST") {
       return loginPage(localPathOrRoot(new URL(request.url).searchParams.get("next")), null);
     }
@@ -133,7 +134,7 @@ export class Authenticator {
     return new Response(null, { status: 303, headers });
   }
 
-  #onLogout(request: Request): Response {
+  #onLogout(request: HttpRequest): Response {
     if (request.method !== "POST") {
       return refusal(request, 405, `${request.method} is not supported for logout; expected POST`);
     }
@@ -144,7 +145,7 @@ export class Authenticator {
     });
   }
 
-  async #refuse(request: Request, info: HttpRequestInfo, reason: string): Promise<Response> {
+  async #refuse(request: HttpRequest, info: HttpRequestInfo, reason: string): Promise<Response> {
     await this.#logAndDelayFailure(info, reason);
     return unauthorized(request, "/", "The login is not valid.");
   }
@@ -160,7 +161,7 @@ export class Authenticator {
 }
 
 /** Browsers are redirected to the login page, programs get a 401. */
-function unauthorized(request: Request, path: string, detail: string): Response {
+function unauthorized(request: HttpRequest, path: string, detail: string): Response {
   if (wantsPage(request)) {
     const location = relativePath(request, `/login?next=${encodeURIComponent(path)}`);
     return new Response(null, { status: 303, headers: { location, "cache-control": "no-store" } });
@@ -177,7 +178,7 @@ function unauthorized(request: Request, path: string, detail: string): Response 
 /**
  * Returns whether the browser's connection uses TLS. The connection may end at this node or at a proxy in front of it.
  */
-function isSecure({ url, headers }: Request): boolean {
+function isSecure({ url, headers }: HttpRequest): boolean {
   return url.startsWith("https:") || headers.get("x-forwarded-proto") === "https" ||
     headers.get("origin")?.startsWith("https:") === true;
 }

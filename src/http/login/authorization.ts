@@ -5,6 +5,7 @@
  */
 
 import { type HttpHandler, type HttpRequestInfo, isEventStream, streamedWhile } from "../../platform/http.ts";
+import { fetchResponseOf, type HttpRequest, type HttpResponse } from "../../platform/http_messages.ts";
 import type { Client } from "../../security/acl/authorizer.ts";
 import { AclOperation, nameOf, ResourceType } from "../../security/acl/names.ts";
 import { ANONYMOUS, type Principal, principalText } from "../../security/principal.ts";
@@ -22,7 +23,7 @@ const LOGIN_HINT = "Authentication is disabled on this node; enable it with http
 
 /** Authenticates a request. Returns its principal, or a response to send instead of handling the request. */
 export type Identify = (
-  request: Request,
+  request: HttpRequest,
   info: HttpRequestInfo,
 ) => Principal | Response | Promise<Principal | Response>;
 
@@ -84,18 +85,18 @@ export class Authorization {
       const response = await handler(request, { remote: info.remote, sender });
       // A waiting read may have found records from after the deletion. A change that was made still gets its result.
       if (request.method === "GET" && isDeleted(principal.name)) {
-        await response.body?.cancel();
+        await fetchResponseOf(response).body?.cancel();
         return refusal(request, 401, USER_DELETED);
       }
       if (isRestRoute && response.status === 403) {
-        return await this.#withMissingPermissions(request, response, client);
+        return await this.#withMissingPermissions(request, fetchResponseOf(response), client);
       }
       return this.#endOnLostAccess(response, client, needs);
     };
   }
 
   /** Adds the missing permissions to a broker's refusal, which names only a type of resource. */
-  async #withMissingPermissions(request: Request, response: Response, client: Client): Promise<Response> {
+  async #withMissingPermissions(request: HttpRequest, response: Response, client: Client): Promise<Response> {
     const missing = needsOf(request.method, pathOf(request.url)).filter((need) =>
       !this.#parts.has(client, need)
     );
@@ -111,7 +112,7 @@ export class Authorization {
    * Wraps an event stream so that it ends when the user is deleted, gets a new password or loses one of `needs`. Other
    * responses are returned unchanged.
    */
-  #endOnLostAccess(response: Response, client: Client, needs: readonly Need[]): Response {
+  #endOnLostAccess(response: HttpResponse, client: Client, needs: readonly Need[]): HttpResponse {
     if (!isEventStream(response)) return response;
     const { metadata, digestOf, allows } = this.#parts;
     const { name } = client.principal;
@@ -143,7 +144,7 @@ export class Authorization {
 }
 
 /** Builds the 403 response: an HTML page for browsers, and JSON for programs. */
-function refuse(request: Request, principal: Principal, missing: readonly Need[]): Response {
+function refuse(request: HttpRequest, principal: Principal, missing: readonly Need[]): Response {
   if (!wantsPage(request)) return refusal(request, 403, missingPermissionsText(principal, missing));
   const more = principal === ANONYMOUS ? { way: LOGIN_HINT } : { logout: relativePath(request, "/logout") };
   return refusalPage(lackOf(principal, missing), more);

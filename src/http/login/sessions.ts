@@ -6,6 +6,7 @@
 
 import { BoundedMap } from "../../core/collections/bounded_map.ts";
 import type { Clock, Random } from "../../platform/platform.ts";
+import type { HttpRequest } from "../../platform/http_messages.ts";
 import type { Principal } from "../../security/principal.ts";
 import { toBase64 } from "../../security/sasl/scram/scram_messages.ts";
 
@@ -62,7 +63,7 @@ export class Sessions {
   }
 
   /** The user of a request's cookie; null when the request has no valid cookie. */
-  find(request: Request): Principal | null {
+  find(request: HttpRequest): Principal | null {
     const id = idIn(request, this.#cookie);
     const session = id === null ? undefined : this.#sessions.get(id);
     if (session === undefined) return null;
@@ -76,14 +77,14 @@ export class Sessions {
   }
 
   /** Ends the session of a request and returns the header that removes its cookie. */
-  end(request: Request, isSecure: boolean): string {
+  end(request: HttpRequest, isSecure: boolean): string {
     const id = idIn(request, this.#cookie);
     if (id !== null) this.#sessions.delete(id);
     return cookie(`${this.#cookie}=`, 0, isSecure);
   }
 }
 
-function idIn(request: Request, cookieName: string): string | null {
+function idIn(request: HttpRequest, cookieName: string): string | null {
   const header = request.headers.get("cookie") ?? "";
   for (const part of header.split(";")) {
     const [name, value] = part.trim().split("=", 2);

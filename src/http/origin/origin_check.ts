@@ -9,6 +9,12 @@
  */
 
 import type { HttpHandler } from "../../platform/http.ts";
+import {
+  fetchResponseOf,
+  type HttpHeaders,
+  type HttpRequest,
+  type HttpResponse,
+} from "../../platform/http_messages.ts";
 import { Problem } from "../../admin/problem.ts";
 import { problemResponse } from "../problem_response.ts";
 import { normalizedUrl, pathOf, withUrl } from "./url.ts";
@@ -60,7 +66,7 @@ export class OriginCheck {
    * Validates a request's method, Host, path and Origin, and returns the request with a normalized URL. Throws a
    * {@link Problem} if a check fails.
    */
-  #checked(request: Request): Request {
+  #checked(request: HttpRequest): HttpRequest {
     const { method, headers, url: sent } = request;
     if (!METHODS.includes(method)) {
       const allow = METHODS.join(", ");
@@ -95,7 +101,7 @@ export class OriginCheck {
     this.#lastHost = host;
   }
 
-  #checkOrigin({ method, headers }: Request, host: string): void {
+  #checkOrigin({ method, headers }: HttpRequest, host: string): void {
     const origin = headers.get("origin");
     const site = headers.get("sec-fetch-site");
     if (origin === null && site === null) return;
@@ -116,7 +122,7 @@ export class OriginCheck {
 }
 
 /** Whether the origin matches the request's host, or the original host that a proxy has forwarded. */
-function isOurOrigin(origin: string, headers: Headers, host: string): boolean {
+function isOurOrigin(origin: string, headers: HttpHeaders, host: string): boolean {
   const page = /^https?:\/\/(.+)$/.exec(origin)?.[1];
   // A malicious page cannot forge X-Forwarded-Host. Browsers send this header to another origin only if a CORS
   // preflight request has allowed it.
@@ -127,7 +133,7 @@ function isOurOrigin(origin: string, headers: Headers, host: string): boolean {
  * Returns whether the request comes from a user who follows a link. The browser shows the response to the user, and the
  * linking page cannot read it.
  */
-function isLink(headers: Headers): boolean {
+function isLink(headers: HttpHeaders): boolean {
   return headers.get("sec-fetch-mode") === "navigate" && headers.get("sec-fetch-dest") === "document";
 }
 
@@ -149,10 +155,10 @@ function isMetrics(url: string): boolean {
 
 /** Adds the headers that let a page of another origin read the response (CORS), and handles preflight requests. */
 async function withCorsHeaders(
-  { method }: Request,
+  { method }: HttpRequest,
   origin: string,
-  pending: Response | Promise<Response>,
-): Promise<Response> {
+  pending: HttpResponse | Promise<HttpResponse>,
+): Promise<HttpResponse> {
   let response = await pending;
   if (method === "OPTIONS") {
     const headers = {
@@ -160,7 +166,7 @@ async function withCorsHeaders(
       "access-control-allow-headers": CORS_HEADERS,
       "access-control-max-age": "600",
     };
-    await response.body?.cancel();
+    await fetchResponseOf(response).body?.cancel();
     response = new Response(null, { status: 204, headers });
   }
   response.headers.set("access-control-allow-origin", origin);

@@ -4,6 +4,8 @@
  * some parsers read `/a/..\health` as `/health`.
  */
 
+import type { HttpRequest } from "../../platform/http_messages.ts";
+
 /** Matches URLs that need no normalization, because every parser reads them in the same way. Nearly all URLs match. */
 const PLAIN = /^https?:\/\/[\w.:[\]-]+(?:\/[\w-][\w.-]*)*\/?(?:\?[\w=&.-]*)?$/;
 
@@ -28,10 +30,10 @@ export function normalizedUrl(sent: string): string | null {
 }
 
 /** The same request with another URL. */
-export function withUrl(url: string, { method, headers, body }: Request): Request {
+export function withUrl(url: string, { method, headers, body }: HttpRequest): HttpRequest {
   // Builds a new request from the parts of the original. If the original were copied as a whole, Deno would print a
   // warning about the request's abort signal.
-  return new Request(url, { method, headers, body, duplex: "half" } as RequestInit);
+  return new Request(url, { method, headers: [...headers], body, duplex: "half" } as RequestInit);
 }
 
 /** The path of a URL. */

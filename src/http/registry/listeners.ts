@@ -6,6 +6,7 @@ import type { Logger } from "../../core/logger.ts";
 import { isLoopback, parsePeerAddress } from "../../platform/network/address.ts";
 import type { HttpHandler } from "../../platform/http.ts";
 import type { Address } from "../../platform/network/network.ts";
+import type { HttpResponse } from "../../platform/http_messages.ts";
 import { pathOf } from "../origin/url.ts";
 import { isRegistryPath } from "./paths.ts";
 
@@ -55,7 +56,7 @@ export function registryOnly(handler: HttpHandler): HttpHandler {
   };
 }
 
-function registryResponse(status: number, body: object): Response {
+function registryResponse(status: number, body: object): HttpResponse {
   const headers = { "content-type": "application/vnd.schemaregistry.v1+json" };
   return new Response(JSON.stringify(body), { status, headers });
 }

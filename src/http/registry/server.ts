@@ -20,6 +20,7 @@ import { matchRegistryRoute } from "./routes/routes.ts";
 import { asksForPlan, handlePlanned } from "./plans.ts";
 import { type RegistryApi } from "../../admin/schemas/registry_api.ts";
 import { printExact } from "../../core/text/exact_json.ts";
+import type { HttpRequest } from "../../platform/http_messages.ts";
 
 /** The content types that are accepted and returned; the first is the default. */
 const TYPES = [
@@ -45,7 +46,7 @@ export class RegistryServer {
   }
 
   /** `isStep` marks the lookups and changes of a plan. Only the outcome of the whole plan is logged. */
-  async handle(request: Request, sender: Sender, { isStep = false } = {}): Promise<Response> {
+  async handle(request: HttpRequest, sender: Sender, { isStep = false } = {}): Promise<Response> {
     const http = this.#http;
     const type = typeFor(request.headers.get("accept"));
     const reply = async (value: unknown, status: number) => {
@@ -71,7 +72,7 @@ export class RegistryServer {
   }
 
   #logRefusal(
-    { method, url }: Request,
+    { method, url }: HttpRequest,
     { client }: Sender,
     { code, message }: Pick<RegistryError, "code" | "message">,
   ): void {
@@ -87,7 +88,7 @@ export class RegistryServer {
     }, { subject: `${method} ${path} ${code}` });
   }
 
-  async #run(request: Request, sender: Sender): Promise<unknown> {
+  async #run(request: HttpRequest, sender: Sender): Promise<unknown> {
     const { method, headers } = request;
     // Collapses repeated slashes, because clients join paths from parts that may already contain slashes.
     const asked = pathOf(request.url).replace(/\/{2,}/g, "/");
@@ -116,7 +117,7 @@ export class RegistryServer {
    * Returns an in-process client of this server, with the sender's permissions. `?plan=true` (a preview) and
    * `?ifPlan=ID` use it to compute and run their changes.
    */
-  #apiFor({ url }: Request, sender: Sender): RegistryApi {
+  #apiFor({ url }: HttpRequest, sender: Sender): RegistryApi {
     return {
       ask: async (method, path, body) => {
         const init = {
@@ -132,7 +133,7 @@ export class RegistryServer {
     };
   }
 
-  async #bodyOf(request: Request, sender: Sender): Promise<unknown> {
+  async #bodyOf(request: HttpRequest, sender: Sender): Promise<unknown> {
     // Accepts only JSON, octet-stream or no content type, to block cross-site requests. A page of another origin can
     // send text/plain and forms without a CORS preflight request, but it cannot send JSON that way.
     if (!ACCEPTED_TYPES.includes(contentTypeOf(request))) {
@@ -142,7 +143,7 @@ export class RegistryServer {
     return text.trim() === "" ? null : parseJson(text);
   }
 
-  #refusalOf(error: unknown, { url }: Request): Pick<RegistryError, "code" | "message"> {
+  #refusalOf(error: unknown, { url }: HttpRequest): Pick<RegistryError, "code" | "message"> {
     if (error instanceof RegistryError) return error;
     if (error instanceof SchemaError) return refusals.invalidSchema(error.message);
     const { status, message } = problemOf(error);

@@ -4,6 +4,7 @@ import { BrokerConfig } from "../../config/broker_config.ts";
 import type { Logger } from "../../core/logger.ts";
 import { type HttpHandler, type HttpRequestInfo, streamedWhile } from "../../platform/http.ts";
 import type { Platform } from "../../platform/platform.ts";
+import type { HttpRequest, HttpResponse } from "../../platform/http_messages.ts";
 import { gateOf, HttpCounters } from "../gate.ts";
 import { jsonResponse } from "../json.ts";
 import { HttpLoad, limitsOf } from "../load.ts";
@@ -55,7 +56,7 @@ export interface RemoteOptions {
  */
 interface SiteProvider {
   enter(
-    request: Request,
+    request: HttpRequest,
     info: HttpRequestInfo,
   ): Promise<Response | UserSite>;
   close(): Promise<void>;
@@ -96,7 +97,7 @@ export class RemoteServer {
     await Promise.all([...this.#siteProviders.values()].map((provider) => provider.close()));
   }
 
-  async #handle(sent: Request, info: HttpRequestInfo): Promise<Response> {
+  async #handle(sent: HttpRequest, info: HttpRequestInfo): Promise<HttpResponse> {
     const names = [...this.#siteProviders.keys()];
     const [prefix = "", name = names[0]!] = /^\/clusters\/([^/]+)/.exec(pathOf(sent.url)) ?? [];
     const path = pathOf(sent.url).slice(prefix.length);

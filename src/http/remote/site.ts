@@ -25,6 +25,7 @@ import type { SentHandler, SentInfo } from "../sender.ts";
 import { guardedRegistry, guardedSchemas, isRegistryChange } from "./guarded_registry.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { asksForPlan, handlePlanned } from "../registry/plans.ts";
+import type { HttpRequest, HttpResponse } from "../../platform/http_messages.ts";
 
 /** The schema registry of a remote cluster. */
 export interface RemoteRegistry {
@@ -104,14 +105,14 @@ export class Site {
         hasBody ? parseJson(await bodies.read(request, config.get("http.max.body.bytes"))) : undefined,
       );
       if (
-        response.ok && !new URL(request.url).searchParams.has("plan") &&
+        response.status < 300 && !new URL(request.url).searchParams.has("plan") &&
         isRegistryChange(request.method, pathOf(request.url))
       ) sender.onChange?.();
       return response;
     });
   }
 
-  async handle(request: Request, info: SentInfo, session: RemoteSession): Promise<Response> {
+  async handle(request: HttpRequest, info: SentInfo, session: RemoteSession): Promise<HttpResponse> {
     const path = pathOf(request.url);
     if (path.startsWith("/cluster/hanging-transactions")) await this.#demandAllTopics();
     if (path !== "/dashboard/session") return await this.#router(request, info);
@@ -140,7 +141,7 @@ export class Site {
     }
   }
 
-  async #forward({ method, url }: Request, body: unknown): Promise<Response> {
+  async #forward({ method, url }: HttpRequest, body: unknown): Promise<HttpResponse> {
     const { pathname, search, searchParams } = new URL(url);
     try {
       if (asksForPlan(searchParams)) {

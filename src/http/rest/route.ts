@@ -5,6 +5,7 @@ import type { Sender } from "../sender.ts";
 import type { ProblemStatus } from "../../admin/problem.ts";
 import type { RestContext } from "./context.ts";
 import type { Schema, Shape, ShapeOf } from "../../admin/schema.ts";
+import type { HttpRequest } from "../../platform/http_messages.ts";
 
 export type Method = "GET" | "POST" | "PATCH" | "DELETE";
 
@@ -13,7 +14,7 @@ export interface RouteInput<P extends Shape, Q extends Shape, B> {
   readonly params: ShapeOf<P>;
   readonly query: ShapeOf<Q>;
   readonly body: B;
-  readonly request: Request;
+  readonly request: HttpRequest;
   readonly sender: Sender;
 }
 

@@ -16,6 +16,7 @@ import { type FieldFault, Problem, problemOf } from "../../admin/problem.ts";
 import { problemResponse } from "../problem_response.ts";
 import type { Reply, Route } from "./route.ts";
 import { InvalidValue, isOptional, sameName, type Schema, type Shape } from "../../admin/schema.ts";
+import type { HttpRequest } from "../../platform/http_messages.ts";
 
 const JSON_TYPE = "application/json";
 const NO_STORE = { "content-type": JSON_TYPE, "cache-control": "no-store" };
@@ -31,7 +32,7 @@ export class RouteServer {
   }
 
   async handle(
-    request: Request,
+    request: HttpRequest,
     params: Readonly<Record<string, string>>,
     sender: Sender,
   ): Promise<Response> {
@@ -44,7 +45,7 @@ export class RouteServer {
   }
 
   async #run(
-    request: Request,
+    request: HttpRequest,
     params: Readonly<Record<string, string>>,
     sender: Sender,
   ): Promise<Response> {
@@ -74,7 +75,7 @@ export class RouteServer {
     return await responseOf(route, reply, { loop: http, what, load: http.load });
   }
 
-  async #readBody(request: Request, sender: Sender): Promise<unknown> {
+  async #readBody(request: HttpRequest, sender: Sender): Promise<unknown> {
     const { body, rawBody, method } = this.#route;
     if (method === "GET" || method === "DELETE") return undefined;
     const types = rawBody === undefined ? [JSON_TYPE] : Object.keys(rawBody.contentTypes);
@@ -203,7 +204,7 @@ async function responseOf(
 }
 
 /** The response for an unknown path. */
-export function notFound(request: Request): Response {
+export function notFound(request: HttpRequest): Response {
   const problem = new Problem(404, "unknown path; /openapi.json describes all routes");
   return problemResponse(problem, pathOf(request.url));
 }

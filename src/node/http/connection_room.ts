@@ -5,6 +5,7 @@
 
 import type { Disk } from "../../platform/disk.ts";
 import type { HttpHandler, HttpRequestInfo, HttpServer } from "../../platform/http.ts";
+import type { HttpRequest, HttpResponse } from "../../platform/http_messages.ts";
 import { isCrowded } from "../open_files.ts";
 
 /**
@@ -38,7 +39,11 @@ export class ConnectionRoom {
   }
 
   /** Passes a request to `handler`. If file descriptors are scarce, closes the connection after the response. */
-  handle(handler: HttpHandler, request: Request, info: HttpRequestInfo): Response | Promise<Response> {
+  handle(
+    handler: HttpHandler,
+    request: HttpRequest,
+    info: HttpRequestInfo,
+  ): HttpResponse | Promise<HttpResponse> {
     if (++this.#requests >= this.#requestsPerCheck) this.look();
     return this.#isCrowded ? respondAndClose(handler, request, info) : handler(request, info);
   }
@@ -51,9 +56,9 @@ export class ConnectionRoom {
 /** Responds to a request and then closes its connection. */
 async function respondAndClose(
   handler: HttpHandler,
-  request: Request,
+  request: HttpRequest,
   info: HttpRequestInfo,
-): Promise<Response> {
+): Promise<HttpResponse> {
   const response = await handler(request, info);
   response.headers.set("connection", "close");
   return response;

@@ -10,6 +10,7 @@ import type { SentInfo } from "../../http/sender.ts";
 import { formatAddress } from "../../platform/network/address.ts";
 import type { Http, HttpHandler } from "../../platform/http.ts";
 import type { Address } from "../../platform/network/network.ts";
+import type { HttpHeaders, HttpRequest } from "../../platform/http_messages.ts";
 import { type Principal } from "../../security/principal.ts";
 import type { MemberStatus } from "../cores/member_status.ts";
 
@@ -25,9 +26,9 @@ const USER_HEADER = "x-sluice-user";
 /** The address of that user, for ACLs that apply only to some hosts. */
 const HOST_HEADER = "x-sluice-host";
 /** The request headers that are forwarded to another broker of this machine. */
-const PASSED_HEADERS = ["accept"];
+const PASSED_HEADERS = ["accept"] as const;
 /** The response headers of another broker that are passed back to the client. */
-const KEPT_HEADERS = ["content-type", "cache-control", "retry-after", "www-authenticate"];
+const KEPT_HEADERS = ["content-type", "cache-control", "retry-after", "www-authenticate"] as const;
 
 /** Wraps `handler` so that it accepts only requests forwarded by the machine's first broker. */
 export function onlyFromNeighbours(handler: HttpHandler, { key }: Neighbours): HttpHandler {
@@ -46,7 +47,10 @@ export function onlyFromNeighbours(handler: HttpHandler, { key }: Neighbours): H
 }
 
 /** The user for whom the machine's first broker has forwarded a request; null for any other request. */
-export function forwardedUser({ headers }: Request, neighbours: Neighbours | undefined): Principal | null {
+export function forwardedUser(
+  { headers }: HttpRequest,
+  neighbours: Neighbours | undefined,
+): Principal | null {
   const name = headers.get(USER_HEADER);
   const isForwarded = neighbours?.others === null && headers.get(KEY_HEADER) === neighbours.key;
   return isForwarded && name !== null ? { type: "User", name: decodeURIComponent(name) } : null;
@@ -54,7 +58,7 @@ export function forwardedUser({ headers }: Request, neighbours: Neighbours | und
 
 /** A request that the first broker passes on. */
 export interface Forwarding {
-  readonly request: Request;
+  readonly request: HttpRequest;
   readonly info: SentInfo;
   readonly key: string;
   readonly http: Pick<Http, "fetchDirect">;
@@ -84,7 +88,7 @@ export async function forward(
   });
 }
 
-function copyHeaders(names: readonly string[], from: Headers, to: Headers): void {
+function copyHeaders(names: readonly Lowercase<string>[], from: HttpHeaders, to: Headers): void {
   for (const name of names) {
     const value = from.get(name);
     if (value !== null) to.set(name, value);

@@ -27,6 +27,7 @@ import type { HttpHandler, HttpServer } from "../../platform/http.ts";
 import type { Address } from "../../platform/network/network.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { every } from "../../platform/time/repeater.ts";
+import type { HttpResponse } from "../../platform/http_messages.ts";
 import type { NodeContext } from "../node_context.ts";
 import { ConnectionRoom } from "./connection_room.ts";
 import { Trends } from "./findings/trends.ts";
@@ -57,7 +58,7 @@ const STOP_GRACE_MS = 1_000;
 const HISTORY_AFTER_MS = 2_000;
 
 /** The handler that is used during startup. It reports the node as alive, but not ready. */
-function starting(url: string, reason: string | null): Response {
+function starting(url: string, reason: string | null): HttpResponse {
   const isProbe = pathOf(url) === "/health/live";
   const status = isProbe ? "up" : "down";
   const response = jsonResponse(

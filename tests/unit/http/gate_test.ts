@@ -8,6 +8,7 @@ import { createProbes } from "../../../src/http/probes.ts";
 import { Problem } from "../../../src/admin/problem.ts";
 import { fakeContext } from "./fake_context.ts";
 import { type Apps, gateOf, HttpCounters } from "../../../src/http/gate.ts";
+import { fetchResponseOf, type HttpRequest } from "../../../src/platform/http_messages.ts";
 
 const LIMITS = { maxBodyBytes: 100, maxHeaderBytes: 1_000, maxRequests: 2 };
 const parts = (counters = new HttpCounters(), load = { awaitedBodies: 0 }) => ({
@@ -19,11 +20,11 @@ const parts = (counters = new HttpCounters(), load = { awaitedBodies: 0 }) => ({
 const info = { remote: { host: "127.0.0.1", port: 1 } };
 const at = (path: string, init: RequestInit = {}) => new Request(`http://127.0.0.1:8080${path}`, init);
 
-function appOf(fetch: (request: Request) => Response | Promise<Response>): App {
+function appOf(fetch: (request: HttpRequest) => Response | Promise<Response>): App {
   return { handle: fetch };
 }
 
-function appsOf(fetch: (request: Request) => Response | Promise<Response>): Apps {
+function appsOf(fetch: (request: HttpRequest) => Response | Promise<Response>): Apps {
   return { all: () => Promise.resolve(appOf(fetch)), probes: () => Promise.resolve(appOf(fetch)) };
 }
 
@@ -34,7 +35,7 @@ Deno.test("requests to /metrics and /health are served without loading the other
     return Promise.resolve(appOf(() => new Response(name)));
   };
   const gate = gateOf({ probes: load("probes"), all: load("all") }, parts());
-  const textOf = async (path: string) => await (await gate(at(path), info)).text();
+  const textOf = async (path: string) => await fetchResponseOf(await gate(at(path), info)).text();
   assert.equal(await textOf("/metrics"), "probes");
   assert.equal(await textOf("/health/ready?x=1"), "probes");
   assert.deepEqual(loaded, ["probes"]);
@@ -64,7 +65,7 @@ Deno.test("a request beyond the concurrency limit gets 503 with Retry-After", as
 Deno.test("/health and /metrics are served at the concurrency limit, and requests waiting for their body do not count against it", async () => {
   const release = Promise.withResolvers<void>();
   const load = { awaitedBodies: 0 };
-  const slow = async (request: Request) => {
+  const slow = async (request: HttpRequest) => {
     if (request.url.endsWith("/slow")) await release.promise;
     return new Response();
   };
@@ -88,7 +89,7 @@ Deno.test("a HEAD request to an event stream returns 200 without a body and leav
       cancel: () => void (isOpen = false),
     });
   const gate = gateOf(appsOf(({ method }) => new Response(method === "GET" ? stream() : null)), parts());
-  const { status, body } = await gate(at("/dashboard/events", { method: "HEAD" }), info);
+  const { status, body } = fetchResponseOf(await gate(at("/dashboard/events", { method: "HEAD" }), info));
   assert.deepEqual([status, body, isOpen], [200, null, false]);
 });
 
@@ -117,7 +118,7 @@ Deno.test("an unknown path or a failing health check gets a problem+json respons
       /health\/ready/,
     ]] as const
   ) {
-    const response = await gate(at(path), info);
+    const response = fetchResponseOf(await gate(at(path), info));
     const problem = await response.json();
     assert.deepEqual([response.status, problem.status, problem.instance], [status, status, path]);
     assert.match(problem.detail, detail);
@@ -131,7 +132,7 @@ Deno.test("an internal failure returns 500 without details", async () => {
     }),
     parts(),
   );
-  const response = await gate(at("/"), info);
+  const response = fetchResponseOf(await gate(at("/"), info));
   assert.equal(response.status, 500);
   assert.doesNotMatch(await response.text(), /secret/);
 });

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { loadApp } from "../../../src/http/load_app.ts";
 import { fakeContext } from "./fake_context.ts";
+import { fetchResponseOf } from "../../../src/platform/http_messages.ts";
 
 Deno.test("loading the routes yields to the event loop several times, and the loaded app serves /openapi.json", async () => {
   const { context, time } = fakeContext({});
@@ -16,5 +17,8 @@ Deno.test("loading the routes yields to the event loop several times, and the lo
     remote: { host: "127.0.0.1", port: 1 },
   });
   assert.equal(answer.status, 200);
-  assert((await answer.json()).paths["/topics/{topic}/partitions/{partition}/consume"] !== undefined);
+  assert(
+    (await fetchResponseOf(answer).json()).paths["/topics/{topic}/partitions/{partition}/consume"] !==
+      undefined,
+  );
 });

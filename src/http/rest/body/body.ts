@@ -5,7 +5,7 @@
 
 import { messageOf } from "../../../core/errors.ts";
 import { textOfFile } from "../../../core/text/text_file.ts";
-import { ReceivedRequest } from "../../../platform/http_messages.ts";
+import { type HttpRequest, ReceivedRequest } from "../../../platform/http_messages.ts";
 import type { Clock, Timer, Timers } from "../../../platform/platform.ts";
 import { parseExact, parseGiven } from "../../../core/text/exact_json.ts";
 import { jsonSteps } from "../../../core/text/json_steps.ts";
@@ -29,7 +29,7 @@ const CHECK_INTERVAL_MS = 1_000;
 const SHORT_LENGTH = 65_536;
 
 /** The media type of a request without its parameters, in lower case. */
-export function contentTypeOf(request: Request): string {
+export function contentTypeOf(request: HttpRequest): string {
   const type = request.headers.get("content-type");
   if (type === null) return "";
   const end = type.indexOf(";");
@@ -70,7 +70,7 @@ export class BodyReader {
    * - 415: the encoding or charset is unknown.
    * - 503: the memory limit or the limit on concurrent bodies is reached.
    */
-  async read(request: Request, maxBytes: number, sender?: Sender): Promise<string> {
+  async read(request: HttpRequest, maxBytes: number, sender?: Sender): Promise<string> {
     const encodings = encodingsOf(request);
     const length = request.headers.get("content-length");
     if (length !== null && Number(length) > maxBytes) throw tooLarge(maxBytes);
@@ -84,7 +84,7 @@ export class BodyReader {
     let bytes;
     try {
       bytes = request instanceof ReceivedRequest
-        ? request.content
+        ? request.content ?? new Uint8Array(0)
         : await this.#readWithinLimits(() =>
           length === null ? readBounded(request, maxBytes, onPart) : request.arrayBuffer()
         );
@@ -172,7 +172,7 @@ type Bytes = ArrayBuffer | Uint8Array;
  * Returns the charset of the request's body. Returns null if no charset is given. Also returns null for UTF-8 and
  * UTF-16, which `textOfFile` detects from the bytes.
  */
-function charsetOf(request: Request): string | null {
+function charsetOf(request: HttpRequest): string | null {
   const type = request.headers.get("content-type");
   const named = type === null ? undefined : /;\s*charset\s*=\s*"?([^\s";]+)/i.exec(type)?.[1];
   return named === undefined || /^utf-?(8|16)/i.test(named) ? null : named;
@@ -211,7 +211,7 @@ function tooLarge(maxBytes: number): Problem {
  * Reads a body that has no Content-Length, up to `maxBytes`. `onPart` gets the size of each chunk and the total so far.
  */
 async function readBounded(
-  { body }: Request,
+  { body }: HttpRequest,
   maxBytes: number,
   onPart: (bytes: number, total: number) => void,
 ): Promise<Bytes> {

@@ -7,6 +7,7 @@ import type { Loop } from "../../../core/work/runner.ts";
 import { isTooLarge } from "../../../records/compression/codec.ts";
 import { decompressPayload } from "../../../records/compression/in_slices.ts";
 import { Problem } from "../../../admin/problem.ts";
+import type { HttpRequest } from "../../../platform/http_messages.ts";
 
 type Unpack = (bytes: Uint8Array, options: zlib.ZlibOptions) => Promise<Uint8Array>;
 const gunzip: Unpack = promisify(zlib.gunzip);
@@ -28,7 +29,7 @@ interface Bounds {
  * The encodings of a request's body, in the order in which they were applied. Throws a {@link Problem} for unsupported
  * encodings.
  */
-export function encodingsOf({ headers }: Request): string[] {
+export function encodingsOf({ headers }: HttpRequest): string[] {
   const header = headers.get("content-encoding");
   if (header === null) return [];
   const names = header.toLowerCase().split(",").map((name) => name.trim().replace(/^x-gzip$/, "gzip"));

@@ -14,6 +14,13 @@ import type { SentHandler, SentInfo } from "../../../http/sender.ts";
 import { formatFor } from "../../../metrics/text.ts";
 import type { Http } from "../../../platform/http.ts";
 import type { Platform } from "../../../platform/platform.ts";
+import {
+  asGetRequest,
+  fetchResponseOf,
+  type HttpRequest,
+  type HttpResponse,
+  withoutBody,
+} from "../../../platform/http_messages.ts";
 import { type MemberStatus, statusText } from "../../cores/member_status.ts";
 import { forward, type Neighbours } from "../neighbours.ts";
 import { machinePage } from "./machine_metrics.ts";
@@ -41,7 +48,7 @@ interface MachineParts extends Pick<Platform, "clock" | "timers"> {
 }
 
 interface Call {
-  readonly request: Request;
+  readonly request: HttpRequest;
   readonly info: SentInfo;
 }
 
@@ -61,18 +68,15 @@ export class MachineRoutes {
     const nodeId = new URL(request.url).searchParams.get("node");
     if (nodeId !== null) return this.#ofNode(nodeId, { request, info });
     if (this.#others.length === 0) return this.#handler(request, info);
-    const response = this.#ofMachine({
-      request: new Request(request.url, { headers: request.headers }),
-      info,
-    });
-    return request.method === "GET" ? response : response.then((whole) => new Response(null, whole));
+    const response = this.#ofMachine({ request: asGetRequest(request), info });
+    return request.method === "GET" ? response : response.then(withoutBody);
   };
 
   get #others(): readonly MemberStatus[] {
     return this.#parts.neighbours.others ?? [];
   }
 
-  async #ofNode(nodeId: string, call: Call): Promise<Response> {
+  async #ofNode(nodeId: string, call: Call): Promise<HttpResponse> {
     const { ownId } = this.#parts;
     if (nodeId === String(ownId)) return await this.#handler(call.request, call.info);
     const refuse = (status: 404 | 503, detail: string) =>
@@ -86,7 +90,7 @@ export class MachineRoutes {
     return typeof response === "string" ? refuse(503, response) : response;
   }
 
-  async #ofMachine(call: Call): Promise<Response> {
+  async #ofMachine(call: Call): Promise<HttpResponse> {
     const path = pathOf(call.request.url);
     if (path === "/metrics") return await this.#metrics(call);
     if (path === "/health" || path === "/health/ready") {
@@ -100,14 +104,14 @@ export class MachineRoutes {
     return await this.#handler(call.request, call.info);
   }
 
-  async #health(call: Call, isReadiness: boolean): Promise<Response> {
+  async #health(call: Call, isReadiness: boolean): Promise<HttpResponse> {
     const others = Promise.all(this.#others.map(async (member) => {
       const response = await this.#query(member, call, HEALTH_WAIT_MS);
       if (typeof response === "string") return response;
       const { checks, detail } = await response.json();
       return checks === undefined ? `Node ${member.nodeId}: ${detail}` : { nodeId: member.nodeId!, checks };
     }));
-    const [own, results] = await Promise.all([this.#handler(call.request, call.info), others]);
+    const [own, results] = await Promise.all([this.#ownResponse(call), others]);
     const body = await own.clone().json();
     if (body.checks === undefined) return own;
     const checks = machineChecks([{ nodeId: this.#parts.ownId, checks: body.checks }, ...results]);
@@ -119,7 +123,7 @@ export class MachineRoutes {
     );
   }
 
-  async #metrics(call: Call): Promise<Response> {
+  async #metrics(call: Call): Promise<HttpResponse> {
     const { headers } = call.request;
     const statedMs = 1_000 * Number(headers.get("x-prometheus-scrape-timeout-seconds"));
     const waitMs = Math.min(SCRAPE_WAIT_SHARE * (statedMs > 0 ? statedMs : SCRAPE_TIMEOUT_MS), MAX_WAIT_MS);
@@ -127,12 +131,16 @@ export class MachineRoutes {
       const response = await this.#query(member, call, waitMs);
       return { ...member, text: typeof response !== "string" && response.ok ? await response.text() : null };
     }));
-    const [own, pages] = await Promise.all([this.#handler(call.request, call.info), others]);
+    const [own, pages] = await Promise.all([this.#ownResponse(call), others]);
     if (!own.ok) return own;
     const first = { core: 1, nodeId: this.#parts.ownId, text: await own.text() };
     const steps = machinePage([first, ...pages], formatFor(headers.get("accept")));
     const pieces = await runSteps(steps, { loop: this.#parts, what: "GET /metrics" });
     return new Response(new Blob(pieces), { headers: own.headers });
+  }
+
+  async #ownResponse({ request, info }: Call): Promise<Response> {
+    return fetchResponseOf(await this.#handler(request, info));
   }
 
   /** Returns the complete response of another broker, or a sentence that says why there is none. */

@@ -13,6 +13,7 @@ import { http1 } from "../http/http1_server.ts";
 import { fetchDirect, fetchResponse, receiveResponse } from "../http/http_client.ts";
 import { listenError, plainHost } from "../network/network_errors.ts";
 import { systemTimers } from "../system_time.ts";
+import { fetchResponseOf } from "../../http_messages.ts";
 
 class DenoHttpServer implements HttpServer {
   readonly address: Address;
@@ -71,7 +72,7 @@ export const denoHttp: Http = {
           onListen() {},
           onError: () => new Response(null, { status: 500 }),
         },
-        (request, info) => handler(request, new DenoRequestInfo(info)),
+        async (request, info) => fetchResponseOf(await handler(request, new DenoRequestInfo(info))),
       );
       return new DenoHttpServer(server);
     } catch (error) {

@@ -2,6 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import type { Connection } from "../../network/network.ts";
+import { HeaderMap, type HttpHeaders } from "../../http_messages.ts";
 
 /** The size limit for the request line and headers. The handler may apply a lower limit. */
 const MAX_HEAD_BYTES = 65_536;
@@ -31,7 +32,7 @@ export interface RequestHead {
   readonly method: string;
   /** The request target (path and query), exactly as it was received. */
   readonly target: string;
-  readonly headers: Headers;
+  readonly headers: HttpHeaders;
   /** Whether the client wants to keep the connection open (keep-alive). Always false for HTTP/1.0. */
   readonly isKept: boolean;
   readonly isHttp10: boolean;
@@ -81,13 +82,13 @@ export class Http1Input {
   }
 
   /**
-   * Reads the request line and headers of the next request. Returns null if the client has closed the connection.
-   * Throws {@link BadRequestError}.
+   * Reads the request line and headers of the next request. Returns null until they have arrived completely. Throws
+   * {@link BadRequestError}.
    */
-  async head(): Promise<RequestHead | null> {
-    let text = await this.#until("\r\n\r\n", MAX_HEAD_BYTES);
+  head(): RequestHead | null {
+    let text = this.#until("\r\n\r\n", MAX_HEAD_BYTES);
     // Skips empty lines before the request, because some old clients send one after a body.
-    while (text?.startsWith("\r\n")) text = text.slice(2) || await this.#until("\r\n\r\n", MAX_HEAD_BYTES);
+    while (text?.startsWith("\r\n")) text = text.slice(2) || this.#until("\r\n\r\n", MAX_HEAD_BYTES);
     return text === null ? null : headOf(text);
   }
 
@@ -149,24 +150,24 @@ export class Http1Input {
   }
 
   async #line(): Promise<string> {
-    const line = await this.#until("\r\n", MAX_LINE_BYTES);
-    if (line === null) throw new Error("the client disconnected");
-    return line.slice(0, -2);
+    do {
+      const line = this.#until("\r\n", MAX_LINE_BYTES);
+      if (line !== null) return line.slice(0, -2);
+    } while (await this.more());
+    throw new Error("the client disconnected");
   }
 
-  /** Reads text up to and including `end`. Returns null if the client closes the connection first. */
-  async #until(end: string, maxBytes: number): Promise<string | null> {
-    while (true) {
-      // The buffer may hold the bytes of earlier requests after the unread ones.
-      const at = this.waitingBytes === 0 ? -1 : this.#space.indexOf(end, this.#from, "latin1");
-      if (at >= 0 && at + end.length <= Math.min(this.#to, this.#from + maxBytes)) {
-        return this.#space.toString("latin1", this.#from, this.#from = at + end.length);
-      }
-      if (this.waitingBytes >= maxBytes) {
-        throw new BadRequestError(431, `the request headers exceed ${maxBytes} bytes`);
-      }
-      if (!await this.more()) return null;
+  /** Reads text up to and including `end`. Returns null if `end` has not arrived yet. */
+  #until(end: string, maxBytes: number): string | null {
+    // The buffer may hold the bytes of earlier requests after the unread ones.
+    const at = this.waitingBytes === 0 ? -1 : this.#space.indexOf(end, this.#from, "latin1");
+    if (at >= 0 && at + end.length <= Math.min(this.#to, this.#from + maxBytes)) {
+      return this.#space.toString("latin1", this.#from, this.#from = at + end.length);
     }
+    if (this.waitingBytes >= maxBytes) {
+      throw new BadRequestError(431, `the request headers exceed ${maxBytes} bytes`);
+    }
+    return null;
   }
 
   /** Consumes `length` bytes and returns a copy of them, because the buffer is reused. */
@@ -188,16 +189,23 @@ function headOf(text: string): RequestHead {
     throw new BadRequestError(400, "invalid HTTP/1.1 request line");
   }
   if (version !== "1.1" && version !== "1.0") throw new BadRequestError(505, "expected HTTP/1.1");
-  const headers = new Headers();
+  const headers = new HeaderMap();
   let end = text.indexOf("\r\n");
   for (let from = end + 2; (end = text.indexOf("\r\n", from)) > from; from = end + 2) {
     HEADER_NAME.lastIndex = from;
     if (!HEADER_NAME.test(text)) throw new BadRequestError(400, "invalid header; expected NAME: VALUE");
-    // `Headers` removes the whitespace around the value.
-    headers.append(text.slice(from, HEADER_NAME.lastIndex - 1), text.slice(HEADER_NAME.lastIndex, end));
+    headers.append(text.slice(from, HEADER_NAME.lastIndex - 1), trimmed(text, HEADER_NAME.lastIndex, end));
   }
   const isHttp10 = version === "1.0";
   if (!isHttp10 && !headers.has("host")) throw new BadRequestError(400, "missing Host header");
   const isKept = !isHttp10 && !/\bclose\b/i.test(headers.get("connection") ?? "");
   return { method, target, headers, isKept, isHttp10 };
+}
+
+/** Removes the spaces and tabs around a header value. `String.trim` would remove other characters too. */
+function trimmed(text: string, from: number, to: number): string {
+  const isBlank = (at: number) => text[at] === " " || text[at] === "\t";
+  while (from < to && isBlank(from)) from++;
+  while (from < to && isBlank(to - 1)) to--;
+  return text.slice(from, to);
 }

@@ -4,7 +4,7 @@
  */
 
 import { Buffer } from "node:buffer";
-import { TextResponse } from "../../http_messages.ts";
+import { fetchResponseOf, type HttpResponse, TextResponse } from "../../http_messages.ts";
 import type { Connection } from "../../network/network.ts";
 import { systemTimers } from "../system_time.ts";
 
@@ -54,8 +54,14 @@ export interface Sending {
 }
 
 /** Sends a response. Rejects when the client has closed the connection or the body fails. */
-export function sendResponse(connection: Connection, response: Response, sending: Sending): Promise<void> {
-  if (!(response instanceof TextResponse) || sending.isHead) return sendStream(connection, response, sending);
+export function sendResponse(
+  connection: Connection,
+  response: HttpResponse,
+  sending: Sending,
+): Promise<void> {
+  if (!(response instanceof TextResponse) || sending.isHead) {
+    return sendStream(connection, fetchResponseOf(response), sending);
+  }
   const length = Buffer.byteLength(response.content);
   const head = headText(response, `content-length: ${length}\r\n`, sending);
   const bytes = Buffer.allocUnsafe(head.length + length);
@@ -142,7 +148,7 @@ function headOf(response: Response, length: string, sending: Sending): Uint8Arra
   return Buffer.from(headText(response, length, sending), "latin1");
 }
 
-function headText({ status, headers }: Response, length: string, { isKept }: Sending): string {
+function headText({ status, headers }: HttpResponse, length: string, { isKept }: Sending): string {
   let text = `HTTP/1.1 ${status} ${reasons[status] ?? ""}\r\n`;
   for (const [name, value] of headers) if (name !== "connection") text += `${name}: ${value}\r\n`;
   return `${text}${length}date: ${currentDate()}\r\n${isKept ? "" : "connection: close\r\n"}\r\n`;

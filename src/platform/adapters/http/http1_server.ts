@@ -4,7 +4,7 @@
  * if a second request arrives while the first is still being processed.
  */
 
-import { ReceivedRequest } from "../../http_messages.ts";
+import { type HttpResponse, ReceivedRequest } from "../../http_messages.ts";
 import { formatAddress } from "../../network/address.ts";
 import { type Http, type HttpHandler, type HttpServer, type HttpTls, isEventStream } from "../../http.ts";
 import type { Address, Connection, Listener, Network } from "../../network/network.ts";
@@ -108,8 +108,7 @@ class ServedConnection {
     let head: RequestHead | null = null;
     let body: RequestBody;
     try {
-      head = await this.#input.head();
-      if (head === null) return false;
+      while ((head = this.#input.head()) === null) if (!await this.#input.more()) return false;
       body = this.#input.body(head);
     } catch (error) {
       if (!(error instanceof BadRequestError)) throw error;
@@ -121,7 +120,12 @@ class ServedConnection {
     this.unusedSinceMs = null;
     const incoming = new Incoming(body, () => this.#sendContinue(head));
     this.#lastProgressMs = null;
-    const response = await this.#handle(head, incoming);
+    let response: HttpResponse;
+    try {
+      response = await this.#handle(head, incoming);
+    } catch {
+      response = new Response(null, { status: 500 });
+    }
     const isKept = head.isKept && incoming.isRead && response.headers.get("connection") !== "close" &&
       !this.#serving.isStopping();
     if (!isEventStream(response)) this.#lastProgressMs = systemClock.monotonicMs();
@@ -134,28 +138,23 @@ class ServedConnection {
     return isKept || (!incoming.isRead && await this.#linger());
   }
 
-  async #handle(head: RequestHead, { body }: Incoming): Promise<Response> {
+  #handle(head: RequestHead, { body }: Incoming): HttpResponse | Promise<HttpResponse> {
     const { method, target, headers } = head;
-    const { remote } = this.#connection;
-    try {
-      const path = target.replaceAll(/[\x80-\xff]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`);
-      const url = path.startsWith("/") ? this.#serving.base + path : path;
-      const hasBody = method !== "GET" && method !== "HEAD" && body !== null;
-      // Any path is valid after the base, so only an absolute URL is parsed twice.
-      if (!METHODS.has(method) || (url === path && !URL.canParse(url))) {
-        return new Response(`${method} ${target} is not supported\n`, { status: 400 });
-      }
-      const request = hasBody && body instanceof Uint8Array
-        ? new ReceivedRequest(url, { method, headers, body })
-        : new Request(url, { method, headers, body: hasBody ? body : null, duplex: "half" } as RequestInit);
-      return await this.#serving.handler(request, { remote });
-    } catch {
-      return new Response(null, { status: 500 });
+    const path = target.replaceAll(/[\x80-\xff]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`);
+    const url = path.startsWith("/") ? this.#serving.base + path : path;
+    // Any path is valid after the base, so only an absolute URL is parsed.
+    if (!METHODS.has(method) || (url === path && !URL.canParse(url))) {
+      return new Response(`${method} ${target} is not supported\n`, { status: 400 });
     }
+    const content = method === "GET" || method === "HEAD" ? null : body;
+    const request = content instanceof ReadableStream
+      ? new Request(url, { method, headers: [...headers], body: content, duplex: "half" } as RequestInit)
+      : new ReceivedRequest(url, head, content);
+    return this.#serving.handler(request, { remote: this.#connection.remote });
   }
 
   #send(
-    response: Response,
+    response: HttpResponse,
     head: RequestHead | null,
     isKept: boolean,
     onStreaming: Sending["onStreaming"] = () => {},

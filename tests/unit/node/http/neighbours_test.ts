@@ -5,6 +5,7 @@ import { anybody } from "../../../../src/http/sender.ts";
 import { forwardedUser, onlyFromNeighbours } from "../../../../src/node/http/neighbours.ts";
 import { MachineRoutes } from "../../../../src/node/http/machine/machine_routes.ts";
 import { testPlatform } from "../../../harness/platform.ts";
+import { fetchResponseOf } from "../../../../src/platform/http_messages.ts";
 
 const remote = { host: "127.0.0.1", port: 1 };
 const second = { key: "secret", others: null };
@@ -21,7 +22,7 @@ function firstBroker(key: string) {
     },
     second,
   );
-  const http = { fetchDirect: (request: Request) => Promise.resolve(there(request, { remote })) };
+  const http = { fetchDirect: async (request: Request) => fetchResponseOf(await there(request, { remote })) };
   const neighbours = {
     key,
     others: [{ core: 2, nodeId: 2, state: "ready", http: { host: "127.0.0.1", port: 4711 } }] as const,
@@ -37,7 +38,7 @@ function firstBroker(key: string) {
         client: { principal: { type: "User", name: "zoë" }, remote: { host: "127.0.0.1" } },
       },
     });
-    return [response.status, await response.text()];
+    return [response.status, await fetchResponseOf(response).text()];
   };
 }
 

@@ -37,6 +37,25 @@ Deno.test("pipelined requests get their responses in order", async () => {
   assert.match(answer, /<a>.*<b>.*<>.*<>$/s);
 });
 
+Deno.test("a handler gets the header values that the Fetch standard's Headers would give", async () => {
+  const fields: [string, string][] = [
+    ["Host", "a"],
+    ["X-Blank", " \t "],
+    ["Accept", "\ttext/plain  "],
+    ["ACCEPT", " a b"],
+    ["x-feed", " \fx\v "],
+    ["Connection", "close"],
+  ];
+  const head = [...fields, ["cookie", "a=1"], ["Cookie", "b=2"]].map((field) => `${field.join(":")}\r\n`)
+    .join("");
+  let received: unknown;
+  await answered(`GET / HTTP/1.1\r\n${head}\r\n`, ({ headers }) => {
+    received = Object.fromEntries(headers);
+    return new Response(null);
+  });
+  assert.deepEqual(received, { ...Object.fromEntries(new Headers(fields)), cookie: "a=1; b=2" });
+});
+
 Deno.test("a chunked request body with extensions and trailers is decoded, and the next pipelined request is served", async () => {
   const head = "POST /1 HTTP/1.1\r\nhost: a\r\ntransfer-encoding: chunked\r\n\r\n";
   const { bodies } = await answered(
@@ -52,6 +71,8 @@ Deno.test("a request with ambiguous framing, such as two Content-Length headers,
     "a length and chunks": post("/", "0\r\n\r\n", chunked),
     "no length": post("/", "abc").replace("length: 3", "length: +3"),
     "a coding that is not known": `POST / HTTP/1.1\r\nhost: a\r\ntransfer-encoding: xchunked\r\n\r\n`,
+    "a coding with a no-break space": `POST / HTTP/1.1\r\nhost: a\r\n${chunked}\xa0\r\n\r\n0\r\n\r\n`,
+    "a length with a form feed": post("/", "abc").replace("length: 3", "length: 3\f"),
     "a space before the colon": post("/", "abc").replace("length:", "length :"),
     "a folded line": post("/", "abc", "x: 1", " content-length: 1"),
     "a bare line feed": post("/", "abc", "x: 1\ncontent-length: 1"),

@@ -126,7 +126,8 @@ export async function produceAll(
     all,
     (producer) => produceRecords.run(producer, topic, all),
   );
-  const sent = await withExpiryWarnings(rest, topic, all);
+  const warned = withExpiryWarnings(rest, topic, all);
+  const sent = warned instanceof Promise ? await warned : warned;
   if (!isList(records)) return { status: 200, body: { topic, ...placeOf(results[0]!, sent[0]!), ...note } };
   const failed = results.filter(({ outcome }) => outcome !== "done").length;
   return {

@@ -14,6 +14,7 @@ import { type AcksName, acksNames, type ProduceTarget } from "./producers.ts";
 import { produceAll } from "./produce.ts";
 import { recordsOf } from "../read_records.ts";
 import type { Destination } from "./schema_writer.ts";
+import type { HttpRequest, HttpResponse } from "../../../../platform/http_messages.ts";
 
 const PREFIX = "/topics/";
 const SUFFIX = "/produce";
@@ -59,12 +60,17 @@ export function quickProduce(
   };
 }
 
-async function handleProduce(request: Request, target: ProduceTarget, to: Destination): Promise<Response> {
+async function handleProduce(
+  request: HttpRequest,
+  target: ProduceTarget,
+  to: Destination,
+): Promise<HttpResponse> {
   const { rest } = to;
   try {
     rest.checkServing();
     const text = await rest.bodies.read(request, MAX_BYTES, to.sender);
-    const records = await recordsOf(parseJson(text, parseGiven), to);
+    const read = recordsOf(parseJson(text, parseGiven), to);
+    const records = read instanceof Promise ? await read : read;
     const { status, body } = await produceAll(rest, {
       topic: target.topic,
       acks: target.acks,
