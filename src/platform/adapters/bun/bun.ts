@@ -33,7 +33,7 @@ export function bunPlatform(): Platform {
     network,
     lookUp: systemLookUp,
     datagrams: {
-      open: async (...args) => (await import("../node/node_datagrams.ts")).nodeDatagrams.open(...args),
+      open: async (...args) => (await import("./bun_datagrams.ts")).bunDatagrams.open(...args),
     },
     tls: systemTls,
     startHelper: startNodeHelper,

@@ -9,6 +9,7 @@ import { isIP } from "node:net";
 import type { Datagrams, DatagramSocket, StallSeries } from "../../network/datagrams.ts";
 import type { Address } from "../../network/network.ts";
 import { networkError } from "../network/network_errors.ts";
+import { startNodeThread, type StartSendingThread } from "./sending_thread.ts";
 import { type ResolvedSeries, StallSender } from "./stall_sender.ts";
 
 /** How long the resolved address of a name is cached, in milliseconds. */
@@ -20,18 +21,26 @@ interface CachedLookup {
   untilMs: number;
 }
 
+interface SocketOptions {
+  readonly host: string;
+  readonly family: 4 | 6;
+  readonly startThread: StartSendingThread;
+}
+
 class NodeDatagramSocket implements DatagramSocket {
   readonly address: Address;
   readonly #socket: dgram.Socket;
   readonly #family: 4 | 6;
   readonly #names = new Map<string, CachedLookup>();
+  readonly #startThread: StartSendingThread;
   #isClosed = false;
   #stallSender: StallSender | null = null;
   #series: readonly StallSeries[] = [];
   #resolved: readonly ResolvedSeries[] = [];
 
-  constructor(socket: dgram.Socket, host: string, family: 4 | 6) {
+  constructor(socket: dgram.Socket, { host, family, startThread }: SocketOptions) {
     this.#socket = socket;
+    this.#startThread = startThread;
     this.#family = family;
     this.address = { host, port: socket.address().port };
   }
@@ -56,6 +65,7 @@ class NodeDatagramSocket implements DatagramSocket {
       host,
       series: () => this.#resolveSeries(),
       onSent,
+      startThread: this.#startThread,
     });
     this.#stallSender.update();
   }
@@ -112,9 +122,9 @@ async function familyOf(host: string): Promise<4 | 6> {
   return (await dns.promises.lookup(host)).family as 4 | 6;
 }
 
-/** The UDP implementation for all runtimes. */
-export const nodeDatagrams: Datagrams = {
-  async open(address, onMessage) {
+/** The UDP implementation for all runtimes. They differ only in the thread that sends during stalls. */
+export function datagramsWith(startThread: StartSendingThread): Datagrams {
+  const open: Datagrams["open"] = async (address, onMessage) => {
     try {
       const family = await familyOf(address.host);
       const socket = dgram.createSocket(family === 4 ? "udp4" : "udp6");
@@ -128,9 +138,12 @@ export const nodeDatagrams: Datagrams = {
       // Ignores socket errors, such as the report that nobody listens at a destination.
       socket.on("error", () => {});
       socket.on("message", (bytes) => onMessage(bytes));
-      return new NodeDatagramSocket(socket, address.host, family);
+      return new NodeDatagramSocket(socket, { host: address.host, family, startThread });
     } catch (error) {
       throw networkError("listen on", address, error);
     }
-  },
-};
+  };
+  return { open };
+}
+
+export const nodeDatagrams: Datagrams = datagramsWith(startNodeThread);

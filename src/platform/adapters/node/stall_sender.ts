@@ -5,11 +5,11 @@
  * round until they run out. A process that is suspended or has exited sends nothing.
  */
 
-import { Worker } from "node:worker_threads";
 import { STALL_ROUND_MS } from "../../network/datagrams.ts";
 import type { Address } from "../../network/network.ts";
 import { every } from "../../time/repeater.ts";
 import { systemClock, systemTimers } from "../system_time.ts";
+import type { SendingThread, StartSendingThread } from "./sending_thread.ts";
 
 /** The datagrams for one IP address, one for each round of a stall. */
 export interface ResolvedSeries extends Address {
@@ -22,6 +22,7 @@ export interface StallSenderParts {
   /** Returns the same array as long as nothing has changed. */
   readonly series: () => readonly ResolvedSeries[];
   readonly onSent: () => void;
+  readonly startThread: StartSendingThread;
 }
 
 /** The thread starts after this time, so that it does not delay the node's startup. */
@@ -32,20 +33,26 @@ const [BEATS, POSTED] = [0, 1];
 /** The time that the thread gives its event loop to send datagrams or to receive a message. */
 const EVENT_LOOP_MS = 10;
 
-/** The source code of the thread. It waits outside its event loop, because that makes waking up much cheaper. */
+/**
+ * The source code of the thread. It waits outside its event loop, because that makes waking up much cheaper. The first
+ * message is its setup, and each later one replaces its datagrams.
+ */
 const SEND_IN_STALLS = `
-const { parentPort, workerData: { family, host, memory } } = require("node:worker_threads");
-const socket = require("node:dgram").createSocket("udp" + family);
-const counters = new Int32Array(memory);
-let [series, received, lastBeat, round] = [[], 0, 0, 0];
-parentPort.on("message", (next) => {
-  series = next;
-  received++;
+let [counters, send, series, received, lastBeat, round] = [null, null, [], 0, 0, 0];
+onMessage(async (message) => {
+  if (counters !== null) {
+    series = message;
+    received++;
+    return;
+  }
+  counters = new Int32Array(message.memory);
+  send = await openSocket(message);
+  setTimeout(watch, ${EVENT_LOOP_MS});
 });
 function sendRound() {
-  if (round === 0) parentPort.postMessage(null);
+  if (round === 0) notify();
   for (const { host, port, datagrams } of series) {
-    if (round < datagrams.length) socket.send(datagrams[round], port, host, () => {});
+    if (round < datagrams.length) send(datagrams[round], port, host);
   }
   round++;
 }
@@ -61,8 +68,6 @@ function watch() {
   }
   setTimeout(watch, ${EVENT_LOOP_MS});
 }
-socket.on("error", () => {});
-socket.bind({ address: host, port: 0 }, () => setTimeout(watch, ${EVENT_LOOP_MS}));
 `;
 
 export class StallSender {
@@ -70,7 +75,7 @@ export class StallSender {
   readonly #counters = new Int32Array(new SharedArrayBuffer(8));
   readonly #timer = every({ clock: systemClock, timers: systemTimers }, BEAT_INTERVAL_MS, () => this.#beat());
   readonly #startTimer = setTimeout(() => this.#start(), START_DELAY_MS);
-  #thread: Worker | null = null;
+  #thread: SendingThread | null = null;
   #posted: readonly ResolvedSeries[] = [];
 
   constructor(parts: StallSenderParts) {
@@ -105,11 +110,10 @@ export class StallSender {
   }
 
   #start(): void {
-    const { family, host, onSent } = this.#parts;
-    const workerData = { family, host, memory: this.#counters.buffer };
-    this.#thread = new Worker(SEND_IN_STALLS, { eval: true, workerData });
+    const { family, host, onSent, startThread } = this.#parts;
     // Without the thread the node works as before, and a long stall counts as a failure.
-    this.#thread.on("message", onSent).on("error", () => this.close()).unref();
+    this.#thread = startThread(SEND_IN_STALLS, { onNotified: onSent, onError: () => this.close() });
+    this.#thread.postMessage({ family, host, memory: this.#counters.buffer });
     this.update();
   }
 }
