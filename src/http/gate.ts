@@ -3,8 +3,7 @@
  * requests. The routes are loaded when the first request passes these checks.
  *
  * Health and metrics requests skip the concurrency limit, and requests that still wait for their body do not count
- * toward it. Small produce requests (`App.quick`) skip the size checks. The handler also serves HEAD as GET, converts
- * errors to responses, and counts the responses.
+ * toward it. The handler also serves HEAD as GET, converts errors to responses, and counts the responses.
  */
 
 import { messageOf } from "../core/errors.ts";
@@ -74,7 +73,6 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
     return loaded = await (all ??= apps.all());
   };
   const handle: SentHandler = async (request, info) => {
-    checkSize(request, limits);
     const app = loaded ?? await appFor(request);
     if (request.method !== "HEAD") return await app.handle(request, info);
     return await withoutBody(await app.handle(asGetRequest(request), info));
@@ -88,6 +86,7 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
     else {
       counters.active++;
       try {
+        checkSize(request, limits);
         response = await (loaded?.quick?.(request, info.sender ?? anybody) ?? handle(request, info));
       } catch (error) {
         if (problemOf(error).status === 500) {

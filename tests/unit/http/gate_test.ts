@@ -125,6 +125,16 @@ Deno.test("an unknown path or a failing health check gets a problem+json respons
   }
 });
 
+Deno.test("the size limits also apply to requests that skip the router", async () => {
+  const app = { ...appOf(() => new Response("routed")), quick: () => Promise.resolve(new Response("quick")) };
+  const gate = gateOf({ probes: () => Promise.resolve(app), all: () => Promise.resolve(app) }, parts());
+  const send = async (headers: Record<string, string>) =>
+    fetchResponseOf(await gate(at("/topics/t/produce", { method: "POST", headers }), info));
+  assert.deepEqual([await (await send({})).text(), await (await send({})).text()], ["routed", "quick"]);
+  assert.equal((await send({ "content-length": "16000" })).status, 413);
+  assert.equal((await send({ "x-large": "x".repeat(2_000) })).status, 431);
+});
+
 Deno.test("an internal failure returns 500 without details", async () => {
   const gate = gateOf(
     appsOf(() => {
