@@ -273,6 +273,7 @@ class CompactionHistory {
     manager.compaction.settings = {
       mapBytes: this.prng.pick([400, 2000, 1 << 20]),
       ioBufferBytes: this.prng.pick([1, 1 << 20]),
+      maxSegmentBytes: this.prng.pick([300, 1 << 20]),
     };
     const ended = manager.compaction.run().then(() => true);
     await Promise.race([ended, this.#crashed(log)]);

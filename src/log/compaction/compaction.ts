@@ -20,10 +20,9 @@ import { outcomeOf, type Steps, waitFor } from "../../core/work/steps.ts";
 import { BatchView } from "../../records/batch.ts";
 import { payloadOf } from "../../records/payload.ts";
 import { RecordCursor } from "../../records/record.ts";
-import { CLEANED_SUFFIX, LOG_SUFFIX } from "../files/file_names.ts";
-import { shrinkGradually } from "../retention/gradual_removal.ts";
+import { LOG_SUFFIX } from "../files/file_names.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { Segment } from "../segments/segment.ts";
+import { type Segment, totalBytes } from "../segments/segment.ts";
 import { OrderedBatches } from "./ordered_batches.ts";
 import { isPlaceholder, placeholderFor } from "../corruption/placeholder.ts";
 import { type CompactionPlan, groupSegments } from "./compaction_plan.ts";
@@ -33,6 +32,7 @@ import { BatchFilter, COMPACTION } from "./retained_batch.ts";
 import { swapSegments } from "./segment_swap.ts";
 import { SegmentWriter } from "./segment_writer.ts";
 import { TxnOutcomes } from "./txn_outcomes.ts";
+import { MAX_SEGMENT_BYTES } from "../segments/offset_index.ts";
 
 /** The number of records to process before yielding to other work. */
 const RECORDS_AT_ONCE = 256;
@@ -54,6 +54,8 @@ export interface CompactionOptions {
   readonly ioBufferBytes?: number | undefined;
   /** `log.cleaner.replica.wait.ms`: how long tombstones and markers wait for other replicas; no limit by default. */
   readonly replicaWaitMs?: number | undefined;
+  /** The size at which the output is split; by default the largest that the file format allows. */
+  readonly maxSegmentBytes?: number | undefined;
 }
 
 export interface CompactionResult {
@@ -288,23 +290,19 @@ class Compaction {
   }
 
   /**
-   * Copies the retained records of `group` into one new segment, which replaces the group. Returns false if the log was
-   * truncated or closed meanwhile.
+   * Copies the retained records of `group` into new segments, usually one, which replace the group. Returns false if the
+   * log was truncated or closed meanwhile.
    */
   *#compactGroup(group: readonly Segment[], filter: BatchFilter): Steps<boolean> {
-    const { context, directory, config } = this.#log;
-    const compacted = new Segment({ ...context, directory }, {
-      baseOffset: group[0]!.baseOffset,
-      sizeBytes: 0,
-      createdMs: context.clock.monotonicMs(),
-      suffix: CLEANED_SUFFIX,
+    const { quota, maxSegmentBytes = MAX_SEGMENT_BYTES } = this.#options;
+    const { baseOffset } = group[0]!;
+    const writer = new SegmentWriter(this.#log, {
+      baseOffset,
+      maxSegmentBytes,
+      bufferBytes: this.#bufferBytes,
+      quota,
     });
-    const { indexIntervalBytes } = config;
-    const options = { indexIntervalBytes, bufferBytes: this.#bufferBytes, quota: this.#options.quota };
-    const writer = new SegmentWriter(compacted, options);
-    const bytesBefore = group.reduce((sum, segment) => sum + segment.sizeBytes, 0);
-    // Pins the segment, so that the segment pool does not evict the new indexes from memory before they are saved.
-    compacted.pins++;
+    const bytesBefore = totalBytes(group);
     try {
       if (group.length > 1) yield* writer.begin(null);
       for (const segment of group) {
@@ -314,22 +312,13 @@ class Compaction {
       if (!writer.isUnchanged) {
         writer.finish();
         yield this.#log.cleaning.beforeCompacting(this.#map.latestOffset + 1);
-        if (!(yield* waitFor(swapSegments(this.#log, group, compacted)))) return false;
+        if (!(yield* waitFor(swapSegments(this.#log, group, writer.segments)))) return false;
       }
       this.#bytesBefore += bytesBefore;
-      this.#bytesAfter += writer.isUnchanged ? bytesBefore : compacted.sizeBytes;
+      this.#bytesAfter += writer.isUnchanged ? bytesBefore : totalBytes(writer.segments);
       return true;
     } finally {
-      compacted.pins--;
-      // Removes the new segment's file only if its name still ends in `.cleaned`. A file that was already renamed may
-      // be the only remaining copy of the records.
-      const path = compacted.path(LOG_SUFFIX);
-      if (path.endsWith(CLEANED_SUFFIX)) {
-        // The removal fails if the log was deleted meanwhile, and an open file would hold up that deletion.
-        compacted.close();
-        yield shrinkGradually(context, path);
-        compacted.removeFiles();
-      }
+      yield* writer.close();
     }
   }
 
@@ -374,9 +363,9 @@ class Compaction {
         if (isPlaceholder(batch)) kept ??= this.#keptPlaceholder(batch);
         if (this.#beginsEpoch(batch)) kept ??= BatchFilter.placeOf(batch);
         if (isLast && reader.isLast) kept ??= BatchFilter.placeOf(batch);
-        if (batch.isControl && kept !== null && kept.recordsCount > 0) keepAbortedTxn(segment, writer, batch);
-        if (kept !== batch && writer.isUnchanged) yield* writer.begin(segment);
+        if (writer.isUnchanged && (kept !== batch || !writer.fits(batch))) yield* writer.begin(segment);
         if (kept !== null) writer.add(kept);
+        if (batch.isControl && kept !== null && kept.recordsCount > 0) keepAbortedTxn(segment, writer, batch);
         yield writer.room();
       }
     }

@@ -73,12 +73,6 @@ function beganBefore(segment: Segment, limitMs: number): boolean {
 }
 
 /**
- * The maximum total size of the segments that are merged into one. File positions have 32 bits. The value is well below
- * that limit, because batches can grow when compaction rewrites them.
- */
-const MAX_GROUP_BYTES = 1_500_000_000;
-
-/**
  * Splits the closed segments that begin below `endOffset` into groups of consecutive segments. Each group is small
  * enough to merge into one segment.
  */
@@ -87,7 +81,7 @@ export function groupSegments(log: PartitionLog, endOffset: number): Segment[][]
   // Estimates the segment size at which an index becomes full. The distance between two index entries is at least
   // `index.interval.bytes`, and at least the size of the smallest batch (61 bytes).
   const bytesOfFullIndex = segmentIndexBytes / TIME_INDEX_ENTRY_BYTES * Math.max(indexIntervalBytes, 61);
-  const maxBytes = Math.min(segmentBytes, log.segmentBytesLimit, bytesOfFullIndex, MAX_GROUP_BYTES);
+  const maxBytes = Math.min(segmentBytes, log.segmentBytesLimit, bytesOfFullIndex);
   const groups: Segment[][] = [];
   let bytes = 0;
   for (const segment of log.segments.list) {

@@ -34,6 +34,8 @@ export interface CompactionRunnerSettings {
   readonly maxBytesPerSecond?: number;
   /** `log.cleaner.replica.wait.ms`; no limit by default. */
   readonly replicaWaitMs?: number;
+  /** The size at which the output of a pass is split; by default the largest that the file format allows. */
+  readonly maxSegmentBytes?: number;
 }
 
 /** Totals since the start, for metrics. */
@@ -248,12 +250,14 @@ export class CompactionRunner {
   }
 
   #compactAsPlanned(log: PartitionLog, plan: CompactionPlan): Promise<CompactionResult> {
-    const { mapBytes = DEFAULT_MAP_BYTES, maxLoad, ioBufferBytes, replicaWaitMs } = this.settings;
+    const { mapBytes = DEFAULT_MAP_BYTES, maxLoad, ioBufferBytes, replicaWaitMs, maxSegmentBytes } =
+      this.settings;
     return compactLog(log, plan, {
       mapBytes,
       maxLoad,
       ioBufferBytes,
       replicaWaitMs,
+      maxSegmentBytes,
       quota: this.#quota,
       isUrgent: this.#isUrgent,
       isStopped: () => !this.#mayRun || log.closed || awaitsRepair(log),

@@ -29,10 +29,10 @@ export class LogCleaning {
     return this.#truncation.holdOff(task);
   }
 
-  /** Replaces some adjacent segments with a compacted segment. Throws DiskError; then nothing has changed. */
-  replaceSegments(old: readonly Segment[], compacted: Segment): void {
+  /** Replaces some adjacent segments with their compacted copy. Throws DiskError; then nothing has changed. */
+  replaceSegments(old: readonly Segment[], compacted: readonly Segment[]): void {
     // After a crash, a `.deleted` file with the listed size would make the loss of the new segment look intended.
-    const delayMs = compacted.sizeBytes === old[0]!.sizeBytes ? 0 : this.#log.config.fileDeleteDelayMs;
+    const delayMs = compacted[0]!.sizeBytes === old[0]!.sizeBytes ? 0 : this.#log.config.fileDeleteDelayMs;
     this.#parts.segments.replace(old, compacted, delayMs);
     this.#parts.tail.dropSegments(old);
   }

@@ -7,6 +7,8 @@
  * 3. The originals are deleted, and the copy gets its final name.
  *
  * When a log is opened after a crash, a `.cleaned` file is deleted, and a `.swap` file replaces the originals.
+ *
+ * A copy can consist of several segments. Its first segment is renamed last, and that rename makes all of them valid.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -27,7 +29,7 @@ import { Segment } from "../segments/segment.ts";
 import { scanBatches } from "../segments/segment_scan.ts";
 
 /**
- * Replaces the segments `old` with `compacted`, whose `.cleaned` files must be fully written. Returns false and changes
+ * Replaces the segments `old` with `copy`, whose `.cleaned` files must be fully written. Returns false and changes
  * nothing if the log was truncated or closed meanwhile.
  *
  * Throws DiskError, which leaves one of two states:
@@ -37,15 +39,17 @@ import { scanBatches } from "../segments/segment_scan.ts";
 export async function swapSegments(
   log: PartitionLog,
   old: readonly Segment[],
-  compacted: Segment,
+  copy: readonly Segment[],
 ): Promise<boolean> {
   const { truncations } = log;
-  await compacted.drained();
-  await compacted.sync();
-  await compacted.saveIndexes({ sync: true });
+  for (const compacted of copy) {
+    await compacted.drained();
+    await compacted.sync();
+    await compacted.saveIndexes({ sync: true });
+  }
   return await log.cleaning.holdOffCuts(async () => {
-    if (truncations !== log.truncations || !await exchange(log, old, compacted)) return false;
-    await finishExchange(log, old, compacted);
+    if (truncations !== log.truncations || !await exchange(log, old, copy)) return false;
+    await finishExchange(log, old, copy);
     return true;
   });
 }
@@ -56,19 +60,23 @@ const RETRY_MS = 1_000;
 async function exchange(
   log: PartitionLog,
   old: readonly Segment[],
-  compacted: Segment,
+  copy: readonly Segment[],
 ): Promise<boolean> {
   const { truncations, context, directory } = log;
   const isStillThere = () =>
     !log.isBusy && truncations === log.truncations && old.every((each) => !each.deleted);
   if (!isStillThere()) return false;
-  compacted.rename(SWAP_SUFFIX);
   try {
+    for (const segment of copy.toReversed()) {
+      // A power cut must not leave some `.swap` files of the copy without the `.cleaned` file before them.
+      if (copy.length > 1) await context.disk.syncDirectory(directory);
+      segment.rename(SWAP_SUFFIX);
+    }
     // This rename must be durable before the originals are removed. The sync is needed because some file systems make
     // renames durable out of order.
     await context.disk.syncDirectory(directory);
     if (isStillThere()) {
-      log.cleaning.replaceSegments(old, compacted);
+      log.cleaning.replaceSegments(old, copy);
       return true;
     }
   } catch (error) {
@@ -76,10 +84,10 @@ async function exchange(
     // finished when the log is opened again.
     const isHalfDone = old.some((each) => each.deleted && log.segments.list.includes(each));
     if (isHalfDone && error instanceof DiskError) log.fail(error);
-    if (!isHalfDone) await undoSwap(log, compacted);
+    if (!isHalfDone) await undoSwap(log, copy);
     throw error;
   }
-  await undoSwap(log, compacted);
+  await undoSwap(log, copy);
   return false;
 }
 
@@ -101,13 +109,15 @@ async function syncDirectoryWithRetries(
  * Undoes the swap by renaming the `.swap` file back to `.cleaned`. Otherwise the next start would replace the originals
  * with that file.
  */
-async function undoSwap(log: PartitionLog, compacted: Segment): Promise<void> {
-  compacted.close();
+async function undoSwap(log: PartitionLog, copy: readonly Segment[]): Promise<void> {
+  for (const segment of copy) segment.close();
   try {
-    compacted.rename(CLEANED_SUFFIX);
-    // Makes the rename durable before the file is deleted. Deletion shrinks the file gradually, and a power cut must
-    // not leave a partial file with the `.swap` name.
-    await syncDirectoryWithRetries(log);
+    for (const segment of copy.filter((each) => each.path(LOG_SUFFIX).endsWith(SWAP_SUFFIX))) {
+      segment.rename(CLEANED_SUFFIX);
+      // Makes the rename durable before the file is deleted. Deletion shrinks the file gradually, and a power cut must
+      // not leave a partial file with the `.swap` name.
+      await syncDirectoryWithRetries(log);
+    }
   } catch (error) {
     if (error instanceof DiskError) log.fail(error);
     throw error;
@@ -117,7 +127,7 @@ async function undoSwap(log: PartitionLog, compacted: Segment): Promise<void> {
 async function finishExchange(
   log: PartitionLog,
   old: readonly Segment[],
-  compacted: Segment,
+  copy: readonly Segment[],
 ): Promise<void> {
   const { context, directory } = log;
   try {
@@ -127,7 +137,7 @@ async function finishExchange(
     // The removal of the old segments must be durable before the copy gets its final name. Otherwise two segments could
     // hold the same offsets.
     await context.disk.syncDirectory(directory);
-    if (!compacted.deleted && !log.closed) compacted.rename("");
+    for (const segment of copy) if (!segment.deleted && !log.closed) segment.rename("");
     await context.disk.syncDirectory(directory);
     // Saves the segment's new, smaller size in the inventory file immediately. If the inventory still had the old size,
     // a restart would report the segment as corrupt. The old segment's `.deleted` file prevents that report, but only
@@ -176,8 +186,8 @@ export function* finishSwaps(
 /**
  * Returns the base offsets of the `.swap` segments that are ready to replace their originals.
  *
- * Kafka may split one segment into several new segments. It renames them from `.cleaned` to `.swap`, highest offset
- * first. So a `.swap` segment is not ready while a `.cleaned` segment with a lower base offset exists.
+ * Kafka and Sluice both rename the segments of one copy from `.cleaned` to `.swap`, highest offset first.
+ * So a `.swap` segment is not ready while a `.cleaned` segment with a lower base offset exists.
  */
 function completeSwaps(names: readonly string[]): number[] {
   const basesOf = (suffix: string) =>

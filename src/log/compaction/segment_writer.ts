@@ -1,5 +1,6 @@
 /**
- * Writes the batches of a compacted segment in large blocks, and builds the segment's indexes.
+ * Writes the batches of a compacted segment in large blocks, and builds the segment's indexes. Batches can grow when
+ * they are rewritten, so the output continues in another segment when it reaches the size limit.
  *
  * Many segments need no change, and copying them would be wasteful. So when a single segment is compacted, nothing is
  * written until the first batch changes.
@@ -9,11 +10,16 @@ import { assert } from "../../core/assert.ts";
 import type { ByteQuota } from "../../core/work/byte_quota.ts";
 import { type Steps, waitFor } from "../../core/work/steps.ts";
 import type { BatchView } from "../../records/batch.ts";
-import type { Segment } from "../segments/segment.ts";
+import { Segment } from "../segments/segment.ts";
 import type { TxnIndex } from "../segments/txn_index.ts";
+import { CLEANED_SUFFIX, LOG_SUFFIX } from "../files/file_names.ts";
+import type { PartitionLog } from "../partition_log.ts";
+import { shrinkGradually } from "../retention/gradual_removal.ts";
+import { MAX_SEGMENT_BYTES } from "../segments/offset_index.ts";
 
 export interface SegmentWriterOptions {
-  readonly indexIntervalBytes: number;
+  readonly baseOffset: number;
+  readonly maxSegmentBytes: number;
   readonly bufferBytes: number;
   /** The quota that is charged for the written bytes. */
   readonly quota: ByteQuota | undefined;
@@ -21,7 +27,11 @@ export interface SegmentWriterOptions {
 
 export class SegmentWriter {
   bytesWritten = 0;
-  readonly #segment: Segment;
+  /** The output, with the suffix `.cleaned`. */
+  readonly segments: Segment[] = [];
+  readonly #log: PartitionLog;
+  #segment: Segment;
+  #nextOffset: number;
   readonly #options: SegmentWriterOptions;
   /** Empty until {@link begin}, because an unchanged segment needs none. */
   #buffer = new Uint8Array(0);
@@ -31,10 +41,27 @@ export class SegmentWriter {
   #position = 0;
 
   /** Nothing is written before {@link begin}. */
-  constructor(segment: Segment, options: SegmentWriterOptions) {
-    this.#segment = segment;
+  constructor(log: PartitionLog, options: SegmentWriterOptions) {
+    this.#log = log;
     this.#options = options;
+    this.#nextOffset = options.baseOffset;
+    this.#segment = this.#addSegment();
+  }
+
+  /** The new segment begins where the previous one ends, because a gap between them would look like lost records. */
+  #addSegment(): Segment {
+    const { context, directory } = this.#log;
+    const segment = new Segment({ ...context, directory }, {
+      baseOffset: this.#nextOffset,
+      sizeBytes: 0,
+      createdMs: context.clock.monotonicMs(),
+      suffix: CLEANED_SUFFIX,
+    });
     segment.resetIndexes();
+    // Pins the segment, so that the segment pool does not evict the new indexes from memory before they are saved.
+    segment.pins++;
+    this.segments.push(segment);
+    return segment;
   }
 
   /** The index of aborted transactions for the segment that is being written. */
@@ -66,11 +93,25 @@ export class SegmentWriter {
     }
   }
 
+  /** Whether `batch` fits into the current segment. If not, the caller must {@link begin} before it adds the batch. */
+  fits(batch: BatchView): boolean {
+    return this.#position === 0 || this.#position + batch.sizeBytes <= this.#options.maxSegmentBytes;
+  }
+
   /** Adds a batch. Throws DiskError. */
   add(batch: BatchView): void {
+    if (!this.fits(batch)) {
+      assert(this.#hasBegun, "a segment that is split is written");
+      this.finish();
+      this.#segment = this.#addSegment();
+      this.#segment.createFile();
+      this.#position = 0;
+    }
     const size = batch.sizeBytes;
-    this.#segment.indexBatch(batch, this.#position, this.#options.indexIntervalBytes);
+    this.#segment.indexBatch(batch, this.#position, this.#log.config.indexIntervalBytes);
     this.#position += size;
+    this.#nextOffset = batch.nextOffset;
+    assert(this.#position <= MAX_SEGMENT_BYTES, "a segment is split before its positions overflow");
     if (!this.#hasBegun) return;
     for (let from = 0; from < size;) {
       const part = Math.min(size - from, this.#buffer.length - this.#buffered);
@@ -101,5 +142,19 @@ export class SegmentWriter {
   finish(): void {
     this.#flush();
     this.#segment.seal();
+  }
+
+  /** Releases the output, and removes it unless it has replaced the originals. Throws DiskError. */
+  *close(): Steps<void> {
+    for (const segment of this.segments) segment.pins--;
+    // A file that was renamed may be the only remaining copy of the records. And if a `.swap` file is left, the next
+    // start needs the `.cleaned` file before it to see that the copy is not valid.
+    if (!this.segments.every((segment) => segment.path(LOG_SUFFIX).endsWith(CLEANED_SUFFIX))) return;
+    // The removal fails if the log was deleted meanwhile, and an open file would hold up that deletion.
+    for (const segment of this.segments) segment.close();
+    for (const segment of this.segments) {
+      yield shrinkGradually(this.#log.context, segment.path(LOG_SUFFIX));
+      segment.removeFiles();
+    }
   }
 }

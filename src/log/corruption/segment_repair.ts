@@ -229,7 +229,7 @@ class SegmentRepair {
     repaired.pins++;
     try {
       await this.#runSteps(this.#write(repaired, gaps));
-      return this.#mayContinue && await swapSegments(this.#log, [this.#old], repaired);
+      return this.#mayContinue && await swapSegments(this.#log, [this.#old], [repaired]);
     } finally {
       repaired.pins--;
       if (repaired.path("").endsWith(CLEANED_SUFFIX)) repaired.removeFiles();

@@ -13,8 +13,9 @@ import { PIECE_BYTES, shrinkGradually } from "../retention/gradual_removal.ts";
 import type { LogContext } from "../log_context.ts";
 import { baseName } from "../files/paths.ts";
 import { removeSnapshots } from "../producers/producer_replay.ts";
-import { ABORTED_LAST, Segment, type SegmentIndexes } from "./segment.ts";
+import { ABORTED_LAST, Segment, type SegmentIndexes, totalBytes } from "./segment.ts";
 import { rebuildIndexes } from "./index_rebuild.ts";
+import { MAX_SEGMENT_BYTES } from "./offset_index.ts";
 
 /** The maximum number of segments that are removed in one step. Other work can run between two steps. */
 export const REMOVED_AT_ONCE = 32;
@@ -90,6 +91,7 @@ export class LogSegments {
 
   /** Notes that the active segment has grown. */
   onWritten(bytes: number): void {
+    assert(this.active.sizeBytes <= MAX_SEGMENT_BYTES, "a segment rolls before its positions overflow");
     this.#sizeBytes += bytes;
   }
 
@@ -257,10 +259,10 @@ export class LogSegments {
   }
 
   /**
-   * Replaces some adjacent segments with a compacted segment whose files are named `.swap`. The files of the old
+   * Replaces some adjacent segments with compacted segments whose files are named `.swap`. The files of the old
    * segments are renamed to mark them as removed. Throws DiskError; then nothing has changed.
    */
-  replace(old: readonly Segment[], compacted: Segment, delayMs: number): void {
+  replace(old: readonly Segment[], compacted: readonly Segment[], delayMs: number): void {
     const at = this.#list.indexOf(old[0]!);
     assert(at >= 0 && this.#list[at + old.length - 1] === old.at(-1), "segments are replaced where they are");
     const marked: Segment[] = [];
@@ -273,8 +275,8 @@ export class LogSegments {
       for (const segment of marked) segment.rename("");
       throw error;
     }
-    this.#list = [...this.#list.slice(0, at), compacted, ...this.#list.slice(at + old.length)];
-    this.#sizeBytes += compacted.sizeBytes - old.reduce((sum, segment) => sum + segment.sizeBytes, 0);
+    this.#list = [...this.#list.slice(0, at), ...compacted, ...this.#list.slice(at + old.length)];
+    this.#sizeBytes += totalBytes(compacted) - totalBytes(old);
     this.#removeLater(old, delayMs);
   }
 

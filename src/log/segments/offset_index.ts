@@ -17,10 +17,19 @@ export const OFFSET_INDEX_ENTRY_BYTES = 8;
 /** The largest offset relative to a segment's base that an entry can hold. */
 export const MAX_RELATIVE_OFFSET = 0x7fffffff;
 
+/** The largest segment that Kafka can open, because its file positions are int32 values. */
+export const MAX_SEGMENT_BYTES = 0x7fffffff;
+
+/**
+ * The largest position that an entry can hold. Positions are read as unsigned, because compaction in earlier releases
+ * wrote segments beyond {@link MAX_SEGMENT_BYTES}. The next compaction pass splits such a segment.
+ */
+export const MAX_INDEXED_POSITION = 0xffffffff;
+
 export class OffsetIndex {
   readonly baseOffset: number;
   /** Pairs of relative offset and position, ascending in both. */
-  #entries: Int32Array;
+  #entries: Uint32Array;
   #count = 0;
 
   constructor(baseOffset: number) {
@@ -58,7 +67,7 @@ export class OffsetIndex {
   }
 
   #grow(): void {
-    const grown = new Int32Array(Math.max(16, this.#entries.length * 2));
+    const grown = new Uint32Array(Math.max(16, this.#entries.length * 2));
     grown.set(this.#entries);
     this.#entries = grown;
   }
@@ -105,7 +114,7 @@ export class OffsetIndex {
   encode(): Uint8Array {
     const bytes = new Uint8Array(this.sizeBytes);
     const view = new DataView(bytes.buffer);
-    for (let index = 0; index < this.#count * 2; index++) view.setInt32(index * 4, this.#entries[index]!);
+    for (let index = 0; index < this.#count * 2; index++) view.setUint32(index * 4, this.#entries[index]!);
     return bytes;
   }
 
@@ -116,13 +125,13 @@ export class OffsetIndex {
   static decode(baseOffset: number, bytes: Uint8Array, segmentBytes: number): OffsetIndex | null {
     if (bytes.length % OFFSET_INDEX_ENTRY_BYTES !== 0) return null;
     const count = bytes.length / OFFSET_INDEX_ENTRY_BYTES;
-    const entries = new Int32Array(count * 2);
+    const entries = new Uint32Array(count * 2);
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     let lastRelative = -1;
     let lastPosition = -1;
     for (let at = 0; at < entries.length; at += 2) {
       const relative = view.getInt32(at * 4);
-      const position = view.getInt32(at * 4 + 4);
+      const position = view.getUint32(at * 4 + 4);
       if (relative <= lastRelative || position <= lastPosition || position >= segmentBytes) return null;
       entries[at] = lastRelative = relative;
       entries[at + 1] = lastPosition = position;
@@ -153,4 +162,4 @@ export function positionInIndexFile(disk: Disk, path: string, relativeOffset: nu
   }
 }
 
-const EMPTY = new Int32Array(0);
+const EMPTY = new Uint32Array(0);

@@ -23,7 +23,7 @@ import {
   TXN_INDEX_SUFFIX,
 } from "../files/file_names.ts";
 import type { GrowingFile, WriteBack, Writer } from "../files/write_back.ts";
-import { OffsetIndex } from "./offset_index.ts";
+import { MAX_INDEXED_POSITION, OffsetIndex } from "./offset_index.ts";
 import type { ReadBuffers } from "../read/read_buffers.ts";
 import type { Poolable, SegmentPool } from "./segment_pool.ts";
 import { TIME_INDEX_ENTRY_BYTES, TimeIndex } from "./time_index.ts";
@@ -292,7 +292,7 @@ export class Segment implements Poolable, GrowingFile {
     const { offsets, times } = this.indexes!;
     if (position === 0) this.firstTimestamp = batch.maxTimestamp;
     this.noteTimestamp(batch);
-    if (this.#bytesSinceIndexEntry > indexIntervalBytes) {
+    if (this.#bytesSinceIndexEntry > indexIntervalBytes && position <= MAX_INDEXED_POSITION) {
       // The file has no checksum, so its last entry may have any higher offset.
       offsets.truncateToOffset(batch.lastOffset);
       offsets.append(batch.lastOffset, position);
@@ -507,4 +507,11 @@ export class Segment implements Poolable, GrowingFile {
  */
 export function isAboutRemoved(error: DiskError): boolean {
   return error instanceof SegmentRemovedError || error.path.endsWith(DELETED_SUFFIX);
+}
+
+/** The size of `segments` in bytes, without their indexes. */
+export function totalBytes(segments: Iterable<Segment>): number {
+  let bytes = 0;
+  for (const { sizeBytes } of segments) bytes += sizeBytes;
+  return bytes;
 }

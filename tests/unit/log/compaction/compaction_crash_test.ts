@@ -66,7 +66,10 @@ class CompactionHistory {
       maxOpenFiles: 4,
       tailCacheBytes: this.#prng.pick([0, 1 << 20]),
     });
-    manager.compaction.settings = { mapBytes: this.#prng.pick([1, 1 << 20]) };
+    manager.compaction.settings = {
+      mapBytes: this.#prng.pick([1, 1 << 20]),
+      maxSegmentBytes: this.#prng.pick([150, 300, 1 << 20]),
+    };
     return manager;
   }
 
@@ -122,6 +125,7 @@ class CompactionHistory {
   }
 
   async #checkRecords(log: PartitionLog): Promise<void> {
+    assert.equal(log.integrity.needsRepair, false);
     const present = new Set<number>();
     const decoder = new TextDecoder();
     for (const batch of await readAll(log)) {

@@ -565,3 +565,29 @@ Deno.test("a log in the middle of a full truncation has no dirty bytes to compac
   assert.equal((await planCompaction(log, 0)).dirtyBytes, 0);
   await emptied;
 });
+
+Deno.test("compaction splits a segment that grows past the size limit, or that already exceeds it", async () => {
+  for (const hasTombstones of [true, false]) {
+    const disk = new CrashDisk();
+    const { log } = await open(disk, new ManualTime(), { segmentBytes: 1 << 20 });
+    for (let key = 0; key < 20; key++) {
+      const builder = new BatchBuilder();
+      builder.append({ timestamp: 1000, key: bytes(`${key}`), value: bytes(hasTombstones ? null : "v") });
+      appended(log.append(builder.build(), { leaderEpoch: 1 }));
+    }
+    const maxSegmentBytes = log.active.sizeBytes - (hasTombstones ? 0 : 1);
+    const written = await recordsIn(log);
+    log.roll();
+    await log.flush();
+    await log.flusher.idle();
+    log.highWatermark = log.logEndOffset;
+    await compactLog(log, await planCompaction(log, 0), { mapBytes: LARGE_MAP_BYTES, maxSegmentBytes });
+    assert.deepEqual(log.segments.list.map(({ sizeBytes }) => sizeBytes <= maxSegmentBytes), [
+      true,
+      true,
+      true,
+    ]);
+    assert.deepEqual(await recordsIn(log), written);
+    assert.deepEqual(await recordsIn((await open(disk.afterKill())).log), written);
+  }
+});

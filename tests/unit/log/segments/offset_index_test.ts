@@ -84,3 +84,10 @@ Deno.test("appending an offset index entry that repeats an offset or is below th
   assert.throws(() => indexOf(0, [9, 100], [9, 300]), InvariantError);
   assert.throws(() => indexOf(10, [9, 100]), InvariantError);
 });
+
+Deno.test("an index finds positions beyond 2 GiB, which compaction in earlier releases could produce", () => {
+  const position = 2 ** 31 + 5000;
+  const index = indexOf(0, [10, 4100], [20, position]);
+  assert.equal(index.positionFor(25), position);
+  assert.equal(OffsetIndex.decode(0, index.encode(), position + 100)?.positionFor(25), position);
+});
