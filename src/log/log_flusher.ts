@@ -12,6 +12,7 @@ import type { LogContext } from "./log_context.ts";
 import { LEADER_EPOCH_CHECKPOINT, offsetPath, SNAPSHOT_SUFFIX } from "./files/file_names.ts";
 import { join, parentOf } from "./files/paths.ts";
 import { isAboutRemoved, type Segment } from "./segments/segment.ts";
+import { UNSAVED_SNAPSHOTS_BYTES, UnsavedSnapshot } from "./producers/unsaved_snapshot.ts";
 
 /** The delay before a flush is retried after a full disk or too many open files, in milliseconds. */
 const RETRY_MS = 1_000;
@@ -35,7 +36,12 @@ interface SealedSegment {
   /**
    * The encoded producer snapshot; null if the log was corrupt when the segment was rolled, or has been repaired since.
    */
-  snapshot: Uint8Array | null;
+  snapshot: UnsavedSnapshot | null;
+}
+
+function release({ segment, snapshot }: SealedSegment): void {
+  segment.indexPins--;
+  snapshot?.discard();
 }
 
 interface Waiter {
@@ -103,10 +109,16 @@ export class LogFlusher {
   }
 
   /** Adds a rolled segment, and syncs it in the background. */
-  onSealed(segment: Segment, endOffset: number, snapshot: Uint8Array): void {
+  onSealed(segment: Segment, endOffset: number, producers: Uint8Array): void {
     assert(endOffset > (this.#sealed.at(-1)?.endOffset ?? -1), "segments are sealed in order");
     segment.indexPins++;
-    this.#sealed.push({ segment, endOffset, snapshot: this.#log.repair.damage === null ? snapshot : null });
+    const path = offsetPath(this.#log.directory, endOffset, SNAPSHOT_SUFFIX);
+    const snapshot = this.#log.repair.damage === null
+      ? new UnsavedSnapshot(this.#context.disk, path, producers)
+      : null;
+    this.#sealed.push({ segment, endOffset, snapshot });
+    const memoryBytes = this.#sealed.reduce((sum, each) => sum + (each.snapshot?.memoryBytes ?? 0), 0);
+    if (memoryBytes > UNSAVED_SNAPSHOTS_BYTES) snapshot?.spill();
     this.#startFlush();
   }
 
@@ -140,7 +152,7 @@ export class LogFlusher {
     this.settledOffset = Math.min(this.settledOffset, endOffset);
     this.#sealed = this.#sealed.filter((sealed) => {
       if (sealed.endOffset <= endOffset) return true;
-      sealed.segment.indexPins--;
+      release(sealed);
       return false;
     });
     this.#settle((waiter) => waiter.offset > endOffset, false);
@@ -163,7 +175,7 @@ export class LogFlusher {
   stop(): void {
     this.#isStopped = true;
     this.#settle(() => true, false);
-    for (const { segment } of this.#sealed) segment.indexPins--;
+    this.#sealed.forEach(release);
     this.#sealed = [];
   }
 
@@ -259,15 +271,18 @@ export class LogFlusher {
 
   /**
    * Returns the producer snapshot of the closed segment that ends at `endOffset`, if that snapshot is not saved yet.
-   * Otherwise returns null.
+   * Otherwise returns null. Throws DiskError.
    */
   unsavedSnapshot(endOffset: number): Uint8Array | null {
-    return this.#sealed.find((each) => each.endOffset === endOffset)?.snapshot ?? null;
+    return this.#sealed.find((each) => each.endOffset === endOffset)?.snapshot?.read() ?? null;
   }
 
   /** Drops the producer snapshots that are not saved yet, because a repair may have outdated them. */
   dropSnapshots(): void {
-    for (const each of this.#sealed) each.snapshot = null;
+    for (const each of this.#sealed) {
+      each.snapshot?.discard();
+      each.snapshot = null;
+    }
   }
 
   /**
@@ -283,12 +298,10 @@ export class LogFlusher {
     for (const each of sealed) {
       if (!this.#sealed.includes(each)) continue;
       if (!each.segment.deleted) await each.segment.saveIndexes({ sync: true });
-      if (each.snapshot !== null) {
-        await disk.writeFileAtomic(offsetPath(directory, each.endOffset, SNAPSHOT_SUFFIX), each.snapshot);
-      }
+      if (each.snapshot !== null && this.#sealed.includes(each)) await each.snapshot.save();
       if (!this.#sealed.includes(each)) continue;
       this.#sealed.splice(this.#sealed.indexOf(each), 1);
-      each.segment.indexPins--;
+      release(each);
       settledBytes += each.segment.sizeBytes;
     }
     if (epochs.isUnsaved()) {
