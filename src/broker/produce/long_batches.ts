@@ -2,8 +2,8 @@
  * Handles produced batches that take long to decompress, without blocking other requests. All batches of a topic with
  * schema validation take this path too.
  *
- * Before the append, such a batch is decompressed, validated, and compressed with the topic's codec. Only one batch is
- * handled at a time, to limit memory use.
+ * Before the append, such a batch is decompressed, validated, and compressed with the topic's codec. A batch in a
+ * variant of its codec that some consumers cannot read is compressed again too.
  */
 
 import type { TopicConfig } from "../../config/table.ts";
@@ -12,8 +12,8 @@ import type { LogConfig } from "../../log/log_config.ts";
 import { checkInSlices, decompressionRefusal } from "../../log/append/sent_records.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { BatchCursor, type BatchView } from "../../records/batch.ts";
-import { discard } from "../../records/compression/codec.ts";
-import { compressInSlices, decompressInSlices } from "../../records/compression/in_slices.ts";
+import { discard, isPortable } from "../../records/compression/codec.ts";
+import { compressPayload, decompressPayload } from "../../records/compression/in_slices.ts";
 import { compressionOf } from "../../records/record.ts";
 import { rewriteBatch, withPayload } from "../../records/rewrite_batch.ts";
 import {
@@ -23,11 +23,15 @@ import {
   recompressionOf,
   refuseRecompression,
 } from "./recompression.ts";
+import { LimitedRuns } from "../../core/work/limited_runs.ts";
 
 export class LongBatches {
   readonly #work: { readonly loop: Platform; readonly what: string };
-  /** Settles when the previous batch is done. Never rejects. */
-  #last: Promise<unknown> = Promise.resolve();
+  /**
+   * Each queue handles one batch at a time, to limit memory use. Recompression has its own, because it takes seconds at
+   * a high level, which producers of other topics should not wait for.
+   */
+  readonly #queues = { checks: new LimitedRuns(1), recompressions: new LimitedRuns(1) };
 
   /** `what` is the label under which this work appears in metrics. */
   constructor(platform: Platform, what: string) {
@@ -43,26 +47,28 @@ export class LongBatches {
     configs: { readonly topic: TopicConfig | undefined; readonly log: LogConfig },
   ): Promise<ReadyBatch | AppendRefused> {
     const own = records.slice();
-    const prepared = this.#last.then(() => this.#prepare(own, configs));
-    this.#last = prepared.catch(() => {});
-    return prepared;
+    const recompression = configs.topic === undefined ? null : recompressionOf(own, configs.topic);
+    const queue = recompression === null ? this.#queues.checks : this.#queues.recompressions;
+    return queue.run(() => this.#prepare(own, recompression, configs.log));
   }
 
   async #prepare(
     records: Uint8Array,
-    { topic, log: config }: { readonly topic: TopicConfig | undefined; readonly log: LogConfig },
+    recompression: Recompression | null,
+    config: LogConfig,
   ): Promise<ReadyBatch | AppendRefused> {
-    const recompression = topic === undefined ? null : recompressionOf(records, topic);
     const batch = new BatchCursor(records);
     batch.next();
     const maxOutputBytes = recompression?.mostBytes ?? config.maxDecompressedBatchBytes;
     let payload: Uint8Array | undefined;
     try {
-      payload = await decompressInSlices(compressionOf(batch), batch.payload, {
-        ...this.#work,
-        maxOutputBytes,
-      });
-      const made = recompression === null ? batch : await this.#recompress(payload, recompression);
+      // Small batches are handled synchronously below, and a long queue of them must not block the event loop.
+      await this.#work.loop.timers.yield(true);
+      const compression = compressionOf(batch);
+      payload = await decompressPayload(compression, batch.payload, { ...this.#work, maxOutputBytes });
+      const made = recompression === null && isPortable(compression, batch.payload, payload.length)
+        ? batch
+        : await this.#recompress(payload, recompression ?? { batch, compression });
       const nowMs = this.#work.loop.clock.wallMs();
       const checked = await checkInSlices(made, payload, { ...this.#work, config, nowMs });
       return "error" in checked ? checked : { records: made.bytes, checked };
@@ -75,13 +81,13 @@ export class LongBatches {
     }
   }
 
-  async #recompress(payload: Uint8Array, wanted: Recompression): Promise<BatchView> {
+  async #recompress(payload: Uint8Array, wanted: Omit<Recompression, "mostBytes">): Promise<BatchView> {
     const { batch, compression, compressionLevel: level } = wanted;
     const made = new BatchCursor(
       isDense(batch)
         ? withPayload(
           batch,
-          await compressInSlices(compression, payload, { ...this.#work, level }),
+          await compressPayload(compression, payload, { ...this.#work, level }),
           compression,
         )
         : rewriteBatch(batch, payload, wanted),

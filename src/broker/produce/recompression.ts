@@ -6,10 +6,10 @@ import type { AppendRefused, SoundRecords } from "../../log/append/append_result
 import { NEEDS_SLICES } from "../../log/append/sent_records.ts";
 import { BATCH_HEADER_BYTES, BatchCursor, type BatchView, verifyBatch } from "../../records/batch.ts";
 import {
-  AT_ONCE_BYTES,
+  compressAtOnceBytes,
   compressionId,
   type CompressionName,
-  decompress,
+  decompressAtOnce,
   discard,
   isTooLarge,
 } from "../../records/compression/codec.ts";
@@ -70,7 +70,7 @@ export interface ReadyBatch {
 /**
  * Recompresses a batch with the topic's codec. Returns `records` unchanged if {@link recompressionOf} returns null.
  * Decompression stops as soon as the batch is certain to exceed `max.message.bytes`. Returns `NEEDS_SLICES` if the
- * batch is too large to decompress synchronously; the caller then processes it in time slices.
+ * batch takes too long to recompress synchronously; the caller then processes it in time slices.
  */
 export function inTopicCodec(
   records: Uint8Array,
@@ -79,9 +79,13 @@ export function inTopicCodec(
   const wanted = recompressionOf(records, config);
   if (wanted === null) return { records };
   const { batch, mostBytes } = wanted;
-  const atOnceBytes = Math.min(mostBytes, AT_ONCE_BYTES);
+  const atOnceBytes = compressAtOnceBytes(wanted.compression, wanted.compressionLevel);
   try {
-    const payload = decompress(compressionOf(batch), batch.payload, atOnceBytes);
+    const payload = decompressAtOnce(compressionOf(batch), batch.payload, {
+      maxOutputBytes: mostBytes,
+      atOnceBytes,
+    });
+    if (payload === null || payload.length > atOnceBytes) return NEEDS_SLICES;
     try {
       const made = isDense(batch)
         ? recompressBatch(batch, payload, wanted)
@@ -91,7 +95,7 @@ export function inTopicCodec(
       discard(payload, batch.payload);
     }
   } catch (error) {
-    return atOnceBytes < mostBytes && isTooLarge(error) ? NEEDS_SLICES : refuseRecompression(error);
+    return refuseRecompression(error);
   }
 }
 

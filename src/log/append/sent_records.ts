@@ -9,7 +9,7 @@ import { addLongs, type Long, toNumber } from "../../core/bytes/long.ts";
 import { runSteps, type Work } from "../../core/work/runner.ts";
 import { finish } from "../../core/work/steps.ts";
 import { BATCH_HEADER_BYTES, type BatchView, NO_TIMESTAMP, setMaxTimestamp } from "../../records/batch.ts";
-import { AT_ONCE_BYTES, decompress, discard, isTooLarge } from "../../records/compression/codec.ts";
+import { decompressAtOnce, discard, isPortable, isTooLarge } from "../../records/compression/codec.ts";
 import { compressionOf } from "../../records/record.ts";
 import { eachRecord, type PassedRecord, RecordWalk } from "../../records/record_walk.ts";
 import { rewriteBatch } from "../../records/rewrite_batch.ts";
@@ -22,13 +22,12 @@ import type { LogConfig } from "../log_config.ts";
  */
 export const MAX_NAMED = 10_000;
 /**
- * The result of an append whose records decompress to more than {@link AT_ONCE_BYTES}. The caller must check the
+ * The result of an append whose records take long to decompress, or must be recompressed. The caller must check the
  * records asynchronously with {@link checkInSlices}, and then retry the append.
  */
 export const NEEDS_SLICES: AppendRefused = {
   error: "needs-slices",
-  message:
-    `append: the records exceed ${AT_ONCE_BYTES} bytes when decompressed, too much to process synchronously`,
+  message: "append: the records take too long to process synchronously",
 };
 /** The number of records to check before yielding to the event loop. That takes at most a millisecond. */
 const RECORDS_AT_ONCE = 16_384;
@@ -67,16 +66,17 @@ export class SentRecords implements SoundRecords {
       batch.at + batch.sizeBytes === bytes.length
     ) return this.#checkNow(bytes, recordsAt, wanted);
     const sent = batch.payload;
-    const atOnceBytes = compressionId === 0 ? mostBytes : Math.min(mostBytes, AT_ONCE_BYTES);
-    let payload: Uint8Array;
+    const codec = compressionOf(batch);
+    let payload: Uint8Array | null;
     try {
-      payload = decompress(compressionOf(batch), sent, atOnceBytes);
+      payload = decompressAtOnce(codec, sent, { maxOutputBytes: mostBytes });
     } catch (error) {
-      return atOnceBytes < mostBytes && isTooLarge(error)
-        ? NEEDS_SLICES
-        : decompressionRefusal(error, mostBytes);
+      return decompressionRefusal(error, mostBytes);
     }
-    const refusal = this.#checkNow(payload, 0, wanted);
+    if (payload === null) return NEEDS_SLICES;
+    const refusal = isPortable(codec, sent, payload.length)
+      ? this.#checkNow(payload, 0, wanted)
+      : NEEDS_SLICES;
     discard(payload, sent);
     return refusal;
   }

@@ -2,10 +2,10 @@
 
 import { assert } from "../../core/assert.ts";
 import { bomb, DecompressError } from "./errors.ts";
-import { lz4Compress, lz4Decompress } from "./lz/lz4_frame.ts";
-import { snappyCompress, snappyDecompress } from "./lz/snappy.ts";
-import { zstdCompress, zstdDecompress } from "./zstd.ts";
-import { gzipCompress, gzipDecompress } from "./gzip.ts";
+import { lz4Compress, lz4Decompress, lz4Framing } from "./lz/lz4_frame.ts";
+import { snappyCompress, snappyDecompress, snappyFraming } from "./lz/snappy.ts";
+import { zstdCompress, zstdDecompress, zstdFraming } from "./zstd.ts";
+import { gzipCompress, gzipDecompress, gzipFraming } from "./gzip.ts";
 
 export { DecompressError };
 
@@ -65,6 +65,50 @@ export function isTooLarge(error: unknown): boolean {
  * milliseconds.
  */
 export const AT_ONCE_BYTES = 4 * 1024 * 1024;
+
+/** For each slow codec: up to which level it compresses how many KiB of JSON in about 5 ms. */
+const AT_ONCE_KIB = {
+  gzip: [[3, 512], [6, 128], [9, 64]],
+  zstd: [[4, 512], [9, 128], [12, 32], [15, 8], [22, 4]],
+} as const;
+const ZLIB_DEFAULT_LEVEL = 6;
+
+/** The largest input that {@link compress} may be given on a thread that serves clients. */
+export function compressAtOnceBytes(codec: CompressionName, level: number | undefined): number {
+  if (codec !== "gzip" && codec !== "zstd") return AT_ONCE_BYTES;
+  const checked = checkedLevel(codec, level);
+  const used = codec === "gzip" && checked < 0 ? ZLIB_DEFAULT_LEVEL : checked;
+  return AT_ONCE_KIB[codec].find(([upTo]) => used <= upTo)![1] * 1024;
+}
+
+const FRAMINGS = { gzip: gzipFraming, snappy: snappyFraming, lz4: lz4Framing, zstd: zstdFraming };
+
+/** Whether both Java and librdkafka consumers can read `bytes`, which have been decompressed to `recordsBytes`. */
+export function isPortable(codec: CompressionName, bytes: Uint8Array, recordsBytes: number): boolean {
+  return codec === "none" || FRAMINGS[codec](bytes, recordsBytes).isPortable;
+}
+
+/**
+ * Like {@link decompress}, but returns null if the output is too large for one iteration of the event loop. The headers
+ * usually tell that before any work is done.
+ */
+export function decompressAtOnce(
+  codec: CompressionName,
+  bytes: Uint8Array,
+  { maxOutputBytes, atOnceBytes = AT_ONCE_BYTES }: {
+    readonly maxOutputBytes: number;
+    readonly atOnceBytes?: number;
+  },
+): Uint8Array | null {
+  if (codec === "none" || maxOutputBytes <= atOnceBytes) return decompress(codec, bytes, maxOutputBytes);
+  if (FRAMINGS[codec](bytes, undefined).expectedBytes > atOnceBytes) return null;
+  try {
+    return decompress(codec, bytes, atOnceBytes);
+  } catch (error) {
+    if (isTooLarge(error)) return null;
+    throw error;
+  }
+}
 
 /**
  * Decompressed output up to this size, in bytes, is left to the garbage collector. Larger output is freed explicitly.

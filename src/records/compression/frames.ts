@@ -38,3 +38,11 @@ export function findFrame(codec: string, bytes: Uint8Array, from: number, magic:
   } while (at < bytes.length);
   return at;
 }
+
+/** What the headers of a compressed payload tell, without decompressing it. */
+export interface Framing {
+  /** An estimate of the decompressed size. It only decides where the payload is decompressed. */
+  readonly expectedBytes: number;
+  /** False if Java or librdkafka consumers cannot read this variant of the format. */
+  readonly isPortable: boolean;
+}

@@ -5,12 +5,12 @@
 
 import { runSteps, type Work } from "../../core/work/runner.ts";
 import {
-  AT_ONCE_BYTES,
   checkedLevel,
   compress,
+  compressAtOnceBytes,
   type CompressionName,
   decompress,
-  isTooLarge,
+  decompressAtOnce,
 } from "./codec.ts";
 import { gzipCompressInSlices, gzipDecompressInSlices } from "./gzip.ts";
 import { lz4CompressSteps, lz4Steps } from "./lz/lz4_frame.ts";
@@ -55,23 +55,13 @@ export async function decompressInSlices(
   return output.buffer.subarray(0, output.length);
 }
 
-/**
- * Tries {@link decompress} synchronously. If the output exceeds {@link AT_ONCE_BYTES}, starts again in steps and
- * returns a promise.
- */
+/** Runs {@link decompress} synchronously for a small output. For a large one, works in steps and returns a promise. */
 export function decompressPayload(
   codec: CompressionName,
   bytes: Uint8Array,
   work: Work & { readonly maxOutputBytes: number },
 ): Uint8Array | Promise<Uint8Array> {
-  const { maxOutputBytes } = work;
-  if (codec === "none") return decompress(codec, bytes, maxOutputBytes);
-  try {
-    return decompress(codec, bytes, Math.min(maxOutputBytes, AT_ONCE_BYTES));
-  } catch (error) {
-    if (!isTooLarge(error) || maxOutputBytes <= AT_ONCE_BYTES) throw error;
-    return decompressInSlices(codec, bytes, work);
-  }
+  return decompressAtOnce(codec, bytes, work) ?? decompressInSlices(codec, bytes, work);
 }
 
 /**
@@ -82,7 +72,7 @@ export function compressPayload(
   bytes: Uint8Array,
   work: Work & { readonly level: number | undefined },
 ): Uint8Array | Promise<Uint8Array> {
-  return bytes.length <= AT_ONCE_BYTES
+  return bytes.length <= compressAtOnceBytes(codec, work.level)
     ? compress(codec, bytes, work.level)
     : compressInSlices(codec, bytes, work);
 }

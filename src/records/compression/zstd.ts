@@ -10,7 +10,7 @@ import type { ZstdOptions } from "node:zlib";
 import { messageOf } from "../../core/errors.ts";
 import type { Loop } from "../../core/work/runner.ts";
 import { bomb, corrupt, DecompressError } from "./errors.ts";
-import { findFrame, need } from "./frames.ts";
+import { findFrame, type Framing, need } from "./frames.ts";
 import { uint32At, uint64At } from "./little_endian.ts";
 import { Output } from "./output.ts";
 import { zlib } from "./lazy_zlib.ts";
@@ -20,6 +20,8 @@ const MAGIC = 0xfd2fb528;
 const RLE_BLOCK = 1;
 const RESERVED_BLOCK = 3;
 const MAX_BLOCK_BYTES = 131_072;
+/** The window descriptor for 128 MiB. */
+const MAX_PORTABLE_WINDOW = 17 << 3;
 
 /** Node has zstd from 22.15 on; Deno and Bun have it. */
 const hasZstd = () => typeof zlib().zstdDecompressSync === "function";
@@ -50,6 +52,8 @@ interface Frame {
   /** The decompressed size that the frame header declares; null if the header omits it. */
   readonly contentBytes: number | null;
   readonly blockCount: number;
+  /** The window descriptor; 0 if the frame has none. */
+  readonly window: number;
 }
 
 /** Finds the end of the frame whose magic is at `frameAt`. */
@@ -80,7 +84,12 @@ function frameAt(bytes: Uint8Array, frameAt: number): Frame {
     need("zstd", bytes, at, 4, "a checksum");
     at += 4;
   }
-  return { bytes: bytes.subarray(frameAt, at), contentBytes, blockCount };
+  return {
+    bytes: bytes.subarray(frameAt, at),
+    contentBytes,
+    blockCount,
+    window: isSingleSegment ? 0 : bytes[from + 1]!,
+  };
 }
 
 function readContentBytes(bytes: Uint8Array, at: number, sizeBytes: number): number | null {
@@ -96,6 +105,17 @@ function readContentBytes(bytes: Uint8Array, at: number, sizeBytes: number): num
     default:
       return uint64At(bytes, at);
   }
+}
+
+/** Java refuses a window of more than 128 MiB. Throws DecompressError. */
+export function zstdFraming(bytes: Uint8Array): Framing {
+  let expectedBytes = 0;
+  let isPortable = true;
+  for (const { contentBytes, blockCount, window } of framesOf(bytes)) {
+    expectedBytes += contentBytes ?? (blockCount - 1) * MAX_BLOCK_BYTES;
+    isPortable &&= window <= MAX_PORTABLE_WINDOW;
+  }
+  return { expectedBytes, isPortable };
 }
 
 /** Decompresses all frames in `bytes`. Throws DecompressError. */
@@ -201,5 +221,10 @@ function optionsFor(
   bytes: Uint8Array,
   level: number,
 ): ZstdOptions & { readonly pledgedSrcSize: number } {
-  return { params: { [zlib().constants.ZSTD_c_compressionLevel]: level }, pledgedSrcSize: bytes.length };
+  const { ZSTD_c_compressionLevel, ZSTD_c_targetLength } = zlib().constants;
+  // node:zlib takes the value -1 for "not set". The negative levels differ only in their target length.
+  const params = level === -1
+    ? { [ZSTD_c_compressionLevel]: -2, [ZSTD_c_targetLength]: 1 }
+    : { [ZSTD_c_compressionLevel]: level };
+  return { params, pledgedSrcSize: bytes.length };
 }

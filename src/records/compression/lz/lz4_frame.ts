@@ -6,7 +6,7 @@
 
 import { finish } from "../../../core/work/steps.ts";
 import { bomb, corrupt } from "../errors.ts";
-import { findFrame, need } from "../frames.ts";
+import { findFrame, type Framing, need } from "../frames.ts";
 import { setUint32At, uint32At, uint64At } from "../little_endian.ts";
 import { lz4CompressBlock, lz4DecompressBlock } from "./lz77.ts";
 import { Output } from "../output.ts";
@@ -46,6 +46,28 @@ export function* lz4Steps(bytes: Uint8Array, output: Output): Generator<void, vo
     at = findFrame("lz4", bytes, at, MAGIC);
     if (at < bytes.length) at = yield* readFrame(bytes, at + 4, output);
   } while (at < bytes.length);
+}
+
+/**
+ * Consumers read only a single frame. Java also needs independent blocks, and takes an empty block for the end. Throws
+ * DecompressError.
+ */
+export function lz4Framing(bytes: Uint8Array): Framing {
+  if (findFrame("lz4", bytes, 0, MAGIC) > 0) return { expectedBytes: 0, isPortable: false };
+  const frame = readDescriptor(bytes, 4);
+  let isPortable = frame.blocksIndependent;
+  let blocks = 0;
+  let at = frame.endAt;
+  for (; at + 4 <= bytes.length && uint32At(bytes, at) !== 0; blocks++) {
+    const word = uint32At(bytes, at);
+    // A compressed block of one byte has only a token.
+    if (word === UNCOMPRESSED_BIT || word === 1) isPortable = false;
+    at += 4 + word % UNCOMPRESSED_BIT + (frame.blockChecksums ? 4 : 0);
+  }
+  return {
+    expectedBytes: frame.contentBytes ?? (blocks - 1) * frame.maxBlockBytes,
+    isPortable: isPortable && at + (frame.contentChecksum ? 8 : 4) >= bytes.length,
+  };
 }
 
 function readDescriptor(bytes: Uint8Array, at: number): FrameDescriptor {

@@ -8,6 +8,7 @@ import { finish } from "../../../core/work/steps.ts";
 import { bomb, corrupt } from "../errors.ts";
 import { snappyCompressBlock, snappyElementSteps } from "./lz77.ts";
 import { Output } from "../output.ts";
+import type { Framing } from "../frames.ts";
 
 /**
  * The header of a xerial stream: the magic bytes 0x82 "SNAPPY" 0, then the version (1) and the compatible version (1)
@@ -50,14 +51,32 @@ export function* snappySteps(bytes: Uint8Array, output: Output): Generator<void,
       at += HEADER.length;
       continue;
     }
-    if (bytes.length - at < 4) throw corrupt("snappy", "a chunk length is truncated");
-    const size = ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>> 0;
+    const size = chunkSize(bytes, at);
     at += 4;
-    if (size > bytes.length - at) throw corrupt("snappy", `a chunk of ${size} bytes is truncated`);
     yield* rawSteps(bytes, at, at + size, output);
     at += size;
     yield;
   }
+}
+
+function chunkSize(bytes: Uint8Array, at: number): number {
+  if (bytes.length - at < 4) throw corrupt("snappy", "a chunk length is truncated");
+  const size = ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>> 0;
+  if (size > bytes.length - at - 4) throw corrupt("snappy", `a chunk of ${size} bytes is truncated`);
+  return size;
+}
+
+/** librdkafka cannot read concatenated streams. Throws DecompressError. */
+export function snappyFraming(bytes: Uint8Array): Framing {
+  // Raw snappy begins with its size, so decompression finds a large payload before it does any work.
+  if (!beginsStream(bytes, 0)) return { expectedBytes: 0, isPortable: true };
+  let chunks = 0;
+  let at = HEADER.length;
+  for (; at < bytes.length && !beginsStream(bytes, at); chunks++) at += 4 + chunkSize(bytes, at);
+  return {
+    expectedBytes: Math.min(chunks * CHUNK_BYTES, bytes.length * MAX_RATIO),
+    isPortable: at === bytes.length,
+  };
 }
 
 function* rawSteps(bytes: Uint8Array, from: number, to: number, output: Output): Generator<void, void> {

@@ -9,7 +9,11 @@ import {
   decompress,
   DecompressError,
 } from "../../../../src/records/compression/codec.ts";
-import { compressInSlices, decompressInSlices } from "../../../../src/records/compression/in_slices.ts";
+import {
+  compressInSlices,
+  compressPayload,
+  decompressInSlices,
+} from "../../../../src/records/compression/in_slices.ts";
 import { noise, samples, text } from "./samples.ts";
 
 const codecs = compressionNames.filter((name) => name !== "none");
@@ -115,4 +119,24 @@ Deno.test("raw snappy in slices: incremental decompression resolves back-referen
   assert.ok(loop.turns > 1, `${loop.turns} turns`);
   assert.ok(Buffer.from(unpacked.buffer, 0, unpacked.length).equals(content));
   assert.equal(await outcome(() => unpack("snappy", bytes.subarray(0, -3), 64 * MIB)), "corrupt");
+});
+
+const NUMBERS = new TextEncoder().encode(Array.from({ length: 10_000 }, (_, index) => index * index).join());
+
+Deno.test("the level decides whether a payload is compressed synchronously", async () => {
+  for (
+    const [codec, level, isAsync] of [["zstd", 3, false], ["zstd", 19, true], ["gzip", 1, false], [
+      "gzip",
+      9,
+      true,
+    ]] as const
+  ) {
+    const compressed = compressPayload(codec, NUMBERS, { loop: countingLoop(), what: "test", level });
+    assert.equal(compressed instanceof Promise, isAsync, `${codec} at level ${level}`);
+    await compressed;
+  }
+});
+
+Deno.test("zstd level -1 does not act as the default level", () => {
+  assert.ok(compress("zstd", NUMBERS, -1).length > compress("zstd", NUMBERS, 3).length);
 });
