@@ -13,6 +13,7 @@ import type { VersionRange } from "../protocol/versions.ts";
 import type { Principal } from "../security/principal.ts";
 import type { LoginGate } from "./access/login_gate.ts";
 import type { ConnectionActivity } from "./connection/connection_activity.ts";
+import type { UnsentResponses } from "./limits/unsent_responses.ts";
 
 /** Sends unsolicited responses (server push). Only Sluice's own APIs have them. */
 export interface Pushes {
@@ -45,11 +46,8 @@ export interface ConnectionInfo {
   readonly gate: LoginGate | null;
   /** Whether a response may reference file ranges instead of holding their bytes. Some runtimes still copy them. */
   readonly sendsFiles: boolean;
-  /**
-   * The size in bytes that a fetch response should stay below, to limit the memory of unsent responses. Unlimited by
-   * default.
-   */
-  readonly responseBytes?: number;
+  /** The memory budget for responses that clients have not read yet; absent if there is no limit. */
+  readonly unsent?: Pick<UnsentResponses, "responseBytes" | "isFull" | "whenFree"> | undefined;
   /**
    * The client's name and traffic counters, for the list of open connections. Undefined for a request that another
    * broker forwarded.

@@ -147,7 +147,7 @@ class ConsumerReader implements FetchReader {
    * memory, which happens when clients read slowly.
    */
   get copiedBytes(): number {
-    return Math.min(COPIED_BYTES, this.#context.connection.responseBytes ?? COPIED_BYTES);
+    return Math.min(COPIED_BYTES, this.#context.connection.unsent?.responseBytes ?? COPIED_BYTES);
   }
 
   onRequest(): void {}

@@ -68,6 +68,8 @@ export interface Round {
   readonly isComing: boolean;
   /** Whether the response has reached its size limits, so that waiting for more records would not help. */
   readonly isFull: boolean;
+  /** Whether the memory for responses is used up, so that a large first batch was left out. */
+  readonly lacksMemory: boolean;
 }
 
 /**
@@ -147,6 +149,7 @@ class RoundBuilder implements Round {
   bytes = 0;
   urgent = false;
   isComing = false;
+  readonly lacksMemory: boolean;
   /** True if a partition had more records than fit into the response. */
   #isCut = false;
   /**
@@ -176,9 +179,11 @@ class RoundBuilder implements Round {
     this.#isFirst = what.isFirst;
     this.#leftBytes = this.#limitBytes = fetch.maxBytes;
     this.#leftCopiedBytes = fetch.reader.copiedBytes;
+    this.lacksMemory = !fetch.reader.isReplica && fetch.context.connection.unsent?.isFull === true;
   }
 
   get isFull(): boolean {
+    if (this.lacksMemory && this.bytes === 0) return false;
     return this.#isCut || (this.bytes > 0 && this.#exhausted === 0);
   }
 
@@ -199,7 +204,7 @@ class RoundBuilder implements Round {
       reader,
       replica,
       maxBytes: Math.min(this.#leftBytes, this.#leftCopiedBytes, Math.max(0, wanted.maxBytes)),
-      minOneBatch: this.bytes === 0,
+      minOneBatch: this.bytes === 0 && !this.lacksMemory,
       byTopicId: plan.byTopicId,
       isFirst: this.#isFirst,
     });

@@ -146,7 +146,11 @@ function waitThenRespond(broker: BrokerContext, fetch: Fetch, first: Round): Pro
       wantsHighWatermark: reader.wantsHighWatermark,
     };
     const places = links === undefined ? placesOf(fetch, first) : [];
+    const unwatchMemory = first.lacksMemory
+      ? context.connection.unsent?.whenFree(() => watch.finish())
+      : undefined;
     const leave = () => {
+      unwatchMemory?.();
       if (links?.waiting === watch) links.waiting = null;
     };
     const watch = new FetchWatch(places, wait, broker.platform.timers, () => {

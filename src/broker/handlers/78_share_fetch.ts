@@ -189,7 +189,7 @@ function limitsOf({ config, quotas }: BrokerContext, { request, context, session
     request.maxBytes,
     config.get("fetch.max.bytes"),
     quotas.maxFetchBytes(context),
-    context.connection.responseBytes ?? Infinity,
+    context.connection.unsent?.responseBytes ?? Infinity,
     COPIED_BYTES,
   );
   return {

@@ -131,9 +131,9 @@ export const sluiceConfigs = {
     { min: 0, update: "cluster-wide", own: true, acts: true },
   ),
   "queued.max.response.bytes": long(
-    "The total bytes of responses that may be queued for slow clients. Above it, the connections that " +
-      "have waited longest are closed; -1 sets no limit.",
-    -1,
+    "The memory for responses that slow clients have not read yet. Above it, fetches of large batches wait, " +
+      "and connections that have read nothing for 10 s are closed; -1 sets no limit.",
+    134_217_728,
     { min: 0, orElse: -1, own: true, acts: true },
   ),
   "log.close.timeout.ms": long(

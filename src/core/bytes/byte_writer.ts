@@ -21,7 +21,7 @@ export interface BytesSource {
   /**
    * Returns a reference to the bytes, so that large data need not be copied. Returns null if that is impossible. The
    * reference stays valid until it is released.
-   * - `mayBeFile`: a reference to a file is allowed.
+   * - `mayBeFile`: the connection can send files. Otherwise only a very large range stays in its file.
    * - `ratherFile`: a reference to the file is preferred, even if the bytes are also in memory.
    */
   hold?(mayBeFile: boolean, ratherFile: boolean): HeldBytes | null;

@@ -5,13 +5,17 @@
 
 import { assert } from "../../core/assert.ts";
 import { DiskError, type DiskFile } from "../../platform/disk.ts";
-import type { HeldFile } from "../../platform/network/held_bytes.ts";
-import { NetworkError } from "../../platform/network/network.ts";
+import { type HeldFile, recordsCutOff } from "../../platform/network/held_bytes.ts";
 import type { RecordsSource } from "./log_read.ts";
 import { isAboutRemoved, type Segment } from "../segments/segment.ts";
 
 /** The minimum size for sending records directly from their file. For fewer bytes, a copy is cheaper. */
 export const SENT_FROM_BYTES = 32 * 1024;
+/**
+ * Records of this size stay in their file even if the connection cannot send files. They are then copied piece by
+ * piece, so that a slow consumer of large batches holds little memory.
+ */
+export const STREAMED_FROM_BYTES = 4 * 1024 * 1024;
 
 /** The location of a range of records in a segment file, with a check that the file still holds those records. */
 export interface RecordsPlace {
@@ -61,18 +65,12 @@ export class FileRecords implements RecordsSource {
     if (!isWhole) throw recordsCutOff();
   }
 
-  /** Keeps the file open for a zero-copy send. Returns null if the caller must use {@link writeTo} instead. */
+  /** Keeps the file open while it is sent. Returns null if the caller must use {@link writeTo} instead. */
   hold(mayBeFile: boolean): HeldFile | null {
-    return mayBeFile && this.staysInFile ? holdRange(this.#place) : null;
+    return this.byteLength >= (mayBeFile ? SENT_FROM_BYTES : STREAMED_FROM_BYTES)
+      ? holdRange(this.#place)
+      : null;
   }
-}
-
-/**
- * Creates the error that closes a connection. It is used when the records of a response were truncated or deleted
- * before they could be sent.
- */
-export function recordsCutOff(): NetworkError {
-  return new NetworkError("reset", "the log was truncated before the records were sent");
 }
 
 /**

@@ -29,6 +29,7 @@ import {
   SegmentCorruption,
   type SegmentRead,
 } from "./segment_read.ts";
+import { STREAMED_FROM_BYTES } from "./file_records.ts";
 
 /** Reads whole batches, starting with the batch that holds `fetchOffset`. If there are none, returns the reason. */
 export async function loadRecords(
@@ -60,6 +61,13 @@ export async function loadRecords(
     const isDeleted = fetchOffset < log.logStartOffset;
     if (bytes.length === 0) return isDeleted ? OUT_OF_RANGE : NO_RECORDS;
     const giveBack = () => log.context.pool.readBuffers.release(bytes);
+    // A large batch is now verified and in the page cache, so its response need not hold the buffer.
+    const isLarge = bytes.length > Math.max(maxBytes, STREAMED_FROM_BYTES);
+    const cached = isLarge ? log.read(fetchOffset, maxBytes, options) : null;
+    if (cached?.kind === "records") {
+      giveBack();
+      return cached;
+    }
     if (!isDeleted) return { kind: "records", records: new BorrowedBytes(bytes, giveBack) };
     giveBack();
     return OUT_OF_RANGE;

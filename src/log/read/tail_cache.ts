@@ -6,9 +6,9 @@
  * collection.
  */
 
-import type { HeldFile } from "../../platform/network/held_bytes.ts";
+import { type HeldFile, recordsCutOff } from "../../platform/network/held_bytes.ts";
 import { BatchView } from "../../records/batch.ts";
-import { fileToSend, holdRange, recordsCutOff, SENT_FROM_BYTES } from "./file_records.ts";
+import { fileToSend, holdRange, SENT_FROM_BYTES, STREAMED_FROM_BYTES } from "./file_records.ts";
 import type { ReadOptions, RecordsSource } from "./log_read.ts";
 import type { Segment } from "../segments/segment.ts";
 
@@ -130,15 +130,14 @@ export class TailSlice implements RecordsSource {
   }
 
   /**
-   * Returns the same bytes as a file range for a zero-copy send, if the connection prefers that (`ratherFile`) and the
-   * range is large and in the page cache. Returns null if the caller must use {@link writeTo}.
+   * Returns the same bytes as a file range if it is large and in the page cache. A smaller range suffices for a zero-copy
+   * send (`ratherFile`). Returns null if the caller must use {@link writeTo}.
    */
   hold(_mayBeFile: boolean, ratherFile: boolean): HeldFile | null {
     const { byteLength } = this;
     const { segment, position } = this.#chunk;
-    if (
-      !ratherFile || byteLength < SENT_FROM_BYTES || segment.deleted || !this.#chunk.owner.holds(this.#chunk)
-    ) return null;
+    const minBytes = ratherFile ? SENT_FROM_BYTES : STREAMED_FROM_BYTES;
+    if (byteLength < minBytes || segment.deleted || !this.#chunk.owner.holds(this.#chunk)) return null;
     const from = position + this.#from;
     if (
       !segment.trusted.covers(from, from + byteLength) || segment.file().isCached?.(from, byteLength) !== true

@@ -25,6 +25,7 @@ import { type ConnectionInfo, type HandlerTable, NO_RESPONSE, type Pushes } from
 import { FREE_REQUEST_BYTES } from "../limits/request_memory.ts";
 import { type FrameHandler, type ReaderTools, RequestReader } from "./request_reader.ts";
 import { type PendingResponse, ResponseQueue, type ResponseTools } from "./response_queue.ts";
+import type { UnsentResponses } from "../limits/unsent_responses.ts";
 
 /** The maximum number of requests in progress on a connection whose client is not reading its responses fast enough. */
 const MAX_IN_FLIGHT_UNREAD = 4;
@@ -516,8 +517,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     return this.#times.lastActiveMs;
   }
 
-  get responseBytes(): number {
-    return this.#shared.unsent?.responseBytes ?? Infinity;
+  get unsent(): UnsentResponses | undefined {
+    return this.#shared.unsent ?? undefined;
   }
 
   get client(): string {

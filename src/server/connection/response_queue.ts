@@ -16,11 +16,12 @@ import type { BufferPool } from "./buffer_pool.ts";
 import type { ConnectionTimes } from "./connection_times.ts";
 import type { ServerConnection } from "./connection.ts";
 import { type Dispatched, encodeLongResponse, encodeResponse } from "../dispatcher.ts";
-import { holdingFor, releaseHeld, writeParts } from "./outgoing.ts";
+import { holdingFor, memoryOf, releaseHeld, writeParts } from "./outgoing.ts";
 import { type Handler, NO_RESPONSE, type Pushes } from "../handlers.ts";
 import type { ApiStats, RequestTimes, ServerStats } from "../stats.ts";
 import type { UnsentResponse, UnsentResponses } from "../limits/unsent_responses.ts";
 import type { RequestLog } from "../request_log/request_log.ts";
+import { writeInPieces } from "../../platform/network/write_in_pieces.ts";
 
 /** Responses are written together up to about this size, in bytes. */
 const COALESCED_BYTES = 256 * 1024;
@@ -254,10 +255,14 @@ export class ResponseQueue implements Pushes {
   async #writeRest(writer: ByteWriter, count: number, done: number): Promise<void> {
     this.#writing = true;
     const unsent = this.#tools.unsent?.add(this.#unsentOf(writer));
+    const onProgress = () => {
+      this.#times.lastActiveMs = this.#tools.clock.monotonicMs();
+      if (unsent !== undefined) unsent.sinceMs = this.#times.lastActiveMs;
+    };
     try {
       try {
-        if (writer.held.length > 0) await writeParts(this.#stream, writer);
-        else await this.#stream.write(done === 0 ? writer.written : writer.written.subarray(done));
+        if (writer.held.length > 0) await writeParts(this.#stream, writer, onProgress);
+        else await writeInPieces(this.#stream, writer.written.subarray(done), onProgress);
       } finally {
         releaseHeld(writer);
         if (unsent !== undefined) this.#tools.unsent?.remove(unsent);
@@ -270,7 +275,8 @@ export class ResponseQueue implements Pushes {
     }
   }
 
-  #unsentOf({ length: bytes }: ByteWriter): UnsentResponse {
+  #unsentOf(writer: ByteWriter): UnsentResponse {
+    const bytes = memoryOf(this.#stream, writer);
     const giveUp = () => {
       this.#tools.refusals.warn("closed a connection that does not read its responses", {
         client: this.#connection.client,

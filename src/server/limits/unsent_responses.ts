@@ -3,17 +3,14 @@
  * from hundreds of slow readers. The last remaining response is never dropped, however large it is. There are three
  * stages:
  * - As memory use approaches the limit, `responseBytes` shrinks, and fetch handlers return fewer records.
- * - Above the limit, a connection is closed if its response has been unsent for several seconds.
- * - Above twice the limit, the connections with the oldest unsent responses are closed immediately.
+ * - Above the limit, a fetch whose first batch exceeds `responseBytes` waits for memory.
+ * - Above the limit, a connection is also closed if its client has read nothing for several seconds.
  */
 
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
 
-/**
- * How long a response may stay unsent while the memory limit is exceeded, in milliseconds. Its connection is then
- * closed.
- */
-const STALL_TIMEOUT_MS = 5_000;
+/** How long a client may read nothing while the memory limit is exceeded, in milliseconds. */
+const STALL_TIMEOUT_MS = 10_000;
 const CHECK_INTERVAL_MS = 1_000;
 /** Each response may use this fraction of the remaining memory. */
 const SHARE_OF_ROOM = 1 / 16;
@@ -23,7 +20,8 @@ const MIN_RESPONSE_BYTES = 64 * 1024;
 /** A response that a client has not read completely. */
 export interface UnsentResponse {
   readonly bytes: number;
-  readonly sinceMs: number;
+  /** When the client last read a part of the response, or when it was queued. */
+  sinceMs: number;
   /** Closes the connection. */
   giveUp(): void;
 }
@@ -33,6 +31,8 @@ export class UnsentResponses {
   readonly #parts: { readonly clock: Clock; readonly timers: Timers };
   /** The unsent responses, oldest first. */
   readonly #responses = new Set<UnsentResponse>();
+  /** The requests that wait for memory, oldest first. */
+  readonly #waiting = new Set<() => void>();
   #bytes = 0;
   #timer: Timer | null = null;
 
@@ -46,20 +46,32 @@ export class UnsentResponses {
     return Math.max(MIN_RESPONSE_BYTES, (this.#maxBytes - this.#bytes) * SHARE_OF_ROOM);
   }
 
+  get isFull(): boolean {
+    return this.#bytes > this.#maxBytes;
+  }
+
+  /** Calls `wake` when it is the caller's turn to use freed memory. Returns a function that ends the wait. */
+  whenFree(wake: () => void): () => void {
+    this.#waiting.add(wake);
+    return () => void this.#waiting.delete(wake);
+  }
+
   /** Adds a response and returns it. It counts toward the limit until it is removed. */
   add(response: UnsentResponse): UnsentResponse {
     this.#responses.add(response);
     this.#bytes += response.bytes;
-    if (this.#bytes > this.#maxBytes) {
-      this.#dropWhile(() => this.#bytes > 2 * this.#maxBytes);
-      this.#watch();
-    }
+    if (this.isFull) this.#watch();
     return response;
   }
 
   /** Called when the client has read the response, or its connection has closed. */
   remove(response: UnsentResponse): void {
-    if (this.#responses.delete(response)) this.#bytes -= response.bytes;
+    if (!this.#responses.delete(response)) return;
+    this.#bytes -= response.bytes;
+    if (this.isFull || this.#waiting.size === 0) return;
+    const [wake] = this.#waiting;
+    this.#waiting.delete(wake!);
+    wake!();
   }
 
   close(): void {
@@ -70,15 +82,15 @@ export class UnsentResponses {
   #watch(): void {
     this.#timer ??= this.#parts.timers.after(CHECK_INTERVAL_MS, () => {
       this.#timer = null;
-      const oldest = this.#parts.clock.monotonicMs() - STALL_TIMEOUT_MS;
-      this.#dropWhile(({ sinceMs }) => this.#bytes > this.#maxBytes && sinceMs <= oldest);
-      if (this.#bytes > this.#maxBytes) this.#watch();
+      this.#dropStalled(this.#parts.clock.monotonicMs() - STALL_TIMEOUT_MS);
+      if (this.isFull) this.#watch();
     });
   }
 
-  #dropWhile(isDropped: (response: UnsentResponse) => boolean): void {
-    for (const response of this.#responses) {
-      if (this.#responses.size === 1 || !isDropped(response)) return;
+  #dropStalled(beforeMs: number): void {
+    const stalled = [...this.#responses].filter(({ sinceMs }) => sinceMs <= beforeMs);
+    for (const response of stalled.sort((a, b) => b.bytes - a.bytes)) {
+      if (this.#responses.size === 1 || !this.isFull) return;
       this.remove(response);
       response.giveUp();
     }

@@ -138,3 +138,24 @@ Deno.test("when unsent responses exceed the memory limit, the connection with th
   for (let second = 0; second < 20; second++) time.advance(1000);
   assert.deepEqual(closed, ["first"]);
 });
+
+Deno.test("above the memory limit, slow readers keep their connections, and freed memory goes to the longest waiter", () => {
+  const time = new ManualTime();
+  const unsent = new UnsentResponses(MIB, { clock: time.clock, timers: time });
+  const events: string[] = [];
+  const [stalled, ...slow] = ["stalled", "slow", "slow"].map((name) =>
+    unsent.add({
+      bytes: 2 * MIB,
+      sinceMs: time.clock.monotonicMs(),
+      giveUp: () => events.push(`closed ${name}`),
+    })
+  );
+  for (const name of ["first", "second"]) unsent.whenFree(() => events.push(`woke ${name}`));
+  for (let second = 0; second < 60; second++) {
+    for (const response of slow) response.sinceMs = time.clock.monotonicMs();
+    time.advance(1000);
+  }
+  assert.deepEqual(events, ["closed stalled"]);
+  for (const response of [...slow, stalled!]) unsent.remove(response);
+  assert.deepEqual(events, ["closed stalled", "woke first"]);
+});

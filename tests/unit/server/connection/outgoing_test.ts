@@ -54,7 +54,7 @@ Deno.test("referenced buffers and file ranges are written in order with the resp
   const { stream, written } = recorder({ sendsFiles: true });
   const released: string[] = [];
   const writer = writerWith(stream, released);
-  await writeParts(stream, writer);
+  await writeParts(stream, writer, () => {});
   assert.deepEqual(written, ["first", "(a)", "second", "<7+100>", "(b)<9+50>(c)"]);
   assert.equal(released.length, 0);
   releaseHeld(writer);
@@ -66,7 +66,7 @@ Deno.test("a failed write skips the remaining parts of a response, and all refer
   const { stream, written } = recorder({ sendsFiles: true, failAt: 3 });
   const released: string[] = [];
   const writer = writerWith(stream, released);
-  await assert.rejects(writeParts(stream, writer), /gone/);
+  await assert.rejects(writeParts(stream, writer, () => {}), /gone/);
   releaseHeld(writer);
   assert.deepEqual(written, ["first", "(a)", "second"]);
   assert.equal(released.length, 4);
@@ -77,4 +77,26 @@ Deno.test("a response references file ranges only if the connection can send fil
   assert.equal(holdingFor(recorder({ sendsFiles: false }).stream), "memory");
   const { stream } = recorder({ sendsFiles: true });
   assert.equal(holdingFor({ ...stream, copiesFiles: true }), "memory, else files");
+});
+
+Deno.test("a connection that cannot send files gets a file range through one small buffer, unless the file changes", async () => {
+  const content = Uint8Array.from({ length: 1_000_000 }, (_, index) => index % 251);
+  const read = (target: Uint8Array, at: number) => {
+    target.set(content.subarray(at, at + target.length));
+    return Promise.resolve(target.length);
+  };
+  const pieces: Uint8Array[] = [];
+  const stream = { write: (bytes: Uint8Array) => Promise.resolve(void pieces.push(bytes.slice())) };
+  const send = (isIntact: () => boolean) => {
+    const range = { file: { read }, position: 7, byteLength: 900_000, isIntact };
+    return writeParts(
+      stream as never,
+      { written: Uint8Array.of(1, 2), held: [{ at: 1, bytes: { range } }] } as never,
+      () => {},
+    );
+  };
+  await send(() => true);
+  assert.deepEqual(pieces.map(({ length }) => length), [1, 262_144, 262_144, 262_144, 113_568, 1]);
+  assert.deepEqual(pieces.at(-2), content.slice(900_007 - 113_568, 900_007));
+  await assert.rejects(send(() => pieces.length < 8), /truncated/);
 });
