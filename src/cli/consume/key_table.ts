@@ -19,6 +19,8 @@ const ENTRIES_PER_PAGE = 1_024;
 /** The numbers of one entry. `next` is the next entry of its bucket. */
 const Field = { next: 0, keyChunk: 1, keyStart: 2, keyLength: 3, partition: 4, hash: 5 } as const;
 const FIELDS = 6;
+/** The fields, the offset and the timestamp. */
+const ENTRY_BYTES = FIELDS * 4 + 8 + 8;
 
 /** The entries are stored in pages, so that the table grows without copying them. */
 interface Page {
@@ -48,9 +50,15 @@ export class KeyTable {
   readonly #keyChunks: Uint8Array<ArrayBuffer>[] = [];
   /** The used bytes of the last key chunk. */
   #keyBytes = 0;
+  #chunkBytes = 0;
 
   constructor(ownPartitionOf: OwnPartition) {
     this.#ownPartitionOf = ownPartitionOf;
+  }
+
+  /** The approximate size of the table in memory. */
+  get memoryBytes(): number {
+    return this.#buckets.byteLength + this.#size * ENTRY_BYTES + this.#chunkBytes;
   }
 
   /** Makes `record` the newest of its key in a partition. */
@@ -144,6 +152,7 @@ export class KeyTable {
     }
     if (this.#keyBytes + key.length > (this.#keyChunks.at(-1)?.length ?? -1)) {
       this.#keyChunks.push(new Uint8Array(Math.max(KEY_CHUNK_BYTES, key.length)));
+      this.#chunkBytes += this.#keyChunks.at(-1)!.length;
       this.#keyBytes = 0;
     }
     this.#keyChunks.at(-1)!.set(key, this.#keyBytes);

@@ -14,7 +14,7 @@ import type { TopicPartition } from "../../client/leaders.ts";
 import { findOffsets, LATEST } from "../../client/offsets.ts";
 import { type Long, nearestLong } from "../../core/bytes/long.ts";
 import { CommandError } from "../../core/command_error.ts";
-import { counted } from "../../core/text/amounts.ts";
+import { counted, withCommas } from "../../core/text/amounts.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { withCluster } from "../../access/connect.ts";
 import { type CliContext, complain, ExitCode, say, warn } from "../context.ts";
@@ -27,6 +27,8 @@ import { LatestOffsetFinder, LatestSelection } from "./latest_offsets.ts";
 import { pollPeriodically } from "./later_topics.ts";
 import { RecordOutput, tellReset } from "./output.ts";
 import { defaultPosition, futureUntilMs, hasStopOffsets, isolationOf } from "./start.ts";
+import { type Progress, showProgress } from "../shared/terminal/progress.ts";
+import { sum } from "../../core/collections/lists.ts";
 
 /** Leaves the memory to the keys of --latest-per-key. The garbage collector frees large responses late. */
 const SMALL_FETCHES = { maxBytes: 524_288, partitionMaxBytes: 524_288, maxBufferedBytes: 524_288 };
@@ -45,12 +47,12 @@ export async function runConsume(options: ConsumeOptions, context: CliContext): 
       try {
         await output.open();
         if (options.latestPerKey) {
-          await read(finder);
-          if (interrupts.asked) return ExitCode.INTERRUPTED;
+          const latest = await finder.find(() => read(finder));
+          if (latest === null) return ExitCode.INTERRUPTED;
           if (finder.keyless > 0) {
             await warn(context, [`left out ${counted(finder.keyless, "record")} without a key`]);
           }
-          output.selection = new LatestSelection(finder.finish());
+          output.selection = new LatestSelection(latest);
         }
         if (!await read(output)) return ExitCode.INTERRUPTED;
         return Math.max(await output.finish(), await reportDoubts(finder, context));
@@ -199,14 +201,18 @@ class Reader {
       : pollPeriodically(this.#cluster, () => this.#addNewPartitions());
     const timer = this.#startUntilTimer();
     const reading = { cluster: this.#cluster, options: this.#options, positions: () => this.#unfinished() };
+    const progress = this.#showProgress(points);
     try {
       this.#begin(points);
       while (!this.#isDone) {
         const fetched = await interrupts.unlessInterrupted(unlessIdle(this.#fetcher.next(), reading));
         if (fetched === undefined) return false;
         if (fetched === null) break;
-        await interrupts.unlessInterrupted(this.#printRecords(fetched));
-        await this.#output.flush();
+        const print = async () => {
+          await interrupts.unlessInterrupted(this.#printRecords(fetched));
+          await this.#output.flush();
+        };
+        await (progress?.hiddenDuring(print) ?? print());
       }
       if (this.#failure !== undefined) throw this.#failure;
       return !interrupts.asked;
@@ -214,7 +220,21 @@ class Reader {
       timer?.cancel();
       stopLooking();
       this.#fetcher.close();
+      await progress?.stop();
     }
+  }
+
+  /** Shows how far a search or an export has come. Records that fill a terminal show that by themselves. */
+  #showProgress(points: readonly StartingPoint[]): Progress | null {
+    const options = this.#options;
+    const isQuiet = !this.#context.process.stdout.isTerminal || options.filter !== undefined ||
+      this.#output instanceof LatestOffsetFinder;
+    const total = sum(points.map(({ offset, endOffset }) => Math.max(0, endOffset - offset)));
+    if (!isQuiet || !hasStopOffsets(options) || !Number.isFinite(total)) return null;
+    return showProgress(this.#context, () => {
+      const read = total - sum(Array.from(this.#ends, ([key, end]) => end - this.#positions.get(key)!));
+      return `${withCommas(read)} of ${withCommas(total)} offsets read (${Math.floor(100 * read / total)}%)`;
+    });
   }
 
   get #isDone(): boolean {

@@ -7,6 +7,8 @@ import { type CliContext, steer, WIPE_LINE } from "../../context.ts";
 const EVERY_MS = 500;
 
 export interface Progress {
+  /** Runs a task that may write to the same terminal, and shows the line again afterwards. */
+  hiddenDuring(task: () => Promise<void>): Promise<void>;
   /** Stops the updates and clears the progress line. */
   stop(): Promise<void>;
 }
@@ -14,17 +16,27 @@ export interface Progress {
 /** Shows the result of `describe` twice a second when standard error is a terminal. */
 export function showProgress(context: CliContext, describe: () => string): Progress {
   const { stderr } = context.process;
-  if (!stderr.isTerminal) return { stop: () => Promise.resolve() };
-  let shown = false;
+  if (!stderr.isTerminal) return { hiddenDuring: (task) => task(), stop: () => Promise.resolve() };
+  let line: string | null = null;
+  let isHidden = false;
+  const draw = () => {
+    if (line !== null && !isHidden) steer(stderr, WIPE_LINE + line).catch(() => {});
+  };
   const timer = every(context.platform, EVERY_MS, () => {
-    const width = (stderr.columns() ?? 80) - 1;
-    shown = true;
-    steer(stderr, WIPE_LINE + visible(describe()).slice(0, width)).catch(() => {});
+    line = visible(describe()).slice(0, (stderr.columns() ?? 80) - 1);
+    draw();
   });
   return {
+    async hiddenDuring(task) {
+      isHidden = true;
+      if (line !== null) await steer(stderr, WIPE_LINE);
+      await task();
+      isHidden = false;
+      draw();
+    },
     async stop() {
       timer.cancel();
-      if (shown) await steer(stderr, WIPE_LINE);
+      if (line !== null) await steer(stderr, WIPE_LINE);
     },
   };
 }
