@@ -167,6 +167,14 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
       description: "Segments stay on the local disk meanwhile. Run sluice doctor to see the reason.",
     },
     {
+      name: "SluiceLogUncleanable",
+      expr: "sluice_cleaner_uncleanable_partitions > 0",
+      lasts: "15m",
+      severity: "warning",
+      summary: "{{ $labels.instance }}: {{ $value }} logs cannot be compacted",
+      description: "They grow until the disk is full. Run sluice doctor to see the logs and the reasons.",
+    },
+    {
       name: "SluiceDiskFillsUp",
       expr:
         "sluice_disk_free_bytes / sluice_disk_size_bytes < 0.25 and predict_linear(sluice_disk_free_bytes[6h], 86400) < 0",

@@ -79,8 +79,8 @@ export type LogEvent =
 
 /** Counters of log activity. Background tasks use them to decide when to run. */
 export class LogActivity {
-  /** Counts appends and reads. */
-  operations = 0;
+  /** The total bytes that were written to segments, by appends and by compaction. */
+  writtenBytes = 0;
   /** The total bytes of rolled segments that have been synced together with their indexes. */
   settledBytes = 0;
   /** Counts the changes of high watermarks, and the logs that were opened. */

@@ -29,6 +29,7 @@ import { baseName, join } from "./files/paths.ts";
 import { createLog } from "./new_log.ts";
 import { enforceRetention } from "./retention/retention.ts";
 import { RetentionRunner } from "./retention/retention_runner.ts";
+import { sum } from "../core/collections/lists.ts";
 
 export interface LogManagerOptions extends LogContextOptions, StartupOptions, UpkeepIntervals {
   /** `log.dirs`; created when absent. */
@@ -463,6 +464,14 @@ export class LogManager {
   /** How many bytes the scrubber has verified. */
   get scrubbedBytes(): number {
     return this.#scrubbers.reduce((sum, { scrubbedBytes }) => sum + scrubbedBytes, 0);
+  }
+
+  /** The size of the deleted segments and logs whose files are still on the disks. */
+  get pendingDeletionBytes(): number {
+    const ofSegments = this.directories.flatMap(({ logs }) =>
+      Array.from(logs.values(), (log) => log.segments.removedBytes)
+    );
+    return sum([...ofSegments, ...this.#logs.deletedSizes.values()]);
   }
 
   /**

@@ -386,7 +386,6 @@ export class PartitionLog {
    * Reads whole batches from one segment, up to `maxBytes` in total, starting with the batch that holds `fetchOffset`.
    */
   read(fetchOffset: number, maxBytes: number, options: ReadOptions): LogRead {
-    this.context.activity.operations++;
     return readLog(this, fetchOffset, maxBytes, options);
   }
 

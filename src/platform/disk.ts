@@ -158,6 +158,11 @@ export interface Disk {
   list(path: string): DirectoryEntry[];
   /** The size of a file in bytes. */
   fileSize(path: string): number;
+  /**
+   * Whether the file's content has another name: it has several hard links, or `path` is a symbolic link. Absent on a
+   * disk without links.
+   */
+  hasOtherName?(path: string): boolean;
   /** Returns the time of the last write to the file, in Unix milliseconds. */
   modifiedMs(path: string): number;
   /** Makes a directory and its parents; nothing happens when it is there. */

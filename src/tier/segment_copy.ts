@@ -82,7 +82,7 @@ export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promis
 async function verifyLocalSegment(
   { log, segment }: SegmentCopy,
 ): Promise<{ fault: string | null; lastCrc: number }> {
-  const work = { loop: log.context, what: "log: copy to a store", background: log.context };
+  const work = { loop: log.context, what: "log: copy to a store", hasShortTurns: true };
   const found = await runSteps(checkSegment(log, segment), work);
   const corruption = firstCorruption(found);
   return {

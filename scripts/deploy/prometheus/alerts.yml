@@ -142,6 +142,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: tiered storage is failing for {{ $value }} partitions"
           description: "Segments stay on the local disk meanwhile. Run sluice doctor to see the reason."
+      - alert: SluiceLogUncleanable
+        expr: "sluice_cleaner_uncleanable_partitions > 0"
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $value }} logs cannot be compacted"
+          description: "They grow until the disk is full. Run sluice doctor to see the logs and the reasons."
       - alert: SluiceDiskFillsUp
         expr: "sluice_disk_free_bytes / sluice_disk_size_bytes < 0.25 and predict_linear(sluice_disk_free_bytes[6h], 86400) < 0"
         for: 1h

@@ -97,6 +97,10 @@ export class BrokerMetrics {
     this.#history = new EndOffsetHistory(broker.platform.clock.wallMs());
   }
 
+  uncleanableLogs() {
+    return this.broker.replicas.logs.compaction.stalled;
+  }
+
   /** Samples the progress of the partitions; call it about once a second. */
   look(): void {
     const { replicas, platform } = this.broker;

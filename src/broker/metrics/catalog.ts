@@ -7,6 +7,7 @@ import type { BrokerMetrics, MeasuredParts } from "./broker_metrics.ts";
 import { shareMetrics } from "./share_catalog.ts";
 import type { MirrorSample } from "../mirror_host.ts";
 import { mirrorMetrics } from "./mirror_catalog.ts";
+import { cleanerMetrics } from "./cleaner_catalog.ts";
 
 /** The input from which the broker-wide metrics are computed. */
 export interface BrokerView {
@@ -71,6 +72,7 @@ export const replicationMetrics: Metrics<BrokerView> = [
     help: "Bytes of closed segments that were verified in the background.",
     read: ({ broker }) => broker?.replicas.logs.scrubbedBytes ?? 0,
   }),
+  ...cleanerMetrics,
   counter("sluice_broker_isr_shrinks_total", {
     help: "ISR shrinks of partitions led by this broker.",
     read: ({ broker }) => broker?.replicas.counters.isrShrinks ?? 0,

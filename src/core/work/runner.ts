@@ -18,10 +18,8 @@ const LATE_TURN_MS = 0.5;
  * by at most about this long.
  */
 const BACKGROUND_TURN_MS = 0.25;
-/** How long background work sleeps between two time slices while clients are active, in milliseconds. */
-const PAUSE_MS = 1;
-/** Clients count as active for this many milliseconds after their last request. */
-const ACTIVE_MS = 200;
+/** The time limit in milliseconds for background work that has a {@link Work.share} of a busy event loop. */
+const MAX_SHARED_TURN_MS = 16;
 /** How many short steps run between two checks of the clock. */
 const QUICK_STEPS = 8;
 /** If steps take longer than this on average, in milliseconds, the clock is checked after every step. */
@@ -43,51 +41,6 @@ export interface Loop {
 }
 
 /**
- * Lets background work detect active clients. While clients are active, the work sleeps between its time slices.
- *
- * Sleeping matters when the process shares a CPU core with other processes. If the process never sleeps, the operating
- * system suspends it for many milliseconds at a time, which also delays its clients.
- *
- * Measured on two busy cores:
- * - Without sleeping, the work did 300 MiB/s and raised the p99 produce latency from 1-5 ms to 8-60 ms.
- * - With sleeping, the work did 60 MiB/s and raised the p99 produce latency from 1-4 ms to 3-6 ms.
- */
-interface Background {
-  /** Counts client operations. */
-  readonly activity: { readonly operations: number };
-  readonly timers: { sleep(delayMs: number): Promise<void> };
-  /** True if the work is urgent because it is falling behind. It then does not pause while clients are active. */
-  readonly isUrgent?: boolean;
-  /**
-   * An optional tracker that consecutive runs of the same work share. With it, a new run knows whether clients were
-   * active since the previous run.
-   */
-  readonly clients?: RecentClients;
-}
-
-/** Detects recent client activity by watching a counter of client operations. */
-export class RecentClients {
-  readonly #activity: Background["activity"];
-  #seenOperations: number;
-  #activeUntilMs = -Infinity;
-
-  constructor(activity: Background["activity"]) {
-    this.#activity = activity;
-    this.#seenOperations = activity.operations;
-  }
-
-  /** Samples the counter. Returns true for {@link ACTIVE_MS} after a call has seen it change. */
-  areActive(nowMs: number): boolean {
-    const { operations } = this.#activity;
-    if (operations !== this.#seenOperations) {
-      this.#seenOperations = operations;
-      this.#activeUntilMs = nowMs + ACTIVE_MS;
-    }
-    return nowMs < this.#activeUntilMs;
-  }
-}
-
-/**
  * The error that cancels work. The runner throws it into the work's generator at a `yield`. This happens at most one
  * time, so the generator's cleanup code may use `yield` without being cancelled again.
  */
@@ -99,13 +52,16 @@ export class Stopped extends Error {
 export interface Work {
   readonly loop: Loop;
   readonly what: string;
-  /** Set for background work, which no request waits for. */
-  readonly background?: Background;
   /**
-   * Whether the work uses very short time slices. It is set for requests that are slow anyway, where the extra delay
-   * does not matter.
+   * Whether the work uses very short time slices, so that it gets all idle time and little of a busy event loop. It is
+   * set for background work, and for requests that are slow anyway.
    */
   readonly hasShortTurns?: boolean;
+  /**
+   * For work with short time slices whose backlog grows: the milliseconds that it may run for each millisecond that it
+   * has waited for other work.
+   */
+  readonly share?: number | undefined;
   /** Returns true once the work is cancelled. It is checked each time the work resumes. */
   readonly isStopped?: () => boolean;
   /**
@@ -159,11 +115,6 @@ class Run<R> {
   #taken = 0;
   #mayTake = 1;
   #clockReadMs: number;
-  /**
-   * Detects whether clients were active recently, so that background work can pause. Null if this is not background
-   * work.
-   */
-  readonly #clients: RecentClients | null;
   #hasThrownStopped = false;
 
   constructor(steps: Steps<R>, work: Work) {
@@ -171,15 +122,11 @@ class Run<R> {
     this.#work = work;
     const loop = this.#loop = work.loop;
     this.#startMs = this.#clockReadMs = loop.clock.monotonicMs();
-    this.#isShort = work.background !== undefined || work.hasShortTurns === true;
+    this.#isShort = work.hasShortTurns === true;
     this.#untilMs = this.#startMs +
       (this.#isShort
         ? BACKGROUND_TURN_MS
         : Math.max(LATE_TURN_MS, TURN_MS - (loop.timers.turns?.spentMs ?? 0)));
-    const { background } = work;
-    this.#clients = background === undefined
-      ? null
-      : background.clients ?? new RecentClients(background.activity);
   }
 
   /**
@@ -238,11 +185,11 @@ class Run<R> {
 
   async #yieldToLoop(): Promise<void> {
     const { clock, timers } = this.#loop;
-    const { background } = this.#work;
-    const mustPause = background !== undefined && background.isUrgent !== true &&
-      this.#clients!.areActive(clock.monotonicMs());
-    await (mustPause ? background.timers.sleep(PAUSE_MS) : timers.yield());
-    this.#untilMs = clock.monotonicMs() + (this.#isShort ? BACKGROUND_TURN_MS : TURN_MS);
+    const fromMs = clock.monotonicMs();
+    await timers.yield();
+    const nowMs = clock.monotonicMs();
+    const sharedMs = Math.min((nowMs - fromMs) * (this.#work.share ?? 0), MAX_SHARED_TURN_MS);
+    this.#untilMs = nowMs + (this.#isShort ? Math.max(BACKGROUND_TURN_MS, sharedMs) : TURN_MS);
     this.#mayTake = 1;
   }
 

@@ -261,9 +261,7 @@ export class LogAppender {
   }
 
   #noteActivity(): void {
-    const { activity } = this.#context;
-    activity.operations++;
-    activity.busyLogs.add(this.#log.name);
+    this.#context.activity.busyLogs.add(this.#log.name);
   }
 
   #rollIf(isDue: () => boolean): void {

@@ -27,7 +27,7 @@ import { OrderedBatches } from "./ordered_batches.ts";
 import { isPlaceholder, placeholderFor } from "../corruption/placeholder.ts";
 import { type CompactionPlan, groupSegments } from "./compaction_plan.ts";
 import { KeyHash } from "./key_hash.ts";
-import { OffsetMap } from "./offset_map.ts";
+import { OffsetMap, SLOT_BYTES } from "./offset_map.ts";
 import { BatchFilter, COMPACTION } from "./retained_batch.ts";
 import { swapSegments } from "./segment_swap.ts";
 import { SegmentWriter } from "./segment_writer.ts";
@@ -42,8 +42,8 @@ const MIN_IO_BUFFER_BYTES = 4 * 1024;
 export interface CompactionOptions {
   /** `log.cleaner.io.max.bytes.per.second`; no limit by default. */
   readonly quota?: ByteQuota;
-  /** True if compaction is falling behind the producers. Compaction then does not pause for client requests. */
-  readonly isUrgent?: boolean;
+  /** The share of a busy event loop that the pass may take; see `Work.share`. */
+  readonly share?: number;
   /** True once the compaction is cancelled. */
   readonly isStopped?: () => boolean;
   /** `log.cleaner.dedupe.buffer.size`: the most memory for the map of keys. */
@@ -68,6 +68,8 @@ export interface CompactionResult {
   readonly bytesWritten: number;
   readonly recordsRead: number;
   readonly recordsKept: number;
+  /** The fraction of the memory for the map that the keys took. */
+  readonly mapUse: number;
   /** After this pass, all records below this offset are compacted. */
   readonly firstDirtyOffset: number;
   readonly outcome: CompactionOutcome;
@@ -132,9 +134,14 @@ class Compaction {
 
   async run(): Promise<CompactionResult> {
     const { context: loop } = this.#log;
-    const { isUrgent = false, isStopped = () => false } = this.#options;
-    const background = { activity: loop.activity, timers: loop.timers, isUrgent };
-    const outcome = await runSteps(this.#attempt(), { loop, what: COMPACTION, background, isStopped });
+    const { share, isStopped = () => false } = this.#options;
+    const outcome = await runSteps(this.#attempt(), {
+      loop,
+      what: COMPACTION,
+      hasShortTurns: true,
+      share,
+      isStopped,
+    });
     const endOffset = this.#map.latestOffset + 1;
     const log = this.#log;
     if (outcome === "done") log.cleaning.onCompacted(endOffset);
@@ -145,6 +152,7 @@ class Compaction {
       bytesWritten: this.#bytesWritten,
       recordsRead: this.#filter?.recordsRead ?? 0,
       recordsKept: this.#filter?.recordsKept ?? 0,
+      mapUse: this.#map.size * SLOT_BYTES / this.#options.mapBytes,
       firstDirtyOffset: log.firstDirtyOffset,
       outcome,
     };
@@ -183,6 +191,8 @@ class Compaction {
       log.context.report({ kind: "uncleanable", log: log.name, message });
       log.repair.noteCorruption(error.message, error.offset);
       return "damaged";
+    } finally {
+      this.#map.release();
     }
   }
 
@@ -233,8 +243,8 @@ class Compaction {
     // because compaction in earlier releases could remove the marker.
     if (batch.lastOffset < firstDirtyOffset || batch.isControl || batch.recordsCount === 0) return true;
     if (batch.isTransactional) {
-      this.#outcomes ??= yield* TxnOutcomes.load(this.#log, firstDirtyOffset, this.#options.quota);
-      if (this.#outcomes.isUndecided(batch)) {
+      this.#outcomes ??= new TxnOutcomes(this.#log, firstDirtyOffset, this.#options.quota);
+      if (!(yield* this.#outcomes.findMarker(batch))) {
         this.#map.latestOffset = Math.max(batch.baseOffset, firstDirtyOffset) - 1;
         return false;
       }

@@ -18,8 +18,8 @@ export interface CompactionPlan {
   readonly firstUncleanableOffset: number;
   readonly cleanBytes: number;
   readonly dirtyBytes: number;
-  /** `max.compaction.lag.ms` has passed for some dirty data. */
-  readonly isOverdue: boolean;
+  /** The time by which the oldest dirty data has exceeded `max.compaction.lag.ms`; 0 if none has. */
+  readonly overdueMs: number;
 }
 
 /** The dirty fraction of the compactable data, from 0 to 1. */
@@ -34,7 +34,7 @@ export function dirtyRatio(plan: CompactionPlan): number {
  */
 export function isDue(plan: CompactionPlan, config: LogConfig): boolean {
   if (plan.dirtyBytes === 0) return false;
-  return plan.isOverdue || dirtyRatio(plan) > config.minCleanableDirtyRatio;
+  return plan.overdueMs > 0 || dirtyRatio(plan) > config.minCleanableDirtyRatio;
 }
 
 /** Plans the compaction of a log at wall-clock time `nowMs`. Throws DiskError. */
@@ -47,7 +47,7 @@ export async function planCompaction(log: PartitionLog, nowMs: number): Promise<
   let firstUncleanableOffset = log.segments.first.baseOffset;
   let cleanBytes = 0;
   let dirtyBytes = 0;
-  let isOverdue = false;
+  let overdueMs = 0;
   for (const segment of [...log.segments.list]) {
     const end = log.segments.after(segment)?.baseOffset ?? Infinity;
     if (end > bound) break;
@@ -59,17 +59,17 @@ export async function planCompaction(log: PartitionLog, nowMs: number): Promise<
     if (!isDirty) cleanBytes += segment.sizeBytes;
     else {
       dirtyBytes += segment.sizeBytes;
-      isOverdue ||= beganBefore(segment, nowMs - maxCompactionLagMs);
+      overdueMs = Math.max(overdueMs, msBefore(segment, nowMs - maxCompactionLagMs));
     }
   }
-  return { firstDirtyOffset, firstUncleanableOffset, cleanBytes, dirtyBytes, isOverdue };
+  return { firstDirtyOffset, firstUncleanableOffset, cleanBytes, dirtyBytes, overdueMs };
 }
 
-/** True when the first batch of a segment is older than `limitMs`, so that compaction is overdue. Throws DiskError. */
-function beganBefore(segment: Segment, limitMs: number): boolean {
-  if (limitMs <= 0 || segment.sizeBytes === 0) return false;
+/** Returns how long before `limitMs` the first batch of a segment was written. Throws DiskError. */
+function msBefore(segment: Segment, limitMs: number): number {
+  if (limitMs <= 0 || segment.sizeBytes === 0) return 0;
   const firstMs = firstTimestampOf(segment);
-  return firstMs > 0 && firstMs < limitMs;
+  return firstMs > 0 ? limitMs - Number(firstMs) : 0;
 }
 
 /**

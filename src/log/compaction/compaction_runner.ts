@@ -48,6 +48,12 @@ export interface CompactionTotals {
   lastPassMs: number;
   /** The dirty ratio of the dirtiest log at the last check; from 0 to 1. */
   maxDirtyRatio: number;
+  /** The longest time by which a log had exceeded `max.compaction.lag.ms` at the last check. */
+  maxOverdueMs: number;
+  /** The size of the output of the last pass, as a fraction of its input. */
+  lastRecopyRatio: number;
+  /** The fraction of `log.cleaner.dedupe.buffer.size` that the keys of the last pass took. */
+  lastMapUse: number;
 }
 
 /** How much of a log is compacted. */
@@ -69,6 +75,7 @@ interface LogInDirectory {
 /** A log that should be compacted. */
 interface Candidate extends LogInDirectory {
   readonly ratio: number;
+  readonly dirtyBytes: number;
 }
 
 /** Turns the plan of a log into the plan of the next pass; null for no pass. */
@@ -76,6 +83,8 @@ type ChoosePass = (plan: CompactionPlan) => CompactionPlan | null;
 
 const DEFAULT_BACKOFF_MS = 15_000;
 const DEFAULT_MAP_BYTES = 128 * 1024 * 1024;
+/** Clients keep a fifth of the event loop, however far compaction is behind. */
+const MAX_SHARE = 4;
 
 export class CompactionRunner {
   settings: CompactionRunnerSettings = {};
@@ -87,7 +96,12 @@ export class CompactionRunner {
     recordsKept: 0,
     lastPassMs: 0,
     maxDirtyRatio: 0,
+    maxOverdueMs: 0,
+    lastRecopyRatio: 0,
+    lastMapUse: 0,
   };
+  /** When the logs were last checked, on the monotonic clock. */
+  checkedMs: number;
   readonly #context: LogContext;
   readonly #directories: readonly LogDirectory[];
   /**
@@ -96,17 +110,14 @@ export class CompactionRunner {
    * restarts.
    */
   readonly #uncleanable = new Map<PartitionLog, number>();
-  /**
-   * The logs whose last compaction failed with a temporary error: a full disk or too many open files. The error is
-   * reported only once for each of these logs.
-   */
-  readonly #temporarilyFailed = new WeakSet<PartitionLog>();
+  /** The disk error of each log whose last pass has failed. A temporary error is reported only once. */
+  readonly #failures = new WeakMap<PartitionLog, string>();
   readonly #quota: ByteQuota;
   /**
-   * True if the last compaction pass did not reduce the log's dirty data, which means that producers write faster than
-   * the log is compacted. While this is true, compaction does not pause in favour of client requests.
+   * The share of a busy event loop that passes take. It grows after each round over the due logs that has not reduced
+   * their dirty data, and shrinks after each other round.
    */
-  #isUrgent = false;
+  #share = 0;
   #running: Promise<void> | null = null;
   /** Passes run one at a time, so that none follows a plan that another has outdated. */
   readonly #passes = new LimitedRuns(1);
@@ -114,6 +125,7 @@ export class CompactionRunner {
 
   constructor(context: LogContext, directories: readonly LogDirectory[]) {
     this.#context = context;
+    this.checkedMs = context.clock.monotonicMs();
     this.#directories = directories;
     this.#quota = new ByteQuota(context.clock, () => this.settings.maxBytesPerSecond ?? Infinity);
   }
@@ -125,6 +137,14 @@ export class CompactionRunner {
   /** How many logs are skipped after corruption or a permanent disk error. */
   get uncleanableCount(): number {
     return this.#uncleanable.size;
+  }
+
+  /** The logs that should be compacted but cannot be, each with the reason. */
+  get stalled(): { readonly log: PartitionLog; readonly reason: string }[] {
+    return this.#directories.flatMap(({ logs }) => [...logs.values()]).flatMap((log) => {
+      const reason = log.integrity.needsRepair ? "the log awaits a repair" : this.#failures.get(log);
+      return log.config.cleanupCompact && reason !== undefined ? [{ log, reason }] : [];
+    });
   }
 
   /** Returns how much of `log` is compacted. Throws DiskError. */
@@ -175,9 +195,15 @@ export class CompactionRunner {
       if (log.closed || log.integrity.repairs !== repairs) this.#uncleanable.delete(log);
     }
     let hasProgress = true;
+    let lastBacklogBytes = Infinity;
     while (hasProgress && this.#mayRun) {
       hasProgress = false;
       const due = await runSteps(this.#findDue(), { loop: this.#context, what: COMPACTION });
+      const backlogBytes = due.reduce((sum, { dirtyBytes }) => sum + dirtyBytes, 0);
+      this.#share = backlogBytes >= lastBacklogBytes
+        ? Math.min(2 * this.#share + 1, MAX_SHARE)
+        : this.#share / 2;
+      lastBacklogBytes = backlogBytes;
       for (const candidate of due) {
         if (!this.#mayRun) return;
         const ifDue: ChoosePass = (plan) => isDue(plan, candidate.log.config) ? plan : null;
@@ -194,6 +220,7 @@ export class CompactionRunner {
   *#findDue(): Steps<Candidate[]> {
     const due: Candidate[] = [];
     let maxDirtyRatio = 0;
+    let maxOverdueMs = 0;
     for (const directory of this.#directories) {
       for (const log of [...directory.logs.values()]) {
         if (log.isFuture || !this.#mayBeCompacted(log)) continue;
@@ -202,10 +229,13 @@ export class CompactionRunner {
         if (plan === null) continue;
         const ratio = dirtyRatio(plan);
         maxDirtyRatio = Math.max(maxDirtyRatio, ratio);
-        if (isDue(plan, log.config)) due.push({ log, directory, ratio });
+        maxOverdueMs = Math.max(maxOverdueMs, plan.overdueMs);
+        if (isDue(plan, log.config)) due.push({ log, directory, ratio, dirtyBytes: plan.dirtyBytes });
       }
     }
     this.totals.maxDirtyRatio = maxDirtyRatio;
+    this.totals.maxOverdueMs = maxOverdueMs;
+    this.checkedMs = this.#context.clock.monotonicMs();
     return due.sort((a, b) => b.ratio - a.ratio);
   }
 
@@ -230,17 +260,13 @@ export class CompactionRunner {
     const startedMs = this.#context.clock.monotonicMs();
     const result = await this.#attempt(log, async () => {
       const plan = choose(await this.#plan(log));
-      if (plan === null) return null;
-      const result = await this.#compactAsPlanned(log, plan);
-      this.#isUrgent = result.outcome === "done" &&
-        (await this.#plan(log)).dirtyBytes >= plan.dirtyBytes;
-      return result;
+      return plan === null ? null : await this.#compactAsPlanned(log, plan);
     });
     if (result === null) return false;
     this.#count(result, this.#context.clock.monotonicMs() - startedMs);
     if (result.outcome === "damaged") this.#uncleanable.set(log, repairs);
     if (result.outcome !== "done") return false;
-    this.#temporarilyFailed.delete(log);
+    this.#failures.delete(log);
     this.#report(log, result);
     // A checkpoint that is ahead of the log's inventory file, which has the first dirty offset too, would mean that
     // another program has compacted the log.
@@ -259,7 +285,7 @@ export class CompactionRunner {
       replicaWaitMs,
       maxSegmentBytes,
       quota: this.#quota,
-      isUrgent: this.#isUrgent,
+      share: this.#share,
       isStopped: () => !this.#mayRun || log.closed || awaitsRepair(log),
     });
   }
@@ -272,6 +298,8 @@ export class CompactionRunner {
     totals.recordsRead += result.recordsRead;
     totals.recordsKept += result.recordsKept;
     totals.lastPassMs = tookMs;
+    totals.lastRecopyRatio = result.bytesAfter / Math.max(1, result.bytesBefore);
+    totals.lastMapUse = result.mapUse;
   }
 
   #report(log: PartitionLog, { bytesBefore, bytesAfter, firstDirtyOffset }: CompactionResult): void {
@@ -296,9 +324,9 @@ export class CompactionRunner {
 
   #onFailed(log: PartitionLog, error: DiskError): void {
     const { isTransient } = error;
-    if (isTransient && this.#temporarilyFailed.has(log)) return;
-    if (isTransient) this.#temporarilyFailed.add(log);
-    else this.#uncleanable.set(log, log.integrity.repairs);
+    if (isTransient && this.#failures.has(log)) return;
+    this.#failures.set(log, error.message);
+    if (!isTransient) this.#uncleanable.set(log, log.integrity.repairs);
     const message = isTransient
       ? `failed to compact ${log.name}, will retry: ${error.message}`
       : `stopped compacting ${log.name}: ${error.message}`;

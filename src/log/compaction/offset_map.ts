@@ -7,7 +7,7 @@ import { HASH_WORDS, type KeyHash } from "./key_hash.ts";
 
 /** The number of 32-bit words in a slot: the hash, then two words for the offset. */
 const SLOT_WORDS = HASH_WORDS + 2;
-const SLOT_BYTES = SLOT_WORDS * 4;
+export const SLOT_BYTES = SLOT_WORDS * 4;
 /** The load factor that is used when the memory budget allows it. A fuller table is slower. */
 const PREFERRED_LOAD_FACTOR = 0.6;
 const MIN_SLOTS = 16;
@@ -32,7 +32,7 @@ export class OffsetMap {
   readonly #hash: KeyHash;
   readonly #slots: number;
   /** The slots are stored contiguously, so that a lookup rarely touches more than one cache line. */
-  readonly #words: Int32Array;
+  readonly #words: Int32Array<ArrayBuffer>;
   #count = 0;
 
   /** Creates a map for `records` keys, or for fewer if that would need more than `budgetBytes`. */
@@ -54,6 +54,11 @@ export class OffsetMap {
   /** The size of the table in memory. */
   get memoryBytes(): number {
     return this.#words.byteLength;
+  }
+
+  /** Frees the table. The garbage collector would keep the tables of several passes at once. */
+  release(): void {
+    this.#words.buffer.transfer(0);
   }
 
   /**

@@ -135,6 +135,7 @@ export class SegmentWriter {
   #write(bytes: Uint8Array): void {
     this.#segment.write(bytes);
     this.bytesWritten += bytes.length;
+    this.#log.context.activity.writtenBytes += bytes.length;
     this.#options.quota?.record(bytes.length);
   }
 

@@ -14,6 +14,7 @@ import type { BatchView } from "../../records/batch.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { endTxnMarkerOf } from "../producers/producer_state.ts";
 import { OrderedBatches } from "./ordered_batches.ts";
+import type { Segment } from "../segments/segment.ts";
 
 interface Marker {
   readonly offset: number;
@@ -25,34 +26,51 @@ const WINDOW_BYTES = 256 * 1024;
 export class TxnOutcomes {
   readonly #markers = new Map<Long, Marker[]>();
   readonly #from: number;
+  readonly #log: PartitionLog;
+  readonly #quota: ByteQuota | undefined;
+  readonly #endOffset: number;
+  /** The segments that have not been opened yet, the next one last. */
+  readonly #segments: Segment[];
+  #reader: OrderedBatches | null = null;
 
-  private constructor(from: number) {
+  /** Covers the transactions from `from` on. */
+  constructor(log: PartitionLog, from: number, quota: ByteQuota | undefined) {
+    this.#log = log;
     this.#from = from;
+    this.#quota = quota;
+    this.#endOffset = Math.min(log.highWatermark, log.flushedOffset);
+    this.#segments = log.segments.list.slice(log.segments.indexOf(from)).reverse();
   }
 
   /**
-   * Reads the transaction markers from `offset` on. It does not stop where the compacted range ends, because a marker
-   * may come long after the records of its transaction. Throws DiskError.
+   * Reads ahead to the marker that ends the transaction of `batch`, which may lie beyond the compacted range. Returns
+   * false if the outcome is not certain yet. Throws DiskError.
    */
-  static *load(log: PartitionLog, offset: number, quota: ByteQuota | undefined): Steps<TxnOutcomes> {
-    const outcomes = new TxnOutcomes(offset);
-    const { segments } = log;
-    const end = Math.min(log.highWatermark, log.flushedOffset);
-    for (const segment of segments.list.slice(segments.indexOf(offset))) {
-      if (segment.baseOffset >= end) break;
-      const { offsets } = yield* waitFor(segments.ensureIndexes(segment, log.config.indexIntervalBytes));
-      const from = offsets.positionFor(offset);
-      const reader = new OrderedBatches(log, segment, { from, windowBytes: WINDOW_BYTES });
+  *findMarker(batch: BatchView): Steps<boolean> {
+    while (this.#markerOf(batch) === undefined) {
+      const reader = this.#reader ??= yield* this.#openNext();
+      if (reader === null) return false;
+      const before = reader.bytesRead;
       // Ignores corrupt batches here. Compaction reports the corruption when it needs those batches.
-      while (yield* waitFor(reader.fill())) {
-        while (reader.next()) {
-          if (reader.batch.lastOffset < end) outcomes.#note(reader.batch);
-          yield;
-        }
+      if (!(yield* waitFor(reader.fill()))) this.#reader = null;
+      this.#quota?.record(reader.bytesRead - before);
+      while (this.#reader?.next()) {
+        if (reader.batch.lastOffset < this.#endOffset) this.#note(reader.batch);
+        yield;
       }
-      quota?.record(reader.bytesRead);
     }
-    return outcomes;
+    return true;
+  }
+
+  *#openNext(): Steps<OrderedBatches | null> {
+    const log = this.#log;
+    const segment = this.#segments.pop();
+    if (segment === undefined || segment.baseOffset >= this.#endOffset) return null;
+    const { offsets } = yield* waitFor(log.segments.ensureIndexes(segment, log.config.indexIntervalBytes));
+    return new OrderedBatches(log, segment, {
+      from: offsets.positionFor(this.#from),
+      windowBytes: WINDOW_BYTES,
+    });
   }
 
   #note(batch: BatchView): void {
@@ -62,14 +80,9 @@ export class TxnOutcomes {
     addTo(this.#markers, batch.producerId, { offset: batch.baseOffset, aborted: marker.aborted });
   }
 
-  /** True when `batch` belongs to an aborted transaction whose abort marker is durable. */
+  /** True when `batch` belongs to an aborted transaction whose abort marker is durable and has been read. */
   isAborted(batch: BatchView): boolean {
     return this.#markerOf(batch)?.aborted === true;
-  }
-
-  /** True when `batch` belongs to a transaction whose outcome is not certain. */
-  isUndecided(batch: BatchView): boolean {
-    return this.#isOfTxn(batch) && this.#markerOf(batch) === undefined;
   }
 
   /**

@@ -101,7 +101,7 @@ export class Scrubber {
       const found = await runSteps(steps, {
         loop: context,
         what: "log: scrub",
-        background: context,
+        hasShortTurns: true,
         isStopped,
       });
       this.scrubbedBytes += segment.sizeBytes;

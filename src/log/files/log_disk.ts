@@ -117,6 +117,9 @@ export class LogDisk implements Disk {
   fileSize(path: string): number {
     return this.#disk.fileSize(this.#at(path));
   }
+  hasOtherName(path: string): boolean {
+    return this.#disk.hasOtherName?.(this.#at(path)) ?? false;
+  }
   modifiedMs(path: string): number {
     return this.#disk.modifiedMs(this.#at(path));
   }

@@ -37,6 +37,8 @@ interface DeletedLog {
 }
 
 export class OpenLogs {
+  /** The sizes of the deleted logs whose files are still to be removed, by path. */
+  readonly deletedSizes = new Map<string, number>();
   /** The directories whose disk has failed. They stay offline until the next start. */
   readonly failed = new Set<LogDirectory>();
   /**
@@ -184,7 +186,9 @@ export class OpenLogs {
   /** Deletes a log. Its files are removed after `file.delete.delay.ms`. Throws DiskError. */
   remove(log: PartitionLog): void {
     const directory = this.directoryOf(log);
+    const sizeBytes = log.segments.sizeBytes + log.segments.removedBytes;
     this.#retire(log, DELETE_DIRECTORY_SUFFIX, (target) => {
+      this.deletedSizes.set(target, sizeBytes);
       this.#scheduler.after(log.config.fileDeleteDelayMs, () => this.#queueRemoval({ directory, target }));
     });
   }
@@ -289,6 +293,7 @@ export class OpenLogs {
 
   async #removeFiles(path: string): Promise<void> {
     if (!this.#scheduler.stopped) await removeDirectoryGradually(this.#context, path);
+    this.deletedSizes.delete(path);
   }
 
   /**

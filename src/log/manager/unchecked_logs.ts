@@ -201,7 +201,7 @@ export class UncheckedLogs {
       return await runSteps(this.#parts.opener.open(one.found), {
         loop: this.#context,
         what: CHECK,
-        background: this.#context,
+        hasShortTurns: true,
         isStopped: () => this.#isStopped || one.isDeleted || this.#isOffline(one.found),
       });
     } catch (error) {

@@ -18,25 +18,35 @@ import { join } from "../files/paths.ts";
  * socket, the client would receive zeros instead of records.
  */
 export const PIECE_BYTES = 2 * 1024 * 1024;
-/** The pause after each piece, so that other work can use the disk and the event loop. */
-const PAUSE_MS = 16;
+
+type RemovalContext = Pick<LogContext, "disk" | "clock" | "timers" | "activity">;
 
 /**
  * Shrinks a file piece by piece while `isWanted` allows it. The first piece stays, and the caller deletes the file.
- * Throws DiskError.
+ * A file that has another name, such as an operator's hard-linked backup, keeps its bytes. Throws DiskError.
+ *
+ * Each step frees one piece more than the node has written since the previous step, so deletion outruns the writers
+ * on any disk.
  */
 export async function shrinkGradually(
-  context: Pick<LogContext, "disk" | "timers">,
+  context: RemovalContext,
   path: string,
   isWanted: () => boolean = () => true,
 ): Promise<void> {
-  const { disk, timers } = context;
-  if (!disk.exists(path) || disk.fileSize(path) <= PIECE_BYTES) return;
+  const { disk, clock, timers, activity } = context;
+  const mayShrink = () => isWanted() && disk.hasOtherName?.(path) !== true;
+  if (!disk.exists(path) || disk.fileSize(path) <= PIECE_BYTES || !mayShrink()) return;
   const file = disk.open(path);
   try {
-    for (let pieces = Math.ceil(file.size / PIECE_BYTES) - 1; pieces > 0 && isWanted(); pieces--) {
+    const allPieces = Math.ceil(file.size / PIECE_BYTES);
+    const writtenBefore = activity.writtenBytes;
+    for (let step = 1, pieces = allPieces; pieces > 1 && mayShrink(); step++) {
+      const writtenBytes = activity.writtenBytes - writtenBefore;
+      pieces = Math.max(1, allPieces - step - Math.floor(writtenBytes / PIECE_BYTES));
+      const startMs = clock.monotonicMs();
       await file.shrink(pieces * PIECE_BYTES);
-      await timers.sleep(PAUSE_MS);
+      // Writers get the file system for as long as this step has held it.
+      if (writtenBytes > 0) await timers.sleep(clock.monotonicMs() - startMs);
     }
   } finally {
     file.close();
@@ -45,7 +55,7 @@ export async function shrinkGradually(
 
 /** Removes a directory of files. Throws DiskError. */
 export async function removeDirectoryGradually(
-  context: Pick<LogContext, "disk" | "timers">,
+  context: RemovalContext,
   path: string,
 ): Promise<void> {
   const { disk } = context;

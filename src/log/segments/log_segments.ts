@@ -77,6 +77,10 @@ export class LogSegments {
   get removedCount(): number {
     return this.#removed.size;
   }
+  /** The size of those segments. */
+  get removedBytes(): number {
+    return totalBytes(this.#removed);
+  }
   /** The active segment, which receives the appends. */
   get active(): Segment {
     return this.#list[this.#list.length - 1]!;
@@ -93,6 +97,7 @@ export class LogSegments {
   onWritten(bytes: number): void {
     assert(this.active.sizeBytes <= MAX_SEGMENT_BYTES, "a segment rolls before its positions overflow");
     this.#sizeBytes += bytes;
+    this.#context.activity.writtenBytes += bytes;
   }
 
   /** Returns the list index of the last segment that begins at or before `offset`, or 0 if there is none. */

@@ -3,7 +3,7 @@
  * batches. The result, a `Stretch`, also has the aborted transactions of the range.
  */
 
-import { RecentClients, runSteps } from "../../core/work/runner.ts";
+import { runSteps } from "../../core/work/runner.ts";
 import type { TxnIndexEntry } from "../../log/inspect/index_entries.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { abortedTransactions } from "../../log/producers/aborted_transactions.ts";
@@ -45,7 +45,6 @@ interface ReadPlace {
 export class StretchLoader {
   readonly indexes: StoredIndexes;
   readonly #parts: StretchLoaderParts;
-  #clients: RecentClients | null = null;
 
   constructor(parts: StretchLoaderParts) {
     this.#parts = parts;
@@ -117,12 +116,15 @@ export class StretchLoader {
 
   /**
    * Verifies the batches as background work that yields to other tasks. Otherwise a consumer that catches up would keep
-   * the event loop and a CPU busy.
+   * the event loop busy.
    */
   async #checked(bytes: Uint8Array, segment: SegmentInForce, place: ReadPlace) {
     const { context: loop } = this.#parts.log();
-    const background = { ...loop, clients: this.#clients ??= new RecentClients(loop.activity) };
-    return await runSteps(this.#check(bytes, segment, place), { loop, what: "tier: check", background });
+    return await runSteps(this.#check(bytes, segment, place), {
+      loop,
+      what: "tier: check",
+      hasShortTurns: true,
+    });
   }
 
   /**

@@ -53,6 +53,7 @@ const EXPECTED = {
   node: {
     SluiceBrokerDown: /^wrong machine: Broker 2 .* does not respond/m,
     SluiceDiskFull: /^wrong health: Nearly full/m,
+    SluiceLogUncleanable: /^wrong compaction: t-0 cannot be compacted.*: no space/m,
     SluiceMetadataLag: /^wrong health: .*metadata records are not applied/m,
     SluiceHangingTransaction: /^note transactions: .*t-0 for 30 minutes/m,
   },
@@ -165,7 +166,10 @@ Deno.test("a node's health findings report a full disk, an unresponsive broker o
     context: { ...fakeContext({}).context, health },
     broker: {
       partitions: () => [{ topic: "t", index: 0, isLeader: true }],
-      metrics: { oldestTransactionSeconds: () => 1_800 },
+      metrics: {
+        oldestTransactionSeconds: () => 1_800,
+        uncleanableLogs: () => [{ log: { name: "t-0" }, reason: "no space" }],
+      },
     } as never,
     trends: new Trends(() => NO_EVENTS, 0),
     others: [{ core: 2, nodeId: 2, state: "hung", http: null }],

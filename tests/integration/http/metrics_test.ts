@@ -725,9 +725,9 @@ Deno.test("metrics: every metric in the catalog is exercised by a test in this f
       .concat(onTinyDisk, onFailedDisk, onNewLeader, onBecomingLeader)
       .map(([name]) => name.replace(/_(count|sum|bucket)$/, "")),
   );
-  // Remote storage and mirrors have their own tests.
+  // Remote storage, mirrors and the cleaner have their own tests.
   const names = allMetrics.map(({ name }) => name).filter((name) =>
-    !/^sluice_(partition_remote|mirror)_/.test(name)
+    !/^sluice_(partition_remote|mirror|cleaner|broker_pending_deletion)_/.test(name)
   );
   const missing = names.filter((name) => !moved.has(name) && !(name in unmoved));
   assert.deepEqual(missing, []);

@@ -4,13 +4,30 @@ import type { LogContext } from "../../../src/log/log_context.ts";
 
 const MIB = 1024 * 1024;
 
-// A follower got zeros from its leader: they were sent from a page that the removal of the segment had cut.
-Deno.test("a large deleted file is shrunk in steps that end at 2 MiB boundaries", async () => {
-  const size = 7 * MIB + 123;
-  const cuts: number[] = [];
-  const file = { size, shrink: (to: number) => Promise.resolve(void cuts.push(to)), close() {} };
-  const disk = { exists: () => true, fileSize: () => size, open: () => file };
-  const context = { disk, timers: { sleep: () => Promise.resolve() } };
+/** Shrinks a file on a disk that takes 3 ms for a step, during which the node writes `writtenBytes`. */
+async function shrink(size: number, writtenBytes: number) {
+  const cutsMib: number[] = [];
+  const pausesMs: number[] = [];
+  const activity = { writtenBytes: 0 };
+  const cut = (to: number) => {
+    activity.writtenBytes += writtenBytes;
+    return Promise.resolve(void cutsMib.push(to / MIB));
+  };
+  const context = {
+    activity,
+    disk: { exists: () => true, fileSize: () => size, open: () => ({ size, shrink: cut, close() {} }) },
+    clock: { monotonicMs: () => 3 * cutsMib.length },
+    timers: { sleep: (delayMs: number) => Promise.resolve(void pausesMs.push(delayMs)) },
+  };
   await shrinkGradually(context as unknown as LogContext, "/data/t-0/0.log.deleted");
-  assert.deepEqual(cuts, [6 * MIB, 4 * MIB, 2 * MIB]);
+  return { cutsMib, pausesMs };
+}
+
+// A follower got zeros from its leader: they were sent from a page that the removal of the segment had cut.
+Deno.test("an idle node shrinks a deleted file without pauses, in steps that end at 2 MiB boundaries", async () => {
+  assert.deepEqual(await shrink(7 * MIB + 123, 0), { cutsMib: [6, 4, 2], pausesMs: [] });
+});
+
+Deno.test("a busy node frees more than it writes, and leaves half of the disk's time to writers", async () => {
+  assert.deepEqual(await shrink(40 * MIB, 10 * MIB), { cutsMib: [38, 26, 14, 2], pausesMs: [3, 3, 3] });
 });

@@ -51,10 +51,20 @@ export async function nodeFindings(sources: FindingSources): Promise<NodeFinding
       detail: statusText(member),
     })),
     ...trends.findings(),
+    ...uncleanableLogs(sources),
     ...laggingGroups(groups),
     ...await runSteps(oldTransactions(sources), { loop: context, what: "node findings" }),
     ...omittedMetrics(sources, groups),
   ];
+}
+
+function uncleanableLogs({ broker }: FindingSources): NodeFinding[] {
+  return broker.metrics.uncleanableLogs().map(({ log: { name }, reason }) => ({
+    status: "wrong",
+    check: "compaction",
+    detail: `${name} cannot be compacted, so it keeps growing: ${reason}`,
+    topic: name.slice(0, name.lastIndexOf("-")),
+  }));
 }
 
 /** These are only notes, because a group may be stopped on purpose. */

@@ -243,6 +243,11 @@ export class FsDisk implements Disk, FileTools {
     return onDisk("stat", path, () => fs.statSync(path).size);
   }
 
+  hasOtherName(path: string): boolean {
+    const found = onDisk("stat", path, () => fs.lstatSync(path));
+    return found.nlink > 1 || found.isSymbolicLink();
+  }
+
   modifiedMs(path: string): number {
     return onDisk("stat", path, () => Math.floor(fs.statSync(path).mtimeMs));
   }

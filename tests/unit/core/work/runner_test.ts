@@ -1,7 +1,7 @@
 /** Work on many things lets others have their turn; work on few does not wait for anybody. */
 
 import assert from "node:assert/strict";
-import { inOneTurn, RecentClients, runSteps, Stopped } from "../../../../src/core/work/runner.ts";
+import { inOneTurn, runSteps, Stopped } from "../../../../src/core/work/runner.ts";
 import { begin, mapInGroups, mapSteps } from "../../../../src/core/work/steps.ts";
 import { Turns } from "../../../../src/core/work/turns.ts";
 
@@ -176,22 +176,21 @@ Deno.test("time that mapInGroups spends awaiting results is not recorded as a lo
 });
 
 /** Work of 0.2 ms a step, in the background of a loop that notes how long each of its pauses was. */
-function backgroundWork(options: { readonly isUrgent?: boolean } = {}) {
-  const world = { nowMs: 1000, pauses: [] as number[], activity: { operations: 0 } };
-  const pause = (delayMs: number) => {
-    world.pauses.push(delayMs);
-    world.nowMs += delayMs;
+function backgroundWork() {
+  const world = { nowMs: 1000, pauses: [] as number[], othersMs: 0 };
+  const pause = () => {
+    world.pauses.push(world.othersMs);
+    world.nowMs += world.othersMs;
     return Promise.resolve();
   };
-  const loop = { clock: { monotonicMs: () => world.nowMs }, timers: { yield: () => pause(0), sleep: pause } };
-  const background = { activity: world.activity, timers: loop.timers, ...options };
+  const loop = { clock: { monotonicMs: () => world.nowMs }, timers: { yield: pause } };
   function* steps(count: number, doing: (step: number) => Promise<unknown> | void = () => {}) {
     for (let step = 0; step < count; step++) {
       world.nowMs += 0.2;
       yield doing(step);
     }
   }
-  return { world, steps, work: { loop, what: "a test", background } };
+  return { world, steps, work: { loop, what: "a test", hasShortTurns: true } };
 }
 
 Deno.test("background work yields several times within 2 ms of work, and time spent awaiting a promise causes no yield", async () => {
@@ -203,37 +202,20 @@ Deno.test("background work yields several times within 2 ms of work, and time sp
   assert.deepEqual(world.pauses, []);
 });
 
-Deno.test("work with hasShortTurns yields often without sleeping, and time spent awaiting a promise causes no yield", async () => {
-  const { world, steps, work: { loop, what } } = backgroundWork();
-  const work = { loop, what, hasShortTurns: true };
-  await runSteps(steps(10), work);
-  assert.ok(world.pauses.length >= 4, `${world.pauses.length} turns in 2 ms of work`);
-  assert.deepEqual(new Set(world.pauses), new Set([0]));
-  world.pauses = [];
-  await runSteps(steps(2, () => Promise.resolve().then(() => void (world.nowMs += 50))), work);
-  assert.deepEqual(world.pauses, []);
-});
-
-Deno.test("background work sleeps 1 ms after each time slice while clients are active, unless the work is urgent", async () => {
-  for (const isUrgent of [false, true]) {
-    const { world, steps, work } = backgroundWork({ isUrgent });
-    await runSteps(steps(10), work);
-    assert.deepEqual(new Set(world.pauses), new Set([0]));
-    world.pauses = [];
-    await runSteps(steps(1000, (step) => void (step === 5 && world.activity.operations++)), work);
-    assert.equal(world.pauses.includes(1), !isUrgent);
-    assert.equal(world.pauses.at(-1), 0, "the client is gone");
-  }
-});
-
-Deno.test("background work split into several short runs sleeps between time slices if clients were active between the runs", async () => {
-  const { world, steps, work } = backgroundWork();
-  const background = { ...work.background, clients: new RecentClients(world.activity) };
-  for (const pauseMs of [0, 1, 1]) {
-    world.pauses = [];
-    await runSteps(steps(10), { ...work, background });
-    assert.deepEqual(new Set(world.pauses), new Set([pauseMs]));
-    if (pauseMs === 0) world.activity.operations++;
+Deno.test("background work takes all of an idle event loop, and its share of a busy one", async () => {
+  const cases = [
+    { othersMs: 0, share: 0, percent: 100 },
+    { othersMs: 3.6, share: 0, percent: 10 },
+    { othersMs: 3.6, share: 1, percent: 50 },
+    { othersMs: 3.6, share: 4, percent: 80 },
+    // The time slice has a limit, so that clients do not wait long.
+    { othersMs: 64, share: 4, percent: 20 },
+  ];
+  for (const { othersMs, share, percent } of cases) {
+    const { world, steps, work } = backgroundWork();
+    world.othersMs = othersMs;
+    await runSteps(steps(5000), { ...work, share });
+    assert.equal(Math.round(1000 / (world.nowMs - 1000) * 10) * 10, percent);
   }
 });
 

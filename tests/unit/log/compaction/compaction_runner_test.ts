@@ -11,6 +11,7 @@ import { DiskError } from "../../../../src/platform/disk.ts";
 import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { appended, manualPlatform, readAll, RestlessTime, tinyConfig } from "../../../harness/log_world.ts";
+import { cleanerMetrics } from "../../../../src/broker/metrics/cleaner_catalog.ts";
 
 const compact: LogConfig = {
   ...tinyConfig,
@@ -162,4 +163,38 @@ Deno.test("closing or disabling the cleaner aborts a compaction, and leaves no f
     await node.manager.compaction.run();
     assert.deepEqual(node.compacted(), ["t-0"]);
   }
+});
+
+Deno.test("the cleaner's metrics show a log that cannot be compacted, and then its pass and its deleted files", async () => {
+  const node = await Node.open();
+  const view = { broker: { replicas: { logs: node.manager } } };
+  const positive = () =>
+    cleanerMetrics.filter(({ read }) => Number(read(view)) > 0).map(({ name }) =>
+      name.replace(/^sluice_[a-z]+_/, "")
+    );
+  await node.fill("t", 30, { ...compact, maxCompactionLagMs: 60_000, fileDeleteDelayMs: 600_000 });
+  node.time.advance(120_000);
+  node.disk.onOperation = (_, path) => {
+    if (path.endsWith(".cleaned")) throw new DiskError("no-space", path, "the disk is full");
+  };
+  await node.manager.compaction.run();
+  node.time.advance(1);
+  assert.deepEqual(positive(), [
+    "max_dirty_ratio",
+    "uncleanable_partitions",
+    "uncleanable_bytes",
+    "since_last_run_seconds",
+    "max_compaction_delay_seconds",
+  ]);
+  node.disk.onOperation = () => node.time.advance(1);
+  await node.manager.compaction.run();
+  node.time.advance(1);
+  assert.deepEqual(positive(), [
+    "since_last_run_seconds",
+    "last_pass_seconds",
+    "recopy_ratio",
+    "buffer_utilization_ratio",
+    "read_bytes_total",
+    "pending_deletion_bytes",
+  ]);
 });
