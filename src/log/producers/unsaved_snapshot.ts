@@ -9,13 +9,18 @@ import { CLEANED_SUFFIX } from "../files/file_names.ts";
 /** The memory for the unsaved snapshots of one log. A snapshot takes 46 bytes for each producer. */
 export const UNSAVED_SNAPSHOTS_BYTES = 256 * 1024;
 
+/** The garbage collector would let dozens of large snapshots pile up. Small ones may share their buffer. */
+function free(bytes: Uint8Array): void {
+  if (bytes.length > UNSAVED_SNAPSHOTS_BYTES) (bytes.buffer as ArrayBuffer).transfer(0);
+}
+
 export class UnsavedSnapshot {
   readonly #disk: Disk;
   readonly #path: string;
   /** Null while the snapshot is in its temporary file. */
   #bytes: Uint8Array | null;
 
-  /** `path` is the snapshot's final name. */
+  /** `path` is the snapshot's final name. The snapshot takes over `bytes`. */
   constructor(disk: Disk, path: string, bytes: Uint8Array) {
     this.#disk = disk;
     this.#path = path;
@@ -40,6 +45,7 @@ export class UnsavedSnapshot {
       } finally {
         file.close();
       }
+      free(this.read());
       this.#bytes = null;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
@@ -52,8 +58,10 @@ export class UnsavedSnapshot {
   }
 
   /** Writes the snapshot durably under its final name. Throws DiskError. */
-  save(): Promise<void> {
-    return this.#disk.writeFileAtomic(this.#path, this.read());
+  async save(): Promise<void> {
+    const bytes = this.read();
+    await this.#disk.writeFileAtomic(this.#path, bytes);
+    if (this.#bytes === null) free(bytes);
   }
 
   /** Removes the temporary file. A file that cannot be removed now is removed when the log is next opened. */
