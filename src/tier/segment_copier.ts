@@ -47,7 +47,7 @@ export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Pr
       `the log is corrupt: ${log.repair.damage}; uploads resume after the log is repaired`,
     );
   }
-  const untilMs = clock.monotonicMs() + parts.times.copyMs;
+  let untilMs = Infinity;
   return await copySegment(store, {
     log,
     segment,
@@ -55,11 +55,12 @@ export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Pr
     partition,
     isEncoded: parts.isEncoding,
     newId: (lastCrc) => stored.newId(lastCrc),
+    onBatchesStored: () => untilMs = clock.monotonicMs() + parts.times.copyMs,
     isWanted: () => {
       if (!parts.isLeader()) return false;
       if (clock.monotonicMs() < untilMs) return true;
       throw new StoreError(
-        `the upload of a segment of ${log.name} took longer than ${parts.times.copyMs / 1000} s; ` +
+        `the upload of the indexes of ${log.name} took longer than ${parts.times.copyMs / 1000} s; ` +
           "check the connection to remote storage",
         { isTransient: true },
       );

@@ -39,6 +39,8 @@ export interface SegmentCopy {
    * StoreError to fail the upload.
    */
   readonly isWanted: () => boolean;
+  /** Called when the object with the batches is complete. */
+  readonly onBatchesStored?: () => void;
   /** Removes the objects of a failed or abandoned upload. */
   readonly remove: (key: string, reason: string) => Promise<void>;
 }
@@ -113,6 +115,7 @@ async function copyFiles(
       }
     },
   });
+  copy.onBatchesStored?.();
   await store.put(key + INDEXES, indexes);
   return described;
 }

@@ -4,13 +4,17 @@
  */
 
 export interface TierTimes {
-  /** The time limit of a segment upload. A slower upload is not interrupted, but is discarded when it ends. */
+  /**
+   * The time limit between the end of the upload of a segment's batches and the start of that of its manifest. In
+   * between, the batches look like an orphan. Their own upload has no limit: the object does not exist until it ends,
+   * and an upload whose parts a sweep has removed fails.
+   */
   readonly copyMs: number;
   /**
    * The interval at which a leader searches remote storage for objects that belong to no segment. It removes an object
    * that two searches have found.
    *
-   * The objects of a running upload must not be removed. So the interval must exceed the upload timeout plus the time
+   * The objects of a running upload must not be removed. So the interval must exceed `copyMs` plus the time
    * of one request.
    */
   readonly sweepMs: number;

@@ -321,3 +321,15 @@ Deno.test("tier: an upload that exceeds its time limit is discarded and reported
   await assert.rejects(work(tier), /took longer than/);
   assert.deepEqual([...store.objects.keys()].filter((key) => key.endsWith(LOG)), []);
 });
+
+Deno.test("tier: the upload of a segment's batches may take longer than that limit", async () => {
+  const store = new MemoryStore();
+  const put = store.put.bind(store);
+  store.put = (key, content) => {
+    if (key.endsWith(LOG)) time.advance(3 * TIER_TIMES.copyMs);
+    return put(key, content);
+  };
+  const log = await logOf(2);
+  await work(tierOn(new CrashDisk(), log, store));
+  assert.equal(log.copiedTo, log.active.baseOffset);
+});
