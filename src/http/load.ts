@@ -167,7 +167,7 @@ export class HttpLoad {
    */
   checkMemory(): void {
     this.#abortStalled();
-    if (this.#bytes < this.#maxBytes) return;
+    if (!this.isMemoryFull) return;
     throw new Problem(
       503,
       `the server is busy: other requests and responses use ${this.#bytes} bytes, and ` +
@@ -175,9 +175,13 @@ export class HttpLoad {
     );
   }
 
+  get isMemoryFull(): boolean {
+    return this.#bytes >= this.#maxBytes;
+  }
+
   /** Aborts stalled responses if the memory limit is reached. */
   #abortStalled(): void {
-    if (this.#bytes < this.#maxBytes) return;
+    if (!this.isMemoryFull) return;
     const oldestMs = this.#clock.monotonicMs() - STALLED_MS;
     for (const holding of [...this.#reservations]) {
       if (holding.giveUp === null || holding.movedMs > oldestMs) continue;

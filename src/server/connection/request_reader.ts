@@ -28,6 +28,8 @@ const DIRECT_READ_BYTES = 64 * 1024;
  * megabyte of newly allocated memory can take a few milliseconds.
  */
 const MAX_READ_BYTES = 1024 * 1024;
+/** Fewer bytes than this are no progress, so that a client cannot keep request memory by trickling. */
+const PROGRESS_BYTES = 4096;
 
 /** The server components that the readers of all connections share. */
 export interface ReaderTools {
@@ -74,6 +76,9 @@ export class RequestReader implements Sender {
   #onMemoryGranted: (() => void) | undefined;
   /** The time at which reading last resumed, in monotonic milliseconds. Infinity while reading is paused. */
   #readsSinceMs = -Infinity;
+  /** The time of the last progress or memory reservation, and the bytes that have arrived since. */
+  #progressMs = -Infinity;
+  #newBytes = 0;
 
   constructor(
     stream: Connection,
@@ -92,7 +97,7 @@ export class RequestReader implements Sender {
   }
 
   get lastActiveMs(): number {
-    return Math.max(this.#times.lastActiveMs, this.#readsSinceMs);
+    return Math.max(this.#progressMs, this.#readsSinceMs);
   }
 
   /**
@@ -170,7 +175,7 @@ export class RequestReader implements Sender {
    */
   readonly #onChunk = (chunk: Uint8Array<ArrayBuffer>): boolean => {
     try {
-      this.#onReceived();
+      this.#onReceived(chunk.length);
       this.#handleChunk(chunk);
       return this.#chunk === null && !this.#handler.closed && !this.#shouldReadDirectly &&
         !this.#lacksMemory();
@@ -236,13 +241,17 @@ export class RequestReader implements Sender {
 
   /** Handles `count` bytes that were read into the buffer. */
   #onFilled(count: number): void {
-    this.#onReceived();
+    this.#onReceived(count);
     this.#received.filled(count);
   }
 
-  #onReceived(): void {
+  #onReceived(bytes: number): void {
     const nowMs = this.#tools.clock.monotonicMs();
     this.#times.lastActiveMs = this.#times.nowMs = this.#times.receivedMs = nowMs;
+    this.#newBytes += bytes;
+    if (this.#claim !== null && this.#newBytes < PROGRESS_BYTES) return;
+    this.#progressMs = nowMs;
+    this.#newBytes = 0;
   }
 
   /** Reserves memory for an incomplete large request, once. Returns true while that reservation is not granted. */

@@ -15,8 +15,9 @@ import { FREE_BYTES, type HttpLoad } from "../../load.ts";
 import type { Sender } from "../../sender.ts";
 import { Problem } from "../../../admin/problem.ts";
 
-/** The timeout for receiving a request body, in milliseconds. */
+/** A body times out unless it ends, or grows by {@link PROGRESS_BYTES}, within this many milliseconds. */
 const BODY_TIMEOUT_MS = 10_000;
+const PROGRESS_BYTES = 16_384;
 /**
  * A request body counts as slow if it is still incomplete after this many milliseconds. When too many bodies are
  * arriving at once, a slow request may be rejected to make room for a new request.
@@ -44,7 +45,8 @@ export interface BodyReaderParts {
 }
 
 interface Waiting {
-  readonly sinceMs: number;
+  /** When the body began, or last made progress. */
+  sinceMs: number;
   readonly reject: (problem: Problem) => void;
 }
 
@@ -54,7 +56,7 @@ interface Waiting {
  */
 export class BodyReader {
   readonly #parts: BodyReaderParts;
-  /** The request bodies that are still arriving, oldest first. */
+  /** The request bodies that are still arriving, in the order of their last progress. */
   readonly #waiting = new Set<Waiting>();
   #timer: Timer | null = null;
 
@@ -85,8 +87,13 @@ export class BodyReader {
     try {
       bytes = request instanceof ReceivedRequest
         ? request.content ?? new Uint8Array(0)
-        : await this.#readWithinLimits(() =>
-          length === null ? readBounded(request, maxBytes, onPart) : request.arrayBuffer()
+        : await this.#readWithinLimits((onProgress) =>
+          length !== null && Number(length) <= PROGRESS_BYTES
+            ? request.arrayBuffer()
+            : readBounded(request, maxBytes, (bytes, total) => {
+              if (length === null) onPart(bytes, total);
+              if (total % PROGRESS_BYTES < bytes) onProgress();
+            })
         );
       if (encodings.length > 0) {
         bytes = await unpacked(new Uint8Array(bytes), encodings, { loop: this.#parts, maxBytes });
@@ -109,10 +116,10 @@ export class BodyReader {
     for (const one of this.#waiting) this.#untrack(one);
   }
 
-  #readWithinLimits(read: () => Promise<Bytes>): Promise<Bytes> {
+  #readWithinLimits(read: (onProgress: () => void) => Promise<Bytes>): Promise<Bytes> {
     const { load } = this.#parts;
     if (this.#waiting.size >= load.maxRequests) this.#rejectOneRequest(load.maxRequests);
-    return this.#withTimeout(read());
+    return this.#withTimeout(read);
   }
 
   #untrack(one: Waiting): void {
@@ -121,7 +128,7 @@ export class BodyReader {
 
   /**
    * Rejects one request, because too many request bodies are arriving at once.
-   * - If the oldest request has been running for at least `SLOW_MS`, rejects that request.
+   * - If the oldest request has made no progress for at least `SLOW_MS`, rejects that request.
    * - Otherwise rejects the new request, by throwing a {@link Problem}.
    */
   #rejectOneRequest(limit: number): void {
@@ -136,13 +143,19 @@ export class BodyReader {
     oldest!.reject(problem);
   }
 
-  #withTimeout(body: Promise<Bytes>): Promise<Bytes> {
+  #withTimeout(read: (onProgress: () => void) => Promise<Bytes>): Promise<Bytes> {
     return new Promise((resolve, reject) => {
       const one: Waiting = { sinceMs: this.#parts.clock.monotonicMs(), reject };
       this.#waiting.add(one);
       this.#parts.load.awaitedBodies++;
       if (this.#timer === null) this.#checkTimeouts();
-      body.then((bytes) => {
+      const onProgress = () => {
+        // While other requests are refused for lack of memory, a slow body gets no more time.
+        if (this.#parts.load.isMemoryFull || !this.#waiting.delete(one)) return;
+        one.sinceMs = this.#parts.clock.monotonicMs();
+        this.#waiting.add(one);
+      };
+      read(onProgress).then((bytes) => {
         this.#untrack(one);
         resolve(bytes);
       }, (error) => {

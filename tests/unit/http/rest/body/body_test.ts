@@ -8,6 +8,7 @@ import { Problem } from "../../../../../src/admin/problem.ts";
 import { denoPlatform } from "../../../../../src/platform/adapters/deno/deno.ts";
 import { compress } from "../../../../../src/records/compression/codec.ts";
 import type { Timer } from "../../../../../src/platform/platform.ts";
+import { ManualTime } from "../../../../harness/log_world.ts";
 
 const { clock, timers } = denoPlatform();
 
@@ -196,4 +197,29 @@ Deno.test("large incoming bodies share a memory budget, and small ones do not co
   assert.equal(await bodies.read(post("x"), 200_000), "x");
   assert.equal(load.heldBytes, 100_000);
   bodies.close();
+});
+
+Deno.test("a slow body has all the time it needs, unless it trickles or other requests lack its memory", async () => {
+  for (
+    const [pieceBytes, maxQueuedBytes, expected] of [[5000, 1e6, "read"], [10, 1e6, 400], [
+      5000,
+      1e5,
+      400,
+    ]] as const
+  ) {
+    const time = new ManualTime();
+    const load = new HttpLoad({ maxRequests: 10, maxQueuedBytes }, time.clock);
+    const bodies = new BodyReader({ clock: time.clock, timers: time, load });
+    let seconds = 0;
+    const body = new ReadableStream({
+      pull(controller) {
+        time.advance(1000);
+        controller.enqueue(new Uint8Array(pieceBytes).fill(0x61));
+        if (++seconds === 60) controller.close();
+      },
+    });
+    const request = post(body, { "content-length": `${60 * pieceBytes}` });
+    assert.equal(await bodies.read(request, 1e6).then(() => "read", (error) => error.status), expected);
+    bodies.close();
+  }
 });
