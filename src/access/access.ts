@@ -27,6 +27,8 @@ export interface Access {
   readonly hasCertificate: boolean;
   /** The value of `bootstrap.servers`; null when it is not set. */
   readonly bootstrap: readonly string[] | null;
+  /** The value of `client.rack`. */
+  readonly rackId?: string | undefined;
 }
 
 /**
@@ -49,7 +51,12 @@ export async function accessOf(
   if (unused.length > 0) {
     await warn(`sasl.jaas.config: authentication ignores these options: ${unused.join(", ")}`);
   }
-  return { ...await clientNetwork(config, platform, warningLogger(warn)), login, bootstrap };
+  return {
+    ...await clientNetwork(config, platform, warningLogger(warn)),
+    login,
+    bootstrap,
+    rackId: config.get("client.rack") ?? undefined,
+  };
 }
 
 async function clientConfig(options: AccessOptions, context: Caller): Promise<ClientConfig> {

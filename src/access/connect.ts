@@ -135,6 +135,7 @@ export async function clientOf(given: ConnectionOptions, context: Caller) {
     ...context.platform,
     network: access.network,
     login: access.login,
+    rackId: access.rackId,
     logger: stderrLogger(context),
     bootstrap,
     met: inUse?.met ?? null,

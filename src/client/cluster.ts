@@ -58,13 +58,15 @@ export interface ClusterOptions
   readonly met?: MetBrokers | null;
   /** The preferred broker for requests that any broker can handle. It is used only while the metadata lists it. */
   readonly nearestBrokerId?: number;
+  /** `client.rack`: consumers read from a replica in this rack if the brokers offer one (KIP-392). */
+  readonly rackId?: string | undefined;
   readonly clientId: string;
   readonly softwareVersion: string;
   /** The SASL login; null or omitted if the brokers require none. */
   readonly login?: ClientLogin | null;
   /** The user for whom a node opens this client. */
   readonly impersonation?: Impersonation;
-  /** How long a request may take, connecting included, in milliseconds. */
+  /** How long a broker may be silent during a request, connecting included, in milliseconds. */
   readonly requestTimeoutMs: number;
   /** How long to try to reach any broker, in milliseconds. */
   readonly connectTimeoutMs: number;
@@ -152,7 +154,7 @@ export class Cluster {
         return isOwn;
       },
     });
-    this.connectionOptions = { ...options, fallbackVersions, watch };
+    this.connectionOptions = { ...options, fallbackVersions, watch, mayBeBalanced: true };
     this.#topics = new MetadataCache(options);
     this.#connections = new Connections({
       ...this.connectionOptions,
@@ -381,7 +383,8 @@ export class Cluster {
   ): Promise<Decoded<A["response"]>> {
     const { connectTimeoutMs, logger } = this.options;
     const retries = new Retries(this.options, { timeoutMs: connectTimeoutMs });
-    while (true) {
+    for (let round = 0;; round++) {
+      let wasSilent = false;
       let reason = "no broker is known";
       // True if every broker failed with a TLS error. Such a failure is not retried, because the next handshake would
       // fail too.
@@ -392,9 +395,15 @@ export class Cluster {
         isFinal = isFinal !== false && error instanceof NetworkError && error.code === "tls";
         logger.debug("a broker did not respond", { address: addressKey(address), reason });
       };
-      const ask = (connection: ClientConnection) => connection.send(api, request);
+      const ask = (connection: ClientConnection) =>
+        connection.send(api, request).catch((error) => {
+          wasSilent ||= error instanceof NetworkError && error.code === "timeout";
+          throw error;
+        });
       const response = await this.#askInTurn(candidates(), ask, { isLookup: LOOKUPS.has(api), onFailure });
       if (response !== null) return response;
+      // A silent connection can use up all the time for retries, and a new one may work.
+      if (round === 0 && wasSilent && isRepeatable(api)) continue;
       if (this.clusterId === null && await this.#tryCachedBrokers()) continue;
       if (this.#closed || isFinal === true || !await retries.next()) throw new UnreachableError(reason);
     }
@@ -493,6 +502,10 @@ export class Cluster {
       else this.#topics.set(topicMetadataOf(topic.name, topic));
     }
   }
+}
+
+function isRepeatable(api: Api): boolean {
+  return LOOKUPS.has(api) || /^(Describe|List)/.test(api.name);
 }
 
 /** Converts a topic of a Metadata response. */

@@ -22,6 +22,7 @@ export const clientTable = {
     "The credentials for the schema registry, as NAME:PASSWORD. Default: the credentials for the brokers.",
   ),
   "bootstrap.servers": list("The bootstrap brokers, as host:port.", null),
+  "client.rack": text("The rack from whose replicas consumers read, if the brokers allow it.", null),
   "schema.registry.url": list("The URL of the schema registry; only the first of several is used.", null),
   "security.protocol": choice(
     "The protocol for connections to brokers: plaintext or TLS, with or without SASL authentication.",

@@ -44,7 +44,9 @@ export async function openSource(
   const config = new ClientConfig(Object.entries(clientConfigs));
   const unsupported = [
     ...config.unused.filter((one) => registryConfigOf(one) === null),
-    ...(["bootstrap.servers", "sasl.password.command"] as const).filter((one) => config.has(one)),
+    ...(["bootstrap.servers", "sasl.password.command", "client.rack"] as const).filter((one) =>
+      config.has(one)
+    ),
   ];
   if (unsupported.length > 0) throw new UsageError(`unsupported client configs: ${unsupported.join(", ")}`);
   const { clock, timers, random } = host.platform;

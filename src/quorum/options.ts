@@ -12,6 +12,8 @@ import type { MetaProperties } from "./files/meta_properties.ts";
 
 /** Sends requests to other controllers. */
 export interface QuorumTransport {
+  /** The largest response that the link carries in time; unlimited if absent. */
+  readonly fetchSize?: { readonly bytes: number };
   /**
    * Sends one request to a controller that listens at one of `endpoints`. Requests to the same peer keep their order,
    * except that others may overtake a Fetch. Rejects with `NetworkError` when no response came within `timeoutMs`.

@@ -72,6 +72,7 @@ export class Scenario {
   async #connect(): Promise<ClientConnection> {
     this.#connection ??= await ClientConnection.open(this.node.address, {
       network: this.#client.network,
+      clock: this.#client.clock,
       timers: this.#client.timers,
       clientId: "scenario",
       softwareVersion: "1",

@@ -89,6 +89,7 @@ export class SmallCluster {
   async connect(id: number): Promise<ClientConnection> {
     return await this.until(ClientConnection.open(this.cluster.node(id)!.address, {
       network: this.#platform.network,
+      clock: this.#platform.clock,
       timers: this.#platform.timers,
       clientId: "test",
       softwareVersion: "1",

@@ -23,9 +23,10 @@ export const topicNames = ({ topics }: Pick<Target, "topics">) =>
 
 /** Connects as a client that decodes the answers. */
 export function openClient({ port }: Pick<Target, "port">): Promise<ClientConnection> {
-  const { network, timers } = denoPlatform();
+  const { network, clock, timers } = denoPlatform();
   return ClientConnection.open({ host: "127.0.0.1", port }, {
     network,
+    clock,
     timers,
     clientId: "bench",
     softwareVersion: VERSION,

@@ -68,6 +68,8 @@ export class ForwardLink {
   #quietMs = 0;
   /** For how long the leader has sent nothing, counted in pings. */
   #silentMs = 0;
+  /** The bytes that had arrived at the last ping. A large response on a slow link takes many pings. */
+  #receivedBytes = 0;
   #isFailing = false;
   #closed = false;
 
@@ -183,7 +185,6 @@ export class ForwardLink {
   }
 
   #onResponses(responses: readonly ForwardResponse[]): void {
-    this.#silentMs = 0;
     this.#isFailing = false;
     for (const run of forwardedRuns(responses, this.#freeBytes)) this.#append(run);
     for (const { ended } of responses) for (const id of ended) this.#giveBack(this.#find(id));
@@ -289,6 +290,9 @@ export class ForwardLink {
    */
   #ping(): number | null {
     const { requestTimeoutMs } = this.#parts.connection;
+    const receivedBytes = this.#connection?.receivedBytes ?? 0;
+    if (receivedBytes !== this.#receivedBytes) this.#silentMs = 0;
+    this.#receivedBytes = receivedBytes;
     const hasTimedOut = this.#silentMs > requestTimeoutMs;
     this.#silentMs += this.#pingMs;
     this.#quietMs += this.#pingMs;

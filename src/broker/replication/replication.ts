@@ -93,6 +93,7 @@ export class Replication {
       address: () => peerAddress(this.#parts, leaderId),
       connection: {
         network,
+        clock: this.#parts.clock,
         timers,
         clientId: `broker-${self().id}-fetcher-${leaderId}`,
         softwareVersion,

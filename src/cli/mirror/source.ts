@@ -58,6 +58,8 @@ export async function sourceOf(options: SourceOptions, context: CliContext) {
   if (source === undefined) throw new UsageError("missing --source HOST:PORT");
   const config = new ClientConfig(settings);
   const unused = config.unused.filter((name) => registryConfigOf(name) === null);
+  // A mirror reads from the leaders, because it copies their offsets and epochs.
+  if (config.has("client.rack")) unused.push("client.rack");
   if (unused.length > 0) {
     await sayLine(context, `the mirror ignores these client configs: ${unused.join(", ")}`);
   }

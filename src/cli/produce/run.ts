@@ -8,7 +8,7 @@ import { readableTopicConfigs } from "../../admin/configs/operations.ts";
 import { expiryOf } from "../../admin/records/expiry.ts";
 import { isCompacted } from "../../admin/records/input/target.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import type { ProducerOptions } from "../../client/producer/options.ts";
+import { GROWN_BATCH_BYTES, type ProducerOptions } from "../../client/producer/options.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { Delays } from "../../client/share/due_time.ts";
 import { Transaction } from "../../client/transactions/transaction.ts";
@@ -78,19 +78,26 @@ export async function runProduce(options: ProduceOptions, context: CliContext): 
     }
   });
   const { inputError } = tally;
+  const ofAll = (count: number) => `${withCommas(count)} of ${withCommas(tally.stored + tally.failed)}`;
+  // An aborted transaction leaves no doubt.
+  const unconfirmedCount = options.transaction ? 0 : tally.unconfirmed;
+  const unconfirmed = unconfirmedCount === 0 ? [] : [
+    `${
+      ofAll(unconfirmedCount)
+    } records are unconfirmed: they may be stored, so sending them again may duplicate them`,
+  ];
   if (inputError !== null) {
     // The records before the error remain stored, except in a transaction.
     const end = options.transaction
       ? "the transaction was aborted"
-      : `${withCommas(tally.stored)} of ${
-        withCommas(tally.stored + tally.failed)
-      } earlier records were ${done}`;
-    return await complain(context, ...tally.reasons, inputError, end);
+      : `${ofAll(tally.stored)} earlier records were ${done}`;
+    return await complain(context, ...tally.reasons, inputError, ...unconfirmed, end);
   }
   if (tally.failed > 0) {
-    const count = `${withCommas(tally.failed)} of ${withCommas(tally.stored + tally.failed)}`;
+    const count = tally.failed - unconfirmedCount;
     const end = options.transaction ? ", so the transaction was aborted" : "";
-    return await complain(context, ...tally.reasons, `${count} records were not ${done}${end}`);
+    const refused = count === 0 ? [] : [`${ofAll(count)} records were not ${done}${end}`];
+    return await complain(context, ...tally.reasons, ...unconfirmed, ...refused);
   }
   if (tally.isAborted) {
     throw new CommandError(
@@ -162,7 +169,7 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
       ? await readLines(source, options, { maxBytes: maxLineBytes, csv })
       : source;
     const sizes = {
-      batchBytes: batchBytesFor(configs),
+      ...batchSizesFor(configs),
       maxRequestBytes: Math.max(maxRecordBytes, MAX_RECORD_BYTES),
     };
     const isInterrupted = await sendLines(sending, sizes, {
@@ -197,16 +204,19 @@ function oldFormatAdvice(configs: ReadonlyMap<string, string | null>): string[] 
 }
 
 /** Larger batches save CPU time, but the topic must accept them: with --acks 0, a refusal goes unnoticed. */
-function batchBytesFor(configs: ReadonlyMap<string, string | null>): number {
+function batchSizesFor(configs: ReadonlyMap<string, string | null>) {
   const limits = ["max.message.bytes", "segment.bytes"].map((name) =>
     Number(configs.get(name) ?? DEFAULT_BATCH_BYTES)
   );
-  return Math.min(MAX_BATCH_BYTES, ...limits);
+  return {
+    batchBytes: Math.min(MAX_BATCH_BYTES, ...limits),
+    maxBatchBytes: Math.min(GROWN_BATCH_BYTES, ...limits),
+  };
 }
 
 async function sendLines(
   sending: Sending,
-  sizes: Pick<ProducerOptions, "batchBytes" | "maxRequestBytes">,
+  sizes: Pick<ProducerOptions, "batchBytes" | "maxBatchBytes" | "maxRequestBytes">,
   input: Input,
 ): Promise<boolean> {
   const { cluster, options, context, tally } = sending;
@@ -232,7 +242,11 @@ async function sendLines(
     await interrupts.unlessInterrupted(closed);
     if (interrupts.asked) await Promise.race([closed, context.platform.timers.sleep(GRACE_MS)]);
     if (tally.underWay > 0) {
-      tally.onFailure("interrupted before the brokers had stored all records", tally.underWay);
+      const reason = "interrupted before the brokers had confirmed all records";
+      producer.abort();
+      producer.giveUp(options.topic, new Error(reason));
+      // The producer has not yet accepted a record that waits for buffer space.
+      tally.onFailure(reason, tally.underWay);
     }
     if (transaction !== undefined) {
       tally.isAborted = tally.failed > 0 || tally.inputError !== null || interrupts.asked;

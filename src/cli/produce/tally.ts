@@ -10,6 +10,8 @@ export class Tally {
   underWay = 0;
   stored = 0;
   failed = 0;
+  /** The failed records that were sent without a response, and so may be stored. */
+  unconfirmed = 0;
   /** The number of tombstones that were sent. */
   tombstones = 0;
   /** The size of the input lines that were read. */
@@ -26,6 +28,7 @@ export class Tally {
 
   onDelivery = (report: DeliveryReport): void => {
     this.underWay -= report.count;
+    if (report.mayBeStored) this.unconfirmed += report.count;
     if (report.error === null) this.stored += report.count;
     else this.onFailure(report.error.message, report.count);
   };

@@ -5,6 +5,9 @@
  * Clients and nodes both use this class. It also handles SASL authentication and re-authentication, and the responses
  * that a Sluice broker pushes without a request. It never reconnects after a failure, and retries no request of its
  * caller.
+ *
+ * A timeout measures silence. It restarts while a request is being written, and whenever bytes arrive, so a transfer that
+ * makes progress finishes on any link.
  */
 
 import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
@@ -28,13 +31,14 @@ import { type BrokerWatch, unlessFenced, watchWait } from "./broker_watch.ts";
 import { readFrames } from "./frame_reader.ts";
 import { ResponseBuffer } from "./response_buffer.ts";
 import { logIn, trySwitchMechanism } from "./log_in.ts";
+import { writeInPieces } from "../../platform/network/write_in_pieces.ts";
+import { firstResponse } from "./first_response.ts";
 
 /** The options of a connection. */
 export interface ClientConnectionOptions {
   readonly network: Network;
   readonly timers: Timers;
-  /** With a clock, a connection that has been quiet is probed at its next request. */
-  readonly clock?: Clock;
+  readonly clock: Clock;
   /** With a watch, a connection that waits for a fenced broker fails before its timeout. */
   readonly watch?: BrokerWatch;
   readonly clientId: string;
@@ -44,13 +48,15 @@ export interface ClientConnectionOptions {
   /** Asks test brokers to apply no fault rules to the connection. */
   readonly skipsFaults?: boolean;
   /**
-   * The timeout for each response, in milliseconds. It also applies to connecting, unless `connectTimeoutMs` is set.
+   * How long a response may be silent, in milliseconds. It also applies to connecting, unless `connectTimeoutMs` is set.
    */
   readonly requestTimeoutMs: number;
   /** The timeout for connecting, and for each request of the version negotiation and login, in milliseconds. */
   readonly connectTimeoutMs?: number;
   /** With this, the time in which this process is paused does not count toward the timeout of a response. */
   readonly pausedMs?: PausedMs | undefined;
+  /** Whether the address may be a load balancer, so that a second connection can succeed while the first is silent. */
+  readonly mayBeBalanced?: boolean;
   /** Replaces that timeout for the version negotiation and the login. */
   readonly handshakeTimeoutMs?: number;
   /**
@@ -111,10 +117,22 @@ export interface SendOptions {
   readonly allocate?: (length: number) => Uint8Array<ArrayBuffer>;
 }
 
+/** One attempt to get a first response from an address. */
+interface Attempt {
+  /** The version of ApiVersions. */
+  readonly version: number;
+  readonly connectMs: number;
+  readonly timeoutMs: number;
+  readonly abandoned: Promise<void> | undefined;
+}
+
 interface Pending {
   readonly correlationId: number;
   readonly response: Promise<ByteReader>;
   readonly allocate: SendOptions["allocate"];
+  /** When the request was queued, and then when the system had taken all of it, on the monotonic clock. */
+  sentMs: number;
+  isWritten: boolean;
   resolve(reader: ByteReader): void;
   reject(error: unknown): void;
 }
@@ -133,11 +151,16 @@ const RENEWED_AFTER = 0.85;
 /** A NAT or a load balancer may have forgotten a connection that was quiet for this long, and tells nobody. */
 const QUIET_MS = 60_000;
 const PROBE_TIMEOUT_MS = 5_000;
+/** How long a new connection may be silent before another one is tried beside it. */
+const SECOND_ATTEMPT_MS = 1_000;
 /** The largest response that is accepted. */
 const MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
 
 export class ClientConnection {
   readonly address: Address;
+  /** The total bytes that have arrived, and when the last of them did, on the monotonic clock. */
+  receivedBytes = 0;
+  receivedMs = -Infinity;
   readonly #stream: Connection;
   readonly #options: ClientConnectionOptions;
   readonly #versions = new Map<number, VersionRange>();
@@ -148,6 +171,9 @@ export class ClientConnection {
   #wasEstablished = false;
   /** When the last request has left, on the monotonic clock. */
   #usedMs = Infinity;
+  /** When the system last accepted bytes that had to wait for it. */
+  #wroteMs = -Infinity;
+  #probe: Promise<void> | null = null;
   #listener: Listener | null = null;
   /** The buffer of {@link post}. It is reused, because a follower posts an acknowledgement for each batch. */
   #postWriter: ByteWriter | undefined;
@@ -181,7 +207,7 @@ export class ClientConnection {
    * does not respond.
    */
   static open(address: Address, options: ClientConnectionOptions): Promise<ClientConnection> {
-    return ClientConnection.#open(address, options, apiVersions.request.versions.max).catch((error) => {
+    return ClientConnection.#open(address, options).catch((error) => {
       // A server that rejects a certificate often just closes the connection.
       const isRejected = error instanceof NetworkError &&
         ["tls", "reset", "closed", "io"].includes(error.code);
@@ -193,40 +219,63 @@ export class ClientConnection {
   static async #open(
     address: Address,
     options: ClientConnectionOptions,
-    version: number,
   ): Promise<ClientConnection> {
+    const version = apiVersions.request.versions.max;
     // Applies the connect timeout to the first response, too. The operating system accepts connections even for a
     // frozen process, so only a response proves that the peer is running.
     const connectMs = Math.min(options.connectTimeoutMs ?? Infinity, options.requestTimeoutMs);
     const timeoutMs = options.handshakeTimeoutMs ?? connectMs;
-    const connecting = options.network.connect(address, { timeoutMs: connectMs });
-    const stream = await unlessFenced(connecting, address, options).catch((error) => {
-      connecting.then((late) => late.close(), () => {});
-      throw error;
-    });
-    const connection = new ClientConnection(stream, address, options);
-    void connection.#readAll();
+    const attempt = (abandoned?: Promise<void>) =>
+      ClientConnection.#connect(address, options, { version, connectMs, timeoutMs, abandoned });
+    const delayMs = Math.min(SECOND_ATTEMPT_MS, connectMs / 3);
+    const connection =
+      await (options.mayBeBalanced ? firstResponse(attempt, { timers: options.timers, delayMs }) : attempt());
     try {
-      await connection.#negotiate(version, timeoutMs);
       // Connections within the process need no login.
       if (options.login && address.host !== MEMORY_HOST) await connection.#logIn(options.login, timeoutMs);
       if (options.impersonation) await connection.#impersonate(options.impersonation, timeoutMs);
       if (options.verify) await options.verify(connection);
     } catch (error) {
       connection.close();
-      const isReset = error instanceof NetworkError && error.code === "reset" &&
-        connection.#versions.size === 0;
-      const older = options.fallbackVersions?.find((one) => one < version);
-      if (isReset && older !== undefined) return await ClientConnection.#open(address, options, older);
       const { login } = options;
       if (login && await trySwitchMechanism(login, error, address)) {
-        return await ClientConnection.#open(address, options, version);
+        return await ClientConnection.#open(address, options);
       }
       throw error;
     }
     connection.#wasEstablished = true;
-    connection.#usedMs = options.clock?.monotonicMs() ?? Infinity;
+    connection.#usedMs = options.clock.monotonicMs();
     return connection;
+  }
+
+  /** Connects, and negotiates versions. */
+  static async #connect(
+    address: Address,
+    options: ClientConnectionOptions,
+    attempt: Attempt,
+  ): Promise<ClientConnection> {
+    const connecting = options.network.connect(address, { timeoutMs: attempt.connectMs });
+    const stream = await unlessFenced(connecting, address, options).catch((error) => {
+      connecting.then((late) => late.close(), () => {});
+      throw error;
+    });
+    const connection = new ClientConnection(stream, address, options);
+    void attempt.abandoned?.then(() => connection.close());
+    void connection.#readAll();
+    try {
+      await connection.#negotiate(attempt.version, attempt.timeoutMs);
+      return connection;
+    } catch (error) {
+      connection.close();
+      const version = options.fallbackVersions?.find((one) => one < attempt.version);
+      if (!(error instanceof NetworkError && error.code === "reset") || version === undefined) throw error;
+      return await ClientConnection.#connect(address, options, { ...attempt, version });
+    }
+  }
+
+  /** When bytes last moved in either direction, on the monotonic clock. */
+  get progressMs(): number {
+    return Math.max(this.receivedMs, this.#wroteMs);
   }
 
   get closed(): boolean {
@@ -270,7 +319,8 @@ export class ClientConnection {
     request: Encodable<A["request"]>,
     options: SendOptions,
   ): Promise<Decoded<A["response"]>> {
-    this.#probeIfQuiet();
+    void this.probeIfQuiet();
+    this.#usedMs = this.#options.clock.monotonicMs();
     if (this.#renewing === null) return this.#send(api, version, request, options);
     return this.#renewing.then(() => this.#send(api, version, request, options));
   }
@@ -333,15 +383,18 @@ export class ClientConnection {
 
   /**
    * After a quiet time, sends a request ahead that any broker responds to at once. The request behind it may wait for
-   * long, so its own timeout would notice a dead connection too late.
+   * long, so its own timeout would notice a dead connection too late. Returns the probe if one is running; it closes
+   * a dead connection, and never rejects.
    */
-  #probeIfQuiet(): void {
+  probeIfQuiet(): Promise<void> | null {
+    if (this.#waiting > 0 || this.#renewing !== null) return this.#probe;
     const { clock, softwareVersion: clientSoftwareVersion } = this.#options;
-    const lastMs = this.#usedMs;
-    this.#usedMs = clock?.monotonicMs() ?? Infinity;
-    if (!(this.#usedMs - lastMs > QUIET_MS) || this.#waiting > 0 || this.#renewing !== null) return;
+    const nowMs = clock.monotonicMs();
+    if (nowMs - this.#usedMs <= QUIET_MS) return this.#probe;
+    this.#usedMs = nowMs;
     const request = { clientSoftwareName: "sluice", clientSoftwareVersion };
-    this.send(apiVersions, request, { timeoutMs: PROBE_TIMEOUT_MS }).catch((error) => this.close(error));
+    return this.#probe = this.send(apiVersions, request, { timeoutMs: PROBE_TIMEOUT_MS })
+      .then(() => void (this.#probe = null), (error) => this.close(error));
   }
 
   async #negotiate(version: number, timeoutMs: number): Promise<void> {
@@ -412,8 +465,8 @@ export class ClientConnection {
       return null as unknown as Decoded<A["response"]>;
     }
     // The request leaves first, so that the broker works while the wait for its response is prepared.
-    this.#post(writer);
-    const pending = this.#expect(correlationId, options);
+    const isWritten = this.#post(writer);
+    const pending = this.#expect(correlationId, options.allocate, isWritten);
     const timeoutMs = options.timeoutMs ?? this.#options.requestTimeoutMs;
     const timer = this.#afterTimeout(pending, timeoutMs, () => {
       const { host, port } = this.address;
@@ -436,15 +489,18 @@ export class ClientConnection {
     }
   }
 
-  /** Calls `task` after `timeoutMs`. The broker's throttle time and the pauses of this process do not count. */
+  /** Calls `task` after `timeoutMs` of silence. The broker's throttle time and the pauses of this process do not count. */
   #afterTimeout(pending: Pending, timeoutMs: number, task: () => void): Timer {
-    const { timers, watch, pausedMs } = this.#options;
+    const { clock, timers, watch, pausedMs } = this.#options;
     const excusedMs = () => this.#throttledMs + (pausedMs?.() ?? 0);
     let grantedMs = excusedMs() - this.#lastThrottleMs;
     const onTime = () => {
-      const moreMs = excusedMs() - grantedMs;
+      // The writes of later requests prove nothing, because the system buffers them even for a dead peer.
+      const activeMs = Math.max(pending.sentMs, pending.isWritten ? this.receivedMs : this.progressMs);
+      const excuseMs = excusedMs() - grantedMs;
+      const moreMs = Math.max(0, activeMs + timeoutMs - clock.monotonicMs()) + excuseMs;
       if (moreMs < 1) return task();
-      grantedMs += moreMs;
+      grantedMs += excuseMs;
       timer = timers.after(moreMs, onTime);
     };
     let timer = watch === undefined
@@ -480,9 +536,16 @@ export class ClientConnection {
     return code === ErrorCode.UNSUPPORTED_VERSION;
   }
 
-  #expect(correlationId: number, { allocate }: SendOptions): Pending {
+  #expect(correlationId: number, allocate: SendOptions["allocate"], isWritten: boolean): Pending {
     const { promise: response, resolve, reject } = Promise.withResolvers<ByteReader>();
-    const pending = { correlationId, response, allocate, resolve, reject };
+    const sentMs = this.#options.clock.monotonicMs();
+    const pending = { correlationId, response, allocate, sentMs, isWritten, resolve, reject };
+    if (!isWritten) {
+      void this.#writes.then(() => {
+        pending.isWritten = true;
+        pending.sentMs = Math.max(sentMs, this.#wroteMs);
+      });
+    }
     this.#pending.push(pending);
     return pending;
   }
@@ -520,7 +583,8 @@ export class ClientConnection {
   }
 
   #write(frame: Uint8Array): Promise<void> {
-    const write = () => this.#stream.write(frame);
+    const write = () =>
+      writeInPieces(this.#stream, frame, () => this.#wroteMs = this.#options.clock.monotonicMs());
     const written = this.#unwritten > 0 ? this.#writes.then(write) : write();
     const onEnd = () => void this.#unwritten--;
     this.#unwritten++;
@@ -534,6 +598,10 @@ export class ClientConnection {
       maxFrameBytes: MAX_RESPONSE_BYTES,
       allocate: (length) =>
         (this.#pending[0] ?? this.#listener?.buffer)?.allocate?.(length) ?? new Uint8Array(length),
+      onBytes: (count) => {
+        this.receivedBytes += count;
+        this.receivedMs = this.#options.clock.monotonicMs();
+      },
       onFrame: (frame) => this.#onResponse(new ByteReader(frame)),
       borrowsFrame: () => this.#listener !== null && this.#pending.length === 0,
       afterFrames: () => this.#listener?.deliver(),

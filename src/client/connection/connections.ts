@@ -16,6 +16,9 @@ export class Connections {
     const known = this.#opened.get(name);
     if (known !== undefined) {
       const connection = await known.catch(() => undefined);
+      // A NAT may have forgotten a quiet connection. Finding that out first spares the caller a lost request.
+      const probe = connection?.probeIfQuiet();
+      if (probe) await probe;
       if (connection !== undefined && !connection.closed) return connection;
       // Throws instead of reconnecting if `close` was called for this name in the meantime. Nobody would close the new
       // connection.

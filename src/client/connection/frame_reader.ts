@@ -26,6 +26,8 @@ export interface FrameReceiver {
   readonly maxFrameBytes: number;
   /** Returns a buffer of exactly `length` bytes for the next frame. */
   allocate(length: number): Uint8Array<ArrayBuffer>;
+  /** Called whenever bytes have arrived, before their frames are passed on. */
+  onBytes?(count: number): void;
   /** Called with the content of each frame. If it throws, reading ends with that error. */
   onFrame(frame: Uint8Array): void;
   /** Whether the next frame is needed only until {@link afterFrames}. If it has arrived whole, it is then not copied. */
@@ -96,6 +98,7 @@ class FrameAssembler {
   /** Consumes the first `count` bytes of `bytes` as the next bytes of the stream. */
   accept(bytes: Uint8Array, count: number): void {
     this.hasRead = true;
+    this.#receiver.onBytes?.(count);
     for (let at = 0; at < count;) {
       if (this.#frame === null) {
         this.#length = this.#length << 8 | bytes[at++]!;
@@ -124,6 +127,7 @@ class FrameAssembler {
 
   /** Called when `count` bytes were read into {@link space}. */
   onRead(count: number): void {
+    this.#receiver.onBytes?.(count);
     this.#onFilled(count);
     this.#receiver.afterFrames?.();
   }

@@ -64,6 +64,7 @@ export function fetchRequestOf(
     minBytes: 1,
     maxBytes: options.maxBytes,
     isolationLevel: isolationLevel(options.isolation),
+    rackId: options.rackId ?? "",
     topics,
     forgottenTopicsData: [],
   };

@@ -36,6 +36,8 @@ const STARVED_MS = 1_000;
 const STARVED_BYTES = 32_768;
 /** Each attempt to read a corrupt batch transfers a whole response, so attempts are rare. */
 const CORRUPT_BACKOFF_MS = 5_000;
+/** How often the followers that serve partitions are checked to be in sync, and how long a failed one is avoided. */
+const FOLLOWER_CHECK_MS = 30_000;
 
 export class Fetcher {
   readonly #cluster: Cluster;
@@ -53,6 +55,8 @@ export class Fetcher {
   #failure: Error | null = null;
   #closed = false;
   #lookingUp = false;
+  #followersCheckedMs = -Infinity;
+  #followerFailedMs = -Infinity;
 
   constructor(cluster: Cluster, options: Partial<FetcherOptions> = {}) {
     this.#cluster = cluster;
@@ -253,6 +257,7 @@ export class Fetcher {
   /** Sends the next request for the partitions of one leader, or waits until one of them may be due. */
   async #askOnce(session: LeaderSession, pending: readonly Reading[]): Promise<void> {
     const nowMs = this.#nowMs();
+    if (nowMs - this.#followersCheckedMs > FOLLOWER_CHECK_MS) this.#checkFollowers(nowMs);
     if (nowMs < session.throttledUntilMs) {
       return await this.#wait(Math.min(session.throttledUntilMs - nowMs, STARVED_MS));
     }
@@ -277,6 +282,16 @@ export class Fetcher {
     await this.#wait(backoffsMs.reduce((least, ms) => Math.min(least, ms), STARVED_MS / 2));
   }
 
+  /** A follower that has lost its leader keeps responding, without new records. Only the metadata shows that. */
+  #checkFollowers(nowMs: number): void {
+    this.#followersCheckedMs = nowMs;
+    for (const reading of this.#readings.values()) {
+      if (!reading.isAtFollower) continue;
+      reading.isStale = true;
+      this.#ensureFetching(reading);
+    }
+  }
+
   async #wait(pauseMs: number): Promise<void> {
     const timer = this.#cluster.options.timers.after(pauseMs, () => this.#fetchSignal.open());
     await this.#fetchSignal.wait();
@@ -297,11 +312,16 @@ export class Fetcher {
     send: () => Promise<R>,
   ): Promise<R | null> {
     const { timers } = this.#cluster.options;
-    const timer = timers.after(this.#options.maxWaitMs + SILENT_MS, () => {
+    const warnIfSilent = () => {
+      if (this.#nowMs() - this.#sessions.get(brokerId)!.receivedMs < SILENT_MS) {
+        timer = timers.after(SILENT_MS, warnIfSilent);
+        return;
+      }
       for (const reading of readings().filter((one) => !this.#ended && this.#isCurrent(one))) {
         this.#troubles.warn(reading, `${keyOf(reading)}: broker ${brokerId} has not responded`);
       }
-    });
+    };
+    let timer = timers.after(this.#options.maxWaitMs + SILENT_MS, warnIfSilent);
     try {
       const response = await send();
       this.#troubles.onResponse();
@@ -344,10 +364,13 @@ export class Fetcher {
     const { brokerId } = session;
     const limitBytes = this.#buffer.sizeBytes < this.#options.maxBufferedBytes ? Infinity : STARVED_BYTES;
     const partitionMaxBytes = Math.min(this.#options.partitionMaxBytes, limitBytes);
+    // The leader would name the failed follower again, if only this client cannot reach it.
+    const avoidsFollowers = this.#nowMs() - this.#followerFailedMs < FOLLOWER_CHECK_MS;
+    const rackId = avoidsFollowers ? undefined : this.#cluster.options.rackId;
     const response = await this.#request(
       brokerId,
       () => session.readings(),
-      () => session.fetch(due, { ...this.#options, maxWaitMs, partitionMaxBytes }),
+      () => session.fetch(due, { ...this.#options, maxWaitMs, partitionMaxBytes, rackId }),
     );
     if (response === null || this.#ended) return;
     warnOfThrottle(this.#troubles.warnings, { brokerId, throttleTimeMs: response.throttleTimeMs });
@@ -357,12 +380,18 @@ export class Fetcher {
       if (outcome.kind === "unchanged") {
         if (offset >= reading.lastStableOffset) reading.onSuccess();
       } else if (outcome.kind === "data") this.#onPartitionData(reading, outcome.data);
+      // A follower may have fewer records than the leader, so only the leader can make the offset jump.
+      else if (reading.isAtFollower) this.#loseLeader(reading);
       else if (outcome.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.#onOutOfRange(reading);
       else this.#onRefusal(reading, outcome);
     }
   }
 
   #onPartitionData(reading: Reading, response: PartitionResponse): void {
+    if (response.preferredReadReplica >= 0) {
+      return this.#moveToFollower(reading, response.preferredReadReplica);
+    }
+    if (reading.isAtFollower && response.divergingEpoch.endOffset >= 0) return this.#loseLeader(reading);
     // Between two failed reads from remote storage, a broker responds with neither records nor an error.
     const hasRecords = response.records !== null && response.records.length > 0;
     if (hasRecords || !recordsIn(reading, response, this.#options).isWithheld) reading.onSuccess();
@@ -379,6 +408,13 @@ export class Fetcher {
     reading.fetchedEpoch = records.leaderEpoch;
     this.#buffer.add(reading, records);
     this.#notifyCaller();
+  }
+
+  #moveToFollower(reading: Reading, brokerId: number): void {
+    this.#onChanged(reading);
+    reading.leaderId = brokerId;
+    reading.isAtFollower = true;
+    this.#ensureFetching(reading);
   }
 
   /** Returns null if the first batch is corrupt, and `onCorrupt` has been called. */
@@ -411,6 +447,7 @@ export class Fetcher {
 
   #loseLeader(reading: Reading): void {
     this.#onChanged(reading);
+    if (reading.isAtFollower) this.#followerFailedMs = this.#nowMs();
     reading.loseLeader();
     this.#ensureFetching(reading);
   }
@@ -462,6 +499,7 @@ export class Fetcher {
   #follow(reading: Reading): void {
     if (!this.#isCurrent(reading)) return;
     const topic = this.#cluster.known(reading.topic);
+    this.#onChanged(reading);
     reading.follow(topic);
     if (reading.leaderId >= 0) return this.#ensureFetching(reading);
     // Although the partition has no leader, a broker has responded, so the cluster is reachable.

@@ -16,6 +16,7 @@ import { type BuiltFetch, fetchRequestOf, type PartitionResponse } from "./fetch
 import { type FetchOutcome, outcomeOf } from "./fetch_response.ts";
 import type { FetcherOptions } from "./options.ts";
 import type { Reading } from "./reading.ts";
+import { TransferSize } from "../connection/transfer_size.ts";
 
 /** After these errors, a new session is all that is needed. */
 const SESSION_ERRORS: ReadonlySet<number> = new Set([
@@ -49,6 +50,7 @@ export class LeaderSession {
   /** The broker reads no request until its throttle time is over (KIP-219); 0 if the last response had none. */
   throttledUntilMs = 0;
   readonly #cluster: Cluster;
+  readonly #size = new TransferSize({ firstBytes: 1_048_576, minBytes: 262_144, targetMs: 3_000 });
   readonly #sequence = new SessionSequence();
   /**
    * The partitions that the next request reads without listing them, by {@link keyOf}. Those that have last returned
@@ -70,6 +72,11 @@ export class LeaderSession {
   /** The number of partitions that are being fetched. After {@link collectPending}, these are the idle ones. */
   get size(): number {
     return this.#sent.size;
+  }
+
+  /** When the broker last sent a byte, on the monotonic clock. */
+  get receivedMs(): number {
+    return this.#connection?.receivedMs ?? -Infinity;
   }
 
   readings(): Reading[] {
@@ -107,12 +114,17 @@ export class LeaderSession {
     const isIncremental = this.#sequence.id !== 0;
     const listsAll = !isIncremental || options.partitionMaxBytes !== this.#partitionMaxBytes;
     const listed = listsAll ? [...this.#sent.values()] : added;
-    const { request, maxVersion } = this.#requestFor(listed, options);
+    const { request, maxVersion } = this.#requestFor(listed, {
+      ...options,
+      maxBytes: Math.min(options.maxBytes, this.#size.bytes),
+    });
     this.askedMs = clock.monotonicMs();
     try {
       this.#connection = await this.#cluster.connectionTo(this.brokerId);
       const timeoutMs = options.maxWaitMs + requestTimeoutMs;
+      const { receivedBytes } = this.#connection;
       const response = await this.#connection.send(fetch, request, { version: maxVersion, timeoutMs });
+      this.#size.onResponse(this.#connection.receivedBytes - receivedBytes, this.receivedMs - this.askedMs);
       const { errorCode, sessionId, throttleTimeMs } = response;
       if (errorCode === ErrorCode.NONE) this.#sequence.onResponse(sessionId);
       else this.#sequence.restart();

@@ -6,6 +6,8 @@ import type { Position } from "./positions.ts";
 
 export interface FetcherOptions {
   readonly isolation: Isolation;
+  /** The rack from whose replicas to read (KIP-392). A fetcher takes it from its client. */
+  readonly rackId?: string | undefined;
   /** How long a broker may wait for new records, in milliseconds. */
   readonly maxWaitMs: number;
   /** The maximum number of bytes in one response, unless a single batch is larger. */

@@ -34,7 +34,9 @@ export class Reading implements FetchPlace {
   offset = UNKNOWN_OFFSET;
   /** The position that the leader must turn into an offset before the next fetch, or null. */
   wanted: Position | null = null;
+  /** The broker to read from: the leader, or the follower that the leader has named (KIP-392). */
   leaderId = -1;
+  isAtFollower = false;
   leaderEpoch = -1;
   /** Whether the leader must be looked up. */
   isStale = true;
@@ -66,7 +68,9 @@ export class Reading implements FetchPlace {
   /** Takes over the leader from the metadata. A topic that was created again is read from its start. */
   follow(topic: TopicMetadata | undefined): void {
     const found = topic?.partitions[this.partition];
-    this.leaderId = found?.leaderId ?? -1;
+    this.isAtFollower &&= topic?.topicId === this.topicId && found?.leaderEpoch === this.leaderEpoch &&
+      found.isr.includes(this.leaderId);
+    if (!this.isAtFollower) this.leaderId = found?.leaderId ?? -1;
     this.isStale = this.leaderId < 0;
     if (topic === undefined || found === undefined) return;
     if (this.topicId !== ZERO_UUID && this.topicId !== topic.topicId) this.wanted = { at: "start" };
@@ -80,6 +84,7 @@ export class Reading implements FetchPlace {
   loseLeader(): void {
     this.retries.postpone();
     this.leaderId = -1;
+    this.isAtFollower = false;
     this.isStale = true;
   }
 

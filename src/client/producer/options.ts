@@ -23,6 +23,8 @@ export interface ProducerOptions {
   readonly compression: CompressionName;
   /** The size of a batch, in bytes before compression. */
   readonly batchBytes: number;
+  /** The size to which batches grow while earlier ones are waiting. By default they do not grow. */
+  readonly maxBatchBytes?: number;
   /** How long to wait for more records when a batch is not full, in milliseconds. */
   readonly lingerMs: number;
   /**
@@ -55,6 +57,11 @@ export interface ProducerOptions {
    * How long a record may be retried after {@link Producer.send}, in milliseconds. After this time the record fails.
    */
   readonly deliveryTimeoutMs: number;
+  /**
+   * Whether that time restarts while the records ahead make progress, so that a backlog on a slow link does not fail.
+   * True by default unless `deliveryTimeoutMs` is given.
+   */
+  readonly timesOutOnSilence?: boolean;
   /** The first back-off before a batch is sent again, in milliseconds. */
   readonly retryBackoffMs: number;
   /** The transaction that all records belong to. After one record has failed, the producer sends no further records. */
@@ -62,6 +69,9 @@ export interface ProducerOptions {
   /** Called for every batch that was stored or has failed. */
   readonly onDelivery?: (report: DeliveryReport) => void;
 }
+
+/** The largest batch that every release of Kafka accepts by default. */
+export const GROWN_BATCH_BYTES = 1_000_000;
 
 export const defaultProducerOptions: ProducerOptions = {
   acks: -1,
@@ -123,6 +133,8 @@ export interface DeliveryReport {
   readonly count: number;
   /** The offset of the first record; -1 when unknown. */
   readonly baseOffset: number;
-  /** Why the batch has failed, or null. After a timeout or a lost response, it may still have been stored. */
+  /** Why the batch has failed, or null. */
   readonly error: Error | null;
+  /** Set with an error if the records are unconfirmed: an attempt without a response may have stored them. */
+  readonly mayBeStored?: true;
 }

@@ -16,7 +16,7 @@ import { keyOf } from "../group/topic_partitions.ts";
 import type { ProducerBatch } from "./batch.ts";
 import type { ProducerOptions } from "./options.ts";
 import type { PartitionQueue } from "./queue.ts";
-import { lostSequenceCodes, notStoredCodes, wrongRecordCodes } from "./refusals.ts";
+import { lostSequenceCodes, notStoredCodes, tooLargeCodes, wrongRecordCodes } from "./refusals.ts";
 import { type BatchResponse, noResponse, type Part } from "./request.ts";
 
 /** The callbacks through which a producer learns of its batches. */
@@ -60,6 +60,7 @@ export class Outcomes {
     }
     queue.refused(batch);
     if (batch.isDone) return this.#leaveGap(queue, batch);
+    if (tooLargeCodes.has(errorCode)) queue.onTooLarge(batch);
     if (batch.count > 1 && this.#mayHelpToSplit(errorCode)) return this.#split(part);
     const error = new BrokerError(keyOf(batch), errorCode, response.errorMessage);
     if (this.#options.idempotent && lostSequenceCodes.has(errorCode)) {
@@ -86,7 +87,8 @@ export class Outcomes {
    */
   giveUp(queue: PartitionQueue, batch: ProducerBatch, error: Error): void {
     if (queue.waiting.first() === batch) queue.waiting.takeFirst();
-    queue.isUnresolved ||= batch.mayBeStored || queue.inFlight.includes(batch);
+    batch.mayBeStored ||= queue.inFlight.includes(batch);
+    queue.isUnresolved ||= batch.mayBeStored;
     this.#fail({ queue, batch }, error, noResponse);
   }
 
@@ -111,7 +113,7 @@ export class Outcomes {
    * invalid record, the half without that record can be stored.
    */
   #mayHelpToSplit(errorCode: number): boolean {
-    return errorCode === ErrorCode.MESSAGE_TOO_LARGE ||
+    return tooLargeCodes.has(errorCode) ||
       (this.#options.isShared && wrongRecordCodes.has(errorCode));
   }
 

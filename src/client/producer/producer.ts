@@ -31,7 +31,7 @@ import type { Withdrawal } from "./withdrawal.ts";
 /** Upper limit of unused batch builders that are kept for reuse. */
 const MAX_SPARE_BUILDERS = 16;
 /** A partition with this many waiting batches has a backlog. */
-const BACKLOG_BATCHES = 8;
+const BACKLOG_BATCHES = 4;
 /** Topics are forgotten after this time without records, as with `metadata.max.idle.ms` in Kafka's producer. */
 const TOPIC_IDLE_MS = 300_000;
 /** Forgetting topics costs a new producer id, so a few idle topics are kept. */
@@ -55,7 +55,9 @@ export class Producer {
   constructor(cluster: Cluster, options: Partial<ProducerOptions> = {}) {
     this.#cluster = cluster;
     const acks = options.acks ?? defaultProducerOptions.acks;
-    this.#options = { ...defaultProducerOptions, idempotent: acks === -1, ...options };
+    const timesOutOnSilence = options.deliveryTimeoutMs === undefined;
+    const given = { ...defaultProducerOptions, idempotent: acks === -1, timesOutOnSilence, ...options };
+    this.#options = { ...given, maxBatchBytes: Math.min(given.maxBatchBytes ?? 0, given.maxRequestBytes) };
     assert(!this.#options.idempotent || acks === -1, "an idempotent producer waits for all replicas");
     assert(!this.#options.idempotent || this.#options.maxInFlight <= 5, "a broker remembers five batches");
     if (acks === 0) cluster.sendsUnacknowledged = true;
@@ -113,12 +115,12 @@ export class Producer {
    */
   fillOpenBatch(topic: string, values: ValueRanges): void {
     assert(!this.#closed, "a record is sent before the producer is closed");
-    const { batchBytes, maxRequestBytes, partitioner, buffer } = this.#options;
+    const { maxRequestBytes, partitioner, buffer } = this.#options;
     assert(!partitioner && !buffer, "a custom partitioner and a shared buffer must see each record");
     if (!this.isReadyFor(topic)) return;
     const { sticky, queues } = this.#topics.get(topic)!;
     sticky.fill((partition, stickyBytes) => {
-      const batch = queues[partition]!.open;
+      const { open: batch, batchBytes } = queues[partition]!;
       if (batch === undefined) return 0;
       const before = batch.sizeBytes;
       const maxBytes = Math.min(stickyBytes, batchBytes - before, maxRequestBytes);
@@ -338,7 +340,7 @@ export class Producer {
     }
     const queue = writer.queues[partition]!;
     const open = queue.open;
-    const fits = open !== undefined && open.sizeBytes + bytes <= this.#options.batchBytes;
+    const fits = open !== undefined && open.sizeBytes + bytes <= queue.batchBytes;
     if (open !== undefined && !fits) this.#seal(open);
     const batch = fits ? open : this.#newBatch(queue, record.sinceMs);
     const before = batch.sizeBytes;
@@ -423,7 +425,10 @@ export class Producer {
     this.#release(batch);
     const { topic, partition, count } = batch;
     const { baseOffset, logAppendTimeMs, recordErrors } = response;
-    this.#options.onDelivery?.({ topic, partition, count, baseOffset, error });
+    const report = { topic, partition, count, baseOffset, error };
+    this.#options.onDelivery?.(
+      error !== null && batch.mayBeStored ? { ...report, mayBeStored: true } : report,
+    );
     batch.tickets?.forEach((ticket, index) => {
       const own = recordErrors.get(index);
       const why = error !== null && own ? withDetail(error, `${topic}-${partition}`, own) : error;

@@ -27,7 +27,10 @@ const BATCHES_REMEMBERED = 5;
 /** How long after an acknowledgement the broker certainly still knows the producer, in milliseconds. */
 const KNOWN_MS = 1_000;
 
-type QueueOptions = Pick<ProducerOptions, "idempotent" | "lingerMs" | "acks">;
+type QueueOptions = Pick<
+  ProducerOptions,
+  "idempotent" | "lingerMs" | "acks" | "batchBytes" | "maxBatchBytes"
+>;
 
 export class PartitionQueue {
   readonly topic: string;
@@ -40,12 +43,15 @@ export class PartitionQueue {
   notBeforeMs = 0;
   /** When the last batch was stored, on the monotonic clock. */
   storedMs = -Infinity;
+  /** When a batch was last stored, or the requests ahead of its first attempt last moved. */
+  progressMs = -Infinity;
   /**
    * Whether the broker may have, or may still get, sequence numbers that the producer has given up. A later batch that
    * may be stored must then keep its numbers: with new ones, the broker could not tell that it is a duplicate.
    */
   isUnresolved = false;
   readonly #options: QueueOptions;
+  #maxBatchBytes: number;
   #topicId = "";
   #identity: ProducerIdentity | null = null;
   #nextSequence = 0;
@@ -61,6 +67,25 @@ export class PartitionQueue {
     this.topic = topic;
     this.partition = partition;
     this.#options = options;
+    // Without acknowledgements, nobody would notice that a topic refuses the larger batches.
+    this.#maxBatchBytes = this.isAcknowledged ? options.maxBatchBytes ?? 0 : 0;
+  }
+
+  /**
+   * The size limit of the open batch. It doubles with each batch that waits ahead, because only five batches can be in
+   * flight during a round trip.
+   */
+  get batchBytes(): number {
+    const { batchBytes } = this.#options;
+    const ahead = this.waiting.size - 1;
+    return ahead <= 0
+      ? batchBytes
+      : Math.max(batchBytes, Math.min(this.#maxBatchBytes, batchBytes * (1 << Math.min(ahead, 16))));
+  }
+
+  /** Keeps later batches below the size of one that the topic has refused. */
+  onTooLarge({ sizeBytes }: ProducerBatch): void {
+    this.#maxBatchBytes = Math.min(this.#maxBatchBytes, sizeBytes / 2);
   }
 
   /** The id of the topic for which the records' partition was chosen. */
@@ -165,7 +190,7 @@ export class PartitionQueue {
   stored(batch: ProducerBatch, nowMs: number): void {
     this.inFlight.splice(this.inFlight.indexOf(batch), 1);
     this.#mustRestart = this.isUnresolved = false;
-    this.storedMs = nowMs;
+    this.storedMs = this.progressMs = nowMs;
     this.#knownUntilMs = nowMs + KNOWN_MS;
   }
 

@@ -40,3 +40,9 @@ export const notStoredCodes: ReadonlySet<number> = new Set([
   ...lostSequenceCodes,
   ErrorCode.NOT_ENOUGH_REPLICAS,
 ]);
+
+/** The batch exceeds `max.message.bytes` or `segment.bytes`. */
+export const tooLargeCodes: ReadonlySet<number> = new Set([
+  ErrorCode.MESSAGE_TOO_LARGE,
+  ErrorCode.RECORD_LIST_TOO_LARGE,
+]);

@@ -165,9 +165,15 @@ export class Sender {
 
   /** Fails the batches that are too old, and warns of a queue that makes no progress. Returns when to look again. */
   #enforceDeadlines(queue: PartitionQueue, nowMs: number): number {
-    const { deliveryTimeoutMs, lingerMs } = this.#options;
+    const { deliveryTimeoutMs, lingerMs, timesOutOnSilence } = this.#options;
     let oldest = queue.oldest;
-    for (; oldest !== undefined && oldest.createdMs + deliveryTimeoutMs <= nowMs; oldest = queue.oldest) {
+    if (oldest?.attempts === 0 && nowMs - oldest.createdMs > OPEN_MS) this.#noteProgress(queue);
+    const restartMs = timesOutOnSilence ? queue.progressMs : -Infinity;
+    for (
+      ;
+      oldest !== undefined && Math.max(oldest.createdMs, restartMs) + deliveryTimeoutMs <= nowMs;
+      oldest = queue.oldest
+    ) {
       const action = `${keyOf(queue)}: delivery timed out after ${deliveryTimeoutMs} ms`;
       const reason = oldest.lastError?.message ?? this.#whyWaiting(queue);
       this.outcomes.giveUp(queue, oldest, new BrokerError(action, ErrorCode.REQUEST_TIMED_OUT, reason));
@@ -178,12 +184,20 @@ export class Sender {
     }
     const { open } = queue;
     if (open !== undefined && nowMs - open.createdMs > OPEN_MS + lingerMs) this.#events.seal(open);
-    const waitedMs = nowMs - Math.max(oldest.createdMs + lingerMs, queue.storedMs);
+    const waitedMs = nowMs - Math.max(oldest.createdMs + lingerMs, queue.progressMs);
     if (waitedMs >= SILENT_MS || oldest.attempts >= SILENT_ATTEMPTS) {
       const reason = oldest.lastError?.message ?? `${keyOf(queue)}: ${this.#whyWaiting(queue)}`;
       this.#warnings.warn("failed to produce records; retrying", { reason }, { key: queue.topic });
     }
-    return Math.min(oldest.createdMs + deliveryTimeoutMs, nowMs + OPEN_MS);
+    return Math.min(Math.max(oldest.createdMs, restartMs) + deliveryTimeoutMs, nowMs + OPEN_MS);
+  }
+
+  /** A batch that has never failed only waits for its turn, as long as the connection to its leader moves bytes. */
+  #noteProgress(queue: PartitionQueue): void {
+    const link = this.#links.get(queue.inFlight.length > 0 ? queue.sentTo : leaderOf(this.#cluster, queue));
+    if (link?.connection && link.inFlight > 0) {
+      queue.progressMs = Math.max(queue.progressMs, link.connection.progressMs);
+    }
   }
 
   #whyWaiting(queue: PartitionQueue): string {

@@ -97,13 +97,14 @@ export async function clientAccess(
   };
   const platform = await currentPlatform();
   const logger = warningLogger(options, platform.clock);
-  const { network, login } = settings.set.length === 0
-    ? { network: platform.network, login: null }
+  const { network, login, rackId } = settings.set.length === 0
+    ? { network: platform.network, login: null, rackId: undefined }
     : await (await import("../../access/access.ts"))
       .accessOf(settings, await currentCaller(), (text) => logger.warn(text));
   const cluster = {
     ...platform,
     network,
+    rackId,
     login: hasToken(sasl) ? await tokenLogin(sasl, platform, settings.timeout) : login,
     logger,
     bootstrap: settings.bootstrap,

@@ -9,6 +9,7 @@ import { NetworkError } from "../../platform/network/network.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { RegistryOutage } from "../../stream/serdes/schemas.ts";
 import { TaskError } from "../../stream/task/task_error.ts";
+import { counted } from "../../core/text/amounts.ts";
 
 export const SIGNAL: Rule = ["an AbortSignal", (value) => typeof Object(value).aborted === "boolean"];
 export const ON_UNREADABLE: Rule = [
@@ -115,13 +116,24 @@ export function publicly<T>(run: () => T): T {
 }
 
 /**
- * Builds the error for a `send` of several records when some of the records have failed. `cause` is the first failure.
+ * Builds the error for a `send` with failed records. `cause` is the first failure, and `unconfirmed` has the indexes of
+ * the failed records that may be stored.
  */
-export function partlySent(cause: Error, sent: readonly (Sent | null)[]): Error {
+export function sendFailure(
+  cause: Error,
+  sent: readonly (Sent | null)[],
+  unconfirmed: readonly number[],
+): Error {
+  if (sent.length === 1 && unconfirmed.length === 0) return cause;
   const error = new KafkaError(kindOf(cause) ?? kindOfCode(ErrorCode.UNKNOWN_SERVER_ERROR), cause);
-  const failed = sent.filter((one) => one === null).length;
-  error.message += `; ${failed} of ${sent.length} records failed, the first at index ${sent.indexOf(null)}`;
-  return Object.assign(error, { sent });
+  if (sent.length > 1) {
+    const failed = sent.filter((one) => one === null).length;
+    error.message += `; ${failed} of ${sent.length} records failed, the first at index ${sent.indexOf(null)}`;
+    Object.assign(error, { sent });
+  }
+  if (unconfirmed.length === 0) return error;
+  error.message += `; ${counted(unconfirmed.length, "unconfirmed record")} may be stored`;
+  return Object.assign(error, { unconfirmed: unconfirmed.toSorted((a, b) => a - b) });
 }
 
 function kindOf(error: unknown): ErrorKind | null {

@@ -95,9 +95,9 @@ export interface ConnectOptions extends CallOptions {
   readonly sendBuffer?: number | string | undefined;
   /** How long to try to reach any broker; 10 s by default. */
   readonly timeout?: Duration | undefined;
-  /** How long a broker may take to respond to one request, and a consumer to close; 30 s by default. */
+  /** How long a broker may be silent during a request, and a consumer may take to close; 30 s by default. */
   readonly requestTimeout?: Duration | undefined;
-  /** How long `send` may take, with all retries; 2 minutes by default. */
+  /** How long `send` may take, with all retries. By default, it fails after 2 minutes without progress. */
   readonly deliveryTimeout?: Duration | undefined;
   /** How long a transaction may be open before the brokers abort it; 1 minute by default. */
   readonly transactionTimeout?: Duration | undefined;
@@ -593,6 +593,8 @@ export interface KafkaError extends Error {
    * failed record.
    */
   readonly sent?: readonly (Sent | null)[];
+  /** The indexes of the failed records of a `send` that may be stored, because a response is missing. */
+  readonly unconfirmed?: readonly number[];
   /** Set when a key or value does not have its format. */
   readonly record?: UnreadableRecord;
   /** Set when an admin operation fails while it changes the cluster: the result of each change. */

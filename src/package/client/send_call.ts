@@ -7,7 +7,7 @@ import type { Sent, Signal } from "./index.d.cts";
 import type { RecordCallback } from "../../client/producer/options.ts";
 import type { SendBuffer } from "../../client/producer/send_buffer.ts";
 import { Withdrawal } from "../../client/producer/withdrawal.ts";
-import { onAbort, partlySent } from "./calls.ts";
+import { onAbort, sendFailure } from "./calls.ts";
 
 const ABORTED = new Error("the send was aborted");
 /** What the objects around a record count in the send buffer, in bytes. Tiny records would otherwise have no limit. */
@@ -23,6 +23,7 @@ export class SendCall {
   readonly #sent: (Sent | null)[];
   readonly #stopListening: () => void = () => {};
   readonly #buffer: SendBuffer;
+  readonly #unconfirmed: number[] = [];
   #heldBytes: number;
   #left: number;
   #firstFailure: { readonly index: number; readonly error: Error } | null = null;
@@ -42,7 +43,8 @@ export class SendCall {
   }
 
   callbackOf(index: number): RecordCallback {
-    return ({ partition, offset, error }) => {
+    return ({ partition, offset, error, mayBeStored }) => {
+      if (mayBeStored) this.#unconfirmed.push(index);
       this.#sent[index] = error === null ? { partition, offset } : null;
       if (error !== null && index < (this.#firstFailure?.index ?? Infinity)) {
         this.#firstFailure = { index, error };
@@ -69,6 +71,6 @@ export class SendCall {
     this.#release();
     const error = this.#firstFailure?.error;
     if (error === undefined) this.#settle.resolve(this.#sent as Sent[]);
-    else this.#settle.reject(this.#sent.length === 1 ? error : partlySent(error, this.#sent));
+    else this.#settle.reject(sendFailure(error, this.#sent, this.#unconfirmed));
   }
 }

@@ -2,7 +2,11 @@
 
 import type { ConnectOptions } from "./index.d.cts";
 import { crcPartitionOfKey, partitionOfKey } from "../../client/partitioner.ts";
-import { defaultProducerOptions, type ProducerOptions } from "../../client/producer/options.ts";
+import {
+  defaultProducerOptions,
+  GROWN_BATCH_BYTES,
+  type ProducerOptions,
+} from "../../client/producer/options.ts";
 import { SendBuffer } from "../../client/producer/send_buffer.ts";
 import { parseSize } from "../../config/units.ts";
 import { UsageError } from "../../core/errors.ts";
@@ -24,6 +28,8 @@ export function sendSettingsOf(options: ConnectOptions, requestTimeoutMs: number
     // Records that are sent in the same iteration of the event loop share a batch.
     isShared: true,
     batchBytes: 32_768,
+    maxBatchBytes: GROWN_BATCH_BYTES,
+    timesOutOnSilence: options.deliveryTimeout === undefined,
     // High enough that the topic's `max.message.bytes` is normally the effective limit.
     maxRequestBytes: 33_554_432,
     // `send` cannot make its callers wait, so records that do not fit are refused.

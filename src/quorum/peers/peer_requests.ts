@@ -64,7 +64,7 @@ export class PeerRequests {
       const reply = await askPeer(request, (api, body) => transport.send(targets, api, body, timeoutMs), {
         clusterId: meta.clusterId,
         listenerName: controllerListener(config),
-        ...fetchSizes(config),
+        ...fetchSizes(config, transport.fetchSize?.bytes),
         gossipKeys,
       });
       if (reply !== null && WRONG_NODE_ERRORS.includes(reply.response.errorCode)) {
@@ -103,9 +103,9 @@ export class PeerRequests {
 const WRONG_NODE_ERRORS: readonly number[] = [ErrorCode.INVALID_VOTER_KEY, ErrorCode.INCONSISTENT_CLUSTER_ID];
 
 /** Returns the maximum response sizes, in bytes, for fetches of the metadata log and of snapshots. */
-export function fetchSizes(config: BrokerConfig) {
+export function fetchSizes(config: BrokerConfig, limitBytes = Infinity) {
   return {
-    fetchMaxBytes: config.get("controller.quorum.fetch.max.bytes"),
-    snapshotMaxBytes: config.get("controller.quorum.fetch.snapshot.max.bytes"),
+    fetchMaxBytes: Math.min(limitBytes, config.get("controller.quorum.fetch.max.bytes")),
+    snapshotMaxBytes: Math.min(limitBytes, config.get("controller.quorum.fetch.snapshot.max.bytes")),
   };
 }

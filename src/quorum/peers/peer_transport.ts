@@ -13,6 +13,7 @@ import { fetch } from "../../protocol/messages/01_fetch.ts";
 import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
 import type { Endpoint } from "../../raft/types.ts";
 import type { QuorumTransport } from "../options.ts";
+import { TransferSize } from "../../client/connection/transfer_size.ts";
 
 /** The errors with which a running controller refuses every request of this node, and their explanations. */
 const REFUSALS: Readonly<Record<number, string>> = {
@@ -34,9 +35,18 @@ export class PeerTransport implements QuorumTransport {
    * node.
    */
   readonly #lastErrors = new Map<string, string>();
+  /** Raft ignores a response that comes after its timeout, so the responses on a slow link must be small. */
+  readonly fetchSize: TransferSize;
+  readonly #clock: ClientConnectionOptions["clock"];
   #isClosed = false;
 
   constructor(options: ClientConnectionOptions) {
+    this.#clock = options.clock;
+    this.fetchSize = new TransferSize({
+      firstBytes: 65_536,
+      minBytes: 16_384,
+      targetMs: options.requestTimeoutMs / 2,
+    });
     const handshakeTimeoutMs = HANDSHAKE_TIMEOUT_FACTOR * options.requestTimeoutMs;
     this.#connections = new Connections({ ...options, handshakeTimeoutMs });
   }
@@ -56,7 +66,13 @@ export class PeerTransport implements QuorumTransport {
     const channel = `${address}/${api.key === fetch.key ? "fetch" : "other"}`;
     try {
       const connection = await this.#connections.to({ host: endpoint.host, port: endpoint.port }, channel);
+      const { receivedBytes } = connection;
+      const startMs = this.#clock.monotonicMs();
       const response = await connection.send(api, request, { timeoutMs });
+      this.fetchSize.onResponse(
+        connection.receivedBytes - receivedBytes,
+        this.#clock.monotonicMs() - startMs,
+      );
       this.#note(address, response);
       return response;
     } catch (error) {

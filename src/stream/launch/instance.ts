@@ -98,6 +98,7 @@ function streamOptionsOf(flags: ApplicationOptions, config: StreamConfig): Parti
     sortBytes: config["repartition.sort.max.bytes"],
     producer: withoutUndefined({
       batchBytes: config["batch.size"],
+      maxBatchBytes: config["batch.size"],
       bufferBytes: config["buffer.memory"],
       compression: config["compression.type"],
       deliveryTimeoutMs: config["delivery.timeout.ms"],

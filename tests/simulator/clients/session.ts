@@ -83,10 +83,11 @@ export class Session {
   }
 
   async #connect(address: Address): Promise<ClientConnection | null> {
-    const { network, timers } = this.#platform;
+    const { network, clock, timers } = this.#platform;
     try {
       const connection = await ClientConnection.open(address, {
         network,
+        clock,
         timers,
         clientId: this.#name,
         login: this.#login,

@@ -100,7 +100,7 @@ export class Flow {
   #depart(bytes: Uint8Array | null, isSplit = false): void {
     this.#heldBytes += bytes?.length ?? 0;
     const arrivesUs = Math.max(
-      this.#scheduler.nowUs + this.#link.latencyUs(bytes?.length ?? 0),
+      this.#link.arrivalUs(bytes?.length ?? 0, this.#scheduler.nowUs),
       this.#lastArrivalUs,
     );
     this.#lastArrivalUs = arrivesUs;

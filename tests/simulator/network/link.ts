@@ -8,7 +8,7 @@ export interface LinkConduct {
   /** How often something takes as long as {@link slowUs}. */
   readonly slowChance: number;
   readonly slowUs: number;
-  /** The bandwidth, in bytes per microsecond. */
+  /** The bandwidth that all connections of the link share, in bytes per microsecond. */
   readonly bytesPerUs: number;
   /** How often a write arrives in two pieces. */
   readonly splitChance: number;
@@ -26,6 +26,9 @@ export const soundLink: LinkConduct = {
   lossChance: 0.01,
 };
 
+/** A write of one packet does not wait behind the bulk data of other connections, as with fair queuing. */
+const PACKET_BYTES = 1500;
+
 export class Link {
   conduct: LinkConduct = soundLink;
   /** Nothing arrives while a link is cut; sent data are retransmitted until they arrive. */
@@ -36,6 +39,8 @@ export class Link {
   readonly from: string;
   readonly to: string;
   readonly #prng: Prng;
+  /** When the bytes that are queued so far will have left. */
+  #busyUntilUs = 0;
 
   constructor(from: string, to: string, prng: Prng) {
     this.from = from;
@@ -51,6 +56,13 @@ export class Link {
     const { latencyUs: [from, to], slowChance, slowUs, bytesPerUs } = this.conduct;
     const us = from + this.#prng.below(to - from + 1) + Math.ceil(bytes / bytesPerUs);
     return slowChance > 0 && this.#prng.chance(slowChance) ? us + this.#prng.below(slowUs + 1) : us;
+  }
+
+  /** Queues bytes of a connection behind those of all connections, and returns when they arrive. */
+  arrivalUs(bytes: number, nowUs: number): number {
+    const turnUs = Math.max(nowUs, this.#busyUntilUs);
+    this.#busyUntilUs = turnUs + Math.ceil(bytes / this.conduct.bytesPerUs);
+    return (bytes > PACKET_BYTES ? turnUs : nowUs) + this.latencyUs(bytes);
   }
 
   /** Where a write of `bytes` is split in two; 0 when it is not. */

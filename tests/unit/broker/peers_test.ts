@@ -49,6 +49,7 @@ async function checkLoss(how: "restarted" | "fenced"): Promise<void> {
     maxIdleMs: () => limits.maxIdleMs,
     connection: {
       network,
+      clock: platform.clock,
       timers: platform.timers,
       clientId: "broker-1",
       softwareVersion: "1",
@@ -96,6 +97,7 @@ Deno.test("an inter-broker request succeeds after an idle period, whichever brok
       isAlive: () => true,
       connection: {
         network,
+        clock: time.clock,
         timers: time,
         clientId: "broker-1",
         softwareVersion: "1",

@@ -10,7 +10,11 @@ import type { GroupConsumer } from "../../../client/group/member/group_consumer.
 import type { OffsetToCommit } from "../../../client/group/group_offsets.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
-import type { DeliveryReport, ProducerOptions } from "../../../client/producer/options.ts";
+import {
+  type DeliveryReport,
+  GROWN_BATCH_BYTES,
+  type ProducerOptions,
+} from "../../../client/producer/options.ts";
 import { Producer } from "../../../client/producer/producer.ts";
 import {
   TransactionalProducer,
@@ -43,7 +47,12 @@ export interface Writer {
  * The producer settings for task output: large batches, because tasks send many small records. A long linger time is
  * harmless, because each commit flushes.
  */
-const PRODUCER_OPTIONS = { batchBytes: 131_072, lingerMs: 100, maxRequestBytes: MAX_RECORD_BYTES } as const;
+const PRODUCER_OPTIONS = {
+  batchBytes: 131_072,
+  maxBatchBytes: GROWN_BATCH_BYTES,
+  lingerMs: 100,
+  maxRequestBytes: MAX_RECORD_BYTES,
+} as const;
 
 /** How much memory the changelog records that wait for a commit may take before it is due, in bytes. */
 const MAX_HELD_BYTES = 16_777_216;

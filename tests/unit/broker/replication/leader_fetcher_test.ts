@@ -127,6 +127,7 @@ class World implements AsyncDisposable {
       quotas: { leader: unlimited(), follower: unlimited(), rebalance: unlimited() },
       connection: {
         network: this.#network,
+        clock: this.time.clock,
         timers: this.time,
         clientId: "follower",
         softwareVersion: "1.0",

@@ -45,6 +45,7 @@ function startPeer({ isAccepting = true } = {}) {
   if (isAccepting) accept();
   const transport = new PeerTransport({
     network,
+    clock: time.clock,
     timers: time,
     clientId: "test",
     softwareVersion: "1",

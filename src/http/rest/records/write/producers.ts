@@ -13,7 +13,11 @@ import type { Cluster } from "../../../../client/cluster.ts";
 import { Producer } from "../../../../client/producer/producer.ts";
 import type { Timers } from "../../../../platform/platform.ts";
 import { within } from "../../../../platform/time/within.ts";
-import type { ProducerOptions, ProducerRecord } from "../../../../client/producer/options.ts";
+import {
+  GROWN_BATCH_BYTES,
+  type ProducerOptions,
+  type ProducerRecord,
+} from "../../../../client/producer/options.ts";
 import { schemaDataOf } from "../../../../schemas/wire_format.ts";
 
 /** The valid values of the `acks` query parameter. */
@@ -37,6 +41,8 @@ const options: Partial<ProducerOptions> = {
   maxInFlight: 2,
   isShared: true,
   batchBytes: 262_144,
+  maxBatchBytes: GROWN_BATCH_BYTES,
+  timesOutOnSilence: true,
   // Sets no real limit here, because the broker enforces each topic's size limit.
   maxRequestBytes: MAX_RECORD_BYTES,
   bufferBytes: 67_108_864,

@@ -1,0 +1,77 @@
+/** A client replaces a silent connection, and a follower that it cannot read from. */
+
+import assert from "node:assert/strict";
+import { Cluster } from "../../src/client/cluster.ts";
+import { Fetcher } from "../../src/client/consumer/fetcher.ts";
+import type { Connection, Network } from "../../src/platform/network/network.ts";
+import { listGroups } from "../../src/protocol/messages/16_list_groups.ts";
+import { rackOf } from "../simulator/cluster/cluster_plan.ts";
+import { BOTH, StagedCluster } from "./staged_cluster.ts";
+
+/** A client whose connections lose all that is written, if `isDead` says so for their number. */
+function behindMiddlebox({ options }: Cluster, isDead: (index: number) => boolean): Cluster {
+  let opened = 0;
+  const connect: Network["connect"] = async (address, how): Promise<Connection> => {
+    const index = opened++;
+    const stream = await options.network.connect(address, how);
+    return {
+      local: stream.local,
+      remote: stream.remote,
+      read: (target) => stream.read(target),
+      write: (bytes) => isDead(index) ? Promise.resolve() : stream.write(bytes),
+      closeWrite: () => stream.closeWrite(),
+      close: () => stream.close(),
+    };
+  };
+  return new Cluster({ ...options, network: { ...options.network, connect } });
+}
+
+Deno.test("a bootstrap succeeds within its timeout if a load balancer passes the first connection to a dead machine", async () => {
+  const staged = new StagedCluster([BOTH]);
+  await staged.start(1);
+  const { brokers } = await staged.withClient((direct) =>
+    behindMiddlebox(direct, (index) => index === 0).refresh([])
+  );
+  assert.equal(brokers.length, 1);
+});
+
+Deno.test("requests succeed after a NAT has forgotten their connection", async () => {
+  const staged = new StagedCluster([BOTH]);
+  await staged.start(1);
+  let forgotten = 0;
+  const client = await staged.withClient((direct) =>
+    Promise.resolve(behindMiddlebox(direct, (index) => index < forgotten))
+  );
+  await staged.withClient(() => client.refresh([]));
+  forgotten++;
+  assert.equal((await staged.withClient(() => client.refresh([]))).brokers.length, 1);
+  await staged.wait(90_000);
+  forgotten++;
+  assert.deepEqual((await staged.withClient(() => client.send(1, listGroups, {}))).groups, []);
+});
+
+for (const cutFrom of ["client", "leader"]) {
+  Deno.test(`a consumer reads from the follower in its rack, until that is cut off from the ${cutFrom}`, async () => {
+    const staged = new StagedCluster([BOTH, ["broker"]], {
+      "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector",
+    }, { hasRacks: true });
+    await staged.start(1, 2);
+    await staged.createTopic("t", [1, 2]);
+    const write = () => staged.write("t", [{ value: "x".repeat(50_000) }]);
+    await write();
+    const { platform } = staged.world.addMachine("10.0.9.1").boot();
+    const options = await staged.withClient(({ options }) => Promise.resolve(options));
+    const fetcher = new Fetcher(new Cluster({ ...options, ...platform, rackId: rackOf(2) }));
+    const nextOffset = async () => (await staged.withClient(() => fetcher.next()))!.nextOffset;
+    const { fabric } = staged.world;
+    const recordsFrom = () =>
+      [1, 2].map((id) => Math.floor(fabric.link(`10.0.0.${id}`, "10.0.9.1").sent.bytes / 50_000));
+    fetcher.add({ topic: "t", partition: 0 }, 0);
+    assert.deepEqual([await nextOffset(), recordsFrom()], [1, [0, 1]]);
+    for (const link of fabric.linksBetween("10.0.0.2", cutFrom === "client" ? "10.0.9.1" : "10.0.0.1")) {
+      link.cut = true;
+    }
+    await write();
+    assert.deepEqual([await nextOffset(), recordsFrom()[0]], [2, 1]);
+  });
+}
