@@ -48,6 +48,7 @@ interface Node {
   readonly nodes: number;
   readonly bootstrap: string;
   readonly tls?: TlsListener;
+  readonly configs?: StartOptions["configs"];
 }
 
 async function writeProperties(node: Node): Promise<string> {
@@ -68,6 +69,7 @@ async function writeProperties(node: Node): Promise<string> {
     "share.coordinator.state.topic.replication.factor": `${node.nodes}`,
     "share.coordinator.state.topic.min.isr": `${Math.min(2, node.nodes)}`,
     ...(node.tls === undefined ? {} : tlsConfigs(node.tls, listeners)),
+    ...node.configs,
   };
   const file = `${node.directory}.properties`;
   await Deno.writeTextFile(
@@ -103,11 +105,11 @@ async function format(tools: JavaTools, file: string, how: readonly string[]): P
 export function kafkaPeer(tools: JavaTools): Peer {
   const version = /kafka-clients-([\d.]+)\.jar/.exec(tools.classPath)?.[1] ?? "?";
   const nodes = new Map<string, Node>();
-  const nodeAt = (directory: string, { port = freePort(), tls }: StartOptions): Node => {
+  const nodeAt = (directory: string, { port = freePort(), tls, configs }: StartOptions): Node => {
     const controllerPort = freePort();
     const bootstrap = `127.0.0.1:${controllerPort}`;
     const secured = tls === undefined ? {} : { tls };
-    return { id: 1, port, controllerPort, directory, nodes: 1, bootstrap, ...secured };
+    return { id: 1, port, controllerPort, directory, nodes: 1, bootstrap, configs, ...secured };
   };
   return {
     name: "Kafka",

@@ -27,6 +27,8 @@ export interface StartOptions {
   readonly tls?: TlsListener;
   /** Where Sluice serves HTTP; nowhere unless set. */
   readonly httpPort?: number;
+  /** Further broker configs, for Sluice and Kafka. */
+  readonly configs?: Readonly<Record<string, string>>;
 }
 
 /** Where a broker speaks TLS, and what it shows. */

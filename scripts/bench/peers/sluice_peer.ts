@@ -59,7 +59,11 @@ export async function sluicePeer(options: SluiceOptions): Promise<Peer> {
     version: await versionOf(options.form, start),
     brokers: cores,
     prepare: (directory) => Deno.mkdir(directory, { recursive: true }),
-    spawn: (directory, started = {}) => spawn(directory, started, cores > 1 ? ["--cores", `${cores}`] : []),
+    spawn: (directory, started = {}) =>
+      spawn(directory, started, [
+        ...cores > 1 ? ["--cores", `${cores}`] : [],
+        ...Object.entries(started.configs ?? {}).flatMap(([name, value]) => ["--set", `${name}=${value}`]),
+      ]),
     async spawnThree(directory): Promise<readonly PeerProcess[]> {
       const controllers = [1, 2, 3].map((id) => ({ id, port: freePort() }));
       const list = controllers.map(({ id, port }) => `${id}@127.0.0.1:${port}`).join(",");

@@ -11,10 +11,12 @@ import { type CompanyCluster, startCompanyCluster } from "./company_cluster.ts";
 import { declaredWorkloads } from "./declared_workloads.ts";
 import { measure, type Measured, type Workload } from "./meter.ts";
 import { groupScenarios, idleNode, mirrorScenarios } from "./scenarios.ts";
+import { measureLargeTopics } from "./large_topics.ts";
 
 const USAGE =
   "usage: deno task scale [--program PATH] [--sizes 1,10] [--nodes 1,3] [--users admin,restricted] " +
-  "[--only REGEX] [--no-stalls]";
+  "[--only REGEX] [--no-stalls]\n" +
+  "       deno task scale --large-topics [--program PATH] [--only REGEX] [--no-kafka] [--minutes N]";
 
 const { values: options } = parseArgs({
   args: Deno.args,
@@ -25,6 +27,9 @@ const { values: options } = parseArgs({
     "users": { type: "string", default: "admin,restricted" },
     "only": { type: "string", default: "" },
     "no-stalls": { type: "boolean", default: false },
+    "large-topics": { type: "boolean", default: false },
+    "no-kafka": { type: "boolean", default: false },
+    "minutes": { type: "string", default: "" },
     "help": { type: "boolean", default: false },
   },
 });
@@ -35,13 +40,18 @@ if (options.help) {
 
 type Result = Partial<Measured> & Pick<Measured, "remark">;
 
-function numbersOf(name: "sizes" | "nodes"): number[] {
+function numbersOf(name: "sizes" | "nodes" | "minutes"): number[] {
   if (/^[1-9]\d*(,[1-9]\d*)*$/.test(options[name])) return options[name].split(",").map(Number);
   throw new Error(`invalid --${name} "${options[name]}"; expected positive integers, such as 1,3`);
 }
 
 const sizes = numbersOf("sizes");
 const only = new RegExp(options.only);
+if (options["large-topics"]) {
+  const minutes = options.minutes === "" ? undefined : numbersOf("minutes")[0];
+  await measureLargeTopics({ program: options.program, only, withKafka: !options["no-kafka"], minutes });
+  Deno.exit();
+}
 const users = options.users.split(",").map((user) => {
   if (user === "admin" || user === "restricted") return user;
   throw new Error(`invalid user "${user}"; expected admin or restricted`);
