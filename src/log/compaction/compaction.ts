@@ -127,6 +127,7 @@ class Compaction {
     const { random } = log.context;
     this.#map = new OffsetMap(new KeyHash(random.bytes(16)), {
       records: plan.firstUncleanableOffset - plan.firstDirtyOffset,
+      firstOffset: plan.firstDirtyOffset,
       budgetBytes: options.mapBytes,
       maxLoad: options.maxLoad,
     });

@@ -176,7 +176,7 @@ export class BatchFilter {
       if (!cursor.next()) return false;
       const { offset } = cursor;
       if (offset <= map.latestOffset) {
-        if (!cursor.hasKey || offset < map.get(cursor.payload, cursor.keyAt, cursor.keyEnd)) continue;
+        if (!cursor.hasKey || map.isReplaced(cursor.payload, cursor.keyAt, cursor.keyEnd, offset)) continue;
         if (!cursor.hasValue && !this.#keepsTombstones) continue;
       }
       this.#kept.add(cursor, from);

@@ -55,7 +55,7 @@ Deno.test("the cleaner's offset map returns the latest offset of each key, and a
   const prng = new Prng(2);
   const size = { records: 10_000, budgetBytes: 24 * 1024, maxLoad: 0.75 };
   const map = new OffsetMap(new KeyHash(prng.bytes(16)), size);
-  assert.equal(map.capacity, 768);
+  assert.equal(map.capacity, 744);
   const model = new Map<string, number>();
   const put = (key: string, at: number) => map.put(encodeUtf8(key), 0, key.length, at);
   const get = (key: string) => map.get(encodeUtf8(key), 0, key.length);
@@ -69,7 +69,7 @@ Deno.test("the cleaner's offset map returns the latest offset of each key, and a
     }
     model.set(key, offset++);
   }
-  assert.equal(map.size, 768);
+  assert.equal(map.size, 744);
   assert.equal(map.latestOffset, offset - 1);
   for (let index = 0; index < 2000; index++) {
     assert.equal(get(`key ${index}`), model.get(`key ${index}`) ?? -1);
