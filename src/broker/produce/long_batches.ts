@@ -12,7 +12,7 @@ import type { LogConfig } from "../../log/log_config.ts";
 import { checkInSlices, decompressionRefusal } from "../../log/append/sent_records.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { BatchCursor, type BatchView } from "../../records/batch.ts";
-import { discard, isPortable } from "../../records/compression/codec.ts";
+import { isPortable } from "../../records/compression/codec.ts";
 import { compressPayload, decompressPayload } from "../../records/compression/in_slices.ts";
 import { compressionOf } from "../../records/record.ts";
 import { rewriteBatch, withPayload } from "../../records/rewrite_batch.ts";
@@ -25,13 +25,28 @@ import {
 } from "./recompression.ts";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
 
+/** Handles one batch at a time, to limit memory use. */
+class BatchQueue extends LimitedRuns {
+  /** Writing to new memory costs more than fast codecs do. The garbage collector frees the buffer when it is unused. */
+  #buffer: WeakRef<ArrayBuffer> | undefined;
+
+  constructor() {
+    super(1);
+  }
+
+  readonly allocate = (length: number): Uint8Array<ArrayBuffer> => {
+    const kept = this.#buffer?.deref();
+    if (kept !== undefined && kept.byteLength >= length) return new Uint8Array(kept);
+    const buffer = new ArrayBuffer(length);
+    this.#buffer = new WeakRef(buffer);
+    return new Uint8Array(buffer);
+  };
+}
+
 export class LongBatches {
   readonly #work: { readonly loop: Platform; readonly what: string };
-  /**
-   * Each queue handles one batch at a time, to limit memory use. Recompression has its own, because it takes seconds at
-   * a high level, which producers of other topics should not wait for.
-   */
-  readonly #queues = { checks: new LimitedRuns(1), recompressions: new LimitedRuns(1) };
+  /** Recompression takes seconds at a high level, which producers of other topics should not wait for. */
+  readonly #queues = { checks: new BatchQueue(), recompressions: new BatchQueue() };
 
   /** `what` is the label under which this work appears in metrics. */
   constructor(platform: Platform, what: string) {
@@ -49,23 +64,26 @@ export class LongBatches {
     const own = records.slice();
     const recompression = configs.topic === undefined ? null : recompressionOf(own, configs.topic);
     const queue = recompression === null ? this.#queues.checks : this.#queues.recompressions;
-    return queue.run(() => this.#prepare(own, recompression, configs.log));
+    return queue.run(() => this.#prepare(own, recompression, { config: configs.log, queue }));
   }
 
   async #prepare(
     records: Uint8Array,
     recompression: Recompression | null,
-    config: LogConfig,
+    { config, queue: { allocate } }: { readonly config: LogConfig; readonly queue: BatchQueue },
   ): Promise<ReadyBatch | AppendRefused> {
     const batch = new BatchCursor(records);
     batch.next();
     const maxOutputBytes = recompression?.mostBytes ?? config.maxDecompressedBatchBytes;
-    let payload: Uint8Array | undefined;
     try {
       // Small batches are handled synchronously below, and a long queue of them must not block the event loop.
       await this.#work.loop.timers.yield(true);
       const compression = compressionOf(batch);
-      payload = await decompressPayload(compression, batch.payload, { ...this.#work, maxOutputBytes });
+      const payload = await decompressPayload(compression, batch.payload, {
+        ...this.#work,
+        maxOutputBytes,
+        allocate,
+      });
       const made = recompression === null && isPortable(compression, batch.payload, payload.length)
         ? batch
         : await this.#recompress(payload, recompression ?? { batch, compression });
@@ -76,8 +94,6 @@ export class LongBatches {
       return recompression === null
         ? decompressionRefusal(error, maxOutputBytes)
         : refuseRecompression(error);
-    } finally {
-      if (payload !== undefined) discard(payload, batch.payload);
     }
   }
 

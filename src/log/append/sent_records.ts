@@ -69,7 +69,7 @@ export class SentRecords implements SoundRecords {
     const codec = compressionOf(batch);
     let payload: Uint8Array | null;
     try {
-      payload = decompressAtOnce(codec, sent, { maxOutputBytes: mostBytes });
+      payload = decompressAtOnce(codec, sent, { maxOutputBytes: mostBytes, isBorrowed: true });
     } catch (error) {
       return decompressionRefusal(error, mostBytes);
     }

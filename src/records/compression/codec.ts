@@ -2,10 +2,12 @@
 
 import { assert } from "../../core/assert.ts";
 import { bomb, DecompressError } from "./errors.ts";
-import { lz4Compress, lz4Decompress, lz4Framing } from "./lz/lz4_frame.ts";
-import { snappyCompress, snappyDecompress, snappyFraming } from "./lz/snappy.ts";
+import { lz4Compress, lz4Decompress, lz4Framing, lz4Steps } from "./lz/lz4_frame.ts";
+import { snappyCompress, snappyDecompress, snappyFraming, snappySteps } from "./lz/snappy.ts";
 import { zstdCompress, zstdDecompress, zstdFraming } from "./zstd.ts";
 import { gzipCompress, gzipDecompress, gzipFraming } from "./gzip.ts";
+import { Output } from "./output.ts";
+import { finish } from "../../core/work/steps.ts";
 
 export { DecompressError };
 
@@ -81,6 +83,9 @@ export function compressAtOnceBytes(codec: CompressionName, level: number | unde
   return AT_ONCE_KIB[codec].find(([upTo]) => used <= upTo)![1] * 1024;
 }
 
+/** The buffer of borrowed outputs. Writing to new memory costs more than LZ4 and snappy do. */
+let scratch: Uint8Array<ArrayBuffer> | undefined;
+
 const FRAMINGS = { gzip: gzipFraming, snappy: snappyFraming, lz4: lz4Framing, zstd: zstdFraming };
 
 /** Whether both Java and librdkafka consumers can read `bytes`, which have been decompressed to `recordsBytes`. */
@@ -95,15 +100,20 @@ export function isPortable(codec: CompressionName, bytes: Uint8Array, recordsByt
 export function decompressAtOnce(
   codec: CompressionName,
   bytes: Uint8Array,
-  { maxOutputBytes, atOnceBytes = AT_ONCE_BYTES }: {
+  { maxOutputBytes, atOnceBytes = AT_ONCE_BYTES, isBorrowed = false }: {
     readonly maxOutputBytes: number;
     readonly atOnceBytes?: number;
+    /** Whether the caller is done with the output before the next call, so that its buffer may be reused. */
+    readonly isBorrowed?: boolean;
   },
 ): Uint8Array | null {
   if (codec === "none" || maxOutputBytes <= atOnceBytes) return decompress(codec, bytes, maxOutputBytes);
   if (FRAMINGS[codec](bytes, undefined).expectedBytes > atOnceBytes) return null;
   try {
-    return decompress(codec, bytes, atOnceBytes);
+    if (!isBorrowed || codec === "gzip" || codec === "zstd") return decompress(codec, bytes, atOnceBytes);
+    const output = new Output(codec, atOnceBytes, scratch ??= new Uint8Array(AT_ONCE_BYTES));
+    finish((codec === "lz4" ? lz4Steps : snappySteps)(bytes, output));
+    return output.buffer.subarray(0, output.length);
   } catch (error) {
     if (isTooLarge(error)) return null;
     throw error;
@@ -121,7 +131,9 @@ const LEFT_TO_COLLECTOR_BYTES = 1024 * 1024;
  */
 export function discard(output: Uint8Array, source: Uint8Array): void {
   const { buffer } = output;
-  if (buffer === source.buffer || buffer.byteLength <= LEFT_TO_COLLECTOR_BYTES) return;
+  if (
+    buffer === source.buffer || buffer === scratch?.buffer || buffer.byteLength <= LEFT_TO_COLLECTOR_BYTES
+  ) return;
   (buffer as ArrayBuffer).transfer(0);
 }
 

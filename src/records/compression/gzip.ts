@@ -3,14 +3,30 @@
 import { Buffer } from "node:buffer";
 import type { Loop } from "../../core/work/runner.ts";
 import { zlib } from "./lazy_zlib.ts";
-import { asUint8Array, decompressThrough, IN_PIECES, runZlib, sendThrough } from "./node_zlib.ts";
+import {
+  asUint8Array,
+  chunkSizeFor,
+  decompressThrough,
+  IN_PIECES,
+  runZlib,
+  sendThrough,
+} from "./node_zlib.ts";
 import type { Output } from "./output.ts";
 import type { Framing } from "./frames.ts";
 import { uint32At } from "./little_endian.ts";
 
 /** Decompresses gzip data. Throws DecompressError if the data is corrupt or the output exceeds `maxOutputBytes`. */
 export function gzipDecompress(bytes: Uint8Array, maxOutputBytes: number): Uint8Array<ArrayBuffer> {
-  return runZlib("gzip", maxOutputBytes, (maxOutputLength) => zlib().gunzipSync(bytes, { maxOutputLength }));
+  const chunkSize = chunkSizeFor(Math.max(bytes.length, lastMemberBytes(bytes)));
+  return runZlib(
+    "gzip",
+    maxOutputBytes,
+    (maxOutputLength) => zlib().gunzipSync(bytes, { maxOutputLength, chunkSize }),
+  );
+}
+
+function lastMemberBytes(bytes: Uint8Array): number {
+  return bytes.length < 4 ? 0 : uint32At(bytes, bytes.length - 4);
 }
 
 /** The trailer of an empty member, and the magic number of the next one. */
@@ -21,7 +37,7 @@ const AFTER_EMPTY_MEMBER = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 0x1f, 0x8b);
  * if that is the size of all records, any earlier member is empty.
  */
 export function gzipFraming(bytes: Uint8Array, recordsBytes: number | undefined): Framing {
-  const expectedBytes = bytes.length < 4 ? 0 : uint32At(bytes, bytes.length - 4);
+  const expectedBytes = lastMemberBytes(bytes);
   const isPortable = expectedBytes === recordsBytes &&
     !Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(AFTER_EMPTY_MEMBER as Buffer);
   return { expectedBytes, isPortable };

@@ -26,6 +26,12 @@ function isSimulated({ loop }: Work): boolean {
   return loop.timers.work !== undefined;
 }
 
+interface Decompression extends Work {
+  readonly maxOutputBytes: number;
+  /** Returns a buffer to reuse for a large output. By default, each has a new one. */
+  readonly allocate?: (length: number) => Uint8Array<ArrayBuffer>;
+}
+
 /**
  * Like {@link decompress}, but yields to the event loop between steps. `bytes` must not change until the promise
  * resolves.
@@ -33,12 +39,12 @@ function isSimulated({ loop }: Work): boolean {
 export async function decompressInSlices(
   codec: CompressionName,
   bytes: Uint8Array,
-  { maxOutputBytes, ...work }: Work & { readonly maxOutputBytes: number },
+  { maxOutputBytes, allocate, ...work }: Decompression,
 ): Promise<Uint8Array> {
   if (codec === "none" || isSimulated(work)) return decompress(codec, bytes, maxOutputBytes);
   // Allocates the maximum size up front. The operating system provides memory pages only when they are written, so this
   // is cheap. Growing the buffer later would copy many megabytes and block the event loop.
-  const output = new Output(codec, maxOutputBytes, maxOutputBytes);
+  const output = new Output(codec, maxOutputBytes, allocate?.(maxOutputBytes) ?? maxOutputBytes);
   switch (codec) {
     case "gzip":
       await gzipDecompressInSlices(bytes, output, work.loop);
@@ -59,7 +65,7 @@ export async function decompressInSlices(
 export function decompressPayload(
   codec: CompressionName,
   bytes: Uint8Array,
-  work: Work & { readonly maxOutputBytes: number },
+  work: Decompression,
 ): Uint8Array | Promise<Uint8Array> {
   return decompressAtOnce(codec, bytes, work) ?? decompressInSlices(codec, bytes, work);
 }

@@ -9,6 +9,7 @@ import { messageOf } from "../../core/errors.ts";
 import type { Loop } from "../../core/work/runner.ts";
 import { bomb, corrupt, DecompressError } from "./errors.ts";
 import type { Output } from "./output.ts";
+import { zlib } from "./lazy_zlib.ts";
 
 /**
  * The size of a stream's input and output chunks. Chunks are kept small, because the first access to a much larger
@@ -16,6 +17,11 @@ import type { Output } from "./output.ts";
  */
 const STREAM_CHUNK_BYTES = 256 * 1024;
 export const IN_PIECES = { chunkSize: STREAM_CHUNK_BYTES };
+
+/** The `chunkSize` for a synchronous call. An output that fits into one chunk is not copied. */
+export function chunkSizeFor(expectedBytes: number): number {
+  return Math.min(expectedBytes, 4 * STREAM_CHUNK_BYTES) + zlib().constants.Z_MIN_CHUNK;
+}
 
 /**
  * The highest `maxOutputLength` that is passed to node:zlib. node:zlib rejects a value above the runtime's maximum

@@ -12,10 +12,11 @@ export class Output {
   length = 0;
   readonly #codec: string;
 
-  constructor(codec: string, maxBytes: number, expectedBytes = 0) {
+  /** `start` is the expected size, or a buffer to reuse. */
+  constructor(codec: string, maxBytes: number, start: number | Uint8Array<ArrayBuffer> = 0) {
     this.#codec = codec;
     this.maxBytes = maxBytes;
-    this.buffer = new Uint8Array(Math.min(maxBytes, expectedBytes));
+    this.buffer = typeof start === "number" ? new Uint8Array(Math.min(maxBytes, start)) : start;
   }
 
   /** How many more bytes may be added. */

@@ -14,7 +14,14 @@ import { findFrame, type Framing, need } from "./frames.ts";
 import { uint32At, uint64At } from "./little_endian.ts";
 import { Output } from "./output.ts";
 import { zlib } from "./lazy_zlib.ts";
-import { asUint8Array, decompressThrough, IN_PIECES, runZlib, sendThrough } from "./node_zlib.ts";
+import {
+  asUint8Array,
+  chunkSizeFor,
+  decompressThrough,
+  IN_PIECES,
+  runZlib,
+  sendThrough,
+} from "./node_zlib.ts";
 
 const MAGIC = 0xfd2fb528;
 const RLE_BLOCK = 1;
@@ -186,8 +193,13 @@ function appendAll(output: Output, bytes: Uint8Array): void {
 
 function decompressFrame(frame: Frame, room: number): Uint8Array<ArrayBuffer> {
   const { bytes, contentBytes } = frame;
+  const chunkSize = chunkSizeFor(contentBytes ?? Math.max(16_384, (frame.blockCount - 2) * MAX_BLOCK_BYTES));
   const content = hasZstd()
-    ? runZlib("zstd", room, (maxOutputLength) => zlib().zstdDecompressSync(bytes, { maxOutputLength }))
+    ? runZlib(
+      "zstd",
+      room,
+      (maxOutputLength) => zlib().zstdDecompressSync(bytes, { maxOutputLength, chunkSize }),
+    )
     : decompressWithFallback(frame, room);
   checkContent(contentBytes, content.length);
   return content;
