@@ -20,7 +20,7 @@ const MIN_OPEN_MS = 2_000;
  * A transaction counts as hanging if no coordinator knows it and its last write is older than this many milliseconds.
  */
 const HANGING_MS = 15_000;
-const DESCRIBED_AT_ONCE = 16;
+const DESCRIBED_AT_ONCE = 100;
 
 /** A partition in which consumers with read_committed wait for a transaction. */
 export interface BlockedPartition extends TopicPartition {

@@ -14,6 +14,7 @@ import type { Change, ChangeResult, ShownPlan } from "./change.ts";
 import { OperationError } from "./errors.ts";
 import { type Outcome } from "../client/admin/call.ts";
 import { type Permission } from "../security/acl/permissions.ts";
+import { mapConcurrently } from "../core/work/concurrently.ts";
 
 /** The response to one change of a step. */
 export interface Attempt {
@@ -47,6 +48,11 @@ export interface Step {
   readonly pinnedChanges?: readonly Change[];
   /** Whether the plan continues when one of these changes is refused. */
   readonly isIndependent?: boolean;
+  /**
+   * Adjacent steps with the same value are sent together, like the changes of one step. Each of them is tried even if
+   * another fails.
+   */
+  readonly concurrency?: symbol;
   /** Whether `check` runs before the plan's first step. If it refuses a change, no step runs. */
   readonly isCheckedFirst?: boolean;
   /** An earlier step with a temporary change. If that may have been made, this step runs even after a failure. */
@@ -96,6 +102,18 @@ export function step(
     return [{ change, error: null }];
   };
   return { changes: [change], run: () => attempt([run].flat()), check: check && (() => attempt([check])) };
+}
+
+/** Declares that steps do not depend on each other, so that they share their round trips. */
+export function concurrent<S extends Step>(steps: readonly S[]): S[] {
+  const concurrency = Symbol();
+  return steps.map((one) => ({ ...one, concurrency }));
+}
+
+/** Joins the steps of independent resources. Those of a resource that needs several still run one after the other. */
+export function concurrentIfSingle(ofResources: readonly (readonly Step[])[]): Step[] {
+  const concurrency = Symbol();
+  return ofResources.flatMap((steps) => steps.length === 1 ? { ...steps[0]!, concurrency } : steps);
 }
 
 /** Declares the permissions that every change of a step needs. */
@@ -180,32 +198,51 @@ export async function carryOut(
   const results: Result[] = [];
   let isOver = false;
   const begun = new Set<Step | undefined>();
-  const lost = () => cluster?.lostResponses ?? 0;
-  for (const step of steps) {
-    const { changes, run, check, undoes, isIndependent = false } = step;
-    if (isOver && !begun.has(undoes)) {
-      for (const change of changes) results.push({ change, error: null, outcome: "skipped" });
-      continue;
-    }
-    const lostBefore = lost();
-    const all = (error: Error | null): readonly Attempt[] => changes.map((change) => ({ change, error }));
-    const attempts = await (isPreview ? check?.() : run())?.catch((error) => {
-      // A preview changes nothing, so it may fail as a whole. So may a step without a change to report the error for.
-      if (!(error instanceof Error) || changes.length === 0 || (isPreview && !isRefusal(error))) throw error;
-      return all(error);
-    }) ?? all(null);
-    // The client repeats a request whose response was lost. The repetition may be refused because the first request
-    // has succeeded, as with "the topic already exists".
-    const wasRepeated = !isPreview && lost() > lostBefore;
-    for (const { change, error, hasBegun } of attempts) {
-      const isRefused = error !== null && isRefusal(error) && !wasRepeated && !hasBegun;
-      const outcome = error === null ? (isPreview ? "planned" : "done") : isRefused ? "refused" : "unknown";
-      results.push({ change, error, outcome, isIndependent });
-      if (outcome === "done" || outcome === "unknown") begun.add(step);
-      isOver ||= stopsPlan(results.at(-1)!);
-    }
+  for (const group of concurrentGroups(steps)) {
+    const ofGroup = await mapConcurrently(group, async (step): Promise<Result[]> => {
+      if (isOver && !begun.has(step.undoes)) {
+        return step.changes.map((change) => ({ change, error: null, outcome: "skipped" }));
+      }
+      const ofStep = await carryOutStep(cluster, step, isPreview);
+      if (ofStep.some(({ outcome }) => outcome === "done" || outcome === "unknown")) begun.add(step);
+      isOver ||= hasStopped(ofStep);
+      return ofStep;
+    });
+    for (const result of ofGroup.flat()) results.push(result);
   }
   return results;
+}
+
+function concurrentGroups(steps: readonly Step[]): Step[][] {
+  const groups: Step[][] = [];
+  for (const step of steps) {
+    const last = groups.at(-1);
+    if (step.concurrency !== undefined && last?.[0]!.concurrency === step.concurrency) last.push(step);
+    else groups.push([step]);
+  }
+  return groups;
+}
+
+async function carryOutStep(
+  cluster: Cluster | null,
+  { changes, run, check, isIndependent = false }: Step,
+  isPreview: boolean,
+): Promise<Result[]> {
+  const lostBefore = cluster?.lostResponses;
+  const all = (error: Error | null): readonly Attempt[] => changes.map((change) => ({ change, error }));
+  const attempts = await (isPreview ? check?.() : run())?.catch((error) => {
+    // A preview changes nothing, so it may fail as a whole. So may a step without a change to report the error for.
+    if (!(error instanceof Error) || changes.length === 0 || (isPreview && !isRefusal(error))) throw error;
+    return all(error);
+  }) ?? all(null);
+  // The client repeats a request whose response was lost. The repetition may be refused because the first request has
+  // succeeded, as with "the topic already exists".
+  const wasRepeated = !isPreview && cluster?.lostResponses !== lostBefore;
+  return attempts.map(({ change, error, hasBegun }) => {
+    const isRefused = error !== null && isRefusal(error) && !wasRepeated && !hasBegun;
+    const outcome = error === null ? (isPreview ? "planned" : "done") : isRefused ? "refused" : "unknown";
+    return { change, error, outcome, isIndependent };
+  });
 }
 
 const stopsPlan = ({ error, outcome, isIndependent }: Result) =>

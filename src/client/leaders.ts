@@ -17,6 +17,7 @@ import {
   partitionRefusal,
   UnreachableError,
 } from "./errors.ts";
+import { mapConcurrently } from "../core/work/concurrently.ts";
 
 export interface TopicPartition {
   readonly topic: string;
@@ -99,6 +100,10 @@ async function askOnce<Place extends TopicPartition, Result>(
   results: Map<Place, Result>,
 ): Promise<Error | null> {
   const byLeader = new Map<number, Place[]>();
+  const unknown = new Set(
+    places.map(({ topic }) => topic).filter((topic) => cluster.current(topic) === undefined),
+  );
+  if (unknown.size > 1) await mapConcurrently(unknown, (topic) => cluster.topic(topic));
   for (const place of places) {
     const { partitions } = await cluster.topic(place.topic);
     const found = partitions[place.partition];

@@ -15,6 +15,7 @@ import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError, NotServedError } from "../../client/errors.ts";
 import { AclOperation, nameOf, ResourceType } from "../../security/acl/names.ts";
 import type { Need, Plan, Result } from "../plan.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
 
 /** Returns for each change of a plan why a run may refuse it although its preview does not; undefined for no reason. */
 async function caveatsOf(
@@ -61,9 +62,9 @@ async function permissionsFor(
   const onCluster = await nullIfUnavailable(clusterPermissions(cluster));
   const onTopics = await topicPermissions(cluster, [...namesOf(ResourceType.TOPIC)]);
   const onGroups = new Map<string, Allows | null>();
-  for (const group of namesOf(ResourceType.GROUP)) {
+  await mapConcurrently(namesOf(ResourceType.GROUP), async (group) => {
     onGroups.set(group, await nullIfUnavailable(groupPermissions(cluster, group)));
-  }
+  }, OWN_CONNECTIONS);
   return ([{ resourceType, operation }, name = ""]) => {
     if (resourceType === ResourceType.CLUSTER) return onCluster?.(operation) ?? null;
     if (resourceType === ResourceType.GROUP) return onGroups.get(name)?.(operation) ?? null;

@@ -17,12 +17,13 @@ import { baseName } from "../../config/listeners/listener_prefix.ts";
 import { brokerTable, definitionIn, type Table } from "../../config/table.ts";
 import type { Field } from "./field.ts";
 import { overwritesSecret, Secret, type Sources, type Variables } from "./secrets.ts";
-import { forEach, isPruned, type PlanOptions, type Section, tellBeyond } from "./section.ts";
+import { isPruned, type PlanOptions, type Section, tellBeyond } from "./section.ts";
 import { mustBeAccepted, type Step } from "../plan.ts";
 import { otherBrokers } from "../cluster/brokers.ts";
 import { knownConfigs } from "../configs/known_configs.ts";
 import { configStep, ownSource, type WantedConfig } from "../configs/step.ts";
 import { isSameValue } from "../configs/values.ts";
+import { mapConcurrently } from "../../core/work/concurrently.ts";
 
 /** Matches the replication throttle configs, which the tools set and remove during a partition reassignment. */
 const THROTTLE = /^(leader|follower)\.replication\.throttled\./;
@@ -97,7 +98,7 @@ export class WantedConfigs {
     for (const id of await otherBrokers(cluster, running)) {
       note(`the per-broker configs of broker ${id} were not compared: it is down`);
     }
-    await forEach(running, async (id) => {
+    await mapConcurrently(running, async (id) => {
       const own = await ownConfigs(cluster, { type: ResourceType.BROKER, name: String(id) }).catch(
         (error) => {
           if (!isConnectionError(error)) throw error;

@@ -7,7 +7,9 @@ import { groupsWithConfigs, ResourceType } from "../../client/admin/configs.ts";
 import { groupTable } from "../../config/table.ts";
 import { groupId } from "../fields.ts";
 import { exportedConfigs, ownConfigs, planConfigs, WantedConfigs } from "./configs.ts";
-import { forEach, isPruned, type Section, type Target } from "./section.ts";
+import { isPruned, type Section, type Target } from "./section.ts";
+import { mapConcurrently } from "../../core/work/concurrently.ts";
+import { concurrent } from "../plan.ts";
 
 const resourceOf = (name: string) => ({ type: ResourceType.GROUP, name });
 
@@ -27,16 +29,16 @@ export const groupsSection: Section = {
     return async (options) => {
       const others = (options.prune ? await section.requested(configuredGroups(options)) : [])
         .filter((name) => isPruned(options, name));
-      const steps = await forEach(new Set([...wanted.keys(), ...others]), (name) => {
+      const steps = await mapConcurrently(new Set([...wanted.keys(), ...others]), (name) => {
         const { field, configs } = wanted.get(name) ?? unnamed;
         return field.requested(planConfigs(configs, resourceOf(name), options));
       });
-      return steps.flat();
+      return concurrent(steps.flat());
     };
   },
   async export(target, variables) {
     const names = await configuredGroups(target);
-    const own = await forEach(names, (name) => ownConfigs(target.cluster, resourceOf(name)));
+    const own = await mapConcurrently(names, (name) => ownConfigs(target.cluster, resourceOf(name)));
     return new Map(
       names.flatMap((name, index) =>
         own[index]!.length === 0 ? [] : [[name, { configs: exportedConfigs(own[index]!, variables) }]]

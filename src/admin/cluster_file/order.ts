@@ -8,7 +8,8 @@ import { ResourceType } from "../../client/admin/configs.ts";
 import { configStep, type WantedConfig } from "../configs/step.ts";
 import type { Step } from "../plan.ts";
 import type { ConfigsStep } from "./configs.ts";
-import { forEach, type PlanOptions } from "./section.ts";
+import { type PlanOptions } from "./section.ts";
+import { mapConcurrently } from "../../core/work/concurrently.ts";
 
 function setsConfigs(step: Step, type: number): step is ConfigsStep {
   return "resource" in step && (step as ConfigsStep).resource.type === type;
@@ -27,13 +28,13 @@ export async function inSafeOrder(steps: readonly Step[], options: PlanOptions):
   const defaults = defaultsStep(steps);
   const end = steps.findLastIndex((one) => setsConfigs(one, ResourceType.TOPIC)) + 1;
   if (defaults === undefined || defaults.changes[0]!.risk !== "data" || end === 0) return [...steps];
-  const alone = await forEach(defaults.configs, (one) => partOf(defaults, [one], options));
+  const alone = await mapConcurrently(defaults.configs, (one) => partOf(defaults, [one], options));
   const losing = defaults.configs.filter((_, at) => alone[at]![0]!.changes[0]!.risk === "data");
   // Each cleanup policy deletes what the other keeps, so a topic must not return to a default that is about to change.
   const changesPolicy = losing.some(({ name }) => name === "log.cleanup.policy");
   const isLate = (one: WantedConfig) =>
     losing.includes(one) || (changesPolicy && one.name === "cleanup.policy" && one.value === null);
-  const halves = await forEach(steps.slice(0, end), async (step) => {
+  const halves = await mapConcurrently(steps.slice(0, end), async (step) => {
     if (step !== defaults && !setsConfigs(step, ResourceType.TOPIC)) return { early: [step], late: [] };
     const whole = step as ConfigsStep;
     return {

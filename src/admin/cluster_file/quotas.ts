@@ -17,7 +17,8 @@ import {
 } from "../access/quotas.ts";
 import type { Field } from "./field.ts";
 import { isPruned, type Section, tellBeyond, warnOutsideScope } from "./section.ts";
-import { mustBeAccepted, type Step } from "../plan.ts";
+import { concurrent, mustBeAccepted, type Step } from "../plan.ts";
+import { mapConcurrently } from "../../core/work/concurrently.ts";
 
 const PARTS = ["user", "clientId", "ip"] as const;
 
@@ -79,34 +80,36 @@ export const quotasSection: Section = {
     byEntity(written);
     return async (options) => {
       const { cluster } = options;
-      const resolved = [];
-      for (const quota of written) {
+      const resolved = await mapConcurrently(written, async (quota) => {
         const entity = await section.requested(resolvedEntity(cluster, quota.entity));
         const problem = misspellingOf(entity);
         if (problem !== undefined) options.note(problem);
-        resolved.push({ ...quota, entity });
-      }
+        return { ...quota, entity };
+      });
       const wanted = byEntity(resolved);
       const existing = await section.requested(allQuotas(cluster));
-      const steps: Step[] = [];
-      for (const [key, { entity }] of new Map([...wanted, ...existing])) {
-        const now = existing.get(key)?.limits;
-        const quota = wanted.get(key);
-        const name = entity.user ?? entity.clientId ?? "*";
-        const owner = name === "*" ? null : name;
-        const limits = differences(
-          now ?? {},
-          quota?.limits ?? {},
-          isPruned(options, owner),
-        );
-        const unnamed = Object.keys(now ?? {}).filter((limit) => !(limit in (quota?.limits ?? {})));
-        tellBeyond(options, "quota", unnamed.map((limit) => `${limit} of ${entity.ip ?? name}`));
-        if (limits.size === 0) continue;
-        if (now === undefined) warnOutsideScope(options, "a quota", [owner]);
-        steps.push(quotaStep(cluster, entity, { now, limits }));
-        await (quota?.field ?? section).requested(mustBeAccepted(cluster, steps.slice(-1)));
-      }
-      return steps;
+      const steps = await mapConcurrently(
+        new Map([...wanted, ...existing]),
+        async ([key, { entity }]): Promise<Step[]> => {
+          const now = existing.get(key)?.limits;
+          const quota = wanted.get(key);
+          const name = entity.user ?? entity.clientId ?? "*";
+          const owner = name === "*" ? null : name;
+          const limits = differences(
+            now ?? {},
+            quota?.limits ?? {},
+            isPruned(options, owner),
+          );
+          const unnamed = Object.keys(now ?? {}).filter((limit) => !(limit in (quota?.limits ?? {})));
+          tellBeyond(options, "quota", unnamed.map((limit) => `${limit} of ${entity.ip ?? name}`));
+          if (limits.size === 0) return [];
+          if (now === undefined) warnOutsideScope(options, "a quota", [owner]);
+          const own = [quotaStep(cluster, entity, { now, limits })];
+          await (quota?.field ?? section).requested(mustBeAccepted(cluster, own));
+          return own;
+        },
+      );
+      return concurrent(steps.flat());
     };
   },
   async export({ cluster }) {

@@ -23,12 +23,13 @@ import type { Field } from "./field.ts";
 import { exportedReferences, hasRules, LATEST, readReference, type WantedReference } from "./references.ts";
 import { type NewVersion, type SchemaStore, trialRegistry } from "./schema_store.ts";
 import { fileText, type Sources } from "./secrets.ts";
-import { forEach, isPruned, type PlanOptions, type Section, type Target, tellBeyond } from "./section.ts";
+import { isPruned, type PlanOptions, type Section, type Target, tellBeyond } from "./section.ts";
 import { type Change } from "../change.ts";
 import { type Step, step } from "../plan.ts";
 import { OperationError } from "../errors.ts";
 import { mustBeWritable, settingsWarning, shownSubject, WHOLE_REGISTRY } from "../schemas/change.ts";
 import { omittedOwners, omittedSettings } from "../schemas/omissions.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
 
 const VERSION_KEYS = ["file", "schema", "type", "references"] as const;
 
@@ -107,7 +108,11 @@ async function contentOf(store: SchemaStore, more: Iterable<string | null>) {
   const names = [...versions.map(({ subject }) => subject || null), ...more];
   const subjects = new Set([null, ...names, ...names.map(scopeOf)]);
   const configs = new Map<string | null, RegistryConfig | null>(
-    await forEach(subjects, async (subject) => [subject, await store.config(subject)] as const),
+    await mapConcurrently(
+      subjects,
+      async (subject) => [subject, await store.config(subject)] as const,
+      OWN_CONNECTIONS,
+    ),
   );
   return { versions, configs };
 }

@@ -93,22 +93,3 @@ export function warnOutsideScope(
     `warning: ${what} belongs to "${outside}", which is outside --scope; another team's --prune may delete it`,
   );
 }
-
-/** The maximum number of requests in flight. */
-const AT_ONCE = 100;
-
-/**
- * Calls `request` for each item, in concurrent batches, and returns the results in the order of the items. Throws the
- * first error when its batch has settled.
- */
-export async function forEach<T, R>(items: Iterable<T>, request: (item: T) => Promise<R>): Promise<R[]> {
-  const all = [...items];
-  const results: R[] = [];
-  for (let from = 0; from < all.length; from += AT_ONCE) {
-    for (const one of await Promise.allSettled(all.slice(from, from + AT_ONCE).map(request))) {
-      if (one.status === "rejected") throw one.reason;
-      results.push(one.value);
-    }
-  }
-  return results;
-}

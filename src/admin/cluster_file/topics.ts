@@ -17,11 +17,12 @@ import { createTopic, growStep, planCreation } from "../topics/change.ts";
 import { exportedConfigs, ownConfigs, planConfigs, WantedConfigs } from "./configs.ts";
 import type { Field } from "./field.ts";
 import type { Sources } from "./secrets.ts";
-import { forEach, isPruned, type PlanOptions, type Section, type Target, tellBeyond } from "./section.ts";
-import { mustBeAccepted, type Step } from "../plan.ts";
+import { isPruned, type PlanOptions, type Section, type Target, tellBeyond } from "./section.ts";
+import { concurrent, mustBeAccepted, type Step } from "../plan.ts";
 import { planDeletion } from "../topics/delete.ts";
 import { holdsOwnState } from "../topics/own_state.ts";
 import { usesOf } from "../topics/readers.ts";
+import { mapConcurrently } from "../../core/work/concurrently.ts";
 
 type WantedTopic = ReturnType<typeof readTopic>;
 
@@ -110,7 +111,7 @@ export const topicsSection: Section = {
         one.replicationFactor === undefined ? [] : existing.get(one.name) ?? []
       );
       const factorsOf = await notedFactors(compared, options);
-      const steps = await forEach(topics, async (wanted) => {
+      const steps = await mapConcurrently(topics, async (wanted) => {
         const now = existing.get(wanted.name);
         if (now === undefined) return await wanted.field.requested(planNew(wanted, options));
         const factors = factorsOf.get(wanted.name) ?? [];
@@ -128,7 +129,7 @@ export const topicsSection: Section = {
         .filter((name) => !entries.has(name) && !isReserved(name) && !mirrored?.has(name));
       tellBeyond(options, "topic", unnamed);
       const others = unnamed.filter((name) => isPruned(options, name));
-      if (others.length === 0) return steps.flat();
+      if (others.length === 0) return concurrent(steps.flat());
       if (mirrored === null) {
         throw section.impossible(
           `cannot prune topic "${
@@ -137,11 +138,11 @@ export const topicsSection: Section = {
         );
       }
       const uses = await usesOf(cluster);
-      const deletions = await forEach(
+      const deletions = await mapConcurrently(
         others,
         async (topic) => await planDeletion(cluster, [topic], { force: false, uses: await uses(topic) }),
       );
-      return [...steps.flat(), ...deletions.flatMap((one) => one.steps)];
+      return [...concurrent(steps.flat()), ...concurrent(deletions.flatMap((one) => one.steps))];
     };
   },
   async export(target, variables) {
@@ -154,7 +155,10 @@ export const topicsSection: Section = {
     for (const { name } of all.filter(({ name }) => isReserved(name))) {
       target.note(`topic "${name}" is not exported, because its name begins with "__"`);
     }
-    const own = await forEach(topics, ({ name }) => ownConfigs(cluster, { type: ResourceType.TOPIC, name }));
+    const own = await mapConcurrently(
+      topics,
+      ({ name }) => ownConfigs(cluster, { type: ResourceType.TOPIC, name }),
+    );
     const factorsOf = await notedFactors(topics, target);
     return new Map(topics.map((topic, index) => {
       const factors = factorsOf.get(topic.name)!;

@@ -13,9 +13,10 @@ import { DEFAULT_ITERATIONS, SCRAM_MECHANISMS } from "../../security/sasl/scram/
 import { createUser, passwordStep } from "../access/users.ts";
 import type { Field } from "./field.ts";
 import { Secret, type Sources } from "./secrets.ts";
-import { forEach, isPruned, type PlanOptions, type Section, tellBeyond } from "./section.ts";
-import type { Step } from "../plan.ts";
+import { isPruned, type PlanOptions, type Section, tellBeyond } from "./section.ts";
+import { concurrent, concurrentIfSingle, type Step } from "../plan.ts";
 import { userDeletionSteps } from "../access/user_deletion.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
 
 /**
  * Creates a function that checks a user's password by logging in with it. This requires a listener that supports SCRAM.
@@ -105,7 +106,7 @@ async function planUser(
 async function superUsersOf(cluster: Cluster): Promise<string[]> {
   await cluster.refresh([]);
   try {
-    const configs = await forEach(
+    const configs = await mapConcurrently(
       cluster.brokers.keys(),
       (id) => describeConfigs(cluster, { type: ResourceType.BROKER, name: String(id) }),
     );
@@ -126,8 +127,11 @@ export const usersSection: Section = {
     return async (options) => {
       const { cluster } = options;
       const existing = new Map((await section.requested(listUsers(cluster))).map((one) => [one.name, one]));
-      const steps: Step[] = [];
-      for (const wanted of users) steps.push(...await planUser(wanted, existing.get(wanted.name), options));
+      const steps = await mapConcurrently(
+        users,
+        (wanted) => planUser(wanted, existing.get(wanted.name), options),
+        OWN_CONNECTIONS,
+      );
       const unnamed = [...existing.keys()].filter((user) => !entries.has(user));
       tellBeyond(options, "user", unnamed);
       const others = unnamed.filter((user) => isPruned(options, user));
@@ -147,9 +151,12 @@ export const usersSection: Section = {
               'or use "sluice user delete"',
           );
         }
-        steps.push(...await userDeletionSteps(cluster, existing.get(user)!, { details }));
       }
-      return steps;
+      const deletions = await mapConcurrently(
+        others,
+        (user) => userDeletionSteps(cluster, existing.get(user)!, { details }),
+      );
+      return [...concurrent(steps.flat()), ...concurrentIfSingle(deletions)];
     };
   },
   async export({ cluster }, variables) {

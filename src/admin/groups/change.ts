@@ -45,6 +45,7 @@ import { type Change } from "../change.ts";
 import { batch, changesIn, errorOf, needing, planOf, type Step, step } from "../plan.ts";
 import { nextTimestamp } from "./next_timestamp.ts";
 import { subtractLongs } from "../../core/bytes/long.ts";
+import { mapConcurrently } from "../../core/work/concurrently.ts";
 
 const chosenTopic = struct({ topic: topicName, partitions: partitionIndexes });
 
@@ -440,8 +441,10 @@ async function chosenPlaces(
   topics: readonly Infer<typeof chosenTopic>[],
 ): Promise<TopicPartition[]> {
   const places = new Map<string, TopicPartition>();
-  for (const { topic, partitions } of topics) {
-    for (const place of await partitionsOf(cluster, topic, partitions)) places.set(keyOf(place), place);
-  }
+  const ofTopics = await mapConcurrently(
+    topics,
+    ({ topic, partitions }) => partitionsOf(cluster, topic, partitions),
+  );
+  for (const place of ofTopics.flat()) places.set(keyOf(place), place);
   return [...places.values()];
 }

@@ -9,7 +9,7 @@ import { topicsAllowing } from "../../client/admin/access/permissions.ts";
 import { AclOperation } from "../../security/acl/names.ts";
 
 /** Each partition with a lag costs a fetch. */
-const FETCHES_AT_ONCE = 8;
+const FETCHES_AT_ONCE = 100;
 
 /** Returns the lag of each partition in milliseconds; null where it is unknown or the user may not read the topic. */
 export async function lagTimes(

@@ -12,11 +12,12 @@ import { GroupPermission } from "../../security/acl/permissions.ts";
 import { OperationError } from "../errors.ts";
 import { groupId, place, warnings, warningsOf } from "../fields.ts";
 import { changeOperation, operation } from "../operation.ts";
-import { planOf, type Step } from "../plan.ts";
+import { concurrentIfSingle, planOf, type Step } from "../plan.ts";
 import { list, long, oneOf, optional, string, struct } from "../schema.ts";
 import { mayMissTopics } from "../access/hidden_topics.ts";
 import { commitSteps } from "./change.ts";
 import { uncopiedConfigs, uncopiedJobs } from "./uncopied.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
 
 const offsets = list(struct({
   group: groupId,
@@ -115,35 +116,30 @@ export const importOffsets = changeOperation({
   needs: [GroupPermission.READ],
   input: { offsets },
   async plan(cluster, input) {
-    const steps: Step[] = [];
     const ofRange = await rangeWarnings(cluster, input.offsets);
-    for (const [group, offsets] of Map.groupBy(input.offsets, (one) => one.group)) {
-      const { type } = offsets[0]!;
-      const kindOf = (type: string | undefined) => type === SHARE_PROTOCOL ? "share" : "consumer";
-      const others = new Map(
-        offsets.filter((one) => kindOf(one.type) !== kindOf(type)).map((one) => [
-          keyOf(one),
-          `the offset is that of a ${kindOf(one.type)} group, but is imported for a ${
-            kindOf(type)
-          } group, like the group's first offset`,
-        ]),
-      );
-      const warningOf = (one: OffsetToCommit) =>
-        [others.get(keyOf(one)), ofRange(one)].filter(Boolean).join("; ") || undefined;
-      const admin = new GroupAdmin(cluster, group);
-      const { state, protocolType, coordinator } = await admin.describe();
-      const committed = state === DEAD ? [] : await admin.committed(protocolType);
-      steps.push(
-        ...await copySteps(cluster, coordinator, {
-          group,
-          type,
-          offsets,
-          committed,
-          warningOf,
-        }),
-      );
-    }
-    return planOf(...steps);
+    const steps = await mapConcurrently(
+      Map.groupBy(input.offsets, (one) => one.group),
+      async ([group, offsets]) => {
+        const { type } = offsets[0]!;
+        const kindOf = (type: string | undefined) => type === SHARE_PROTOCOL ? "share" : "consumer";
+        const others = new Map(
+          offsets.filter((one) => kindOf(one.type) !== kindOf(type)).map((one) => [
+            keyOf(one),
+            `the offset is that of a ${kindOf(one.type)} group, but is imported for a ${
+              kindOf(type)
+            } group, like the group's first offset`,
+          ]),
+        );
+        const warningOf = (one: OffsetToCommit) =>
+          [others.get(keyOf(one)), ofRange(one)].filter(Boolean).join("; ") || undefined;
+        const admin = new GroupAdmin(cluster, group);
+        const { state, protocolType, coordinator } = await admin.describe();
+        const committed = state === DEAD ? [] : await admin.committed(protocolType);
+        return await copySteps(cluster, coordinator, { group, type, offsets, committed, warningOf });
+      },
+      OWN_CONNECTIONS,
+    );
+    return planOf(...concurrentIfSingle(steps));
   },
 });
 

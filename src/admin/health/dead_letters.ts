@@ -13,6 +13,7 @@ import { messageOf } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { listJobs } from "../groups/jobs.ts";
 import type { Finding } from "./finding.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
 
 /** How long the write of a dead letter may take before it is reported. */
 const WRITE_MS = 1_000;
@@ -20,12 +21,12 @@ const WRITE_MS = 1_000;
 export async function deadLetterFindings(cluster: Cluster): Promise<Finding[]> {
   const findings: Finding[] = [];
   try {
-    for (const group of await groupsWithConfigs(cluster) ?? []) {
+    await mapConcurrently(await groupsWithConfigs(cluster) ?? [], async (group) => {
       const configs = await describeConfigs(cluster, { type: ResourceType.GROUP, name: group });
       const valueOf = (wanted: string) => configs.find(({ name }) => name === wanted)?.value ?? "";
       const topic = valueOf(DeadLetterConfig.topic);
       const check = `dead letters of ${group}`;
-      if (topic === "") continue;
+      if (topic === "") return;
       try {
         const detail = await letterTopicProblem(cluster, topic) ??
           (valueOf(DeadLetterConfig.whole).toLowerCase() === "true"
@@ -35,7 +36,7 @@ export async function deadLetterFindings(cluster: Cluster): Promise<Finding[]> {
       } catch (error) {
         findings.push({ status: "note", check, detail: `cannot be checked: ${messageOf(error)}` });
       }
-    }
+    }, OWN_CONNECTIONS);
   } catch (error) {
     findings.push({
       status: "note",
@@ -43,7 +44,7 @@ export async function deadLetterFindings(cluster: Cluster): Promise<Finding[]> {
       detail: `cannot be checked: ${messageOf(error)}`,
     });
   }
-  return findings;
+  return findings.sort((a, b) => a.check < b.check ? -1 : 1);
 }
 
 /**

@@ -22,7 +22,8 @@ const SECONDS = { from: 1e9, to: 1e10 };
 /** What JavaScript, Java and Python make of an object that was converted to text instead of serialized. */
 const UNSERIALIZED =
   /^(\[object Object\]$|(\[B|[a-z][\w.]*\.[A-Z][\w$]*)@[0-9a-f]{5,8}$|<[\w.]+ object at 0x|\{'[^']*': )/;
-const TOPICS_AT_ONCE = 4;
+/** Each sample transfers records, so their number is limited although that costs round trips. */
+const TOPICS_AT_ONCE = 50;
 const MAX_NAMED = 3;
 
 export interface RecordFinding {

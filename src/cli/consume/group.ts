@@ -26,6 +26,7 @@ import { unlessIdle } from "./idle_timeout.ts";
 import { pollPeriodically } from "./later_topics.ts";
 import { RecordOutput, tellReset } from "./output.ts";
 import { defaultPosition, isolationOf, resetPosition } from "./start.ts";
+import { mapConcurrently } from "../../core/work/concurrently.ts";
 
 const MAX_HEARTBEAT_INTERVAL_MS = 3_000;
 
@@ -55,7 +56,7 @@ export async function runGroupConsume(
     return await withCluster(options, context, async (cluster) => {
       // Without --exit, a pattern may match no topic yet. A missing topic that is given by name is always an error.
       const topics = await matchingTopics(cluster, options.topics, { allowNoMatch: !options.exit });
-      for (const topic of topics) await interrupts.unlessInterrupted(cluster.topic(topic));
+      await interrupts.unlessInterrupted(mapConcurrently(topics, (topic) => cluster.topic(topic)));
       if (options.from !== undefined && !interrupts.asked) {
         const places = topics.flatMap((topic) =>
           cluster.known(topic)?.partitions.map(({ index }) => ({ topic, partition: index })) ?? []

@@ -9,7 +9,8 @@ import { resultFlags } from "../shared/connection/flags.ts";
 import { message, multiple, option, toggle } from "../shared/values/options.ts";
 import { chosenTopic, groupNames } from "../shared/group_names.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
-import { planOf, type Step } from "../../admin/plan.ts";
+import { concurrent, planOf, type Step } from "../../admin/plan.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
 
 export const deleteCommand = defineCommand({
   options: {
@@ -34,20 +35,21 @@ export const deleteCommand = defineCommand({
   async run(options, context) {
     const { names, topics, ifExists, dryRun } = options;
     return await withCluster(options, context, async (cluster) => {
-      const steps: Step[] = [];
-      for (const group of new Set(names)) {
-        if (topics.length === 0) steps.push(...(await deleteGroup.plan(cluster, { group })).steps);
-        for (const topic of topics) {
-          const plan = await deleteGroupOffsets.plan(cluster, { group, ...topic }).catch((error) => {
-            if (ifExists && error instanceof BrokerError && error.code === ErrorCode.GROUP_ID_NOT_FOUND) {
-              return planOf();
-            }
-            throw error;
-          });
-          steps.push(...plan.steps);
-        }
-      }
-      return await runPlan(planOf(...steps), {
+      const steps = await mapConcurrently(new Set(names), async (group): Promise<readonly Step[]> => {
+        if (topics.length === 0) return (await deleteGroup.plan(cluster, { group })).steps;
+        const plans = await mapConcurrently(
+          topics,
+          (topic) =>
+            deleteGroupOffsets.plan(cluster, { group, ...topic }).catch((error) => {
+              if (ifExists && error instanceof BrokerError && error.code === ErrorCode.GROUP_ID_NOT_FOUND) {
+                return planOf();
+              }
+              throw error;
+            }),
+        );
+        return plans.flatMap(({ steps }) => steps);
+      }, OWN_CONNECTIONS);
+      return await runPlan(planOf(...concurrent(steps.flat())), {
         cluster,
         context,
         dryRun,

@@ -20,6 +20,7 @@ import { toggle } from "../shared/values/options.ts";
 import { inWords } from "../../core/text/durations.ts";
 import { shortMemberId } from "../../core/text/member_ids.ts";
 import { eventDetails } from "../../core/text/group_events.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
 
 /** The JSON output has all events. */
 const MAX_SHOWN_EVENTS = 10;
@@ -41,13 +42,19 @@ export const describeCommand = defineCommand({
     const groups: Described[] = [];
     const missing: string[] = [];
     const shown = await withCluster(options, context, async (cluster) => {
-      for (const group of new Set(options.names)) {
-        try {
-          groups.push(await describeGroup.run(cluster, { group, times: options.times, records: true }));
-        } catch (error) {
-          if (!(error instanceof BrokerError) || error.code !== ErrorCode.GROUP_ID_NOT_FOUND) throw error;
-          missing.push(error.message.replace(/ \(GROUP_ID_NOT_FOUND\)$/, ""));
-        }
+      const results = await mapConcurrently(
+        new Set(options.names),
+        (group) =>
+          describeGroup.run(cluster, { group, times: options.times, records: true }).catch((error) => {
+            if (error instanceof BrokerError && error.code === ErrorCode.GROUP_ID_NOT_FOUND) return error;
+            throw error;
+          }),
+        OWN_CONNECTIONS,
+      );
+      for (const result of results) {
+        if (result instanceof BrokerError) {
+          missing.push(result.message.replace(/ \(GROUP_ID_NOT_FOUND\)$/, ""));
+        } else groups.push(result);
       }
       return await withHiddenLag(groups, { cluster, context });
     });

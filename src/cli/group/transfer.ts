@@ -13,6 +13,7 @@ import { groupNames } from "../shared/group_names.ts";
 import { dryRunFlag, runChange } from "../shared/change.ts";
 import { cloneGroup, exportOffsets, importOffsets } from "../../admin/groups/transfer.ts";
 import { type OutputOf } from "../../admin/operation.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
 
 export const exportCommand = defineCommand({
   options: { names: groupNames },
@@ -28,8 +29,12 @@ export const exportCommand = defineCommand({
   ],
   async run(options, context) {
     await withCluster(options, context, async (cluster) => {
-      for (const group of options.names) {
-        const { offsets, warnings = [] } = await exportOffsets.run(cluster, { group });
+      const exported = await mapConcurrently(
+        options.names,
+        (group) => exportOffsets.run(cluster, { group }),
+        OWN_CONNECTIONS,
+      );
+      for (const { offsets, warnings = [] } of exported) {
         await warn(context, warnings);
         await print(context, offsets.map((one) => `${printExact(one)}\n`).join(""));
       }

@@ -16,6 +16,7 @@ import { topicNames } from "../shared/topic_names.ts";
 import { KEY_PLACEMENTS } from "../../core/text/key_placements.ts";
 import { printStorage, storageJson } from "./storage.ts";
 import { describeLogDirs } from "../../admin/cluster/disks.ts";
+import { mapConcurrently } from "../../core/work/concurrently.ts";
 
 const flags = {
   names: topicNames,
@@ -45,9 +46,14 @@ export const describeCommand = defineCommand({
       const names = (await matchingTopics(cluster, options.names)).sort();
       const topics = await Promise.all(names.map((topic) => describeTopic.run(cluster, { topic })));
       // Only inherited values can differ between the brokers.
-      for (const topic of options.allConfigs ? names : []) {
-        const input = { topic, documentation: false };
-        const { configs, warnings = [] } = await describeTopicConfigs.run(cluster, input);
+      const described = await mapConcurrently(
+        options.allConfigs ? names : [],
+        async (topic) => ({
+          ...await describeTopicConfigs.run(cluster, { topic, documentation: false }),
+          topic,
+        }),
+      );
+      for (const { topic, configs, warnings = [] } of described) {
         const texts = [...configs.flatMap(({ warning }) => warning ?? []), ...warnings];
         await warn(context, texts.map((text) => `topic ${topic}: ${text}`));
       }

@@ -12,6 +12,7 @@ import { shortPartitions } from "../shared/group_names.ts";
 import { message, someArguments, string } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { inWords } from "../../core/text/durations.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
 
 type Described = OutputOf<typeof describeTransaction>;
 
@@ -33,13 +34,18 @@ export const describeCommand = defineCommand({
     const known: Described[] = [];
     const errors: string[] = [];
     await withCluster(options, context, async (cluster) => {
-      for (const transactionalId of new Set(options.names)) {
-        try {
-          known.push(await describeTransaction.run(cluster, { transactionalId }));
-        } catch (error) {
-          if (!(error instanceof OperationError)) throw error;
-          errors.push(error.message);
-        }
+      const results = await mapConcurrently(
+        new Set(options.names),
+        (transactionalId) =>
+          describeTransaction.run(cluster, { transactionalId }).catch((error) => {
+            if (error instanceof OperationError) return error;
+            throw error;
+          }),
+        OWN_CONNECTIONS,
+      );
+      for (const result of results) {
+        if (result instanceof OperationError) errors.push(result.message);
+        else known.push(result);
       }
     });
     const nowMs = context.platform.clock.wallMs();

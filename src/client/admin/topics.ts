@@ -10,6 +10,7 @@ import { type Cluster, type PartitionMetadata, type TopicMetadata, topicMetadata
 import { BrokerError, mustSucceed } from "../errors.ts";
 import { askLeaders, partitionFinder, requestTopics, type TopicPartition } from "../leaders.ts";
 import { callController, type Outcome } from "./call.ts";
+import { mapConcurrently } from "../../core/work/concurrently.ts";
 
 /** A topic to create. */
 export interface NewTopic {
@@ -58,12 +59,16 @@ export async function createMissingTopics(cluster: Cluster, topics: readonly New
     mustSucceed(`cannot create topic "${outcome.name}"`, outcome);
   }
   // Kafka responds before its brokers know a new topic. With `allowAutoCreate`, the client waits for an unknown topic.
-  for (const { name } of topics) {
-    await cluster.topic(name, { allowAutoCreate: true }).catch((error) => {
-      // A user can be allowed to create a topic, but not to describe it.
-      if (!(error instanceof BrokerError && error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED)) throw error;
-    });
-  }
+  await mapConcurrently(
+    topics,
+    ({ name }) =>
+      cluster.topic(name, { allowAutoCreate: true }).catch((error) => {
+        // A user can be allowed to create a topic, but not to describe it.
+        if (
+          !(error instanceof BrokerError && error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+        ) throw error;
+      }),
+  );
 }
 
 /**

@@ -12,7 +12,7 @@ import { type CompressionName, compressionName } from "../../../records/compress
 import { AclOperation } from "../../../security/acl/names.ts";
 
 /** Each position costs a fetch. */
-const FETCHES_AT_ONCE = 4;
+const FETCHES_AT_ONCE = 100;
 const FETCH_BYTES = 65_536;
 
 export interface Position extends TopicPartition {

@@ -1,0 +1,92 @@
+/** The sequential round trips of a command do not grow with the number of resources that it reads or changes. */
+
+import assert from "node:assert/strict";
+import { main } from "../../src/cli/main.ts";
+import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
+import { FakeProcess } from "../unit/cli/fake_process.ts";
+import { soundLink } from "../simulator/network/link.ts";
+import { BOTH, StagedCluster } from "./staged_cluster.ts";
+
+const CLIENT = "10.0.9.1";
+const ROUND_TRIP_US = 600_000;
+
+/** Runs the commands on `count` resources of each kind, and returns the round trips of each. */
+async function roundTrips(count: number): Promise<[command: string, trips: number][]> {
+  const staged = new StagedCluster([BOTH], { "offsets.topic.num.partitions": 1 });
+  await staged.start(1);
+  const { world } = staged;
+  const { platform } = world.addMachine(CLIENT).boot();
+  for (const link of [world.fabric.link(CLIENT, "10.0.0.1"), world.fabric.link("10.0.0.1", CLIENT)]) {
+    link.conduct = { ...soundLink, latencyUs: [ROUND_TRIP_US / 2, ROUND_TRIP_US / 2] };
+  }
+  const names = Array.from({ length: count }, (_, index) => `n${index}`);
+  const counted: [string, number][] = [];
+  const run = async (command: string, file = "") => {
+    await staged.withClient(() => platform.disk.writeFileAtomic("/file", encodeUtf8(file)));
+    const { host, port } = staged.cluster.addresses[0]!;
+    const words = command.split(" ").flatMap((word) =>
+      word.includes("NAME") ? names.map((name) => word.replace("NAME", name)) : word
+    );
+    const process = new FakeProcess({
+      args: [...words, "-b", `${host}:${port}`],
+      environment: { PASSWORD: "a long secret" },
+      input: file,
+    });
+    const startUs = world.scheduler.nowUs;
+    let code: number | undefined;
+    void main(process, () => Promise.resolve(platform)).then((result) => code = result);
+    // Commands import modules, which takes iterations of the real event loop.
+    while (!await world.runFor(ROUND_TRIP_US / 60, () => code !== undefined)) {
+      assert.equal(world.findings.first, null);
+      await new Promise(setImmediate);
+    }
+    assert.equal(code, 0, `${command}: ${process.stderr.text}${process.stdout.text}`);
+    counted.push([command, Math.floor((world.scheduler.nowUs - startUs) / ROUND_TRIP_US)]);
+  };
+  const each = (value: object) => Object.fromEntries(names.map((name) => [name, value]));
+  const clusterFile = (size: number) =>
+    JSON.stringify({
+      topics: each({ partitions: size, configs: { "retention.ms": `${size}0d` } }),
+      groups: each({ configs: { "share.record.lock.duration.ms": size * 20_000 } }),
+      users: each({ password: { env: "PASSWORD" } }),
+      quotas: names.map((user) => ({ user, limits: { consumer_byte_rate: `${size}MiB` } })),
+    });
+  for (const size of [1, 2, 2]) await run("apply /file", clusterFile(size));
+  for (const name of names) await staged.write(name, [{ value: "v" }]);
+  await run(
+    "group import",
+    names.map((name) => JSON.stringify({ group: name, topic: name, partition: 0, offset: 0 })).join("\n"),
+  );
+  for (
+    const command of [
+      "export --only topics --only groups --only users --only quotas",
+      "topic list",
+      "topic describe NAME --all-configs",
+      "consume NAME --exit",
+      "group list",
+      "group describe NAME",
+      "group export NAME",
+      "group reset n0 --topic=NAME --to end",
+      "user list",
+      "quota list",
+      "cluster status",
+      "doctor",
+      "group delete NAME",
+      "topic create other-NAME",
+      "topic delete other-NAME --yes",
+    ]
+  ) await run(command);
+  await run("apply /file --prune --yes", JSON.stringify({ topics: {}, groups: {}, users: {}, quotas: [] }));
+  return counted;
+}
+
+Deno.test("commands take as many round trips for 40 topics, groups, users and quotas as for 2", async () => {
+  // The first run loads the modules, while simulated time passes.
+  await roundTrips(2);
+  const [few, many] = [await roundTrips(2), await roundTrips(40)];
+  // The broker's own work, such as a sync for each change, can add up to the time of two round trips.
+  const grown = many.flatMap(([command, trips], index) =>
+    trips > few[index]![1] + 2 ? `${command}: ${few[index]![1]} and ${trips}` : []
+  );
+  assert.deepEqual(grown, []);
+});
