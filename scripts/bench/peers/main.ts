@@ -16,7 +16,7 @@ import { hasOther, type OtherClient } from "./other_clients.ts";
 import type { Peer } from "./peer.ts";
 import { ratioPlots, sweepPlots } from "./plots.ts";
 import { watchStolenShare } from "./process.ts";
-import { withResultsTable } from "./readme_table.ts";
+import { publishedPage, withResultsTable } from "./published.ts";
 import { markdown, printed, sorted } from "./report.ts";
 import { type BenchResult, type Conditions, withWorkload } from "./results.ts";
 import { PairRunner } from "./runner.ts";
@@ -54,7 +54,7 @@ const minutes = numberArgument("minutes", given.minutes, isShort ? 15 : 90);
 /** What a workload may take of what is left, in even shares: most need less than theirs. */
 const GENEROSITY = 2;
 const recoveryBytes = numberArgument("recovery-gb", given["recovery-gb"], isShort ? 1 : 10) * 1e9;
-const out = given.out ?? `${root}scripts/bench/peers`;
+const out = given.out ?? `${root}dist/bench`;
 
 /** In the order of the list, whatever the order of the names. */
 function chosen(): readonly Workload[] {
@@ -228,16 +228,19 @@ async function write(result: BenchResult): Promise<void> {
   }
   await Deno.writeTextFile(`${out}/results.json`, `${JSON.stringify(result, null, 1)}\n`);
   await Deno.writeTextFile(`${out}/RESULTS.md`, markdown(result, plots));
-  await runProgram(Deno.execPath(), ["fmt", "-q", `${out}/RESULTS.md`]);
-  if (given.out === undefined) await writeReadme(result);
+  if (given.out === undefined) await publish(result);
 }
 
-async function writeReadme({ workloads }: BenchResult): Promise<void> {
-  const path = `${root}README.md`;
-  const text = withResultsTable(await Deno.readTextFile(path), workloads);
-  if (text === null) return;
-  await Deno.writeTextFile(path, text);
-  await runProgram(Deno.execPath(), ["fmt", "-q", path]);
+async function publish({ workloads }: BenchResult): Promise<void> {
+  const pages = {
+    "README.md": withResultsTable(await Deno.readTextFile(`${root}README.md`), workloads),
+    "scripts/bench/peers/RESULTS.md": publishedPage(workloads),
+  };
+  for (const [path, text] of Object.entries(pages)) {
+    if (text === null) continue;
+    await Deno.writeTextFile(root + path, text);
+    await runProgram(Deno.execPath(), ["fmt", "-q", root + path]);
+  }
 }
 
 async function main(): Promise<void> {

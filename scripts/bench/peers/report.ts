@@ -100,7 +100,7 @@ function isInOverview(workload: WorkloadResult): boolean {
   return overviewRow(workload).slice(1).some((ratio) => ratio !== "");
 }
 
-function detail(workload: WorkloadResult, usual: Conditions): string[] {
+export function detail(workload: WorkloadResult, usual: Conditions): string[] {
   const { date, machine, versions, load, scale, stolenShare = 0 } = workload.conditions;
   const other = [...new Set(versions)].filter((version) => !usual.versions.includes(version));
   if (machine !== usual.machine) other.push(machine);
@@ -150,7 +150,7 @@ function headline(measured: readonly WorkloadResult[]): string[] {
       [...versions].join(", ")
     }. In parentheses are Sluice's figure and the other's.`,
     "",
-    ...table(["workload", "speed", "cost", "the other is warm"], rows),
+    ...table(["workload", "speed", "cost", "the other's warm-up ended"], rows),
   ];
 }
 
@@ -160,7 +160,7 @@ export function sorted(workloads: readonly WorkloadResult[]): WorkloadResult[] {
   return workloads.toSorted((a, b) => place(a.name) - place(b.name));
 }
 
-function conditionsText(all: readonly Conditions[], usual: Conditions): string[] {
+export function conditionsText(all: readonly Conditions[], usual: Conditions): string[] {
   const dates = all.map(({ date }) => date).toSorted();
   const [first, last] = [dates[0]!, dates.at(-1)!];
   return [
@@ -215,7 +215,8 @@ export function markdown(
   return [
     `# ${OURS} beside Kafka`,
     "",
-    "Written by `deno task bench`; [the README](../README.md) explains how each figure is measured.",
+    "Written by `deno task bench`; scripts/bench/README.md explains how each figure is measured. " +
+    "The runs are too short for Kafka's JIT compilation to finish, so the figures under load understate Kafka.",
     "",
     ...conditionsText(all, usual),
     `A ratio is ${OURS}'s figure divided by the other's, measured one right after the other with the same client; ` +

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { ratioPlots } from "../../../scripts/bench/peers/plots.ts";
-import { withResultsTable } from "../../../scripts/bench/peers/readme_table.ts";
+import { publishedPage, withResultsTable } from "../../../scripts/bench/peers/published.ts";
 import {
   ratioWithRange,
   rowsOf,
@@ -42,12 +42,22 @@ Deno.test("a benchmark is rated as a tie if its range of ratios includes 1, and 
 Deno.test("the README's benchmark table and the throughput chart are generated with the same ratio text", async () => {
   const readme = await Deno.readTextFile(new URL("../../../README.md", import.meta.url));
   const results = HEADLINE.map((name) =>
-    resultOf(name, name === "100-partitions" ? [84, 80, 110] : [150, 190, 200])
+    resultOf(name, ["100-partitions", "start-and-idle"].includes(name) ? [84, 80, 110] : [150, 190, 200])
   );
   assert.match(
     withResultsTable(readme, results)!,
-    /100 partitions, MB\/s \| 84.0 \| 100 \| level \(0.8 to 1.1\) \|/,
+    /first record, ms \| 84.0 \| 100 \| level \(0.8 to 1.1\) \|/,
   );
   assert.match(ratioPlots(results)[0]!.svg, />level \(0.8 to 1.1\)</);
   assert.equal(withResultsTable(readme, results.slice(1)), null);
+});
+
+Deno.test("the published pages compare no throughput or latency, even if they were measured", () => {
+  const results = [...HEADLINE, "10x-partitions"].map((name) => resultOf(name, [150, 190, 200]));
+  const [comparison] = publishedPage(results)!.split("### 10x-partitions");
+  for (const page of [comparison!, withResultsTable("| workload | Sluice | Kafka |\n| - |\n", results)!]) {
+    assert.match(page, /cold start/);
+    assert.doesNotMatch(page, /MB\/s|p99/);
+  }
+  assert.equal(publishedPage(results.slice(1)), null);
 });

@@ -17,7 +17,7 @@ import { replicatedTransactions, transactionWorkloads } from "./transactions.ts"
 /** Runs by itself, and gives the plots rather than pairs. */
 export const SWEEP = "sweep";
 
-/** The workloads of `--headline`, from which the README takes its figures. */
+/** The workloads of `--headline`. */
 export const HEADLINE: readonly string[] = [
   ...["start-and-idle", "1k", "100-partitions", "flush", "latency-10k", "bare-latency", "50-producers"],
   ...clusterWorkloads.map(({ name }) => name),
