@@ -11,9 +11,23 @@ import { fileURLToPath } from "node:url";
 
 const root = fs.realpathSync(fileURLToPath(new URL("../../", import.meta.url)));
 
+/**
+ * npm passes its options to scripts in the environment, where npx would apply them to its own installation of Deno.
+ * With `--global`, that installation fails, and leaves a cache entry that breaks every later `npx deno`.
+ */
+const NPX_OPTIONS = [
+  "--global=false",
+  "--location=project",
+  "--dry-run=false",
+  "--package-lock-only=false",
+  "--bin-links=true",
+  "--include=optional",
+  "--package=deno@2.9.6",
+].join(" ");
+
 function build() {
   // The standard output of `npm pack` is the name of the tarball.
-  execSync("npx -y deno@2.9.6 task --quiet build", { cwd: root, stdio: ["ignore", 2, 2] });
+  execSync(`npx -y ${NPX_OPTIONS} deno task --quiet build`, { cwd: root, stdio: ["ignore", 2, 2] });
 }
 
 /**

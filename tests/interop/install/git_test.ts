@@ -5,33 +5,33 @@ import { root } from "../../../scripts/checks/check.ts";
 import { bunPath } from "../../../scripts/runtimes.ts";
 import { tryFeatures } from "../../../scripts/trial/main.ts";
 import { IS_LONG, sized } from "../../harness/sample.ts";
-import { cloneIn, emptyPlace, run } from "./place.ts";
+import { cloneIn, freshPlace, NPM_VERSIONS, run } from "./place.ts";
 
 /** In the gate, tarball_test.ts tries all features of the package. These need more of a checkout than its modules. */
 const only = sized({ gate: /dashboard|stream program/, long: /./ });
 
-const [README_COMMAND] = /^npm install .*git\+file.*/m.exec(Deno.readTextFileSync(`${root}README.md`))!;
+const README = Deno.readTextFileSync(`${root}README.md`);
+const [README_COMMAND] = /^npm install .*git\+file.*/m.exec(README)!;
+const [README_DENO] = /npx -y deno@\S+/.exec(README)!;
 
-for (const version of ["10.9.11", "12.0.2"]) {
-  Deno.test(`install: npm ${version} installs from the README's git URL, and the command runs after the clone is deleted`, async () => {
-    const place = emptyPlace();
+for (const version of NPM_VERSIONS) {
+  Deno.test(`install: npm ${version} installs from the README's git URL on a fresh machine, and the command runs after the clone is deleted`, async () => {
+    const place = await freshPlace(version);
     const clone = await cloneIn(place);
     const commit = await run(["git", "rev-parse", "--short=8", "HEAD"], { ...place, cwd: clone });
-    // The global directory is the first on the PATH. --force allows an older Node.js than this npm asks for.
-    await run(["npm", "install", "--global", "--force", `npm@${version}`], place);
-    assert.equal(await run(["sh", "-c", "npm --version"], place), `${version}\n`);
     await run(["sh", "-c", README_COMMAND], { ...place, cwd: clone });
     await Deno.remove(clone, { recursive: true });
     assert.match(
       await run(["sluice", "--version", "--verbose"], place),
       new RegExp(`^build: .*-${commit}`, "m"),
     );
+    assert.match(await run(["sh", "-c", `${README_DENO} --version`], place), /^deno \d/);
     await tryFeatures([`${place.cwd}/npm/bin/sluice`], { only });
   });
 }
 
 Deno.test("install: after bun add --global from a git URL, the sluice command runs without the checkout and without Node.js", async () => {
-  const place = emptyPlace();
+  const place = await freshPlace();
   const clone = await cloneIn(place);
   await run([bunPath(), "add", "--global", `git+file://${clone}`], place);
   await Deno.remove(clone, { recursive: true });
@@ -55,7 +55,7 @@ Deno.test("install: after bun add --global from a git URL, the sluice command ru
 Deno.test("install: npx runs the sluice command from a git URL without a prior installation", {
   ignore: !IS_LONG,
 }, async () => {
-  const place = emptyPlace();
+  const place = await freshPlace();
   const clone = await cloneIn(place);
   assert.match(
     await run(["npx", "-y", "--allow-git=all", `git+file://${clone}`, "--version"], place),
@@ -73,7 +73,7 @@ for (
     `install: ${name} installs the package from a git URL, and the installed sluice command prints its version`,
     { ignore: !IS_LONG },
     async () => {
-      const place = emptyPlace();
+      const place = await freshPlace();
       Deno.writeTextFileSync(`${place.cwd}/package.json`, '{ "private": true }');
       await run(["npx", "-y", ...add, `git+file://${await cloneIn(place)}`], place);
       assert.match(await run([`${place.cwd}/node_modules/.bin/sluice`, "--version"], place), /^sluice \d/);

@@ -1,6 +1,8 @@
 /** Empty folders in which tests install Sluice as people do. */
 
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { homedir } from "node:os";
 import { packClient } from "../../../scripts/build/tarballs.ts";
 import { root } from "../../../scripts/checks/check.ts";
 import { oldestNodeCommand } from "../../../scripts/runtimes.ts";
@@ -34,6 +36,32 @@ export function emptyPlace(): Place {
     },
   };
 }
+
+/**
+ * Like {@link emptyPlace}, but as on a fresh machine: the caches are empty, and the home directory has only the
+ * registry settings. With `npmVersion`, that npm is the first on the PATH.
+ */
+export async function freshPlace(npmVersion?: string): Promise<Place> {
+  const place = emptyPlace();
+  if (npmVersion !== undefined) {
+    // --force allows an older Node.js than this npm asks for.
+    await run(["npm", "install", "--global", "--force", `npm@${npmVersion}`], place);
+    assert.equal(await run(["sh", "-c", "npm --version"], place), `${npmVersion}\n`);
+  }
+  const home = temporaryDirectory();
+  const settings = `${homedir()}/.npmrc`;
+  if (existsSync(settings)) Deno.symlinkSync(settings, `${home}/.npmrc`);
+  const env = {
+    HOME: home,
+    XDG_CACHE_HOME: `${home}/.cache`,
+    DENO_DIR: `${home}/.cache/deno`,
+    npm_config_cache: `${home}/.npm`,
+  };
+  return { ...place, env: { ...place.env, ...env } };
+}
+
+/** One release of each supported major version of npm. */
+export const NPM_VERSIONS = ["10.9.11", "11.19.1", "12.0.2"] as const;
 
 let packedClient: Promise<string> | undefined;
 
