@@ -86,6 +86,11 @@ const logStart = [
   '}, { nullable: "0+", default: null, tag: OWN_TAGS }),',
 ];
 
+const unusedTopics = (versions: string) => [
+  "/** Sluice extension: the topics with offsets that no member subscribed to before this record, and since when. */",
+  `unusedTopics: array("${versions}", { topic: string("0+"), sinceMs: int64("0+") }, { tag: OWN_TAGS }),`,
+];
+
 const remoteFailure =
   "/** Sluice extension, only for Sluice's client: a KAFKA_STORAGE_ERROR comes from tiered storage. */";
 
@@ -370,6 +375,9 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
   "AlterPartitionRequest.topics.partitions": logStart,
   PartitionRecord: logStart,
   PartitionChangeRecord: logStart,
+  GroupMetadataValue: unusedTopics("4+"),
+  ConsumerGroupMetadataValue: unusedTopics("0+"),
+  StreamsGroupMetadataValue: unusedTopics("0+"),
   RegisterBrokerRecord: [
     fullLogDirs,
     'fullLogDirs: arrayOf(uuid, "0+", { optional: true, tag: OWN_TAGS }),',

@@ -82,6 +82,8 @@ interface Entries {
    * By {@link partitionKey}. A partition that starts at 0 and has neither stopped nor missed records needs no entry.
    */
   readonly partition: MirroredPartitionImage;
+  /** By topic id: the time of its promotion, in Unix milliseconds. The entry outlives the mirror. */
+  readonly promotion: number;
   /** Under {@link PRODUCER_IDS}: the ids that this cluster never assigns, because sources use them. */
   readonly reserved: Range;
 }
@@ -112,6 +114,7 @@ function parseEntries(configs: ReadonlyMap<string, string>): Mirrors {
     client: new Map(),
     topic: new Map(),
     partition: new Map(),
+    promotion: new Map(),
     reserved: new Map(),
   };
   for (const [name, value] of configs) {
@@ -159,6 +162,17 @@ export function mirroredTopic(image: MetadataImage, name: string): MirroredTopic
 export function readOnlyTopic(image: MetadataImage, name: string): MirroredTopicImage | null {
   const entry = mirroredTopic(image, name);
   return entry?.state === "promoted" ? null : entry;
+}
+
+/**
+ * The time before which the retention period of a topic's committed offsets does not start; -1 for none. Consumers move
+ * here only after the promotion. A running mirror renews the offsets that its source still has, but a paused one cannot.
+ */
+export function offsetsHeldUntilMs(image: MetadataImage, name: string): number {
+  const { mirror, promotion } = mirrorsOf(image);
+  const entry = readOnlyTopic(image, name);
+  if (entry === null) return promotion.get(image.topics.byName.get(name)?.id ?? "") ?? -1;
+  return entry.state === "mirroring" && mirror.get(entry.mirror)?.state === "running" ? -1 : Infinity;
 }
 
 /** The existing topics that a mirror has created, by name. */

@@ -14,6 +14,7 @@ export const defaultGroupConfig: GroupConfig = {
   offsetsCommitTimeoutMs: 5_000,
   offsetsRetentionMs: 7 * 24 * 60 * 60_000,
   offsetsRetentionCheckIntervalMs: 600_000,
+  offsetsHeldUntilMs: () => -1,
   consumer: {
     assignors: ["uniform", "range"],
     maxSize: 2_147_483_647,

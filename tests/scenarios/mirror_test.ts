@@ -274,3 +274,23 @@ Deno.test("mirror: copying starts at the first record after the configured start
     );
   });
 });
+
+mirrorTest(
+  "unchanged offsets are renewed, so that they have not expired when the source fails",
+  async (lab) => {
+    const passDays = (days: number) => {
+      for (const { machine } of lab.target.cluster.nodes) machine.clock.jump(days * 86_400_000);
+    };
+    for (const group of ["billing", "shipping"]) await lab.source.commit(group, "orders", 2);
+    await lab.eventually(async () => assert.deepEqual(await lab.target.committed("shipping"), [2]));
+    await lab.target.commit("unused", "orders", 1);
+    passDays(6);
+    await lab.sleep(5_000);
+    lab.setCut(true);
+    passDays(2);
+    // The default of offsets.retention.check.interval.ms.
+    await lab.sleep(600_000);
+    const offsets = ["billing", "shipping", "unused"].map((group) => lab.target.committed(group));
+    assert.deepEqual(await Promise.all(offsets), [[2], [2], []]);
+  },
+);

@@ -86,6 +86,7 @@ interface ShardSettings {
   readonly overridesOf?: (groupId: string) => Overrides | undefined;
   /** The largest record that the shard's log accepts now. */
   readonly maxRecordBytes?: () => number;
+  readonly offsetsHeldUntilMs?: GroupConfig["offsetsHeldUntilMs"];
 }
 
 /** Builds the group coordinator's configuration for one shard (one partition of `__consumer_offsets`). */
@@ -149,6 +150,7 @@ export function groupConfigOf(config: BrokerConfig, settings: ShardSettings = {}
     newMemberJoinTimeoutMs: 300_000,
     offsetMetadataMaxBytes: config.get("offset.metadata.max.bytes"),
     offsetsCommitTimeoutMs: config.get("offsets.commit.timeout.ms"),
+    offsetsHeldUntilMs: settings.offsetsHeldUntilMs ?? (() => -1),
     offsetsRetentionMs: config.get("offsets.retention.minutes") * 60_000,
     offsetsRetentionCheckIntervalMs: config.get("offsets.retention.check.interval.ms"),
   };

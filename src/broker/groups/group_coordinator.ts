@@ -19,6 +19,7 @@ import { groupConfigOf } from "./group_config.ts";
 import { GroupCounters, GroupRunner, type ShardRequest } from "./group_runner.ts";
 import { GroupHistory } from "./group_history.ts";
 import { ReaderIndex } from "./reader_index.ts";
+import { offsetsHeldUntilMs } from "../../metadata/mirrors.ts";
 
 export interface GroupCoordinatorParts extends CoordinatorParts {
   readonly random: Random;
@@ -135,6 +136,7 @@ export class GroupCoordinator {
         overridesOf: (groupId) =>
           metadata.image.configs.get(configResourceKey(ConfigResourceType.GROUP, groupId)),
         maxRecordBytes: () => partition.log.config.maxMessageBytes,
+        offsetsHeldUntilMs: (topic) => offsetsHeldUntilMs(metadata.image, topic),
       }),
       newUuid: () => javaUuidFromRandom((length) => random.bytes(length)),
       clock,

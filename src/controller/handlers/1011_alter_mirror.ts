@@ -14,7 +14,7 @@ export function alterMirrorHandler(controller: ControllerContext): Handler {
   return handler(alterMirror, async (request) => {
     const { validateOnly } = request;
     const outcome = await controller.write(({ image }) => {
-      const records = changeMirror(image, request);
+      const records = changeMirror(image, request, { nowMs: controller.platform.clock.wallMs() });
       return isRefusal(records) ? records : { records: validateOnly ? [] : records, result: null };
     }, { validateOnly, what: alterMirror.name, awaitsBrokers: true });
     return { ...errorOf(outcome), topics: [], notices: [] };

@@ -7,6 +7,7 @@
  */
 
 import { fitsString, MAX_STRING_BYTES } from "../../core/bytes/bytes.ts";
+import type { Uuid } from "../../core/ids.ts";
 import { counted } from "../../core/text/amounts.ts";
 import { isValidTopicName } from "../../core/topic_names.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
@@ -17,6 +18,7 @@ import {
   mirrorsOf,
   partitionKey,
   PRODUCER_IDS,
+  readOnlyTopic,
   topicsOfMirror,
 } from "../../metadata/mirrors.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
@@ -30,7 +32,11 @@ const FIRST_UNRESERVED_PRODUCER_ID = 2 ** 48;
 
 type Decision = MetadataRecordDraft[] | Refusal;
 
-export function changeMirror(image: MetadataImage, request: AlterMirrorRequest): Decision {
+export function changeMirror(
+  image: MetadataImage,
+  request: AlterMirrorRequest,
+  { nowMs }: { readonly nowMs: number },
+): Decision {
   const { name, action } = request;
   if (action === "create") return create(image, request);
   const mirror = mirrorsOf(image).mirror.get(name);
@@ -43,8 +49,13 @@ export function changeMirror(image: MetadataImage, request: AlterMirrorRequest):
       if (mirror.state === "promoted") return invalid("the mirror has been promoted");
       return [mirrorRecord("mirror", name, { ...mirror, state: action === "pause" ? "paused" : "running" })];
     case "seal":
-    case "promote":
       return advancePromotion(image, mirror, request);
+    case "promote": {
+      const records = advancePromotion(image, mirror, request);
+      return isRefusal(records)
+        ? records
+        : [...promotionTimes(image, request.topics ?? [], nowMs), ...records];
+    }
     case "delete":
       return remove(image, name);
     default:
@@ -150,6 +161,22 @@ function advancePromotion(image: MetadataImage, mirror: MirrorImage, request: Al
     return invalid("the mirror has a topic that is new, or that this user is not authorized to describe");
   }
   return [mirrorRecord("mirror", name, { ...mirror, state: "promoted" }), ...records];
+}
+
+/** Stores the time for the topics that become writable now, and removes that of deleted topics. */
+function promotionTimes(
+  image: MetadataImage,
+  topics: readonly string[],
+  nowMs: number,
+): MetadataRecordDraft[] {
+  const deleted = [...mirrorsOf(image).promotion.keys()].filter((id) =>
+    image.topics.byId.get(id as Uuid) === undefined
+  );
+  const promoted = topics.flatMap((topic) => readOnlyTopic(image, topic)?.topicId ?? []);
+  return [
+    ...deleted.map((id) => mirrorRecord("promotion", id, null)),
+    ...promoted.map((id) => mirrorRecord("promotion", id, nowMs)),
+  ];
 }
 
 function remove(image: MetadataImage, name: string): Decision {

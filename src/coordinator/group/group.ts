@@ -3,7 +3,6 @@
  * requests. A request for one specific group type uses `GroupShardState.groupOf` instead.
  */
 
-import type { OffsetCommitValue } from "../../protocol/records/groups/offsets.ts";
 import type { ClassicGroup } from "./classic/classic_group.ts";
 import type { ConsumerGroup } from "./consumer/consumer_group.ts";
 import type { ShareGroup } from "./share/share_group.ts";
@@ -20,15 +19,8 @@ export interface GroupTypes {
 
 export type Commit = RequestOf<"offsetCommit" | "txnOffsetCommit">;
 
-/** Returns the wall-clock time at which the retention period of a committed offset starts. */
-export type RetentionStart = (value: OffsetCommitValue) => number;
-
-export const sinceCommit: RetentionStart = (value) => value.commitTimestamp;
-
-/** The later of the commit and the last change of the group's members or subscriptions. */
-export function sinceCommitOr(changedMs: number): RetentionStart {
-  return (value) => Math.max(value.commitTimestamp, changedMs);
-}
+/** Returns the wall-clock time at which a group last subscribed to a topic; -1 if it never had members. */
+export type RetentionStart = (topic: string) => number;
 
 /** The operations common to all group types. The `check` methods return an error code, or NONE. */
 export interface Group {
@@ -46,7 +38,7 @@ export interface Group {
   /** Returns a predicate that says whether any member currently subscribes to a topic. */
   subscription(): (topic: string) => boolean;
   /**
-   * Returns the function that gives the start of an offset's retention period. Returns null while the group and its
+   * Returns the function that gives the earliest start of a retention period. Returns null while the group and its
    * offsets must not expire.
    */
   retentionStart(): RetentionStart | null;

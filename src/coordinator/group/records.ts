@@ -39,8 +39,9 @@ export function groupMetadataRecord(
       generation: group.generationId,
       protocol: group.protocolName,
       leader,
-      currentStateTimestamp: group.stateTimestampMs,
+      currentStateTimestamp: group.topicUse.changedMs,
       members,
+      unusedTopics: [],
     },
     valueVersion: GROUP_METADATA_VERSION,
   };

@@ -16,6 +16,7 @@ import type { GroupShardState } from "./shard_state.ts";
 import { isStreamsRecord, type StreamsGroupRecord } from "./streams/records.ts";
 import { StreamsGroup } from "./streams/streams_group.ts";
 import type { GroupRecord } from "./types.ts";
+import { TopicUse } from "./offsets/topic_use.ts";
 
 /** The fields of a record's batch. */
 interface RecordOrigin {
@@ -68,7 +69,7 @@ function applyToConsumerGroup(
     shard.putGroup(group = new ConsumerGroup(groupId));
   }
   applyToGroup(group, record);
-  if (record.type === "consumerGroup") group.epochTimestampMs = timestampMs;
+  if (record.type === "consumerGroup") group.topicUse = new TopicUse(timestampMs, record.value?.unusedTopics);
   if (shard.phase !== "serving") return;
   if (record.type === "member" || record.type === "current") {
     watchMember(shard, group, record.key.memberId, record.type === "current");
@@ -87,7 +88,7 @@ function applyToStreamsGroup(shard: GroupShardState, record: StreamsGroupRecord,
     shard.putGroup(group = new StreamsGroup(groupId));
   }
   group.apply(record);
-  if (record.type === "streamsGroup") group.epochTimestampMs = timestampMs;
+  if (record.type === "streamsGroup") group.topicUse = new TopicUse(timestampMs, record.value?.unusedTopics);
   if (shard.phase !== "serving") return;
   if (record.type === "streamsMember" || record.type === "streamsCurrent") {
     watchMember(shard, group, record.key.memberId, record.type === "streamsCurrent");
@@ -178,6 +179,7 @@ export function finishLoading(shard: GroupShardState): void {
 
 function groupOf(groupId: string, value: GroupMetadataValue): ClassicGroup {
   const group = new ClassicGroup(groupId, value.currentStateTimestamp);
+  group.topicUse = new TopicUse(value.currentStateTimestamp, value.unusedTopics);
   group.persisted = true;
   group.generationId = value.generation;
   group.protocolType = value.protocolType === "" ? null : value.protocolType;

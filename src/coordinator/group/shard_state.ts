@@ -36,6 +36,8 @@ import type {
 } from "./types.ts";
 import { ActivityRecorder } from "./activity/recorder.ts";
 import { watchWrite } from "./activity/written_changes.ts";
+import { TopicUse } from "./offsets/topic_use.ts";
+import { withUnusedTopics } from "./offsets/unused_topics.ts";
 
 /** The maximum length of a logged reason for a state change, because reasons may contain text from clients. */
 const MAX_REASON_LENGTH = 300;
@@ -140,10 +142,12 @@ export class GroupShardState {
 
   /** Sends records of one group to the log; returns the id of the append. */
   append({ onSettled, ...append }: AppendOptions): number {
-    const { group, records, transaction, marker } = append;
+    const { group, transaction, marker } = append;
+    const records = append.records.map((record) => withUnusedTopics(this, record));
     assert(records.length > 0 || marker !== undefined, "an append has records");
     const appendId = this.inFlight.add({
       ...append,
+      records,
       dueMs: this.now.monotonicMs + this.config.offsetsCommitTimeoutMs,
       waiters: onSettled === undefined ? [] : [onSettled],
     });
@@ -350,10 +354,12 @@ export class GroupShardState {
     return false;
   }
 
+  /** Call this before the subscribed topics are updated, because the previous ones were in use until now. */
   transition(group: ClassicGroup, to: ClassicGroupState, reason: string): void {
     const { groupId, state: from, generationId } = group;
     group.state = to;
-    group.stateTimestampMs = this.now.wallMs;
+    const unused = group.topicUse.unused((topic) => group.mayUse(topic), this.offsets.group(groupId).keys());
+    group.topicUse = new TopicUse(this.now.wallMs, unused);
     this.#transitions.push({ groupId, from, to, generationId, reason: reason.slice(0, MAX_REASON_LENGTH) });
     if (to === "PreparingRebalance") {
       this.activity.onRebalanceStarted(group, reason.slice(0, MAX_REASON_LENGTH));

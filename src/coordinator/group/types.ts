@@ -71,6 +71,8 @@ export interface GroupConfig {
   /** `offsets.retention.minutes`, in milliseconds. */
   readonly offsetsRetentionMs: number;
   readonly offsetsRetentionCheckIntervalMs: number;
+  /** The wall-clock time before which the retention period of no offset in this topic starts; -1 for none. */
+  readonly offsetsHeldUntilMs: (topic: string) => number;
   readonly consumer: ConsumerGroupConfig;
   readonly share: ShareGroupConfig;
   readonly streams: StreamsGroupConfig;

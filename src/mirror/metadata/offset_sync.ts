@@ -24,6 +24,7 @@ import { isFailure, type MirrorNotice, type SyncPurpose, withCause } from "../..
 import { isRecreated, type MirrorContext } from "../context.ts";
 import { lazily } from "../../core/work/lazily.ts";
 import { noticeOf, type Severity, type SyncResult } from "./notices.ts";
+import { OffsetRenewals } from "./offset_renewals.ts";
 import { StartOffsetSync } from "./start_offsets.ts";
 import { unchangedGroups } from "./unchanged_groups.ts";
 
@@ -49,6 +50,8 @@ interface Pass {
   readonly ranges: ReadonlyMap<string, Range | null>;
   /** Whether a promotion waits for this pass. */
   readonly isFinal: boolean;
+  /** The groups whose unchanged offsets are committed too. */
+  readonly renewed: ReadonlySet<string>;
   /** The lowest local offset of the copied groups in each partition. */
   readonly lowestCommits: Map<string, number>;
   /** The source's offsets that are beyond the local end. Usually the mirror lags. */
@@ -63,10 +66,12 @@ export class OffsetSync {
   readonly starts: StartOffsetSync;
   readonly #mirror: MirrorContext;
   readonly #local: Cluster;
+  readonly #renewals: OffsetRenewals;
 
   constructor(mirror: MirrorContext, local: Cluster) {
     this.#mirror = mirror;
     this.#local = local;
+    this.#renewals = new OffsetRenewals(mirror);
     this.starts = new StartOffsetSync(mirror, local);
   }
 
@@ -85,13 +90,15 @@ export class OffsetSync {
       source,
       ranges: await this.#localRanges(places),
       isFinal,
+      renewed: this.#renewals.dueAmong(groups),
       lowestCommits: new Map(),
       lowered: [],
       raised: [],
       notify,
     };
     // A promotion also checks each group's members and open transactions.
-    const unchanged = await unchangedGroups(isFinal ? [] : groups, { ...pass, local: this.#local });
+    const skippable = isFinal ? [] : groups.filter(({ groupId }) => !pass.renewed.has(groupId));
+    const unchanged = await unchangedGroups(skippable, { ...pass, local: this.#local });
     for (const offsets of unchanged.values()) {
       for (const one of offsets) onLocalCommit(pass, keyOf(one), Number(one.offset));
     }
@@ -166,6 +173,8 @@ export class OffsetSync {
     const offsets = await sourceOffsets(group, pass);
     if (pass.isFinal) await reportActiveMembers(group, offsets, pass);
     if (offsets.length > 0) await this.#commit(group, offsets, pass);
+    const isComplete = offsets.every((one) => pass.ranges.get(keyOf(one)));
+    if (isComplete && pass.renewed.has(group.groupId)) this.#renewals.onRenewed(group.groupId);
     return offsets.length > 0;
   }
 
@@ -179,6 +188,7 @@ export class OffsetSync {
     // Commits alone give a consumer group no protocol type; its first member does.
     const hasHadMembers = lazily(async () => (await admin.describe()).protocolType !== "");
     const commits = [];
+    const renewals = [];
     for (const committed of offsets) {
       const { topic, partition, metadata, lag } = committed;
       const key = keyOf({ topic, partition });
@@ -197,14 +207,15 @@ export class OffsetSync {
       const current = local.get(key);
       // The commit below may be refused, so a higher offset counts only in the next pass.
       onLocalCommit(pass, key, Math.min(offset, Number(current?.offset ?? range.from)));
-      if (current?.offset === offset && current.metadata === metadata) continue;
-      if (current !== undefined && current.offset > offset && await hasHadMembers()) {
+      if (current?.offset === offset && current.metadata === metadata) {
+        if (pass.renewed.has(name)) renewals.push({ topic, partition, offset, metadata });
+      } else if (current !== undefined && current.offset > offset && await hasHadMembers()) {
         const reason = "its offsets in this cluster are ahead of the source's, and are kept";
         pass.notify("note", { name, topic, reason });
       } else if (this.#mirror.isMirroring(topic)) commits.push({ topic, partition, offset, metadata });
     }
-    if (commits.length === 0 || !this.#mirror.isRunning) return;
-    const results = await admin.commit(commits, protocolType);
+    if (commits.length + renewals.length === 0 || !this.#mirror.isRunning) return;
+    const results = await admin.commit([...commits, ...renewals], protocolType);
     if (results.some(({ errorCode }) => HAS_MEMBERS.includes(errorCode))) {
       const reason = "its offsets are not copied, because it has members in this cluster";
       for (const { topic } of commits) pass.notify("pending", { name, topic, reason });

@@ -19,11 +19,13 @@ import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
 import { type ClusterPlan, clusterSettings } from "../cluster/cluster_plan.ts";
 import { SimCluster } from "../cluster/sim_cluster.ts";
 import { SimNode } from "../cluster/sim_node.ts";
+import { Side } from "../mirror/mirror_lab.ts";
 import type { Host } from "../scheduler.ts";
 import { SimLogger } from "../sim_logger.ts";
 import { Transcript } from "../transcript.ts";
 import { World } from "../world.ts";
 import { consumerOf, workerOf } from "./applications.ts";
+import { changeSubscriptions, migrate } from "./offset_episodes.ts";
 
 const DAY_MS = 86_400_000;
 const STEP_MS = 60_000;
@@ -69,6 +71,8 @@ export class YearRun {
   readonly messages = new Map<string, number>();
   readonly #world: World;
   readonly #cluster: SimCluster;
+  /** The source of the mirrors. */
+  readonly #source: Side;
   readonly #client: Cluster;
   readonly #producer: Producer;
   readonly #sent: string[] = [];
@@ -102,6 +106,7 @@ export class YearRun {
       return new SimNode(world, world.addMachine(plan.host), { plan, newConfig });
     });
     this.#cluster = new SimCluster(world, PLAN, nodes, { losesDisks: false });
+    this.#source = new Side(world, "10.0.1", {});
     const { platform, life } = world.addMachine("10.0.0.100").boot();
     this.#client = new Cluster({
       ...platform,
@@ -131,6 +136,7 @@ export class YearRun {
     await this.#start();
     for (let day = 0, period = 0; day < days; period++) {
       await this.#work(day);
+      await this.#runEpisode(period);
       const quietDays = 8 + prng.below(21);
       day += quietDays;
       this.#skip(quietDays);
@@ -145,9 +151,24 @@ export class YearRun {
     await this.#work(days);
   }
 
+  get #nodes(): SimNode[] {
+    return [...this.#cluster.nodes, ...this.#source.cluster.nodes];
+  }
+
+  /** The days of an episode come in addition to those of the run. */
+  #runEpisode(period: number): Promise<void> {
+    const passDays = (days: number) => {
+      this.#skip(days);
+      return this.#passChecks();
+    };
+    const episode = { name: `episode-${period}`, client: this.#client, passDays };
+    if (period % 3 === 0) return changeSubscriptions(episode);
+    return migrate(episode, { source: this.#source, isForced: period % 3 === 2 });
+  }
+
   async #start(): Promise<void> {
-    for (const node of this.#cluster.nodes) node.start();
-    await this.#until("the cluster is up", () => this.#cluster.areUp);
+    for (const node of this.#nodes) node.start();
+    await this.#until("the cluster is up", () => this.#cluster.areUp && this.#source.cluster.areUp);
     await createMissingTopics(
       this.#client,
       Object.entries(TOPICS).map(([name, policy]) => (
@@ -217,7 +238,7 @@ export class YearRun {
   #skip(days: number): void {
     for (let skippedMs = 0; skippedMs < days * DAY_MS; skippedMs += STEP_MS) {
       for (const { clock } of this.#world.machines) clock.jump(STEP_MS);
-      for (const { parts } of this.#cluster.nodes) parts!.logs!.retention.clock.look();
+      for (const { parts } of this.#nodes) parts!.logs!.retention.clock.look();
     }
   }
 

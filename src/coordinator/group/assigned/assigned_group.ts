@@ -7,6 +7,7 @@ import type { Long } from "../../../core/bytes/long.ts";
 import type { Uuid } from "../../../core/ids.ts";
 import type { Deadline } from "../deadlines.ts";
 import { type AssignedMember, MemberState, type Target } from "./member.ts";
+import { TopicUse } from "../offsets/topic_use.ts";
 
 /** The session timeout of a member, or its deadline for giving up revoked partitions. */
 export interface MemberTimer {
@@ -41,8 +42,8 @@ export abstract class AssignedGroup<Key = string, Member extends AssignedMember<
   readonly revocations = new Map<string, Deadline<MemberTimer>>();
   readonly #members = new Map<string, Member>();
   readonly #instances = new Map<string, string>();
-  /** The time of the record with the current epoch. The departure of the last member writes such a record. */
-  epochTimestampMs = -1;
+  /** From the record with the current epoch. The departure of the last member writes such a record. */
+  topicUse = new TopicUse(-1);
 
   constructor(groupId: string) {
     this.groupId = groupId;

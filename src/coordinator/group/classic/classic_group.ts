@@ -7,12 +7,13 @@ import { assert } from "../../../core/assert.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { Deadline } from "../deadlines.ts";
 import type { MemberTimer } from "../assigned/assigned_group.ts";
-import { type Commit, type Group, type RetentionStart, sinceCommit, sinceCommitOr } from "../group.ts";
+import type { Commit, Group, RetentionStart } from "../group.ts";
 import { groupTombstone } from "../records.ts";
 import type { ShareGroup } from "../share/share_group.ts";
 import { hasSameTopics, subscribedTopicsOf } from "./subscription.ts";
 import type { ClassicGroupState, GroupRecord, Token } from "../types.ts";
 import { validateClassicCommit } from "./validate.ts";
+import { TopicUse } from "../offsets/topic_use.ts";
 
 /** The protocol type of groups whose subscriptions and assignments the broker can read. */
 export const CONSUMER_PROTOCOL_TYPE = "consumer";
@@ -98,8 +99,8 @@ export class ClassicGroup implements Group {
   readonly type = "classic";
   readonly groupId: string;
   state: ClassicGroupState = "Empty";
-  /** The wall-clock time at which the group entered `state`; -1 if the loaded record has no such time. */
-  stateTimestampMs: number;
+  /** Changes with `state`, so its time is that at which the group entered the state. */
+  topicUse: TopicUse;
   generationId = 0;
   /** Null until the first member joins. A simple group, which only stores offsets, has no protocol type. */
   protocolType: string | null = null;
@@ -135,7 +136,7 @@ export class ClassicGroup implements Group {
 
   constructor(groupId: string, stateTimestampMs: number) {
     this.groupId = groupId;
-    this.stateTimestampMs = stateTimestampMs;
+    this.topicUse = new TopicUse(stateTimestampMs);
     this.joinDeadline = new Deadline<GroupTimer>({ kind: "join", group: this, memberId: "" });
     this.syncDeadline = new Deadline<GroupTimer>({ kind: "sync", group: this, memberId: "" });
   }
@@ -294,6 +295,11 @@ export class ClassicGroup implements Group {
     return (topic) => subscribedTopics === null ? usesConsumerProtocol : subscribedTopics.has(topic);
   }
 
+  /** Like {@link subscription}, but members that are no consumers may use any topic. */
+  mayUse(topic: string): boolean {
+    return this.subscribedTopics?.has(topic) ?? this.protocolType !== null;
+  }
+
   checkCommit(commit: Commit): number {
     return validateClassicCommit(this, commit);
   }
@@ -312,10 +318,10 @@ export class ClassicGroup implements Group {
   retentionStart(): RetentionStart | null {
     // A group with appends in flight does not expire now. The next retention sweep checks it again.
     if (this.state === "Dead" || this.appendsInFlight > 0) return null;
-    if (this.protocolType === null) return sinceCommit;
+    if (this.protocolType === null) return () => -1;
     const knowsTopics = this.usesConsumerProtocol && this.subscribedTopics !== null;
     const mayExpire = this.state === "Empty" || (this.state === "Stable" && knowsTopics);
-    return mayExpire ? sinceCommitOr(this.stateTimestampMs) : null;
+    return mayExpire ? (topic) => this.topicUse.lastUseMs(topic) : null;
   }
 
   tombstones(): GroupRecord[] {

@@ -234,17 +234,17 @@ function electJoinedLeader(group: ClassicGroup): boolean {
 
 function becomeEmpty(shard: GroupShardState, group: ClassicGroup): void {
   group.protocolName = null;
-  group.updateSubscribedTopics();
   shard.transition(group, "Empty", "the last member left");
+  group.updateSubscribedTopics();
   // If this append fails, a restart restores the previous generation. The members of that generation then time out.
   shard.append({ group, records: [groupMetadataRecord(group, NO_ASSIGNMENTS)] });
 }
 
 function beginSync(shard: GroupShardState, group: ClassicGroup): void {
   group.protocolName = group.selectProtocol();
-  group.updateSubscribedTopics();
   group.pendingSync.clear();
   shard.transition(group, "CompletingRebalance", "all members joined");
+  group.updateSubscribedTopics();
   for (const member of group.members.values()) {
     respondToJoin(shard, group, member, () => joinedResponse(group, member));
     member.isNew = false;

@@ -9,7 +9,7 @@ import type { TopicsImage } from "../../../metadata/image.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { sharedNames, SubscribedTopics } from "../assigned/subscriptions.ts";
 import type { MemberProtocol } from "../classic/classic_group.ts";
-import { type Commit, type Group, type RetentionStart, sinceCommitOr } from "../group.ts";
+import type { Commit, Group, RetentionStart } from "../group.ts";
 import type { GroupRecord, OffsetFetchGroup } from "../types.ts";
 import { checkCommit, checkOffsetFetch } from "../assigned/commit_check.ts";
 import { groupTombstones } from "./records/tombstones.ts";
@@ -116,7 +116,7 @@ export class ConsumerGroup extends AssignedGroup<Uuid, ConsumerMember> implement
   }
 
   retentionStart(): RetentionStart {
-    return sinceCommitOr(this.epochTimestampMs);
+    return (topic) => this.topicUse.lastUseMs(topic);
   }
 
   tombstones(): GroupRecord[] {

@@ -119,7 +119,7 @@ function deleteClassicGroup(
   group: ClassicGroup,
   { records, ...options }: DeletionOptions & { readonly records: readonly GroupRecord[] },
 ): void {
-  const { state, stateTimestampMs } = group;
+  const { state, topicUse } = group;
   shard.transition(group, "Dead", options.reason);
   shard.disarmGroup(group);
   group.pendingJoin.clear();
@@ -130,7 +130,7 @@ function deleteClassicGroup(
     undo: () => {
       if (group.state !== "Dead") return;
       shard.transition(group, state, "could not be deleted");
-      group.stateTimestampMs = stateTimestampMs;
+      group.topicUse = topicUse;
     },
   });
 }

@@ -1,18 +1,17 @@
 /**
  * Expires committed offsets (`offsets.retention.minutes`, KIP-211).
  *
- * In an empty group of any type, the retention period starts at the later of the commit and the departure of the last
- * member. Kafka uses only one of the two, so a short stop can cost a consumer of a quiet topic its offsets.
- *
- * In a group with members, its last rebalance takes the place of that departure, because the only reader of one topic
- * may be restarting. Nothing expires there unless the coordinator knows the subscriptions.
+ * The retention period starts at the last use of an offset: its commit, the end of the group's subscription to its
+ * topic, or the promotion of a mirrored topic. Kafka uses only the commit or the departure of the last member, so a
+ * short stop can cost a consumer of a quiet topic its offsets. Nothing expires in a group with members unless the
+ * coordinator knows their subscriptions.
  *
  * An offset is kept while its topic is subscribed, or an open transaction has an offset for its partition. An empty
  * group is deleted together with its last offset.
  */
 
 import type { OffsetCommitValue } from "../../../protocol/records/groups/offsets.ts";
-import { type Group, isOfType, type RetentionStart } from "../group.ts";
+import { type Group, isOfType } from "../group.ts";
 import { deleteEmptyGroup, recordsInFlight } from "./offset_delete.ts";
 import { offsetTombstone } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
@@ -56,10 +55,11 @@ function expireOffsets(shard: GroupShardState, group: Group): number {
   const isSubscribed = group.subscription();
   for (const [topic, partitions] of shard.offsets.group(group.groupId)) {
     const subscribed = isSubscribed(topic);
+    const usedMs = Math.max(startMs(topic), shard.config.offsetsHeldUntilMs(topic));
     for (const [partition, value] of partitions) {
       seen++;
       const isOpen = shard.pendingOffsets.has(group.groupId, topic, partition);
-      if (subscribed || isOpen || !isExpired(shard, value, startMs)) kept++;
+      if (subscribed || isOpen || !isExpired(shard, value, usedMs)) kept++;
       else tombstones.push(offsetTombstone(group.groupId, topic, partition));
     }
   }
@@ -82,9 +82,9 @@ function expireOffsets(shard: GroupShardState, group: Group): number {
   return seen;
 }
 
-function isExpired(shard: GroupShardState, value: OffsetCommitValue, startMs: RetentionStart): boolean {
+function isExpired(shard: GroupShardState, value: OffsetCommitValue, usedMs: number): boolean {
   const { wallMs } = shard.now;
   // Commits of versions 2 to 4 may bring an expiry time of their own.
   if (value.expireTimestamp !== -1) return wallMs >= value.expireTimestamp;
-  return wallMs - startMs(value) >= shard.config.offsetsRetentionMs;
+  return wallMs - Math.max(value.commitTimestamp, usedMs) >= shard.config.offsetsRetentionMs;
 }

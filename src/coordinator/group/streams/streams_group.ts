@@ -10,7 +10,7 @@ import type { StreamsGroupMetadataValue } from "../../../protocol/records/groups
 import { AssignedGroup, type AssignedGroupState } from "../assigned/assigned_group.ts";
 import { checkCommit, checkOffsetFetch } from "../assigned/commit_check.ts";
 import { holdsExactly, newMember, NOTHING_YET } from "../assigned/member.ts";
-import { type Commit, type Group, type RetentionStart, sinceCommitOr } from "../group.ts";
+import type { Commit, Group, RetentionStart } from "../group.ts";
 import type { OffsetFetchGroup } from "../types.ts";
 import { memberTombstones, readCurrent, type StreamsGroupRecord, type StreamsMember } from "./records.ts";
 import { fromLists, partsOf, ROLES, type TaskKey, taskKey, withoutEpochs } from "./tasks.ts";
@@ -35,6 +35,7 @@ export class StreamsGroup extends AssignedGroup<TaskKey, StreamsMember> implemen
     lastAssignmentConfigs: [],
     storedDescriptionTopologyEpoch: -1,
     failedDescriptionTopologyEpoch: -1,
+    unusedTopics: [],
   };
   topology: Topology | null = null;
   /** Increases whenever the endpoints of the members, or the partitions behind them, change. Not stored. */
@@ -111,7 +112,7 @@ export class StreamsGroup extends AssignedGroup<TaskKey, StreamsMember> implemen
   }
 
   retentionStart(): RetentionStart {
-    return sinceCommitOr(this.epochTimestampMs);
+    return (topic) => this.topicUse.lastUseMs(topic);
   }
 
   tombstones(): StreamsGroupRecord[] {

@@ -12,6 +12,7 @@ import {
   int8,
   long,
   message,
+  OWN_TAGS,
   string,
   struct,
   uuid,
@@ -38,6 +39,8 @@ export const consumerGroupMetadataValue = message("ConsumerGroupMetadataValue", 
   fields: {
     epoch: int32("0+"),
     metadataHash: long("0+", { default: 0, tag: 0 }),
+    /** Sluice extension: the topics with offsets that no member subscribed to before this record, and since when. */
+    unusedTopics: array("0+", { topic: string("0+"), sinceMs: int64("0+") }, { tag: OWN_TAGS }),
   },
 });
 export type ConsumerGroupMetadataValue = Decoded<typeof consumerGroupMetadataValue>;

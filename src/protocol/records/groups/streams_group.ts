@@ -12,6 +12,7 @@ import {
   int8,
   long,
   message,
+  OWN_TAGS,
   string,
   struct,
   uint16,
@@ -68,6 +69,8 @@ export const streamsGroupMetadataValue = message("StreamsGroupMetadataValue", {
     lastAssignmentConfigs: array("0+", lastAssignmentConfig, { nullable: "0+", tag: 1 }),
     storedDescriptionTopologyEpoch: int32("0+", { default: -1, tag: 2 }),
     failedDescriptionTopologyEpoch: int32("0+", { default: -1, tag: 3 }),
+    /** Sluice extension: the topics with offsets that no member subscribed to before this record, and since when. */
+    unusedTopics: array("0+", { topic: string("0+"), sinceMs: int64("0+") }, { tag: OWN_TAGS }),
   },
 });
 export type StreamsGroupMetadataValue = Decoded<typeof streamsGroupMetadataValue>;

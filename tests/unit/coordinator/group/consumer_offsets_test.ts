@@ -5,7 +5,7 @@ import type { OffsetFetchGroup, OffsetFetchGroupResult } from "../../../../src/c
 import type { Uuid } from "../../../../src/core/ids.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import type { OffsetCommitResponse } from "../../../../src/protocol/messages/08_offset_commit.ts";
-import { ConsumerWorld, GROUP, Member, topicsOf } from "./consumer_world.ts";
+import { ClassicMember, ConsumerWorld, GROUP, Member, topicsOf } from "./consumer_world.ts";
 
 const TOPIC_ID = topicsOf({ a: 1 }).byName.get("a")!.id;
 const nobody = { memberId: "", groupInstanceId: null, generationIdOrMemberEpoch: -1 };
@@ -97,3 +97,48 @@ Deno.test("consumer offsets: an offset whose commit is in flight during the offs
   driver.appendAll();
   assert.deepEqual([errorOf(world, token), committed(world)], [ErrorCode.NONE, 7]);
 });
+
+const COUNTS = { a: 1, b: 1, c: 1 };
+const MEMBERS = {
+  consumer: () => new Member("one", ["a"]),
+  classic: () => new ClassicMember(["a"], false, COUNTS),
+};
+
+for (const [protocol, newMember] of Object.entries(MEMBERS)) {
+  /** Subscribes to each topic for three minutes, restarts the coordinator, and returns the offset of a-0 each time. */
+  const offsetsAfter = (topics: string, { hasLists = true } = {}) => {
+    const world = new ConsumerWorld(topicsOf(COUNTS), {
+      offsetsRetentionMs: 8 * 60_000,
+      offsetsRetentionCheckIntervalMs: 10_000,
+    });
+    const { driver } = world;
+    driver.step({
+      type: "offsetCommit",
+      token: world.newToken(),
+      context: contextOf(9),
+      request: commitOf(7),
+    });
+    const member = newMember();
+    return Array.from(topics, (topic) => {
+      if (member.topicNames[0] !== topic) member.subscribe([topic]);
+      world.settle([member]);
+      for (const { value } of hasLists ? [] : driver.log.flatMap(({ records }) => records)) {
+        if (value !== null && "unusedTopics" in value) Object.assign(value, { unusedTopics: [] });
+      }
+      driver.restart();
+      return committed(world);
+    });
+  };
+
+  Deno.test(`offset retention (${protocol}): counts from the end of the subscription, whatever other topics do`, () => {
+    assert.deepEqual(offsetsAfter("aaabcb"), [7, 7, 7, 7, 7, -1]);
+  });
+
+  Deno.test(`offset retention (${protocol}): starts again after another subscription without a commit`, () => {
+    assert.deepEqual(offsetsAfter("abcabcb"), [7, 7, 7, 7, 7, 7, -1]);
+  });
+
+  Deno.test(`offset retention (${protocol}): counts from the time of a record that Kafka or an earlier release wrote`, () => {
+    assert.deepEqual(offsetsAfter("abccc", { hasLists: false }), [7, 7, 7, 7, -1]);
+  });
+}

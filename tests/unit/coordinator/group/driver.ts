@@ -36,6 +36,7 @@ export class ShardDriver {
   nextDeadlineMs = Infinity;
   shard: GroupShard;
   #uuids = 0;
+  readonly #appendedMs = new WeakMap<Append, number>();
 
   constructor(config: Partial<GroupConfig> = {}, onEffects: (effects: Effects) => void = () => {}) {
     this.config = { ...defaultGroupConfig, ...config };
@@ -67,6 +68,7 @@ export class ShardDriver {
     const done = this.inFlight.filter((append) => append.appendId <= appendId);
     this.inFlight = this.inFlight.filter((append) => append.appendId > appendId);
     this.log.push(...done);
+    for (const append of done) this.#appendedMs.set(append, this.wallMs);
     this.step({ type: "appended", appendId });
   }
 
@@ -90,8 +92,11 @@ export class ShardDriver {
     this.inFlight = [];
     this.config = { ...this.config, ...config };
     this.shard = this.#newShard();
-    for (const { records, transaction, marker } of this.log) {
-      for (const record of records) this.shard.replay(record, transaction?.producerId);
+    for (const append of this.log) {
+      const { records, transaction, marker } = append;
+      for (const record of records) {
+        this.shard.replay(record, transaction?.producerId, this.#appendedMs.get(append));
+      }
       if (marker !== undefined) this.shard.replayMarker(marker);
     }
     this.step({ type: "loaded" });

@@ -12,7 +12,7 @@ import type { ConsumerGroup, ConsumerMember, MatchedPattern } from "../consumer_
 import type { ConsumerGroupRecord } from "./record_types.ts";
 
 export function groupRecord(groupId: string, epoch: number, metadataHash: Long): ConsumerGroupRecord {
-  return { type: "consumerGroup", key: { groupId }, value: { epoch, metadataHash } };
+  return { type: "consumerGroup", key: { groupId }, value: { epoch, metadataHash, unusedTopics: [] } };
 }
 
 export function targetsRecord(
