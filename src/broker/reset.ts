@@ -15,8 +15,9 @@ import { NetworkError } from "../platform/network/network.ts";
 import type { Platform } from "../platform/platform.ts";
 import { Retries } from "../platform/time/retries.ts";
 import { within } from "../platform/time/within.ts";
-import { ErrorCode } from "../protocol/error_codes.ts";
+import { ErrorCode, errorInfo } from "../protocol/error_codes.ts";
 import { deleteTopics } from "../protocol/messages/20_delete_topics.ts";
+import { alterPartition } from "../protocol/messages/56_alter_partition.ts";
 import type { ResetContents, ResetScope } from "../protocol/own/test_controls.ts";
 import { APPLICATIONS_TOPIC } from "../protocol/records/stream_applications.ts";
 import type { RegisteredSchemas } from "../schemas/registered.ts";
@@ -93,8 +94,8 @@ export async function reset(broker: ResetParts, scope: ResetScope): Promise<Part
 
 async function checkPreconditions(broker: ResetParts, scope: ResetScope): Promise<void> {
   const { metadata, config } = broker;
-  if (scope === "all" && topicsOf(broker).length > 0) {
-    if (!config.get("delete.topic.enable")) {
+  if (topicsOf(broker).length > 0) {
+    if (scope === "all" && !config.get("delete.topic.enable")) {
       throw new ResetFailure(
         ErrorCode.TOPIC_DELETION_DISABLED,
         "delete.topic.enable is false; a reset that keeps the topics is still possible",
@@ -148,18 +149,74 @@ async function emptyPartitions(broker: ResetParts): Promise<string[]> {
   const all = topicsToEmpty(broker).flatMap(({ name, partitions }) =>
     partitions.flatMap((_, index) => replicas.find(name, index) ?? [])
   );
-  // A follower needs the offset when it becomes the leader.
-  for (const replica of all) replica.resetOffset = replica.log.logEndOffset;
   const led = all.filter(({ isLeader }) => isLeader);
-  await Promise.all(led.map((partition) => emptyPartition(broker, partition)));
+  const ends = new Map(led.map((partition) => [partition, partition.log.logEndOffset]));
+  await recordReset(broker, ends);
+  await Promise.all(Array.from(ends, ([partition, offset]) => emptyPartition(broker, partition, offset)));
   if (!await replicas.saveLogStartOffsets(led)) {
     throw new ResetFailure(ErrorCode.KAFKA_STORAGE_ERROR, "the new start offsets were not saved");
   }
   return led.map(({ topic, index }) => `${topic}-${index}`);
 }
 
-async function emptyPartition({ platform: { timers } }: ResetParts, partition: Partition): Promise<void> {
-  const { resetOffset: offset, topic, index } = partition;
+/** Stores the offsets in the metadata, so that every later leader can tell the reset from a loss of records. */
+async function recordReset(broker: ResetParts, ends: ReadonlyMap<Partition, number>): Promise<void> {
+  const changed = [...ends.keys()].filter((one) =>
+    ends.get(one)! > 0 && ends.get(one) !== one.state.resetOffset
+  );
+  if (changed.length === 0) return;
+  const brokerId = changed[0]!.localId;
+  const topics = Array.from(Map.groupBy(changed, ({ topicId }) => topicId), ([topicId, ofTopic]) => ({
+    topicId,
+    partitions: ofTopic.map((partition) => {
+      const { leaderEpoch, partitionEpoch, leaderRecoveryState, isr } = partition.state;
+      return {
+        partitionIndex: partition.index,
+        leaderEpoch,
+        partitionEpoch,
+        leaderRecoveryState,
+        newIsr: [...isr],
+        newIsrWithEpochs: isr.map((brokerId) => ({ brokerId, brokerEpoch: -1 })),
+        resetOffset: ends.get(partition)!,
+      };
+    }),
+  }));
+  const request = { brokerId, brokerEpoch: broker.metadata.image.brokers.get(brokerId)?.epoch ?? -1, topics };
+  const response = await broker.channel.send(alterPartition, request, { timeoutMs: TIMEOUT_MS }).catch(
+    throwUnreachable,
+  );
+  const results = response.topics.flatMap(({ topicId, partitions }) =>
+    partitions.map((one) => ({ ...one, topicId }))
+  );
+  const refusal = [response, ...results].find(({ errorCode }) => errorCode !== ErrorCode.NONE);
+  // A partition has changed meanwhile. This error code makes the client repeat the step.
+  if (refusal !== undefined) {
+    const reason = `the controller has not recorded the reset: ${errorInfo(refusal.errorCode).name}`;
+    throw new ResetFailure(ErrorCode.REQUEST_TIMED_OUT, reason);
+  }
+  const isApplied = () =>
+    results.every(({ topicId, partitionIndex, partitionEpoch }) =>
+      (broker.replicas.findById(topicId, partitionIndex)?.state.partitionEpoch ?? Infinity) >= partitionEpoch
+    );
+  const retries = new Retries(broker.platform, { timeoutMs: TIMEOUT_MS, backoffMs: 2, maxBackoffMs: 50 });
+  while (!isApplied()) {
+    if (!await retries.next()) {
+      throw new ResetFailure(ErrorCode.REQUEST_TIMED_OUT, "the broker's metadata lacks the reset");
+    }
+  }
+}
+
+function throwUnreachable(error: unknown): never {
+  if (!(error instanceof NetworkError)) throw error;
+  throw new ResetFailure(ErrorCode.REQUEST_TIMED_OUT, `no controller has responded: ${messageOf(error)}`);
+}
+
+async function emptyPartition(
+  { platform: { timers } }: ResetParts,
+  partition: Partition,
+  offset: number,
+): Promise<void> {
+  const { topic, index } = partition;
   const replicated = partition.replicated(offset);
   const errorCode = replicated === true || await within(timers, TIMEOUT_MS, replicated)
     ? await trimPartition(partition, { offset, timeoutMs: TIMEOUT_MS, timers })
@@ -175,13 +232,7 @@ function topicsOf({ metadata }: ResetParts): TopicImage[] {
 async function requestDeletion(broker: ResetParts, topics: readonly TopicImage[]): Promise<void> {
   const request = { topics: topics.map(({ id }) => ({ name: null, topicId: id })), timeoutMs: TIMEOUT_MS };
   const { responses } = await broker.channel.send(deleteTopics, request, { timeoutMs: TIMEOUT_MS }).catch(
-    (error) => {
-      if (!(error instanceof NetworkError)) throw error;
-      throw new ResetFailure(
-        ErrorCode.REQUEST_TIMED_OUT,
-        `no controller has responded: ${messageOf(error)}`,
-      );
-    },
+    throwUnreachable,
   );
   for (const { errorCode, errorMessage } of responses) {
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.UNKNOWN_TOPIC_ID) continue;

@@ -103,6 +103,8 @@ export interface PartitionImage {
   readonly partitionEpoch: number;
   /** The start of the log, as a leader has reported it last. */
   readonly logStart?: LogStart;
+  /** The offset below which the last reset of a test cluster has removed all records. */
+  readonly resetOffset?: number;
 }
 
 export interface LogStart {

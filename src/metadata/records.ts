@@ -97,6 +97,8 @@ export const partitionRecord = message("PartitionRecord", {
       offset: int64("0+"),
       leaderEpoch: int32("0+"),
     }, { nullable: "0+", default: null, tag: OWN_TAGS }),
+    /** Sluice extension: the offset below which the reset of a test cluster removes all records; 0 for no news. */
+    resetOffset: int64("0+", { tag: OWN_TAGS + 1 }),
   },
 });
 export type PartitionRecord = Decoded<typeof partitionRecord>;
@@ -133,6 +135,8 @@ export const partitionChangeRecord = message("PartitionChangeRecord", {
       offset: int64("0+"),
       leaderEpoch: int32("0+"),
     }, { nullable: "0+", default: null, tag: OWN_TAGS }),
+    /** Sluice extension: the offset below which the reset of a test cluster removes all records; 0 for no news. */
+    resetOffset: int64("0+", { tag: OWN_TAGS + 1 }),
   },
 });
 export type PartitionChangeRecord = Decoded<typeof partitionChangeRecord>;

@@ -14,6 +14,7 @@ import type { FetchedPartition } from "./session.ts";
 import type { Partition } from "../replica/partition.ts";
 import { type PartitionRead, readPartition, type ReadParts, refusedRead } from "./partition_reads.ts";
 import { COPIED_BYTES, type FetchReader, readerOf, type ReaderParts } from "./readers.ts";
+import { withGapBatch } from "./reset_gap.ts";
 
 interface RoundParts extends ReadParts, ReaderParts {
   readonly platform: Platform;
@@ -198,9 +199,12 @@ class RoundBuilder implements Round {
     if (!mayRead) return refusedRead(ErrorCode.TOPIC_AUTHORIZATION_FAILED, replica);
     const injected = this.#fetch.context.injectedError?.(topic, wanted.index);
     if (injected) return refusedRead(injected, replica);
-    if (replica && !reader.isReplica) wanted.fetchOffset = replica.offsetAfterReset(wanted.fetchOffset);
-    plan.session?.links.listen(wanted, replica && reader.placeAt(replica, wanted.fetchOffset));
-    return readPartition(this.#broker, wanted, {
+    const fetchOffset = replica && !reader.isReplica
+      ? replica.offsetAfterReset(wanted.fetchOffset)
+      : wanted.fetchOffset;
+    const isInGap = fetchOffset !== wanted.fetchOffset;
+    plan.session?.links.listen(wanted, replica && reader.placeAt(replica, fetchOffset));
+    const read = readPartition(this.#broker, isInGap ? { ...wanted, fetchOffset } : wanted, {
       reader,
       replica,
       maxBytes: Math.min(this.#leftBytes, this.#leftCopiedBytes, Math.max(0, wanted.maxBytes)),
@@ -208,6 +212,9 @@ class RoundBuilder implements Round {
       byTopicId: plan.byTopicId,
       isFirst: this.#isFirst,
     });
+    // Only a read that has records waits for the disk.
+    if (!isInGap || read instanceof Promise) return read;
+    return withGapBatch(read, { gapEnd: fetchOffset, apiVersion: this.#fetch.context.apiVersion });
   }
 
   add(read: PartitionRead): void {

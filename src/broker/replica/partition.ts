@@ -48,8 +48,6 @@ export class Partition {
   readonly role: RoleDriver;
   /** The other brokers that a reassignment has removed. They keep their logs while a repair may need them. */
   readonly formerReplicas = new Set<NodeId>();
-  /** The offset below which the reset of a test broker has removed all records. */
-  resetOffset = 0;
   #settings: PartitionSettings;
   readonly #context: PartitionContext;
   readonly #waiters = new OffsetWaiters();
@@ -462,12 +460,13 @@ export class Partition {
   }
 
   /**
-   * Returns the offset at which a consumer continues. A consumer that a reset has overtaken skips the removed records.
-   * After OFFSET_OUT_OF_RANGE it might jump to the end instead, and miss the records of the next test.
+   * The first offset at or after `offset` that no reset of a test cluster has removed. The reset is recorded before
+   * its trim, so the result is at most the start of the log.
    */
   offsetAfterReset(offset: number): number {
-    if (offset < 0 || offset >= this.resetOffset) return offset;
-    return Math.max(offset, Math.min(this.resetOffset, this.reportedStartOffset));
+    const { resetOffset = 0 } = this.#state;
+    if (offset < 0 || offset >= resetOffset) return offset;
+    return Math.max(offset, Math.min(resetOffset, this.reportedStartOffset));
   }
 
   #requestStartRecording(): void {

@@ -83,6 +83,7 @@ function alterOne(
     election: view.isUncleanElectionEnabled(topic.name) ? "unclean" : "online",
     leaderRecoveryState: partition.leaderRecoveryState as LeaderRecoveryState,
     logStart: partition.logStart,
+    resetOffset: partition.resetOffset,
   }, view.partition(topic, partitionIndex, mayLead));
   if (change === null) return described(partitionIndex, before);
   assert(

@@ -55,6 +55,8 @@ export interface PartitionTarget {
   readonly restoredReplica?: NodeId | undefined;
   /** The start of the leader's log, if the leader reports one. */
   readonly logStart?: LogStart | null;
+  /** See `PartitionImage.resetOffset`; 0 keeps it. */
+  readonly resetOffset?: number;
 }
 
 type ChangeDraft = Extract<MetadataRecordDraft, { type: "PartitionChangeRecord" }>;
@@ -138,6 +140,7 @@ class PartitionChange {
     this.#setElr(record);
     this.#setAssignment(record);
     if (this.#target.logStart) record.logStart = this.#target.logStart;
+    if (this.#target.resetOffset) record.resetOffset = this.#target.resetOffset;
     const state = this.#target.leaderRecoveryState;
     if (state !== undefined && state !== this.#before.leaderRecoveryState) record.leaderRecoveryState = state;
     // The record always contains the topic id and the partition id, so it changes something only if it has more than

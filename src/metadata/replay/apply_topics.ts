@@ -146,6 +146,7 @@ function partitionFromRecord(record: PartitionRecord): PartitionImage {
     leaderEpoch: record.leaderEpoch as LeaderEpoch,
     partitionEpoch: record.partitionEpoch,
     ...record.logStart !== null && { logStart: record.logStart },
+    ...record.resetOffset > 0 && { resetOffset: record.resetOffset },
   };
 }
 
@@ -157,6 +158,7 @@ export function changePartition(before: PartitionImage, record: PartitionChangeR
   const replicas = (record.replicas ?? before.replicas) as readonly NodeId[];
   const keepsLeader = record.leader === NO_LEADER_CHANGE;
   const logStart = record.logStart ?? before.logStart;
+  const resetOffset = record.resetOffset || before.resetOffset;
   return {
     replicas,
     directories: record.directories !== null && record.directories.length > 0
@@ -174,6 +176,7 @@ export function changePartition(before: PartitionImage, record: PartitionChangeR
     leaderEpoch: keepsLeader ? before.leaderEpoch : before.leaderEpoch + 1 as LeaderEpoch,
     partitionEpoch: before.partitionEpoch + 1,
     ...logStart !== undefined && { logStart },
+    ...resetOffset !== undefined && { resetOffset },
   };
 }
 

@@ -126,6 +126,7 @@ export function partitionRecord(
       eligibleLeaderReplicas: partition.elr.length > 0 ? partition.elr : null,
       lastKnownElr: partition.lastKnownElr.length > 0 ? partition.lastKnownElr : null,
       logStart: partition.logStart ?? null,
+      resetOffset: partition.resetOffset ?? 0,
     },
   };
 }

@@ -41,6 +41,8 @@ export const alterPartitionRequest = message("AlterPartitionRequest", {
           offset: int64("0+"),
           leaderEpoch: int32("0+"),
         }, { nullable: "0+", default: null, tag: OWN_TAGS }),
+        /** Sluice extension: the offset below which the reset of a test cluster removes all records; 0 for no news. */
+        resetOffset: int64("0+", { tag: OWN_TAGS + 1 }),
       }),
     }),
   },

@@ -10,6 +10,9 @@ import { produceTo, topicWith, tryFetch } from "../../harness/requests.ts";
 import { ACCEPT, newQueue, send, ShareMember } from "../../harness/share_member.ts";
 import { LONG_SESSION } from "../diagnostics/logged_broker.ts";
 import { errorName, testBroker } from "./test_broker.ts";
+import { batches } from "../../../src/records/batch.ts";
+import { bootstrapOf, startBroker } from "../../harness/broker.ts";
+import { WireClient } from "../../harness/wire.ts";
 
 const { shared, test, fault, hits, lines, run, sluice } = testBroker({ "delete.topic.enable": false });
 
@@ -67,4 +70,22 @@ Deno.test("every replica of a compacted topic is emptied, and compaction still w
   await command("produce state --key new", "3\n4\n");
   await command("topic clean state");
   assert.equal(await command("consume state --exit"), "4\n");
+});
+
+Deno.test("a consumer that is behind reaches the end and then the next record, also after a restart", async () => {
+  await using broker = await startBroker({ configs: { "test.controls.enable": "true" } });
+  const command = commands(bootstrapOf(broker.address)).output;
+  /** The record count and next offset of each batch that a consumer at offset 2 gets. */
+  const fetched = async () => {
+    using client = await WireClient.connect(broker.address);
+    const { records } = await tryFetch(client, { topic: "orders" }, 2);
+    return Array.from(batches(records!), ({ recordsCount, nextOffset }) => [recordsCount, nextOffset]);
+  };
+  await command("produce orders", "1\n2\n3\n4\n5\n");
+  await command("cluster reset --keep-topics --yes");
+  assert.deepEqual(await fetched(), [[0, 5]]);
+  await broker.stop();
+  await broker.start();
+  await command("produce orders --value new");
+  assert.deepEqual(await fetched(), [[1, 6]]);
 });
