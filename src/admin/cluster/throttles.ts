@@ -10,6 +10,8 @@ import { listReassignments } from "../../client/admin/moves/reassignments.ts";
 import {
   DISK_RATE,
   diskThrottleConfigs,
+  isMarked,
+  operatorSettings,
   resourceOf,
   type ThrottleConfig,
   throttleConfigs,
@@ -28,6 +30,8 @@ import { batch, errorOf, type Step } from "../plan.ts";
 import { list, oneOf, optional, string, struct } from "../schema.ts";
 import { BrokerError, isConnectionError } from "../../client/errors.ts";
 import { otherBrokers } from "./brokers.ts";
+
+const RETRY_ADVICE = 'run "sluice cluster reassign --wait" when it is back';
 
 const setting = struct({
   kind: oneOf(["broker", "topic"]),
@@ -119,9 +123,12 @@ async function planOwnerRemoval(
   // Apache Kafka takes the configs of a broker only from that broker.
   const [refusal] = isDown ? await send(true) : [];
   if (refusal) {
-    const advice = 'run "sluice cluster reassign --wait" when it is back';
     const warning = `${name} is down, and any throttle stays there (${refusal.message})`;
-    return { steps: [], now: [], warning: first.name === DISK_RATE ? warning : `${warning}; ${advice}` };
+    return {
+      steps: [],
+      now: [],
+      warning: first.name === DISK_RATE ? warning : `${warning}; ${RETRY_ADVICE}`,
+    };
   }
   const change: Change = {
     action: configs.every(({ value }) => value === null) ? "delete" : "change",
@@ -171,7 +178,7 @@ export interface ThrottleEnding {
 
 /**
  * Reads the throttles before moves begin: those of the partitions of `topics`, or those between the disks of `brokers`.
- * Settings that belong to a running move are not an operator's own, so they are removed and not restored. Changes
+ * Settings that belong to another move are not an operator's own, so they are removed and not restored. Changes
  * nothing. `isThrottled` says whether the new moves will set a throttle of their own.
  */
 export async function readEarlierThrottles(
@@ -185,15 +192,17 @@ export async function readEarlierThrottles(
     const configs = isOfDisks
       ? diskThrottleConfigs(scope.brokers)
       : throttleConfigs([...cluster.brokers.keys()], scope.topics);
-    const earlier = await throttleSettings(cluster, configs);
-    const isInUse = earlier.length > 0 &&
+    const settings = await throttleSettings(cluster, configs);
+    const earlier = operatorSettings(settings);
+    const isInUse = settings.length > 0 &&
       (isOfDisks
         ? (await describeLogDirs(cluster)).some((one) =>
           scope.brokers.includes(one.brokerId) && one.futures.length > 0
         )
         : (await topicsWithThrottledMove(cluster)).size > 0);
     if (!isInUse && !isThrottled) return { input: null, warnings: [] };
-    if (!isInUse) {
+    // The rate between disks has no mark that says who has set it.
+    if (!isInUse || !isOfDisks) {
       const spared = await otherBrokers(cluster, [...cluster.brokers.keys()]);
       return { input: { ...scope, earlier, spared }, warnings: [] };
     }
@@ -209,4 +218,40 @@ export async function readEarlierThrottles(
       warnings: [`any existing throttle will be removed when the reassignments finish; ${messageOf(error)}`],
     };
   }
+}
+
+/**
+ * Finds the throttles that earlier commands have left behind, such as interrupted ones. The warnings name the throttles
+ * that stay. Nothing ends while a reassignment runs.
+ */
+export async function readLeftoverThrottles(cluster: Cluster): Promise<ThrottleEnding> {
+  if ((await listReassignments(cluster)).length > 0) return { input: null, warnings: [] };
+  const settings = await throttleSettings(cluster, throttleConfigs([], await throttledTopics(cluster)));
+  const running = [...cluster.brokers.keys()];
+  const down = new Set(await otherBrokers(cluster, running));
+  for (const id of running) {
+    try {
+      settings.push(...await throttleSettings(cluster, throttleConfigs([id], [])));
+    } catch (error) {
+      if (!isConnectionError(error)) throw error;
+      down.add(id);
+    }
+  }
+  const marked = (kind: ThrottleConfig["kind"]) =>
+    new Set(settings.filter((one) => one.kind === kind && isMarked(one)).map(({ owner }) => owner));
+  const brokers = marked("broker");
+  const earlier = operatorSettings(settings);
+  return {
+    input: {
+      topics: [...marked("topic")],
+      earlier,
+      spared: [...running, ...down].filter((id) => !brokers.has(String(id))),
+    },
+    warnings: [
+      ...Array.from(down, (id) => `broker ${id} is down, and any throttle stays there; ${RETRY_ADVICE}`),
+      ...earlier.map((one) =>
+        `a throttle stays, because no reassignment of Sluice has set it: ${settingText(one)}`
+      ),
+    ],
+  };
 }

@@ -1,6 +1,6 @@
 /**
  * `sluice cluster reassign`: previews, executes or cancels partition reassignments. --wait without partitions waits for
- * all running reassignments. That form and --cancel then remove all replication throttles, if no reassignment is left.
+ * all running reassignments. That form and --cancel then remove the throttles of earlier commands, if none is left.
  */
 
 import type { ConnectionOptions } from "../../access/options.ts";
@@ -28,7 +28,7 @@ import { type PlannedMove } from "../../admin/cluster/moves.ts";
 import { type TopicPartition } from "../../client/leaders.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { counted } from "../../core/text/amounts.ts";
-import { endAllThrottles } from "../shared/moves/throttles.ts";
+import { endLeftoverThrottles } from "../shared/moves/throttles.ts";
 import { moveBetweenDisks } from "../../admin/cluster/disks.ts";
 
 const flags = {
@@ -79,7 +79,7 @@ export const reassignCommand = defineCommand({
       return await withCluster(options, context, (cluster) => {
         const moving = { cluster, context, dryRun: options.dryRun };
         if (options.cancel) return cancel(wanted, moving);
-        return options.dryRun ? endAllThrottles(moving) : waitForMoves(null, moving);
+        return options.dryRun ? endLeftoverThrottles(moving) : waitForMoves(null, moving);
       });
     }
     const complete = wanted.map(({ topic, partition, replicas }) => {
@@ -135,7 +135,7 @@ function readPlan({ file }: ReassignOptions, { platform }: CliContext): PlannedR
 }
 
 /**
- * Cancels the reassignments of the `named` partitions, or all if none is named. Then removes all replication throttles,
+ * Cancels the reassignments of the `named` partitions, or all if none is named. Then removes their throttles,
  * unless a reassignment is still running.
  */
 async function cancel(named: readonly TopicPartition[], moving: Moving): Promise<number> {
@@ -144,9 +144,14 @@ async function cancel(named: readonly TopicPartition[], moving: Moving): Promise
   });
   const code = await runPlan(plan, { ...moving, said: ({ name }) => `${name}: reassignment cancelled` });
   if (moving.dryRun && plan.steps.length > 0) {
-    await warn(moving.context, ["if no reassignment is left then, all replication throttles are removed"]);
+    await warn(moving.context, [
+      "if no reassignment is left then, the throttles of all reassignments are removed",
+    ]);
   }
   // Without `report`, the throttles stay out of a dry run's JSON output, and appear only in warnings.
   const { report: _, ...unreported } = moving.context;
-  return Math.max(code, await endAllThrottles(moving.dryRun ? { ...moving, context: unreported } : moving));
+  return Math.max(
+    code,
+    await endLeftoverThrottles(moving.dryRun ? { ...moving, context: unreported } : moving),
+  );
 }

@@ -68,6 +68,11 @@ export const operationsConfigs = {
     null,
     { min: 0, unit: "bytes", update: "cluster-wide", internal: true, acts: true },
   ),
+  "replication.throttle.restore": text(
+    "Set by a throttled reassignment: its rate, and the leader and follower rates to restore afterwards.",
+    null,
+    { update: "per-broker", internal: true, acts: true, own: true },
+  ),
   "follower.replication.throttled.rate": long(
     "The bytes per second that this broker fetches for throttled replicas; can only be set dynamically " +
       "(KIP-73).",

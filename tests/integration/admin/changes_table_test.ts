@@ -148,9 +148,13 @@ Deno.test("a mutating command with -o json prints the outcome of each item, also
   assert.deepEqual(await outcomes("topic delete json --if-exists"), [0]);
 });
 
+/** Sets a throttle as an interrupted reassignment leaves it. */
+const LEAVE_THROTTLE =
+  "config set leader.replication.throttled.rate=5000000 replication.throttle.restore=5000000,, --broker 1";
+
 Deno.test("--dry-run lists the same changes, with the same exit code, as JSON and as a table", async () => {
   await done("topic create exists");
-  await done("config set leader.replication.throttled.rate=5000000 --broker 1");
+  await done(LEAVE_THROTTLE);
   for (
     const line of ["topic create exists absent", "topic delete exists absent", "cluster reassign --cancel"]
   ) {
@@ -170,6 +174,7 @@ Deno.test("--dry-run changes nothing, warns about data loss or lockout, and chec
     const line of [
       "group reset g --topic t --to 1",
       "user create ann",
+      LEAVE_THROTTLE,
       "fault add end-txn --delay 1s",
       "acl add ann write topic:other",
       "quota add --for ann producer_byte_rate=1MiB",

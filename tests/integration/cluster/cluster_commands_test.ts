@@ -14,8 +14,9 @@ import { eventually } from "../../harness/eventually.ts";
 import { startCluster, type TestCluster } from "../../harness/cluster.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { appendValues, untilValuesAre } from "../../harness/leader_records.ts";
-import { cancelReassignments } from "../../../src/admin/cluster/reassign.ts";
+import { cancelReassignments, reassignPartitions } from "../../../src/admin/cluster/reassign.ts";
 import { clientOf } from "../../harness/client.ts";
+import { removeThrottles } from "../../../src/admin/cluster/throttles.ts";
 
 function cluster(name: string, fn: (t: Deno.TestContext) => Promise<void>): void {
   Deno.test({ name: `cluster commands: ${name}`, fn, sanitizeOps: false, sanitizeResources: false });
@@ -212,8 +213,25 @@ cluster(
 
     const left = "follower.replication.throttled.replicas=0:1";
     await done(nodes, `topic alter orders -c ${left}`);
+    await done(nodes, "config set leader.replication.throttled.rate=70000000 --broker 1");
+    const throttles = async () => [
+      ...await throttlesOf(nodes, "orders"),
+      ...(await done(nodes, "config list --broker 1")).match(/^\S*throttle\S+\t[^\t]+(?=\tbroker\b)/gm) ?? [],
+    ];
+    const own = [left, "leader.replication.throttled.rate\t70000000"];
+    await eventually(async () => assert.deepEqual(await throttles(), own));
     await done(nodes, "cluster reassign --wait");
-    assert.deepEqual(await throttlesOf(nodes, "orders"), [], "what somebody left behind goes, too");
+    assert.deepEqual(await throttles(), own, "the operator's throttles stay");
+    // Like an interrupted command, the operation leaves its throttle behind.
+    await reassignPartitions.run(nodes.client(), {
+      partitions: [{ topic: "orders", partition: 0, replicas: [1, 2] }],
+      throttle: 50_000_000,
+    });
+    await eventually(async () =>
+      assert.ok((await throttles()).some((one) => one.startsWith("replication.throttle.restore")))
+    );
+    await done(nodes, "cluster reassign --wait");
+    await eventually(async () => assert.deepEqual(await throttles(), own));
 
     const file = `${temporaryDirectory()}/plan.json`;
     const partitions = [{ topic: "orders", partition: 0, replicas: [2, 3], log_dirs: ["any", "any"] }];
@@ -263,7 +281,7 @@ cluster(
     await done(nodes, `topic alter orders -c ${throttle}=0:1`);
     await done(nodes, "cluster reassign --cancel");
     assert.equal(await replicasOf(nodes, "orders"), "1");
-    assert.doesNotMatch(
+    assert.match(
       (await commands(nodes).run("topic describe orders -o json")).stdout,
       new RegExp(throttle),
     );
@@ -369,7 +387,7 @@ cluster("with a fenced broker, commands warn about incomplete results or refuse 
   await cancelReassignments.run(client, {});
   const { code, stderr } = await waiting;
   await eventually(async () => assert.deepEqual(await throttles(), before));
-  await says("cluster reassign --cancel", 0, /a throttle was removed: .*rate=5000000 on broker 1/);
+  await says("cluster reassign --cancel", 0, /a throttle stays, .*rate=5000000 on broker 1/);
   assert.match(
     stderr,
     /the reassignment of moving-0 to 3 was cancelled or replaced: its replicas are 1\n/,
@@ -722,6 +740,7 @@ cluster(
     await stop3();
     const { code, stderr } = await commands(nodes).run("cluster reassign --cancel");
     assert.deepEqual([code, /broker 3.*down/.test(stderr)], [0, true], stderr);
+    await removeThrottles.run(nodes.client(), {});
     await nodes.start(3);
     await eventually(async () => assert.equal(await rateOf3(), undefined));
   },

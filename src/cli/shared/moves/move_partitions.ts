@@ -17,7 +17,7 @@ import { targetBytes } from "./overview_output.ts";
 import { Stalls } from "./stalls.ts";
 import { waitForEnd } from "./waiting.ts";
 import { readEarlierThrottles, type ThrottleEnding } from "../../../admin/cluster/throttles.ts";
-import { endAllThrottles, endThrottle, laterAdvice } from "./throttles.ts";
+import { endLeftoverThrottles, endThrottle, laterAdvice } from "./throttles.ts";
 
 type MovePlan = Plan<unknown> & { readonly facts: readonly AwaitedMove[] };
 
@@ -73,7 +73,7 @@ async function planThrottleEnding(
 
 /**
  * Waits until the partitions in `own` have moved, and then ends their throttle. Without `own`, waits for all partitions
- * and removes every throttle, including those of earlier commands.
+ * and removes the throttles of earlier commands.
  */
 export function waitForMoves(
   own: { readonly places: readonly TopicPartition[]; readonly ending: ThrottleEnding } | null,
@@ -91,7 +91,8 @@ export function waitForMoves(
       await warn(context, await stalls.warningsOf(open, clock.monotonicMs()));
       return { count: open.length, progress: progressOfAll(open, clock.monotonicMs() - startMs) };
     },
-    finish: () => own ? endThrottle(own.ending, { cluster, context }) : endAllThrottles({ cluster, context }),
+    finish: () =>
+      own ? endThrottle(own.ending, { cluster, context }) : endLeftoverThrottles({ cluster, context }),
     hint: `${laterAdvice(own?.ending ?? { input: null })}\n`,
   }, context);
 }

@@ -1,11 +1,13 @@
 /** Removes replication throttles after a command has waited for reassignments or disk moves, or has cancelled them. */
 
 import {
+  readLeftoverThrottles,
   removeThrottles,
   settingText,
   splitRemoval,
   type ThrottleEnding,
 } from "../../../admin/cluster/throttles.ts";
+import { planOf } from "../../../admin/plan.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { ExitCode, sayLine, warn } from "../../context.ts";
 import { type Running, runPlan } from "../change.ts";
@@ -38,15 +40,21 @@ export async function endThrottle({ input }: ThrottleEnding, where: Running): Pr
   });
 }
 
-/** Removes the throttles of all brokers and topics unless a move runs, and names them. Resolves with the exit code. */
-export async function endAllThrottles(where: Running): Promise<number> {
-  const plan = await removeThrottles.plan(where.cluster, {});
+/** Removes the throttles that earlier commands have set unless a move runs, and names them. Resolves with the exit code. */
+export async function endLeftoverThrottles(where: Running): Promise<number> {
+  const { input, warnings } = await readLeftoverThrottles(where.cluster);
+  await warn(where.context, warnings);
+  if (input === null) return await runPlan(planOf(), where);
+  const plan = await removeThrottles.plan(where.cluster, input);
+  const kept = new Set(input.earlier?.map(settingText));
   const code = await runPlan(plan, { ...where, showsDryRun: true, show: showWarnings(where) });
   const verb = where.dryRun ? "would be" : "was";
   if (code === ExitCode.DONE) {
     await warn(
       where.context,
-      plan.facts.map((one) => `a throttle ${verb} removed: ${settingText(one)}`),
+      plan.facts.map(settingText).filter((one) => !kept.has(one)).map((one) =>
+        `a throttle ${verb} removed: ${one}`
+      ),
     );
   }
   return code;

@@ -3,7 +3,7 @@
  * broker, and a list of throttled replicas for each topic.
  *
  * This file sets and inspects throttles, but removes none. The rate is set on all live brokers, whether or not they
- * take part in a reassignment.
+ * take part in a reassignment. It marks what it sets, so that a later command can tell that from an operator's throttle.
  */
 
 import type { Cluster } from "../../cluster.ts";
@@ -12,7 +12,6 @@ import type { Outcome } from "../call.ts";
 import { listTopics } from "../topics.ts";
 import {
   alterConfigs,
-  type ConfigChange,
   type ConfigResource,
   describeConfigs,
   ResourceType,
@@ -24,6 +23,14 @@ const RATES = ["leader.replication.throttled.rate", "follower.replication.thrott
 export const DISK_RATE = "replica.alter.log.dirs.io.max.bytes.per.second";
 const LEADER_REPLICAS = "leader.replication.throttled.replicas";
 const FOLLOWER_REPLICAS = "follower.replication.throttled.replicas";
+
+/** Holds the rate of the reassignments, and then the operator's values of `RATES`, separated by commas. */
+const RATES_MARK = "replication.throttle.restore";
+/**
+ * In a list of replicas, the entries of reassignments follow this one, whose partition cannot exist. A separate config
+ * is not possible, because Kafka refuses unknown topic configs.
+ */
+const LIST_MARK = "2147483647:0";
 
 /** A move to throttle: the brokers that may send the partition's data, and the brokers that receive it. */
 export interface ThrottledMove extends TopicPartition {
@@ -41,7 +48,7 @@ export async function setThrottle(
   moves: readonly ThrottledMove[],
   bytesPerSecond: number,
 ): Promise<Outcome[]> {
-  const outcomes = await forBrokers(cluster, RATES.map((name) => ({ name, value: String(bytesPerSecond) })));
+  const outcomes = await setRates(cluster, String(bytesPerSecond));
   const topics = Map.groupBy(moves.filter((one) => one.adding.length > 0), ({ topic }) => topic);
   const names = [...topics.keys()];
   const [leaders, followers] = await Promise.all([
@@ -94,7 +101,7 @@ function configsOf(
 /** The configs that {@link setThrottle} sets. */
 export function throttleConfigs(brokers: readonly number[], topics: readonly string[]): ThrottleConfig[] {
   return [
-    ...configsOf("broker", brokers, RATES),
+    ...configsOf("broker", brokers, [...RATES, RATES_MARK]),
     ...configsOf("topic", topics, [LEADER_REPLICAS, FOLLOWER_REPLICAS]),
   ];
 }
@@ -112,8 +119,9 @@ export async function throttleSettings(
   for (const same of Map.groupBy(configs, ({ kind, owner }) => `${kind} ${owner}`).values()) {
     const entries = await describeConfigs(cluster, resourceOf(same[0]!));
     for (const one of same) {
-      const value = entries.find(({ name, source }) => name === one.name && source === one.kind)?.value;
-      if (value) settings.push({ ...one, value });
+      const entry = entries.find(({ name, source }) => name === one.name && source === one.kind);
+      // Kafka hides the value of a config that it does not know.
+      if (entry?.value || entry?.name === RATES_MARK) settings.push({ ...one, value: entry.value ?? "" });
     }
   }
   return settings;
@@ -134,10 +142,36 @@ export async function topicsWithThrottledMove(cluster: Cluster): Promise<Set<str
   return new Set(throttled.map(({ topic }) => topic));
 }
 
-async function forBrokers(cluster: Cluster, changes: readonly ConfigChange[]): Promise<Outcome[]> {
+/** Whether a setting shows that {@link setThrottle} has changed its broker or topic. */
+export function isMarked({ name, value }: ThrottleSetting): boolean {
+  return name === RATES_MARK || value.split(",").includes(LIST_MARK);
+}
+
+/** Returns the settings as they would be without the changes of {@link setThrottle}. */
+export function operatorSettings(settings: readonly ThrottleSetting[]): ThrottleSetting[] {
+  const marks = new Map(
+    settings.filter(({ name }) => name === RATES_MARK).map(({ owner, value }) => [owner, value]),
+  );
+  const valueOf = ({ kind, owner, name, value }: ThrottleSetting): string => {
+    if (kind === "topic") return value.split(LIST_MARK)[0]!.replace(/,$/, "");
+    if (name === RATES_MARK) return "";
+    const [rate, ...before] = marks.get(owner)?.split(",") ?? [];
+    // Any other rate was set afterwards.
+    return rate === value || rate === "" ? before[RATES.findIndex((one) => one === name)] ?? "" : value;
+  };
+  return settings.map((one) => ({ ...one, value: valueOf(one) })).filter(({ value }) => value !== "");
+}
+
+async function setRates(cluster: Cluster, value: string): Promise<Outcome[]> {
   await cluster.refresh([]);
   const outcomes: Outcome[] = [];
   for (const id of cluster.brokers.keys()) {
+    const earlier = operatorSettings(await throttleSettings(cluster, throttleConfigs([id], [])));
+    const before = RATES.map((name) => earlier.find((one) => one.name === name)?.value ?? "");
+    const changes = [...RATES.map((name) => ({ name, value })), {
+      name: RATES_MARK,
+      value: [value, ...before].join(),
+    }];
     outcomes.push(await alterConfigs(cluster, { type: ResourceType.BROKER, name: String(id) }, changes));
   }
   return outcomes;
@@ -153,5 +187,5 @@ function pairs(
 /** Adds replicas to a topic's list of throttled replicas. The value "*", which means all replicas, stays unchanged. */
 function merged(before: string | undefined, added: readonly string[]): string {
   const known = (before ?? "").split(",").filter((part) => part !== "");
-  return known.includes("*") ? "*" : [...new Set([...known, ...added])].join(",");
+  return known.includes("*") ? "*" : [...new Set([...known, LIST_MARK, ...added])].join(",");
 }
