@@ -4,7 +4,7 @@
  */
 
 import { type Message, message, text as textTerm } from "@optique/core/message";
-import { multiple, withDefault } from "@optique/core/modifiers";
+import { withDefault } from "@optique/core/modifiers";
 import type { NonEmptyString } from "@optique/core/nonempty";
 import { argument, flag } from "@optique/core/primitives";
 import type { OptionName } from "@optique/core/usage";
@@ -12,9 +12,11 @@ import type { ValueParser } from "@optique/core/valueparser";
 import { parseDuration } from "../../../config/units.ts";
 import { messageOf, UsageError } from "../../../core/errors.ts";
 import { parseAddress } from "../../../platform/network/address.ts";
+import { multiple } from "./multiple.ts";
 
 export { type Message, message } from "@optique/core/message";
-export { multiple, optional, withDefault } from "@optique/core/modifiers";
+export { multiple };
+export { optional, withDefault } from "@optique/core/modifiers";
 export { argument, option } from "@optique/core/primitives";
 export { choice, integer, string } from "@optique/core/valueparser";
 
