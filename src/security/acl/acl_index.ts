@@ -1,6 +1,4 @@
-/**
- * Indexes ACLs by resource type and name, for the `Authorizer`. Principals, hosts and operations are not matched here.
- */
+/** Indexes ACLs by resource and principal, for the `Authorizer`. Hosts and operations are not matched here. */
 
 import { assert } from "../../core/assert.ts";
 import type { Acl } from "./acl.ts";
@@ -19,8 +17,14 @@ export interface AclMap {
   changesSince?(older: this): { readonly removed: Iterable<Acl>; readonly added: Iterable<Acl> };
 }
 
-/** The ACLs of each resource name, with their parsed forms. */
-type ByName = Map<string, Map<Acl, IndexedAcl>>;
+/** The ACLs of one resource pattern by principal, with their parsed forms. No map is empty. */
+type ByPrincipal = Map<string, Map<Acl, IndexedAcl>>;
+type ByName = Map<string, ByPrincipal>;
+
+function aclsOf(patterns: readonly ByPrincipal[], principals?: readonly string[]): IndexedAcl[] {
+  return patterns.flatMap((pattern) => principals?.map((one) => pattern.get(one)) ?? [...pattern.values()])
+    .flatMap((acls) => [...acls?.values() ?? []]);
+}
 
 interface TypeIndex {
   readonly literal: ByName;
@@ -58,8 +62,17 @@ export class AclIndex {
     return this.#hostAcls > 0;
   }
 
-  /** Every ACL that matches a resource: by its name, by a prefix of it, or by a wildcard. */
-  about(resourceType: number, name: string): readonly IndexedAcl[] {
+  /** Every ACL that matches a resource: by its name, by a prefix of it, or by a wildcard. Default: of all principals. */
+  about(resourceType: number, name: string, principals?: readonly string[]): readonly IndexedAcl[] {
+    return aclsOf(this.#patternsOf(resourceType, name), principals);
+  }
+
+  /** Whether an ACL of any principal matches a resource. */
+  hasAny(resourceType: number, name: string): boolean {
+    return this.#patternsOf(resourceType, name).length > 0;
+  }
+
+  #patternsOf(resourceType: number, name: string): ByPrincipal[] {
     const index = this.#types[resourceType];
     if (index === undefined) return [];
     const found = [index.literal.get(name)];
@@ -67,14 +80,15 @@ export class AclIndex {
     for (const length of index.prefixLengths) {
       if (length <= name.length) found.push(index.prefixed.get(name.slice(0, length)));
     }
-    return found.flatMap((acls) => [...acls?.values() ?? []]);
+    return found.filter((pattern) => pattern !== undefined);
   }
 
-  /** Every ACL for resources of a type. */
-  *ofType(resourceType: number): Iterable<IndexedAcl> {
+  /** Every ACL for resources of a type. Default: of all principals. */
+  ofType(resourceType: number, principals?: readonly string[]): readonly IndexedAcl[] {
     const index = this.#types[resourceType];
-    for (const acls of index?.literal.values() ?? []) yield* acls.values();
-    for (const acls of index?.prefixed.values() ?? []) yield* acls.values();
+    return index === undefined
+      ? []
+      : aclsOf([...index.literal.values(), ...index.prefixed.values()], principals);
   }
 
   #add(acl: Acl): void {
@@ -86,8 +100,10 @@ export class AclIndex {
     const isPrefixed = acl.patternType === PatternType.PREFIXED;
     const byName = isPrefixed ? index.prefixed : index.literal;
     if (isPrefixed) index.prefixLengths.add(acl.resourceName.length);
-    const acls = byName.get(acl.resourceName) ?? new Map<Acl, IndexedAcl>();
-    byName.set(acl.resourceName, acls.set(acl, { ...acl, hosts: parseHost(acl.host) }));
+    const pattern: ByPrincipal = byName.get(acl.resourceName) ?? new Map();
+    const acls = pattern.get(acl.principal) ?? new Map<Acl, IndexedAcl>();
+    acls.set(acl, { ...acl, hosts: parseHost(acl.host) });
+    byName.set(acl.resourceName, pattern.set(acl.principal, acls));
     if (acl.host !== WILDCARD) this.#hostAcls++;
   }
 
@@ -95,9 +111,11 @@ export class AclIndex {
   #remove(acl: Acl): void {
     const { literal, prefixed } = this.#types[acl.resourceType]!;
     const byName = acl.patternType === PatternType.PREFIXED ? prefixed : literal;
-    const acls = byName.get(acl.resourceName);
+    const pattern = byName.get(acl.resourceName);
+    const acls = pattern?.get(acl.principal);
     assert(acls?.delete(acl) === true, "a removed ACL must have been indexed");
-    if (acls!.size === 0) byName.delete(acl.resourceName);
+    if (acls!.size === 0) pattern!.delete(acl.principal);
+    if (pattern!.size === 0) byName.delete(acl.resourceName);
     if (acl.host !== WILDCARD) this.#hostAcls--;
   }
 }

@@ -8,7 +8,7 @@
 import type { Principal } from "../principal.ts";
 import { principalText } from "../principal.ts";
 import { type Acl, representativeNames } from "./acl.ts";
-import { AclIndex, type AclMap, type IndexedAcl } from "./acl_index.ts";
+import { AclIndex, type AclMap } from "./acl_index.ts";
 import { canonicalHost, matchesHost } from "./hosts.ts";
 import { AclOperation as Op, PatternType, PermissionType, WILDCARD } from "./names.ts";
 import type { Permission } from "./permissions.ts";
@@ -32,7 +32,8 @@ export interface AuthorizerRules {
  */
 interface Subject {
   readonly isSuper: boolean;
-  readonly principal: string;
+  /** The principals whose ACLs apply. */
+  readonly principals: readonly string[];
   readonly host: string;
   readonly decisions: (Map<string, boolean> | undefined)[];
   /** The decisions of {@link Authorizer.allowsAll}, by `Permission.id`. */
@@ -132,7 +133,13 @@ export class Authorizer {
   #newSubject(principal: Principal, host: string): Subject {
     const text = principalText(principal);
     const isSuper = this.#rules.superUsers.has(text);
-    const subject = { isSuper, principal: text, host: canonicalHost(host), decisions: [], onAll: new Map() };
+    const subject = {
+      isSuper,
+      principals: [text, EVERYBODY],
+      host: canonicalHost(host),
+      decisions: [],
+      onAll: new Map(),
+    };
     if (++this.#cacheSize > MAX_DECISIONS) this.#clearCache();
     const byType = entryOf(this.#subjects, principal.name, () => new Map<string, Map<string, Subject>>());
     entryOf(byType, principal.type, () => new Map<string, Subject>()).set(host, subject);
@@ -144,10 +151,11 @@ export class Authorizer {
   }
 
   #decide(subject: Subject, { resourceType, operation }: Permission, name: string): boolean {
-    const acls = this.index.about(resourceType, name);
+    const acls = this.index.about(resourceType, name, subject.principals);
     // The default applies only if the resource has no ACLs for any principal.
-    if (acls.length === 0) return this.#rules.allowsUnruled;
-    return decidingAcl(acls.filter((acl) => isFor(acl, subject)), operation)?.permissionType ===
+    if (acls.length === 0) return this.#rules.allowsUnruled && !this.index.hasAny(resourceType, name);
+    return decidingAcl(acls.filter((acl) => matchesHost(acl.hosts, subject.host)), operation)
+      ?.permissionType ===
       PermissionType.ALLOW;
   }
 
@@ -161,8 +169,10 @@ export class Authorizer {
     if (this.#decide(subject, { resourceType, operation, id: 0 }, "hardcode")) return true;
     const allowed: Acl[] = [];
     const denied = { literal: new Set<string>(), prefixed: new Set<string>() };
-    for (const acl of this.index.ofType(resourceType)) {
-      if (!isFor(acl, subject) || (acl.operation !== operation && acl.operation !== Op.ALL)) continue;
+    for (const acl of this.index.ofType(resourceType, subject.principals)) {
+      if (
+        !matchesHost(acl.hosts, subject.host) || (acl.operation !== operation && acl.operation !== Op.ALL)
+      ) continue;
       if (acl.permissionType === PermissionType.ALLOW) allowed.push(acl);
       else if (acl.patternType === PatternType.PREFIXED) denied.prefixed.add(acl.resourceName);
       else if (acl.resourceName === WILDCARD) return false;
@@ -178,10 +188,6 @@ export class Authorizer {
 
 /** The cache key for decisions of {@link Authorizer.allowsAny}. It is not a valid resource name. */
 const ANY_NAME = "\0any";
-
-function isFor(acl: IndexedAcl, { principal, host }: Subject): boolean {
-  return (acl.principal === principal || acl.principal === EVERYBODY) && matchesHost(acl.hosts, host);
-}
 
 /**
  * Picks the ACL that decides on an operation. `acls` are the ACLs that match one client and one resource. A DENY ACL

@@ -9,6 +9,8 @@ import {
   PermissionType,
   ResourceType,
 } from "../../../../src/security/acl/names.ts";
+import { Authorizer } from "../../../../src/security/acl/authorizer.ts";
+import { TopicPermission } from "../../../../src/security/acl/permissions.ts";
 
 const NAMES = ["*", "a", "ab", "abc", "b"];
 
@@ -24,6 +26,7 @@ const anyAcl = fc.record<Acl>({
 
 const contentOf = (index: AclIndex) => [
   index.hasHostAcls,
+  NAMES.map((name) => index.hasAny(ResourceType.TOPIC, name)),
   NAMES.map((name) => index.about(ResourceType.TOPIC, name).map(aclKey).sort()),
 ];
 
@@ -44,4 +47,19 @@ Deno.test("an ACL index updated incrementally through ACL versions in any order 
       assert.deepEqual(contentOf(index), contentOf(new AclIndex(acls)));
     }
   }));
+});
+
+Deno.test("a decision reads no ACL of another user, but such an ACL turns the default off", () => {
+  const [sample] = fc.sample(anyAcl, { seed: 1, numRuns: 1 });
+  const authorizer = new Authorizer({ superUsers: new Set(), allowsUnruled: true });
+  authorizer.useAcls([{ ...sample!, resourceName: "a", principal: "User:other" }]);
+  const [indexed] = authorizer.index.about(ResourceType.TOPIC, "a");
+  for (const field of Object.keys(indexed!)) {
+    Object.defineProperty(indexed, field, { get: () => assert.fail(`${field} was read`) });
+  }
+  const client = { principal: { type: "User", name: "me" }, remote: { host: "127.0.0.1" } };
+  assert.deepEqual(["a", "b"].map((name) => authorizer.allows(client, TopicPermission.READ, name)), [
+    false,
+    true,
+  ]);
 });
