@@ -4,6 +4,7 @@
  * partition.
  */
 
+import { hasKnownProgress, shareLag } from "../../coordinator/share/lag.ts";
 import type { Uuid } from "../../core/ids.ts";
 import { eachOnce } from "../../core/collections/lists.ts";
 import { mapInGroups, type Steps, waitFor } from "../../core/work/steps.ts";
@@ -99,13 +100,14 @@ async function offsetsOf(
   // Reports the share coordinator's error to the client. Kafka hides this error, so in Kafka an unreachable coordinator
   // looks like a group without offsets.
   if (errorCode !== ErrorCode.NONE) return { ...offsets, errorCode, errorMessage };
-  if (startOffset === -1 || deliveryCompleteCount === -1) return { ...offsets, startOffset, leaderEpoch };
+  const progress = { startOffset, deliveryCompleteCount };
+  if (!hasKnownProgress(progress)) return { ...offsets, startOffset, leaderEpoch };
   const end = await shares.leaders.offsetAt(topic, key.partition, LATEST);
   if (typeof end !== "number") return { ...offsets, startOffset, leaderEpoch, ...end };
   return {
     ...offsets,
     startOffset,
     leaderEpoch,
-    lag: Math.max(0, end - startOffset - deliveryCompleteCount),
+    lag: shareLag(progress, end) ?? -1,
   };
 }

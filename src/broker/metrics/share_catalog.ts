@@ -3,6 +3,7 @@
 import { AcknowledgeType } from "../../coordinator/share/acknowledgements.ts";
 import { counter, gauge, type Metrics } from "../../metrics/catalog.ts";
 import type { BrokerView } from "./catalog.ts";
+import { shareLag } from "../../coordinator/share/lag.ts";
 
 const JMX = "kafka.server:type=ShareGroupMetrics,name=";
 
@@ -66,7 +67,7 @@ export const shareMetrics: Metrics<BrokerView> = [
 
 /**
  * Computes each share group's lag from the share coordinator's stored state. Partition leaders cannot provide the lag,
- * because they keep no state for a group without active consumers. A group with an unknown end offset is left out.
+ * because they keep no state for a group without active consumers. A group with an unknown lag is left out.
  */
 export function lagsByGroup({ broker, metrics }: BrokerView): Map<string, number> {
   const lags = new Map<string, number>();
@@ -78,16 +79,13 @@ export function lagsByGroup({ broker, metrics }: BrokerView): Map<string, number
         .states
     ) {
       const topic = broker!.metadata.topicById(topicId)?.name;
-      if (topic === undefined || startOffset === -1) continue;
+      if (topic === undefined) continue;
       const local = broker!.replicas.find(topic, partition);
       const isCurrent = local !== undefined && metrics!.knowsOffsets(local, startOffset);
       const end = (isCurrent ? local : metrics!.remoteEnd(topic, partition))?.highWatermark;
-      if (end === undefined) {
-        unknown.add(groupId);
-        continue;
-      }
-      const lag = Math.max(0, end - startOffset - Math.max(0, deliveryCompleteCount));
-      lags.set(groupId, (lags.get(groupId) ?? 0) + lag);
+      const lag = shareLag({ startOffset, deliveryCompleteCount }, end);
+      if (lag === null) unknown.add(groupId);
+      else lags.set(groupId, (lags.get(groupId) ?? 0) + lag);
     }
   }
   for (const groupId of unknown) lags.delete(groupId);
