@@ -67,7 +67,9 @@ export function dispatch(
   reader.position = position;
   const handler = apis.get(apiKey);
   if (handler === undefined) throw new DecodeError(`cannot read request: unsupported API key ${apiKey}`);
-  if (!inRange(apiVersion, handler.versions)) return refuseVersion(handler, apiVersion, correlationId);
+  if (!inRange(apiVersion, handler.versions)) {
+    return refuseVersion(handler, reader, { apiVersion, correlationId });
+  }
   const { request } = handler.api;
   reader.refusesLongStrings = true;
   const { clientId } = codecOf(requestHeader, isFlexible(request, apiVersion) ? 2 : 1).decode(reader);
@@ -144,18 +146,27 @@ function errorResponseFor(error: unknown, api: Api, body: unknown, { connection 
   return refusalOf(api, body as Decoded<Message>, { errorCode, errorMessage: null });
 }
 
+const SHOWN_ID_LENGTH = 200;
+
 /**
  * Responds to an unsupported version of ApiVersions with a v0 response that lists the supported versions (KIP-511).
  * Throws `DecodeError` for any other API.
  */
-function refuseVersion(handler: Handler, apiVersion: number, correlationId: number): Dispatched {
+function refuseVersion(
+  handler: Handler,
+  reader: ByteReader,
+  { apiVersion, correlationId }: Record<"apiVersion" | "correlationId", number>,
+): Dispatched {
   if (handler.api.key !== apiVersions.key) {
+    // Version 2 of the header only appends tagged fields.
+    const { clientId } = codecOf(requestHeader, 1).decode(reader);
+    const name = JSON.stringify((clientId ?? "").slice(0, SHOWN_ID_LENGTH));
     const cause = apiVersion < handler.versions.min
       ? ": the client is too old, or is configured for an old broker version"
       : "";
     throw new DecodeError(
       `cannot read request: unsupported ${handler.api.name} v${apiVersion}; expected ${handler.versions.min} to ` +
-        `${handler.versions.max}${cause}`,
+        `${handler.versions.max}${cause} (client.id ${name})`,
     );
   }
   const result = {

@@ -6,7 +6,7 @@
 
 import { assert } from "../core/assert.ts";
 import { messageOf } from "../core/errors.ts";
-import type { Logger } from "../core/logger.ts";
+import { type Logger, silentLogger } from "../core/logger.ts";
 import { perSecond, WarningLimiter } from "../core/warning_limiter.ts";
 import { TurnGate } from "../core/work/turn_gate.ts";
 import type { Address, Connection, Listener, ListenOptions, Network } from "../platform/network/network.ts";
@@ -199,14 +199,17 @@ export class Server {
 
   #sharedFor(apis: HandlerTable, options: ServeOptions): ConnectionShared {
     const { clock, timers, logger, limits } = this.#options;
+    const refusals = new WarningLimiter({ clock, logger }, perSecond(MAX_REFUSALS_PER_SECOND));
+    // A client can choose a new id for each attempt, so the overall limit applies to repeated refusals too.
+    const limited = { ...silentLogger, warn: refusals.warn.bind(refusals) };
     return {
       apis,
       login: options.login ?? null,
       name: options.name ?? null,
       clock,
       timers,
-      refusals: new WarningLimiter({ clock, logger }, perSecond(MAX_REFUSALS_PER_SECOND)),
-      repeatedRefusals: new WarningLimiter({ clock, logger }, {
+      refusals,
+      repeatedRefusals: new WarningLimiter({ clock, logger: limited }, {
         repeatMs: 10_000,
         countField: "timesBefore",
       }),

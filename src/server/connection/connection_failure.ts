@@ -10,8 +10,8 @@ import { type Address, NetworkError } from "../../platform/network/network.ts";
 import type { Api } from "../../protocol/schema.ts";
 import type { ServerStats } from "../stats.ts";
 
-/** The causes of invalid requests that stay the same at each retry. */
-const MISCONFIGURATION = /the client (uses \w+$|is too old)/;
+/** The causes of invalid requests that stay the same at each retry. That of an old client includes its id. */
+const MISCONFIGURATION = /the client (uses \w+$|is too old.*)/;
 
 /** The server components needed to log and count failures. */
 export interface FailureTools {

@@ -112,14 +112,17 @@ test("a produce refused for its timestamp is logged with the message.timestamp.b
   }
 });
 
-test("a Produce v1 request is logged with the reason that the client is too old", async (client) => {
-  const request = encodeRequest(produce, 3, { acks: 1, timeoutMs: 1_000, topicData: [] }, {
-    correlationId: 1,
-  });
-  // The codec cannot encode version 1, so overwrite the version, which follows the API key.
-  request.set([0, 1], 2);
-  await client.write(framed(request));
-  await logged({ reason: /Produce v1; .*the client is too old/ });
+test("each client that is too old is logged with its client id", async (_, connect) => {
+  for (const clientId of ["billing-export", "audit"]) {
+    const request = encodeRequest(produce, 3, { acks: 1, timeoutMs: 1_000, topicData: [] }, {
+      correlationId: 1,
+      clientId,
+    });
+    // The codec cannot encode version 1, so overwrite the version, which follows the API key.
+    request.set([0, 1], 2);
+    await (await connect()).write(framed(request));
+    await logged({ reason: new RegExp(`Produce v1; .*the client is too old.*"${clientId}"`) });
+  }
 });
 
 test("a refused acks=0 produce that uses a topic id is logged with the topic's name", async (client) => {
