@@ -87,6 +87,8 @@ const response = message("DescribeGroupActivityResponse", {
       commitTimestamp: int64("0+", { default: -1, tag: 3 }),
       /** The client ids that `readers` omits, because too many connections from one host share them. */
       omittedClientIds: arrayOf(string, "0+", { tag: 4 }),
+      /** The time since a commit has changed an offset, or else since the first one; -1 if it is unknown. */
+      progressAgeMs: int64("0+", { default: -1, tag: 5 }),
     }),
   },
 });

@@ -33,6 +33,7 @@ const activityWith = (fields: Partial<GroupActivity>): GroupActivity => ({
   members: [],
   events: [],
   commitAgeMs: -1,
+  progressAgeMs: -1,
   commitTimestamp: -1,
   readers: [],
   hasAllReaders: false,
@@ -239,6 +240,12 @@ Deno.test("group diagnostics report a lagging member that does not commit or doe
     "one offset may be a marker",
   );
   assert.equal(found(null), "no-fetches");
+  assert.equal(
+    found(null, { commitAgeMs: 4_000, progressAgeMs: 60_000 }),
+    "no-fetches",
+    "a repeated commit is no progress",
+  );
+  assert.equal(found(null, { commitAgeMs: 4_000, progressAgeMs: 4_000 }), "");
   assert.equal(found({ clientId: "other" }), "no-fetches");
   assert.equal(found(null, { hasAllReaders: false }), "");
   const omitted = { hasAllReaders: false, omittedClientIds: ["c"] };

@@ -74,7 +74,9 @@ export function* fetchFindings(facts: GroupFacts): Generator<GroupFinding> {
     yield { kind: "delayed-fetches", text, mayBeNormal: true };
   }
   const { commitAgeMs, hasAllReaders, members } = activity;
-  const mayBeAdvancing = !isSettled(facts) || (commitAgeMs >= 0 && commitAgeMs < LASTING_MS);
+  const isRecent = (ageMs: number) => ageMs >= 0 && ageMs < LASTING_MS;
+  // Automatic commits repeat the same offsets. Earlier releases report only the last commit.
+  const mayBeAdvancing = !isSettled(facts) || isRecent(Math.max(activity.progressAgeMs, commitAgeMs));
   if (lagging.length > 0 && activity.omittedClientIds.length > 0) {
     const ids = Array.from(new Set(activity.omittedClientIds), (id) => `"${id}"`);
     const text =
@@ -85,7 +87,7 @@ export function* fetchFindings(facts: GroupFacts): Generator<GroupFinding> {
   if (mayBeAdvancing) return;
 
   const uncommitted = lagging.filter((one) => isUncommitted(one, commitAgeMs));
-  if (uncommitted.length > 0) {
+  if (uncommitted.length > 0 && !isRecent(commitAgeMs)) {
     const where = uncommitted.map((one) =>
       `${keyOf(one)} up to offset ${one.fetches[0]!.offset} (committed: ${one.committedOffset})`
     );

@@ -37,6 +37,7 @@ export class ActivityRecorder {
   readonly #rebalances = new WeakMap<Group, { readonly reason: string; readonly startMs: number }>();
   readonly #memberTimes = new WeakMap<Group, Map<string, MemberTimes>>();
   readonly #lastCommits = new WeakMap<Group, { readonly monotonicMs: number; readonly wallMs: number }>();
+  readonly #progressMs = new WeakMap<Group, number>();
   #events: ActivityEvent[] = [];
 
   /** `nowMs` returns the monotonic time of the current step. */
@@ -71,6 +72,9 @@ export class ActivityRecorder {
     for (const { name: topic, partitions } of request.topics) {
       for (const { partitionIndex: partition, committedOffset } of partitions) {
         const before = this.#offsets.get(groupId, topic, partition)?.offset;
+        if (before !== committedOffset || !this.#progressMs.has(group)) {
+          this.#progressMs.set(group, this.#nowMs());
+        }
         if (before === undefined || committedOffset >= before) continue;
         const reason = `from ${before} back to ${committedOffset}, so records will be read again`;
         const member = { ...context, memberId };
@@ -164,6 +168,7 @@ export class ActivityRecorder {
     const timesOf = ({ memberId }: AnyMember) => this.#memberTimes.get(group)?.get(memberId);
     return {
       commitAgeMs: since(this.#lastCommits.get(group)?.monotonicMs),
+      progressAgeMs: since(this.#progressMs.get(group)),
       commitTimestamp: this.#lastCommits.get(group)?.wallMs ?? -1,
       rebalancingMs: since(this.#rebalances.get(group)?.startMs),
       members: Array.from(membersOf(group).values(), (member) => ({

@@ -142,3 +142,19 @@ for (const [protocol, newMember] of Object.entries(MEMBERS)) {
     assert.deepEqual(offsetsAfter("abccc", { hasLists: false }), [7, 7, 7, 7, -1]);
   });
 }
+
+Deno.test("consumer offsets: only a commit that changes an offset counts as progress", () => {
+  const world = new ConsumerWorld(topicsOf({ a: 1 }));
+  const { driver } = world;
+  const ages = [7, 7, 8].map((offset) => {
+    driver.step({
+      type: "offsetCommit",
+      token: world.newToken(),
+      context: contextOf(9),
+      request: commitOf(offset),
+    });
+    driver.advance(1_000);
+    return driver.shard.activityOf(GROUP, driver.nowMs)!.progressAgeMs;
+  });
+  assert.deepEqual(ages, [1_000, 2_000, 1_000]);
+});
