@@ -5,7 +5,7 @@ import { Retries } from "../platform/time/retries.ts";
 import { ErrorCode, errorInfo } from "../protocol/error_codes.ts";
 import { listOffsets } from "../protocol/messages/02_list_offsets.ts";
 import type { Cluster } from "./cluster.ts";
-import { isConnectionError, UnreachableError } from "./errors.ts";
+import { isConnectionError, type PartitionError, UnreachableError } from "./errors.ts";
 import { keyOf } from "./group/topic_partitions.ts";
 import {
   askLeaders,
@@ -81,8 +81,24 @@ export async function reachableOffsets(
   timestamp: number,
   isolation: Isolation = "read_uncommitted",
 ): Promise<ReadonlyMap<string, number>> {
+  return (await offsetsOrRefusals(cluster, places, { timestamp, isolation })).offsets;
+}
+
+export interface PartialOffsets {
+  readonly offsets: ReadonlyMap<string, number>;
+  /** The last response for each partition that a leader has refused. */
+  readonly refusals: ReadonlyMap<string, PartitionError>;
+}
+
+/** Like {@link reachableOffsets}, but also says why leaders have refused partitions. */
+export async function offsetsOrRefusals(
+  cluster: Cluster,
+  places: readonly TopicPartition[],
+  query: Omit<OffsetQuery, "timeoutMs">,
+): Promise<PartialOffsets> {
   const offsets = new Map<string, number>();
-  const call = offsetCall(cluster, { timestamp, isolation });
+  const refusals = new Map<string, PartitionError>();
+  const call = offsetCall(cluster, query);
   /** Queries one leader, stores its offsets, and resolves with the partitions that should be retried. */
   const ask = async (leaderId: number, led: readonly TopicPartition[]) => {
     try {
@@ -92,7 +108,10 @@ export async function reachableOffsets(
       }
       return led.filter((place, index) => {
         const { errorCode = ErrorCode.UNKNOWN_SERVER_ERROR, result = -1 } = responses[index] ?? {};
-        if (errorCode === ErrorCode.NONE) offsets.set(keyOf(place), result);
+        if (errorCode === ErrorCode.NONE) {
+          offsets.set(keyOf(place), result);
+          refusals.delete(keyOf(place));
+        } else refusals.set(keyOf(place), responses[index] ?? { errorCode });
         return errorInfo(errorCode).retriable;
       });
     } catch (error) {
@@ -108,12 +127,12 @@ export async function reachableOffsets(
     );
     byLeader.delete(-1);
     open = (await Promise.all([...byLeader].map(([leaderId, led]) => ask(leaderId, led)))).flat();
-    if (open.length === 0 || !await retries.next()) return offsets;
+    if (open.length === 0 || !await retries.next()) return { offsets, refusals };
     cluster.askAnother();
     try {
       await cluster.refresh([...new Set(open.map(({ topic }) => topic))]);
     } catch (error) {
-      if (error instanceof UnreachableError) return offsets;
+      if (error instanceof UnreachableError) return { offsets, refusals };
       throw error;
     }
   }

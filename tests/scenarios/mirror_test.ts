@@ -294,3 +294,12 @@ mirrorTest(
     assert.deepEqual(await Promise.all(offsets), [[2], [2], []]);
   },
 );
+
+mirrorTest(
+  "the status has the source's error if it refuses to look up the first offset of a topic",
+  async (lab) => {
+    lab.sourceFaults.listOffsetsError = ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT;
+    await lab.source.createTopic("orders-old");
+    await untilProblem(lab, /"orders-old".*message\.format\.version is too old/);
+  },
+);

@@ -4,8 +4,9 @@
  */
 
 import type { Cluster } from "../../client/cluster.ts";
+import { partitionRefusal } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
-import { EARLIEST, LATEST, reachableOffsets } from "../../client/offsets.ts";
+import { EARLIEST, LATEST, offsetsOrRefusals, type PartialOffsets } from "../../client/offsets.ts";
 import { mirroredTopic } from "../../metadata/mirrors.ts";
 import { withCause } from "../../protocol/own/mirrors.ts";
 import type { MirrorContext } from "../context.ts";
@@ -22,7 +23,7 @@ export async function syncTopics(mirror: MirrorContext): Promise<SyncResult> {
   const onFailure = (name: string, reason: string) => notices.push(topicNotice("pending", { name, reason }));
   for (let at = 0; at < changed.length; at += TOPICS_PER_UPDATE) {
     const some = changed.slice(at, at + TOPICS_PER_UPDATE);
-    const starts = await startOffsetsOf(source, some, mirror.settings.fromMs);
+    const { offsets: starts, refusals } = await startOffsetsOf(source, some, mirror.settings.fromMs);
     const updates = some.map(({ name, topicId, partitions, configs }) => ({
       name,
       sourceTopicId: topicId,
@@ -31,7 +32,18 @@ export async function syncTopics(mirror: MirrorContext): Promise<SyncResult> {
     }));
     const unknown = updates.filter(({ startOffsets }) => startOffsets.includes(-1));
     const ready = updates.filter((update) => !unknown.includes(update));
-    for (const { name } of unknown) onFailure(name, "a partition has no reachable leader at the source");
+    for (const { name, startOffsets } of unknown) {
+      const key = startOffsets.map((_, partition) => keyOf({ topic: name, partition })).find((key) =>
+        refusals.has(key)
+      );
+      onFailure(
+        name,
+        key === undefined ? "a partition has no reachable leader at the source" : withCause(
+          "the source refuses to look up its first offset",
+          partitionRefusal(key, refusals.get(key)),
+        ),
+      );
+    }
     for (const { name, reason } of await mirror.update({ topics: ready })) {
       onFailure(name, withCause("this cluster refuses to create or change it", reason));
     }
@@ -54,13 +66,18 @@ async function startOffsetsOf(
   source: Cluster,
   topics: readonly SourceTopic[],
   fromMs: number,
-): Promise<ReadonlyMap<string, number>> {
+): Promise<PartialOffsets> {
   const places = topics.flatMap(({ name, partitions }) =>
     partitions.map(({ index }) => ({ topic: name, partition: index }))
   );
-  if (fromMs < 0) return await reachableOffsets(source, places, EARLIEST);
+  if (fromMs < 0) return await offsetsOrRefusals(source, places, { timestamp: EARLIEST });
   // The ends come first, so that a record that arrives between the two requests is not skipped.
-  const ends = await reachableOffsets(source, places, LATEST, "read_committed");
-  const found = await reachableOffsets(source, places, fromMs);
-  return new Map([...found].map(([key, offset]) => [key, offset >= 0 ? offset : ends.get(key) ?? -1]));
+  const ends = await offsetsOrRefusals(source, places, { timestamp: LATEST, isolation: "read_committed" });
+  const found = await offsetsOrRefusals(source, places, { timestamp: fromMs });
+  return {
+    offsets: new Map(
+      [...found.offsets].map(([key, offset]) => [key, offset >= 0 ? offset : ends.offsets.get(key) ?? -1]),
+    ),
+    refusals: new Map([...ends.refusals, ...found.refusals]),
+  };
 }

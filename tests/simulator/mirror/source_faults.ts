@@ -9,6 +9,7 @@ import { type Connection, type Network, NetworkError } from "../../../src/platfo
 import type { Timers } from "../../../src/platform/platform.ts";
 import { codecOf } from "../../../src/protocol/codec.ts";
 import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
+import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
 import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
 import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
 import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
@@ -31,6 +32,8 @@ export class SourceFaults {
   hasTopicIds = true;
   /** Replaces the values of topic configs. */
   configs: Readonly<Record<string, string>> = {};
+  /** The error code for every partition of a ListOffsets response. */
+  listOffsetsError: number | null = null;
   readonly hits = { throttle: 0, empty: 0, corrupt: 0, reset: 0 };
 
   /** Returns a network whose connections have the faults. */
@@ -116,6 +119,16 @@ export class SourceFaults {
           topics: response.topics.map((topic) => ({ ...topic, topicId: ZERO_UUID })),
         }),
       );
+    }
+    const errorCode = this.listOffsetsError;
+    if (key === listOffsets.key && errorCode !== null) {
+      return await rewritten(frame, { api: listOffsets, version }, (response) => ({
+        ...response,
+        topics: response.topics.map((topic) => ({
+          ...topic,
+          partitions: topic.partitions.map((one) => ({ ...one, errorCode })),
+        })),
+      }));
     }
     if (key !== describeConfigs.key) return frame;
     return await rewritten(frame, { api: describeConfigs, version }, (response) => ({
