@@ -395,3 +395,20 @@ Deno.test("both a starting worker and the doctor command warn about a job topic 
   const { findings } = await small.until(kafka.admin.checkCluster({}));
   assert.match(findings.find(({ check }) => check === "replicas")!.detail, /: dlq.mails-workers, mails;/);
 });
+
+Deno.test("a client with a new transactional id for each order warns once, and forgets the oldest expired ids", async () => {
+  const { small, kafka, connect, warnings, wait } = await newService();
+  const order = (id: number, client = kafka) =>
+    client.transaction(`order-${id}`, ({ send }) => send("jobs", { value: id }));
+  await small.until(order(0));
+  await small.until(Promise.all(numbers(1_000).map((id) => kafka.transaction(`idle-${id}`, () => {}))));
+  await small.until(order(1));
+  await wait(25_000);
+  await small.until(order(2));
+  assert.equal(warnings.filter((text) => text.includes("transactional ids")).length, 1);
+  // Only a client that remembers an id notices that it has another owner.
+  const other = await connect();
+  for (const id of [0, 1]) await small.until(order(id, other.kafka));
+  const results = await small.until(Promise.allSettled([order(0), order(1)]));
+  assert.deepEqual(results.map(({ status }) => status), ["fulfilled", "rejected"]);
+});

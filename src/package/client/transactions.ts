@@ -36,6 +36,9 @@ const SHORT_PAUSE_MS = 1_000;
 /** How long a transaction waits for the check of the cluster id after a lost connection. */
 const CHECK_WAIT_MS = 2_000;
 
+/** So many ids are kept even after they have expired, because a forgotten id could fence its new owner. */
+const KEPT_IDS = 1_000;
+
 export class Transactions {
   readonly #cluster: Cluster;
   readonly #parts: TransactionsParts;
@@ -45,10 +48,11 @@ export class Transactions {
    * producer.
    */
   readonly #fenced = new Map<string, unknown>();
-  /** For each transactional id, a promise that settles when its last transaction ends. */
+  /** For each transactional id in use, a promise that settles when its last transaction ends. */
   readonly #last = new Map<string, Promise<unknown>>();
   /** When the coordinator has last heard of each transactional id, by the wall clock, which runs on in a suspend. */
   readonly #usedMs = new Map<string, number>();
+  #hasWarned = false;
   #expirationMs: number | null = null;
   /** Rejects the calls that have not ended. */
   readonly #pending = new Set<(reason: Error) => void>();
@@ -66,7 +70,10 @@ export class Transactions {
     checkOptions("transaction", options, { signal: SIGNAL });
     return orAborted(options.signal, () => {
       const result = (this.#last.get(id) ?? Promise.resolve()).then(() => this.#run(id, run, options));
-      this.#last.set(id, result.catch(() => {}));
+      const ended = result.catch(() => {}).then(() => {
+        if (this.#last.get(id) === ended) this.#last.delete(id);
+      });
+      this.#last.set(id, ended);
       return new Promise((resolve, reject) => {
         this.#pending.add(reject);
         result.then(resolve, reject).finally(() => this.#pending.delete(reject));
@@ -92,6 +99,7 @@ export class Transactions {
     }
     this.#producers.clear();
     this.#fenced.clear();
+    this.#usedMs.clear();
     this.#expirationMs = null;
   }
 
@@ -123,7 +131,7 @@ export class Transactions {
       if (signal?.aborted) throw signal.reason;
       await producer.commit();
       onCommitted();
-      if (calls.length > 0) this.#usedMs.set(id, this.#cluster.options.clock.wallMs());
+      if (calls.length > 0) this.#onUsed(id, this.#cluster.options.clock.wallMs());
       return result;
     } catch (error) {
       // The transaction of a replaced cluster is gone with it.
@@ -148,8 +156,34 @@ export class Transactions {
       throw error;
     });
     const producer = this.#producers.get(id) ?? await this.#init(id);
-    this.#usedMs.set(id, nowMs);
+    this.#onUsed(id, nowMs);
     return producer;
+  }
+
+  /** Keeps the map in the order of use. */
+  #onUsed(id: string, nowMs: number): void {
+    this.#usedMs.delete(id);
+    this.#usedMs.set(id, nowMs);
+  }
+
+  /** Forgets the oldest ids beyond {@link KEPT_IDS}, if the coordinator has forgotten them too. */
+  async #forgetExpired(): Promise<void> {
+    const { clock, logger } = this.#cluster.options;
+    if (!this.#hasWarned) {
+      this.#hasWarned = true;
+      logger.warn(`the client has used more than ${KEPT_IDS} transactional ids`, {
+        reason:
+          "the client and the brokers keep each id for transactional.id.expiration.ms; reuse a fixed set of ids",
+      });
+    }
+    const expiredMs = clock.wallMs() - await this.#expiration();
+    for (const [id, usedMs] of this.#usedMs) {
+      if (usedMs > expiredMs || this.#usedMs.size < KEPT_IDS) return;
+      if (this.#last.has(id)) continue;
+      void this.#producers.get(id)?.close();
+      this.#producers.delete(id);
+      this.#usedMs.delete(id);
+    }
   }
 
   async #expiration(): Promise<number> {
@@ -157,6 +191,7 @@ export class Transactions {
   }
 
   async #init(transactionalId: string): Promise<TransactionalProducer> {
+    if (this.#usedMs.size >= KEPT_IDS) await this.#forgetExpired();
     const protocol = await newestProtocol(this.#cluster);
     const options = { ...this.#parts.producer, transactionalId, protocol } as const;
     const producer = await TransactionalProducer.init(this.#cluster, options);
