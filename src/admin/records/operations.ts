@@ -6,7 +6,7 @@
 import { TopicPermission } from "../../security/acl/permissions.ts";
 import type { Declaration } from "../operation.ts";
 import type { Shape } from "../schema.ts";
-import { PartitionRead, startingPoint } from "./read_partition.ts";
+import { checkedTopicId, PartitionRead, startingPoint } from "./read_partition.ts";
 import { searchInput, searchProgress, searchTopic } from "./search_topic.ts";
 import { abortSending, mustBeSendable, sendAtomically, sendRecords } from "./send.ts";
 
@@ -36,8 +36,9 @@ export const consumePartition = recordOperation({
   route: "GET /topics/{topic}/partitions/{partition}/consume",
   summary: "Reads records of a partition from an offset",
   description: "Returns the existing records at once. Without any, it waits as long as `timeout` " +
-    "says. The next request continues at `nextOffset`.",
+    "says. The next request continues at `nextOffset`, with `topicId`.",
   needs: [TopicPermission.READ],
+  identify: checkedTopicId,
   locate: startingPoint,
   open: (...given: ConstructorParameters<typeof PartitionRead>) => new PartitionRead(...given),
 });

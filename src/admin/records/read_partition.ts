@@ -13,9 +13,33 @@ import type { ReadableRecord } from "../../registry/reading/readable_records.ts"
 import { refuseMistakenTime } from "../checked_points.ts";
 import { statesOf, type TransactionState } from "./fetch_with_states.ts";
 import { FETCH_BYTES, type SearchOptions } from "./search.ts";
+import { OperationError } from "../errors.ts";
 
 /** The maximum bytes of records that one read fetches. */
 const MAX_READ_BYTES = 4_194_304;
+
+/** Returns the current id of a topic. Throws a conflict if the caller's offsets belong to another id. */
+export async function checkedTopicId(
+  cluster: Cluster,
+  topic: string,
+  expected: string | undefined,
+): Promise<string> {
+  if (cluster.current(topic, 0) === undefined) cluster.expire(topic);
+  const { topicId } = await cluster.topic(topic);
+  if (expected !== undefined && topicId !== expected) throw recreated(topic, { topicId, expected });
+  return topicId;
+}
+
+function recreated(
+  topic: string,
+  { topicId, expected }: Record<"topicId" | "expected", string>,
+): OperationError {
+  return new OperationError(
+    "conflict",
+    `topic "${topic}" was deleted and recreated: its id is ${topicId}; expected ${expected}`,
+    "Read it again from the earliest offset.",
+  );
+}
 
 /** Resolves `position` to the offset where reading begins. Throws `BrokerError` if that offset is out of range. */
 export async function startingPoint(
@@ -36,6 +60,8 @@ export async function startingPoint(
 }
 
 interface ReadOptions extends Pick<SearchOptions, "forEach"> {
+  /** The id of the topic that `offset` belongs to. */
+  readonly topicId: string;
   readonly offset: number;
   readonly isolation: Isolation;
   onRecord(record: ReadableRecord, transaction: TransactionState | undefined): void;
@@ -46,6 +72,8 @@ interface ReadOptions extends Pick<SearchOptions, "forEach"> {
 export class PartitionRead {
   /** The offset at which the next read continues. */
   nextOffset: number;
+  /** The id of the topic that `nextOffset` belongs to. */
+  topicId: string;
   readonly #place: TopicPartition;
   readonly #options: ReadOptions;
   #hasRecords = false;
@@ -54,6 +82,7 @@ export class PartitionRead {
     this.#place = place;
     this.#options = options;
     this.nextOffset = options.offset;
+    this.topicId = options.topicId;
   }
 
   /** Reads the records that already exist. `onFetched` gets the bytes so far, and may throw to end the read. */
@@ -91,6 +120,11 @@ export class PartitionRead {
 
   async #take(cluster: Cluster, fetched: FetchedRecords): Promise<void> {
     const { isolation, forEach, onRecord, isFull } = this.#options;
+    // A read from offset 0 skips nothing of a topic that was recreated meanwhile.
+    if (fetched.topicId !== this.topicId && this.nextOffset > 0) {
+      throw recreated(fetched.topic, { topicId: fetched.topicId, expected: this.topicId });
+    }
+    this.topicId = fetched.topicId;
     const stateAt = isolation === "read_uncommitted" ? await statesOf(cluster, fetched) : null;
     this.nextOffset = fetched.nextOffset;
     await forEach(fetched, (record) => {

@@ -74,3 +74,20 @@ Deno.test("REST writes are stored once, in the partitions of the current topic, 
     }
   }
 });
+
+Deno.test("/consume refuses the offsets of a topic that was recreated, whether or not the new one has them", async () => {
+  await using node = await startRestNode();
+  const { rest } = node;
+  const path = "/topics/t/partitions/0/consume";
+  await write(rest, "all", { value: "old" });
+  const { topicId, nextOffset } = await rest.done("GET", `${path}?limit=2`);
+  assert.equal(topicId, (await rest.done("GET", "/topics/t")).topicId);
+  const next = `${path}?offset=${nextOffset}&topicId=${topicId}`;
+  assert.equal((await rest.done("GET", next)).records[0].offset, 2);
+  await rest.done("DELETE", "/topics/t");
+  await rest.done("POST", "/topics/t", { partitions: 1 });
+  assert.equal((await rest.ask("GET", next)).status, 409);
+  await write(rest, "all", { value: "new" });
+  assert.equal((await rest.ask("GET", next)).status, 409);
+  assert.equal((await rest.done("GET", path)).topicId, (await rest.done("GET", "/topics/t")).topicId);
+});

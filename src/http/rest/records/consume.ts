@@ -13,6 +13,7 @@ import { type RecordJson, storedRecord } from "./record_json.ts";
 import { consumePartition } from "../../../admin/records/operations.ts";
 import { declaredBy } from "../mount.ts";
 import { TopicPermission } from "../../../security/acl/permissions.ts";
+import { BrokerError } from "../../../client/errors.ts";
 
 const valueFormat = withDefault(
   oneOf(valueFormats, {
@@ -45,6 +46,13 @@ export const consumeRoute = route({
   params: { topic: topicName, partition: partitionIndex },
   query: {
     offset: positionOr("earliest"),
+    topicId: optional(
+      string({
+        description:
+          "The `topicId` of the previous response. If the topic was recreated since, the status is 409.",
+        maxLength: 36,
+      }),
+    ),
     limit: withDefault(integer({ description: "The most records.", minimum: 1, maximum: 10_000 }), 100),
     timeout: withDefault(
       integer({
@@ -62,6 +70,7 @@ export const consumeRoute = route({
     description: "The records, oldest first.",
     schema: struct({
       topic: string(),
+      topicId: string({ description: "The id of the topic that the offsets belong to." }),
       partition: partitionIndex,
       records: list(storedRecord),
       nextOffset: integer({ description: "The offset for the next request." }),
@@ -69,19 +78,31 @@ export const consumeRoute = route({
       endOffset: integer({ description: "The end offset at the time of the request." }),
     }),
   },
-  problems: [404, 422],
-  async handle({ params, query: { offset, timeout, limit, isolation, ...choice }, sender }, rest) {
+  problems: [404, 409, 422],
+  async handle(
+    { params, query: { offset, topicId: expected, timeout, limit, isolation, ...choice }, sender },
+    rest,
+  ) {
     const view = rest.viewFor(sender, choice);
     const place = { topic: params.topic, partition: params.partition };
+    const topicId = await consumePartition.identify(rest.reading, place.topic, expected);
+    /** The recreation of the topic during the request explains an offset that is out of range. */
+    const explain = async (error: unknown): Promise<never> => {
+      if (expected !== undefined && error instanceof BrokerError) {
+        await consumePartition.identify(rest.reading, place.topic, expected);
+      }
+      throw error;
+    };
     const { startOffset, endOffset, ...point } = await consumePartition.locate(
       rest.reading,
       place,
       offset,
       isolation,
-    );
+    ).catch(explain);
     const records: RecordJson[] = [];
     const work = { loop: rest.http, what: "GET /topics/{topic}/partitions/{partition}/consume" };
     const read = consumePartition.open(place, {
+      topicId,
       offset: point.offset,
       isolation,
       forEach: (fetched, visit) => view.forEach(fetched, visit, work),
@@ -93,13 +114,15 @@ export const consumeRoute = route({
         rest.reading,
         endOffset,
         (bytes) => bytes > FREE_BYTES && rest.http.load.checkMemory(),
-      );
+      ).catch(explain);
     } else if (timeout > 0) {
-      await rest.alone((cluster) => read.waitForRecords(cluster, timeout), rest.waiting);
+      await rest.alone((cluster) => read.waitForRecords(cluster, timeout), rest.waiting).catch(explain);
     } else {
       // No Fetch request is sent that a broker could refuse.
       sender.demand(TopicPermission.READ, place.topic);
     }
-    return { body: { ...place, records, nextOffset: read.nextOffset, startOffset, endOffset } };
+    return {
+      body: { ...place, topicId: read.topicId, records, nextOffset: read.nextOffset, startOffset, endOffset },
+    };
   },
 });
