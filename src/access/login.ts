@@ -111,6 +111,9 @@ export async function jaasWithPassword(
   return {
     ...jaas,
     options: new Map([...jaas.options, ["password", password.value]]),
-    currentPassword: () => password.current(),
+    async currentPassword(doubted) {
+      if (await password.current() === doubted && command !== null) await password.reload();
+      return password.value;
+    },
   };
 }

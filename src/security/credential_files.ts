@@ -1,6 +1,8 @@
 /**
  * A credential that is loaded from files, such as a certificate or a password. A renewed file is used for the next
  * connection. An unusable file is reported once, and the last good value stays in use.
+ *
+ * A failed load is repeated at each use, because a change of owner or mode alters neither the size nor the time of a file.
  */
 
 import { messageOf } from "../core/errors.ts";
@@ -24,6 +26,8 @@ export class CredentialFiles<T> {
   #value: T;
   /** The paths, modification times and sizes of the files when they were last read. */
   #fingerprint: string;
+  /** Why the last load has failed; null if it has not. */
+  #failure: string | null = null;
   #loading: Promise<void> = Promise.resolve();
 
   private constructor(source: CredentialSource<T>, fingerprint: string, value: T) {
@@ -42,23 +46,33 @@ export class CredentialFiles<T> {
     return this.#value;
   }
 
-  /** Loads the files again if they have changed. Never rejects. */
+  /** Loads the files again if they have changed, or were unusable. Never rejects. */
   async current(): Promise<T> {
-    await (fingerprintOf(this.#source) === this.#fingerprint ? this.#loading : this.reload());
+    if (fingerprintOf(this.#source) !== this.#fingerprint) await this.reload();
+    else if (this.#failure !== null) await this.#load(this.#failure);
+    else await this.#loading;
     return this.#value;
   }
 
   /** Loads the files again, after any load in progress. Never rejects. */
   reload(): Promise<void> {
+    return this.#load(null);
+  }
+
+  #load(reportedFailure: string | null): Promise<void> {
+    this.#failure = null;
     const { what, logger, load, onChange } = this.#source;
     this.#fingerprint = fingerprintOf(this.#source);
     return this.#loading = this.#loading.then(async () => {
       const previous = this.#value;
       this.#value = await load(previous);
       if (this.#value !== previous) onChange?.();
-    }).catch((error) =>
-      logger.error(`cannot use the new ${what}; keeping the previous ones`, { reason: messageOf(error) })
-    );
+    }).catch((error) => {
+      const reason = this.#failure = messageOf(error);
+      if (reason !== reportedFailure) {
+        logger.error(`cannot use the new ${what}; keeping the previous ones`, { reason });
+      }
+    });
   }
 }
 

@@ -40,10 +40,6 @@ export class ReloadingTls {
   readonly #listeners: (() => void)[] = [];
   /** When the last expiry warning was logged, in wall-clock milliseconds. */
   #warnedMs = -Infinity;
-  /**
-   * When a refused, not yet valid certificate is loaded again, in wall-clock milliseconds. Infinity if there is none.
-   */
-  #pendingFromMs = Infinity;
 
   private constructor(options: ReloadingTlsOptions) {
     this.#options = options;
@@ -78,10 +74,9 @@ export class ReloadingTls {
     return this.#expiry;
   }
 
-  /** Loads the files again if they have changed. Never rejects. */
-  async current(): Promise<TlsContext> {
-    if (this.#options.clock.wallMs() >= this.#pendingFromMs) await this.renew();
-    return await this.#files.current();
+  /** Loads the files again if they have changed, or were unusable. Never rejects. */
+  current(): Promise<TlsContext> {
+    return this.#files.current();
   }
 
   /** Calls `listener` whenever the context has changed. */
@@ -109,14 +104,12 @@ export class ReloadingTls {
   /** An expired or not yet valid certificate is refused only while the previous one is valid. */
   async #load(previous: TlsContext | undefined): Promise<TlsContext> {
     const { tls, configs, clock } = this.#options;
-    this.#pendingFromMs = Infinity;
     const material = await tlsMaterial(configs);
     if (previous !== undefined) {
       if (JSON.stringify(material) === JSON.stringify(previous.material)) return previous;
       const problem = validityProblem(material.chain, clock.wallMs());
       if (problem !== null && validityProblem(previous.material.chain, clock.wallMs()) === null) {
-        this.#pendingFromMs = problem.validFromMs;
-        throw new UsageError(problem.message);
+        throw new UsageError(problem);
       }
     }
     const context = await tls.context(material);

@@ -54,13 +54,21 @@ export class HttpRegistry implements RegistryApi {
     this.#platform = platform;
   }
 
-  async ask(method: string, path: string, body?: unknown): Promise<unknown> {
+  ask(method: string, path: string, body?: unknown): Promise<unknown> {
+    return this.#ask(method, path, { body, mayRenew: true });
+  }
+
+  async #ask(
+    method: string,
+    path: string,
+    { body, mayRenew }: { body: unknown; mayRenew: boolean },
+  ): Promise<unknown> {
     const { url, credentials, loginOnRequest } = this.#access;
     const login = this.#access.login ?? await this.#requestedLogin;
     const headers = new Headers({ accept: JSON_TYPE });
     if (body !== undefined) headers.set("content-type", JSON_TYPE);
+    const password = await login?.currentPassword?.() ?? login?.password;
     if (login !== null) {
-      const password = await login.currentPassword?.() ?? login.password;
       headers.set("authorization", `Basic ${toBase64(encodeUtf8(`${login.user}:${password}`))}`);
     }
     const content = body === undefined ? {} : { body: printExact(body) };
@@ -72,6 +80,9 @@ export class HttpRegistry implements RegistryApi {
     if (status === 401 && login === null && loginOnRequest !== undefined) {
       await (this.#requestedLogin ??= loginOnRequest(challenge));
       return await this.ask(method, path, body);
+    }
+    if (status === 401 && mayRenew && (await login?.currentPassword?.(password) ?? password) !== password) {
+      return await this.#ask(method, path, { body, mayRenew: false });
     }
     const response = jsonOf(text);
     if (status < 300 && response !== undefined) return response;

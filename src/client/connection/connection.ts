@@ -30,7 +30,7 @@ import { impersonate } from "../../protocol/own/impersonate.ts";
 import { type BrokerWatch, unlessFenced, watchWait } from "./broker_watch.ts";
 import { readFrames } from "./frame_reader.ts";
 import { ResponseBuffer } from "./response_buffer.ts";
-import { logIn, trySwitchMechanism } from "./log_in.ts";
+import { logIn, renewPassword, trySwitchMechanism, withRenewedPassword } from "./log_in.ts";
 import { writeInPieces } from "../../platform/network/write_in_pieces.ts";
 import { firstResponse } from "./first_response.ts";
 
@@ -207,13 +207,15 @@ export class ClientConnection {
    * does not respond.
    */
   static open(address: Address, options: ClientConnectionOptions): Promise<ClientConnection> {
-    return ClientConnection.#open(address, options).catch((error) => {
-      // A server that rejects a certificate often just closes the connection.
-      const isRejected = error instanceof NetworkError &&
-        ["tls", "reset", "closed", "io"].includes(error.code);
-      const problem = isRejected && options.network.credentialProblem?.();
-      throw problem ? new NetworkError(error.code, `${error.message}; ${problem}`) : error;
-    });
+    return withRenewedPassword(options.login, () => ClientConnection.#open(address, options)).catch(
+      (error) => {
+        // A server that rejects a certificate often just closes the connection.
+        const isRejected = error instanceof NetworkError &&
+          ["tls", "reset", "closed", "io"].includes(error.code);
+        const problem = isRejected && options.network.credentialProblem?.();
+        throw problem ? new NetworkError(error.code, `${error.message}; ${problem}`) : error;
+      },
+    );
   }
 
   static async #open(
@@ -441,7 +443,9 @@ export class ClientConnection {
     }, this.address);
     if (sessionMs <= 0 || this.closed) return;
     this.#renewal = this.#options.timers.after(sessionMs * RENEWED_AFTER, () => {
-      this.#renewing = this.#logIn(login).then(() => void (this.#renewing = null));
+      this.#renewing = renewPassword(login).then(() => this.#logIn(login)).then(() =>
+        void (this.#renewing = null)
+      );
       this.#renewing.catch((error) => this.close(error));
     });
   }

@@ -72,6 +72,27 @@ export async function trySwitchMechanism(
     await attempt(() => login.choose?.(error.refused, address) ?? false);
 }
 
+/** Runs `connect`, and once more if the server has rejected a password that has since been renewed. */
+export function withRenewedPassword<T>(
+  login: ClientLogin | null | undefined,
+  connect: () => Promise<T>,
+): Promise<T> {
+  const currentPassword = login?.who?.currentPassword;
+  if (currentPassword === undefined) return connect();
+  return currentPassword().then((used) =>
+    connect().catch(async (error) => {
+      const isRejected = error instanceof MechanismError && error.refused.isOffered === true;
+      if (!isRejected || await currentPassword(used) === used) throw error;
+      return await connect();
+    })
+  );
+}
+
+/** Renews the password before a re-authentication, whose failure would end the requests of the connection. */
+export async function renewPassword({ who }: ClientLogin): Promise<void> {
+  await who?.currentPassword?.(await who.currentPassword());
+}
+
 function reasonOf(errorCode: number): string | null {
   return errorCode === ErrorCode.ILLEGAL_SASL_STATE ? "this listener does not use SASL authentication" : null;
 }

@@ -135,7 +135,7 @@ export class NodeTls {
         if (material.key === null && !this.#byListener.has(name)) throw missingKeyError(name);
         const isNew = material.chain !== this.#byListener.get(name)?.context.material.chain;
         const problem = isNew ? validityProblem(material.chain, this.#options.platform.clock.wallMs()) : null;
-        if (problem !== null) return `listener ${name}: ${problem.message}`;
+        if (problem !== null) return `listener ${name}: ${problem}`;
       }
       return null;
     } catch (error) {

@@ -31,18 +31,10 @@ export function expiryText({ subject, atMs }: CertificateExpiry, nowMs: number):
   }`;
 }
 
-/** Says why the first certificate of a chain is not valid now, and when it will be. Returns null if it is valid. */
-export function validityProblem(
-  chain: string | null,
-  nowMs: number,
-): { message: string; validFromMs: number } | null {
+/** Says why the first certificate of a chain is not valid now. Returns null if it is valid. */
+export function validityProblem(chain: string | null, nowMs: number): string | null {
   if (chain === null) return null;
   const { validFrom, validTo } = new X509Certificate(chain);
-  if (nowMs > Date.parse(validTo)) {
-    return { message: `the certificate expired on ${validTo}`, validFromMs: Infinity };
-  }
-  const validFromMs = Date.parse(validFrom);
-  return nowMs < validFromMs
-    ? { message: `the certificate is not valid before ${validFrom}`, validFromMs }
-    : null;
+  if (nowMs > Date.parse(validTo)) return `the certificate expired on ${validTo}`;
+  return nowMs < Date.parse(validFrom) ? `the certificate is not valid before ${validFrom}` : null;
 }

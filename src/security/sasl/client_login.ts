@@ -57,8 +57,11 @@ export interface RefusedMechanism {
 export interface PasswordLogin {
   readonly user: string;
   readonly password: string;
-  /** Returns the password for the next authentication, if it comes from a file that may be renewed. */
-  readonly currentPassword?: () => Promise<string>;
+  /**
+   * Returns the password for the next authentication, if it may be renewed. A password command runs again only if its
+   * last result is passed as `doubted`.
+   */
+  readonly currentPassword?: (doubted?: string) => Promise<string>;
   /** Whether the name and password are the id and the HMAC of a delegation token (KIP-48). */
   readonly isToken?: boolean;
 }

@@ -10,8 +10,11 @@ export interface JaasEntry {
   /** The class name without its package, such as "PlainLoginModule". */
   readonly module: string;
   readonly options: ReadonlyMap<string, string>;
-  /** Returns the password for the next authentication, if it comes from a file that may be renewed. */
-  readonly currentPassword?: () => Promise<string>;
+  /**
+   * Returns the password for the next authentication, if it may be renewed. A password command runs again only if its
+   * last result is passed as `doubted`.
+   */
+  readonly currentPassword?: (doubted?: string) => Promise<string>;
 }
 
 const FLAGS = ["required", "requisite", "sufficient", "optional"];

@@ -127,33 +127,35 @@ Deno.test("sluice certificate issues nothing that outlives its CA", async () => 
   assert.ok(expiryOf("node") <= expiryOf("ca"));
 });
 
-Deno.test("the login of a command follows its password file, and keeps the last password while the file is missing", async () => {
-  await using node = await startNode({
-    "listeners": "SASL_PLAINTEXT://127.0.0.1:0",
-    "cluster.first.users": "ann:renewed",
+for (const source of ["file", "command"]) {
+  Deno.test(`the login of a command follows its password ${source}, and keeps the last password while the file is missing`, async () => {
+    await using node = await startNode({
+      "listeners": "SASL_PLAINTEXT://127.0.0.1:0",
+      "cluster.first.users": "ann:renewed",
+    });
+    const passwordFile = `${temporaryDirectory()}/password`;
+    replaceFile(passwordFile, "old\n");
+    const options = {
+      user: "ann",
+      passwordFile: source === "file" ? passwordFile : undefined,
+      set: source === "file" ? [] : [["sasl.password.command", `cat ${passwordFile}`] as const],
+      clientConfig: undefined,
+      ca: undefined,
+      cert: undefined,
+    };
+    const { login } = await accessOf(options, {
+      platform: testPlatform(),
+      process: await currentProcess(),
+      command: "test",
+    });
+    const logIn = async () => {
+      using client = clientOf([node.address], { login });
+      await client.refresh([]);
+    };
+    await assert.rejects(logIn, /cannot log in/);
+    replaceFile(passwordFile, "renewed\n");
+    await logIn();
+    Deno.removeSync(passwordFile);
+    await logIn();
   });
-  const passwordFile = `${temporaryDirectory()}/password`;
-  replaceFile(passwordFile, "old\n");
-  const options = {
-    user: "ann",
-    passwordFile,
-    set: [],
-    clientConfig: undefined,
-    ca: undefined,
-    cert: undefined,
-  };
-  const { login } = await accessOf(options, {
-    platform: testPlatform(),
-    process: await currentProcess(),
-    command: "test",
-  });
-  const logIn = async () => {
-    using client = clientOf([node.address], { login });
-    await client.refresh([]);
-  };
-  await assert.rejects(logIn, /cannot log in/);
-  replaceFile(passwordFile, "renewed\n");
-  await logIn();
-  Deno.removeSync(passwordFile);
-  await logIn();
-});
+}
