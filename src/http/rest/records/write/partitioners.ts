@@ -51,7 +51,15 @@ export class Partitioners {
   }
 
   readonly keyHasherOf = (topic: string): KeyHasher | Promise<KeyHasher> =>
-    this.#keyHashers.get(this.#cluster(), topic, this.#lookup.configuredPartitioner(topic));
+    this.#current(this.#keyHashers, topic);
+
+  /** Uses a cached value only if the topic and its configured partitioner are unchanged. */
+  #current<T>(cache: TopicCache<T>, topic: string): T | Promise<T> {
+    const cluster = this.#cluster();
+    const lookup = this.#lookup;
+    if (lookup.isInNode) return cache.get(cluster, topic, lookup.configuredPartitioner(topic));
+    return lookup.currentPartitioner(cluster, topic).then((config) => cache.get(cluster, topic, config));
+  }
 
   /** Chooses the partitions of records. Usually there is nothing to wait for. */
   place<T extends InputRecord>(
@@ -74,7 +82,7 @@ export class Partitioners {
     const followsTopic = chosen === undefined || chosen === "keep";
     const needsPartitioner = followsTopic &&
       records.some(({ key, partition }) => key !== null && partition === undefined);
-    if (needsPartitioner) return this.#targets.get(cluster, topic, this.#lookup.configuredPartitioner(topic));
+    if (needsPartitioner) return this.#current(this.#targets, topic);
     return records.some(isPlainJson)
       ? this.#schemaTargets.get(cluster, topic)
       : new Target(cluster, topic, OPTION_NAMES);

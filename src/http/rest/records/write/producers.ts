@@ -56,9 +56,6 @@ const options: Partial<ProducerOptions> = {
  */
 const MAX_TOPICS = 1_000;
 
-/** How long `sluice dashboard` trusts the metadata of a topic, in milliseconds. A node notices a change at once. */
-const METADATA_MAX_AGE_MS = 1_000;
-
 /** How long shutdown waits for pending records to be stored, in milliseconds. */
 const CLOSE_MS = 1_000;
 
@@ -130,7 +127,8 @@ export class Producers {
       const isUnknown = ({ partition }: ProducerRecord) =>
         partition !== undefined && cluster.known(topic)?.partitions[partition] === undefined;
       if (records.some(isUnknown)) cluster.expire(topic);
-      producer.revalidate(topic, METADATA_MAX_AGE_MS);
+      // A node compares with its own metadata. `sluice dashboard` has none, so it looks the topic up each time.
+      producer.revalidate(topic, 0);
       return await send(producer);
     } finally {
       slot.requests--;

@@ -36,14 +36,7 @@ export class TargetLookup {
     await user.lookUp([topic]);
     const target = new Target(user, topic, OPTION_NAMES);
     if (user.known(topic) === undefined) return target;
-    const { requestTimeoutMs, connectTimeoutMs, localTopic } = user.options;
-    const client = this.#client ??= new Cluster({
-      ...this.#options(),
-      requestTimeoutMs,
-      connectTimeoutMs,
-      ...localTopic && { localTopic },
-    });
-    if (this.#isClosed) client.close();
+    const client = this.#clientLike(user);
     const [configs] = await Promise.all([readableTopicConfigs(client, topic), client.lookUp([topic])]);
     // The broker that has described the configs may lag behind this node.
     const partitioner = this.configuredPartitioner(topic);
@@ -52,6 +45,33 @@ export class TargetLookup {
       client,
     );
     return target;
+  }
+
+  /**
+   * Outside a node, nothing announces the change of a topic. This refreshes the topic in the metadata of `user`, and
+   * resolves with its `key.partitioner`.
+   */
+  async currentPartitioner(user: Cluster, topic: string): Promise<string | undefined> {
+    const [configs] = await Promise.all([
+      readableTopicConfigs(this.#clientLike(user), topic),
+      user.refresh([topic]),
+    ]);
+    return configs.get("key.partitioner") ?? undefined;
+  }
+
+  get isInNode(): boolean {
+    return this.#image !== undefined;
+  }
+
+  #clientLike({ options: { requestTimeoutMs, connectTimeoutMs, localTopic } }: Cluster): Cluster {
+    const client = this.#client ??= new Cluster({
+      ...this.#options(),
+      requestTimeoutMs,
+      connectTimeoutMs,
+      ...localTopic && { localTopic },
+    });
+    if (this.#isClosed) client.close();
+    return client;
   }
 
   close(): void {
