@@ -33,7 +33,7 @@ const navigationEntries: readonly {
   { path: "topics", label: "Topics", icon: "topics" },
   { path: "groups", label: "Groups", icon: "groups" },
   { path: "schemas", label: "Schemas", icon: "schemas", isShown: () => hasRegistry.value },
-  { path: "programs", label: "Programs", icon: "programs", isShown: () => runsApplications.value },
+  { path: "programs", label: "Stream applications", icon: "programs", isShown: () => runsApplications.value },
   { path: "access", label: "Access", icon: "access" },
   { path: "flow", label: "Flow", icon: "flow" },
   { path: "quorum", label: "Quorum", icon: "quorum", isShown: () => pulse.value?.isQuorumHidden !== true },

@@ -70,14 +70,14 @@ export function ApplicationList() {
   );
   return (
     <>
-      <PageHead title="Programs" lead="The stream applications that the brokers run." />
+      <PageHead title="Stream applications" lead="The applications that are deployed to the brokers." />
       {!runsApplications.value ? <Panel>{none}</Panel> : (
         <Loaded of={listing}>
           {({ programs }) => (
             <Panel flush>
               {programs.length === 0 ? none : (
                 <ColumnTable
-                  label="Programs"
+                  label="Stream applications"
                   rows={programs}
                   keyOf={({ name }) => name}
                   columns={[
@@ -112,7 +112,7 @@ export function ApplicationPage({ name }: { name: string }) {
   );
   return (
     <>
-      <PageHead title={name} crumb={{ label: "Programs", href: "#/programs" }} lead={lead}>
+      <PageHead title={name} crumb={{ label: "Stream applications", href: "#/programs" }} lead={lead}>
         {application && (
           <>
             <ConfirmButton

@@ -36,6 +36,8 @@ export interface ChartProps {
 
 /** The minimum time range of a chart in seconds. Applies while there is little data. */
 const LEAST_S = 45;
+/** A time label is centred on its tick, so up to half of the last one lies beyond the plot. */
+const TIME_LABEL_OVERHANG_PX = 32;
 const spans = [[60, "1 h"], [15, "15 min"], [3, "3 min"]] as const;
 const LONGEST = spans[0][0];
 
@@ -183,6 +185,7 @@ function options({ lines, format, height, filled, steps, element, pointed }: Dra
       }],
     },
     legend: { show: false },
+    padding: [null, TIME_LABEL_OVERHANG_PX, null, null],
     scales: { x: { time: true }, y: { range: (_plot, _min, max) => [0, max > 0 ? max * 1.15 : 1] } },
     axes: axes(format, steps ?? "any"),
     series: [
