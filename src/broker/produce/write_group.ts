@@ -4,6 +4,9 @@
  * A group holds the requests that one read from a socket has returned. It is filled and written without yielding, and
  * before any of its responses is encoded. So no request waits for a later one to arrive, and no other code runs while a
  * log has staged batches.
+ *
+ * Waiting for the end of the event-loop iteration would also combine the batches of several connections, but costs a
+ * single request more CPU time than it saves for many.
  */
 
 import { messageOf } from "../../core/errors.ts";

@@ -7,6 +7,9 @@
  * Files are written in whole pieces of {@link Disk.writeBackBytes}. So no page is written twice, and a quiet partition
  * costs no request. A round is a group of pieces that are submitted together. Its size adapts to the disk's speed, to
  * keep the disk queue short. Without `writeBackBytes`, this class does nothing.
+ *
+ * A second thread for appends would not shorten the stalls of a saturated disk, because the append that reveals the
+ * saturation still blocks.
  */
 
 import { assert } from "../../core/assert.ts";

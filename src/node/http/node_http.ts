@@ -47,7 +47,8 @@ const SAMPLE_INTERVAL_MS = 1_000;
  * The maximum number of HTTP requests that start in one iteration of the event loop. This many take 1 to 2 ms.
  *
  * Without a limit, fast HTTP clients could starve all other work. They reconnect immediately, so the runtime would
- * always have another connection to accept and would never end the iteration.
+ * always have another connection to accept and would never end the iteration. A higher limit saves little CPU time,
+ * and makes Kafka clients wait longer.
  */
 const REQUESTS_PER_TURN = 32;
 /** How long a stopping node waits for unfinished HTTP responses, in milliseconds. */

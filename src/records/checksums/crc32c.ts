@@ -2,6 +2,8 @@
  * Computes CRC32C (Castagnoli, RFC 3720), the checksum of record batches. Long inputs use WebAssembly (see
  * scripts/generate/crc32c.ts). Short inputs use look-up tables, because copying the input into WebAssembly memory would
  * cost more time than it saves. The tables are also the fallback if WebAssembly is unavailable.
+ *
+ * The native package @node-rs/crc32 is slower than the WebAssembly module.
  */
 
 import { BUFFER_AT, CHUNK_BYTES, WASM_BASE64 } from "./crc32c_wasm.ts";

@@ -1,6 +1,6 @@
 /**
  * TCP and TLS over Bun's own sockets. They are faster than Bun's node:net: 999 MB/s instead of 746 MB/s for appends of
- * 16 KiB (see DESIGN).
+ * 16 KiB.
  */
 
 import { net } from "../builtins.ts";
