@@ -1,12 +1,13 @@
 /**
- * Writes the generated documentation: the references of commands, admin methods, configs and metrics, and the files
- * for Grafana and Prometheus. `--check` only reports stale files.
+ * Writes the generated documentation: the references of commands, admin methods, configs, metrics and Kafka APIs, and
+ * the files for Grafana and Prometheus. `--check` only reports stale files.
  */
 
 import { configReference } from "../../src/config/document.ts";
 import { metricsReference } from "../../src/metrics/document.ts";
 import { metricAreas } from "../../src/node/http/metric_areas.ts";
 import { adminReference } from "./admin_reference.ts";
+import { apiReference } from "./api_reference.ts";
 import { cliReference } from "./cli_reference.ts";
 import { installationPage } from "./download_commands.ts";
 import { extensionsReference } from "./extensions_reference.ts";
@@ -23,6 +24,7 @@ if (import.meta.main) {
       ["src/manual/configs.md", configReference()],
       ["src/manual/metrics.md", metricsReference(metricAreas)],
       ...monitoringFiles(),
+      ...await apiReference(),
       ...await extensionsReference(),
       ...await withRecoveryTables(),
     ]),

@@ -266,6 +266,11 @@ const reference: readonly ManualPage[] = [
     load: () => import("./metrics.md", { with: { type: "text" } }),
   },
   {
+    name: "api-versions",
+    brief: "The Kafka APIs and versions that Sluice serves",
+    load: () => import("./api-versions.md", { with: { type: "text" } }),
+  },
+  {
     name: "extensions",
     brief: "Sluice's additions to Kafka's protocol and files",
     load: () => import("./extensions.md", { with: { type: "text" } }),

@@ -41,7 +41,7 @@ async function run(options: NodeOptions, context: CliContext): Promise<number> {
 export const brokerCommand = defineCommand({
   options: brokerFlags,
   description:
-    message`Runs a broker that any Kafka client can use. Without options it is a cluster of one node on 127.0.0.1:9092 with its data in ./sluice-data. When it is ready, it prints one line on standard output; log messages go to standard error.`,
+    message`Runs a broker for Kafka clients. Without options it is a cluster of one node on 127.0.0.1:9092 with its data in ./sluice-data. When it is ready, it prints one line on standard output; log messages go to standard error.`,
   examples: [
     ["sluice broker", "A broker on this machine"],
     [
