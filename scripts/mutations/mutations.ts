@@ -249,7 +249,7 @@ const upkeep: readonly Mutation[] = [
   {
     name: "compaction: drop the last record of a key",
     in: "BatchFilter.#judgeSome",
-    find: "offset < map.get(cursor.payload, cursor.keyAt, cursor.keyEnd)",
+    find: "map.isReplaced(cursor.payload, cursor.keyAt, cursor.keyEnd, offset)",
     replace: "offset <= map.get(cursor.payload, cursor.keyAt, cursor.keyEnd)",
   },
   {

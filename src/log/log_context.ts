@@ -81,6 +81,8 @@ export type LogEvent =
 export class LogActivity {
   /** The total bytes that were written to segments, by appends and by compaction. */
   writtenBytes = 0;
+  /** The total bytes that were appended to compacted logs. */
+  compactableBytes = 0;
   /** The total bytes of rolled segments that have been synced together with their indexes. */
   settledBytes = 0;
   /** Counts the changes of high watermarks, and the logs that were opened. */

@@ -46,13 +46,10 @@ export const describeCommand = defineCommand({
       const names = (await matchingTopics(cluster, options.names)).sort();
       const topics = await Promise.all(names.map((topic) => describeTopic.run(cluster, { topic })));
       // Only inherited values can differ between the brokers.
-      const described = await mapConcurrently(
-        options.allConfigs ? names : [],
-        async (topic) => ({
-          ...await describeTopicConfigs.run(cluster, { topic, documentation: false }),
-          topic,
-        }),
-      );
+      const described = await mapConcurrently(options.allConfigs ? names : [], async (topic) => {
+        const input = { topic, documentation: false };
+        return { ...await describeTopicConfigs.run(cluster, input), topic };
+      });
       for (const { topic, configs, warnings = [] } of described) {
         const texts = [...configs.flatMap(({ warning }) => warning ?? []), ...warnings];
         await warn(context, texts.map((text) => `topic ${topic}: ${text}`));

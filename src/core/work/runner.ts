@@ -18,7 +18,9 @@ const LATE_TURN_MS = 0.5;
  * by at most about this long.
  */
 const BACKGROUND_TURN_MS = 0.25;
-/** The time limit in milliseconds for background work that has a {@link Work.share} of a busy event loop. */
+/** Background work that is behind may run this many times as long as it has waited, so clients keep a fifth. */
+const BEHIND_SHARE = 4;
+/** The time limit in milliseconds for such work in one event loop iteration. */
 const MAX_SHARED_TURN_MS = 16;
 /** How many short steps run between two checks of the clock. */
 const QUICK_STEPS = 8;
@@ -57,11 +59,8 @@ export interface Work {
    * set for background work, and for requests that are slow anyway.
    */
   readonly hasShortTurns?: boolean;
-  /**
-   * For work with short time slices whose backlog grows: the milliseconds that it may run for each millisecond that it
-   * has waited for other work.
-   */
-  readonly share?: number | undefined;
+  /** For work with short time slices: returns true while its backlog grows. The work then gets longer slices. */
+  readonly isBehind?: () => boolean;
   /** Returns true once the work is cancelled. It is checked each time the work resumes. */
   readonly isStopped?: () => boolean;
   /**
@@ -188,7 +187,9 @@ class Run<R> {
     const fromMs = clock.monotonicMs();
     await timers.yield();
     const nowMs = clock.monotonicMs();
-    const sharedMs = Math.min((nowMs - fromMs) * (this.#work.share ?? 0), MAX_SHARED_TURN_MS);
+    const sharedMs = this.#work.isBehind?.()
+      ? Math.min((nowMs - fromMs) * BEHIND_SHARE, MAX_SHARED_TURN_MS)
+      : 0;
     this.#untilMs = nowMs + (this.#isShort ? Math.max(BACKGROUND_TURN_MS, sharedMs) : TURN_MS);
     this.#mayTake = 1;
   }

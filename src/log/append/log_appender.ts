@@ -302,6 +302,7 @@ export class LogAppender {
     }
     state.clean = false;
     segments.onWritten(records.length);
+    if (this.#log.config.cleanupCompact) this.#context.activity.compactableBytes += records.length;
     const isCached = tail.append(records, segment, { position, baseOffset: cursor.baseOffset });
     while (cursor.next()) {
       const { baseOffset, lastOffset, partitionLeaderEpoch } = cursor;

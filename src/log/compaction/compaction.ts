@@ -42,8 +42,6 @@ const MIN_IO_BUFFER_BYTES = 4 * 1024;
 export interface CompactionOptions {
   /** `log.cleaner.io.max.bytes.per.second`; no limit by default. */
   readonly quota?: ByteQuota;
-  /** The share of a busy event loop that the pass may take; see `Work.share`. */
-  readonly share?: number;
   /** True once the compaction is cancelled. */
   readonly isStopped?: () => boolean;
   /** `log.cleaner.dedupe.buffer.size`: the most memory for the map of keys. */
@@ -135,12 +133,14 @@ class Compaction {
 
   async run(): Promise<CompactionResult> {
     const { context: loop } = this.#log;
-    const { share, isStopped = () => false } = this.#options;
+    const { isStopped = () => false } = this.#options;
+    const appendedBefore = loop.activity.compactableBytes;
+    const isBehind = () => this.#isBehind(loop.activity.compactableBytes - appendedBefore);
     const outcome = await runSteps(this.#attempt(), {
       loop,
       what: COMPACTION,
       hasShortTurns: true,
-      share,
+      isBehind,
       isStopped,
     });
     const endOffset = this.#map.latestOffset + 1;
@@ -157,6 +157,14 @@ class Compaction {
       firstDirtyOffset: log.firstDirtyOffset,
       outcome,
     };
+  }
+
+  /** A pass keeps pace if it compacts twice as much as is appended to all compacted logs meanwhile. */
+  #isBehind(appendedBytes: number): boolean {
+    const { cleanBytes, dirtyBytes } = this.#plan;
+    // The dirty bytes are read once for the map, and once for the copy.
+    const progress = this.#bytesRead / (cleanBytes + 2 * dirtyBytes);
+    return progress * dirtyBytes < 2 * appendedBytes;
   }
 
   *#attempt(): Steps<CompactionOutcome> {

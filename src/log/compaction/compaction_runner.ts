@@ -75,7 +75,6 @@ interface LogInDirectory {
 /** A log that should be compacted. */
 interface Candidate extends LogInDirectory {
   readonly ratio: number;
-  readonly dirtyBytes: number;
 }
 
 /** Turns the plan of a log into the plan of the next pass; null for no pass. */
@@ -83,8 +82,6 @@ type ChoosePass = (plan: CompactionPlan) => CompactionPlan | null;
 
 const DEFAULT_BACKOFF_MS = 15_000;
 const DEFAULT_MAP_BYTES = 128 * 1024 * 1024;
-/** Clients keep a fifth of the event loop, however far compaction is behind. */
-const MAX_SHARE = 4;
 
 export class CompactionRunner {
   settings: CompactionRunnerSettings = {};
@@ -113,11 +110,6 @@ export class CompactionRunner {
   /** The disk error of each log whose last pass has failed. A temporary error is reported only once. */
   readonly #failures = new WeakMap<PartitionLog, string>();
   readonly #quota: ByteQuota;
-  /**
-   * The share of a busy event loop that passes take. It grows after each round over the due logs that has not reduced
-   * their dirty data, and shrinks after each other round.
-   */
-  #share = 0;
   #running: Promise<void> | null = null;
   /** Passes run one at a time, so that none follows a plan that another has outdated. */
   readonly #passes = new LimitedRuns(1);
@@ -195,15 +187,9 @@ export class CompactionRunner {
       if (log.closed || log.integrity.repairs !== repairs) this.#uncleanable.delete(log);
     }
     let hasProgress = true;
-    let lastBacklogBytes = Infinity;
     while (hasProgress && this.#mayRun) {
       hasProgress = false;
       const due = await runSteps(this.#findDue(), { loop: this.#context, what: COMPACTION });
-      const backlogBytes = due.reduce((sum, { dirtyBytes }) => sum + dirtyBytes, 0);
-      this.#share = backlogBytes >= lastBacklogBytes
-        ? Math.min(2 * this.#share + 1, MAX_SHARE)
-        : this.#share / 2;
-      lastBacklogBytes = backlogBytes;
       for (const candidate of due) {
         if (!this.#mayRun) return;
         const ifDue: ChoosePass = (plan) => isDue(plan, candidate.log.config) ? plan : null;
@@ -230,7 +216,7 @@ export class CompactionRunner {
         const ratio = dirtyRatio(plan);
         maxDirtyRatio = Math.max(maxDirtyRatio, ratio);
         maxOverdueMs = Math.max(maxOverdueMs, plan.overdueMs);
-        if (isDue(plan, log.config)) due.push({ log, directory, ratio, dirtyBytes: plan.dirtyBytes });
+        if (isDue(plan, log.config)) due.push({ log, directory, ratio });
       }
     }
     this.totals.maxDirtyRatio = maxDirtyRatio;
@@ -285,7 +271,6 @@ export class CompactionRunner {
       replicaWaitMs,
       maxSegmentBytes,
       quota: this.#quota,
-      share: this.#share,
       isStopped: () => !this.#mayRun || log.closed || awaitsRepair(log),
     });
   }

@@ -211,6 +211,7 @@ export class RequestReader implements Sender {
    * Reads the available bytes of a large frame directly into the receive buffer, which avoids copying them from chunks.
    */
   *#readLargeFrame(): Steps<void> {
+    let readBytes = 0;
     while (!this.#handler.closed && !this.#handler.isDraining && this.#shouldReadDirectly) {
       const space = this.#received.space();
       const count = this.#stream.readNow!(
@@ -220,9 +221,10 @@ export class RequestReader implements Sender {
       this.#onFilled(count);
       if (!this.#handler.handleFrames()) yield this.#handleRest();
       if (this.#lacksMemory()) yield this.#waitForMemory();
-      // Yields to the event loop only if the rest of the request needs more than one read. For smaller requests a yield
-      // costs too much: on Bun, it delays the next chunks until the next event loop iteration.
-      if (this.#received.missingBytes > MAX_READ_BYTES) yield;
+      // Yields only for a very large request, or for a client that keeps the socket full. Otherwise a yield costs too
+      // much: on Bun, it delays the next chunks until the next event loop iteration.
+      readBytes += count;
+      if (Math.max(readBytes, this.#received.missingBytes) > MAX_READ_BYTES) yield;
     }
   }
 
