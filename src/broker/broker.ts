@@ -272,7 +272,7 @@ export class Broker {
     this.handlers = config.get("test.controls.enable")
       ? withFaultRules(this.#context, handlers, { dryRun: produceHandler(this.#context), peers: faultPeers })
       : handlers;
-    this.metrics = new BrokerMetrics(this.#context);
+    this.metrics = new BrokerMetrics(this.#context, () => this.#replication.fetchers.stalls);
   }
 
   /** Lists the broker's components. They receive events in this order, and stop in reverse order. */

@@ -75,3 +75,18 @@ for (const cutFrom of ["client", "leader"]) {
     assert.deepEqual([await nextOffset(), recordsFrom()[0]], [2, 1]);
   });
 }
+
+Deno.test("a follower that cannot reach its leader counts as stalled until the link heals", async () => {
+  const staged = new StagedCluster([["broker"], ["broker"], ["controller"]]);
+  await staged.start(1, 2, 3);
+  await staged.createTopic("t", [1, 2]);
+  await staged.write("t", [{ value: "v" }]);
+  const stalls = () =>
+    staged.node(2).parts!.broker!.metrics.fetchStalls().map(({ leaderId, replicas }) =>
+      `${replicas} of ${leaderId}`
+    ).join();
+  for (const isCut of [true, false]) {
+    for (const link of staged.world.fabric.linksBetween("10.0.0.1", "10.0.0.2")) link.cut = isCut;
+    await staged.reach(() => stalls() === (isCut ? "1 of 1" : ""));
+  }
+});

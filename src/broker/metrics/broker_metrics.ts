@@ -35,6 +35,7 @@ import type { FetchSessions } from "../fetch/session.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { Telemetry } from "../telemetry/telemetry.ts";
 import type { MirrorHost } from "../mirror_host.ts";
+import type { FetchStall } from "../replication/leader_fetcher.ts";
 
 export interface MeasuredParts {
   readonly nodeId: NodeId;
@@ -91,8 +92,10 @@ export class BrokerMetrics {
   nextTimestamp: (next: UnreadRange) => number | null = () => null;
   /** The count of log changes at the last sample. A new partition counts too, because it configures its log. */
   #sampledChanges = -1;
+  readonly fetchStalls: () => readonly FetchStall[];
 
-  constructor(broker: MeasuredParts) {
+  constructor(broker: MeasuredParts, fetchStalls: () => readonly FetchStall[] = () => []) {
+    this.fetchStalls = fetchStalls;
     this.broker = broker;
     this.#history = new EndOffsetHistory(broker.platform.clock.wallMs());
   }

@@ -8,6 +8,7 @@ import { shareMetrics } from "./share_catalog.ts";
 import type { MirrorSample } from "../mirror_host.ts";
 import { mirrorMetrics } from "./mirror_catalog.ts";
 import { cleanerMetrics } from "./cleaner_catalog.ts";
+import { sum } from "../../core/collections/lists.ts";
 
 /** The input from which the broker-wide metrics are computed. */
 export interface BrokerView {
@@ -50,6 +51,10 @@ export const replicationMetrics: Metrics<BrokerView> = [
     help: "Replicas on this broker whose log is offline.",
     read: ({ totals, broker }) => totals.offlineReplicas + (broker?.replicas.unopened().length ?? 0),
     jmx: "kafka.server:type=ReplicaManager,name=OfflineReplicaCount",
+  }),
+  gauge("sluice_broker_stalled_replicas", {
+    help: "Replicas on this broker whose fetches from their leader keep failing.",
+    read: ({ metrics }) => sum(metrics?.fetchStalls().map(({ replicas }) => replicas) ?? []),
   }),
   gauge("sluice_broker_damaged_replicas", {
     help: "Replicas on this broker with missing records, until they are repaired or an operator accepts " +

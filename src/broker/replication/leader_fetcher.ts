@@ -62,6 +62,13 @@ export interface FetcherSettings extends WaitSettings {
   readonly isForwarding: boolean;
 }
 
+/** The replicas that cannot fetch from one leader. */
+export interface FetchStall {
+  readonly leaderId: NodeId;
+  readonly replicas: number;
+  readonly reason: string;
+}
+
 const FIRST_BACKOFF_MS = 10;
 /** How long to wait for a log that is still being truncated. */
 const RETRY_MS = 10;
@@ -89,6 +96,8 @@ export class LeaderFetcher {
   /** The broker epoch that this broker had when the fetch session started. */
   #sessionBrokerEpoch = -1;
   #failures = 0;
+  /** Since when all attempts have failed, and why the last one has; null after a response. */
+  #failure: { readonly sinceMs: number; readonly reason: string } | null = null;
   /** The sum of the waits since a partition last changed on either side. */
   #quietMs = 0;
   readonly #warnings: WarningLimiter;
@@ -126,6 +135,14 @@ export class LeaderFetcher {
   /** How many partitions are followed. */
   get size(): number {
     return this.#size;
+  }
+
+  /** Null unless fetching has failed for longer than a failover takes. */
+  get stall(): FetchStall | null {
+    const { leaderId, clock } = this.#parts;
+    const failure = this.#failure;
+    if (failure === null || clock.monotonicMs() - failure.sinceMs < NODE_GRACE_MS) return null;
+    return { leaderId, replicas: this.#size, reason: failure.reason };
   }
 
   /** Starts following a partition, or follows it again in a new leader epoch. */
@@ -316,7 +333,8 @@ export class LeaderFetcher {
 
   #backOff(reason: unknown): void {
     if (this.#closed || this.#backoff !== null) return;
-    const { leaderId, connection } = this.#parts;
+    const { leaderId, connection, clock } = this.#parts;
+    this.#failure = { sinceMs: this.#failure?.sinceMs ?? clock.monotonicMs(), reason: messageOf(reason) };
     const delayMs = this.#backoffAfter(++this.#failures);
     this.#warnings.warn("could not fetch from a leader", { leader: leaderId, reason: messageOf(reason) });
     this.#backoff = connection.timers.after(delayMs, () => {
@@ -330,6 +348,7 @@ export class LeaderFetcher {
     this.#request = "none";
     if (response.errorCode !== ErrorCode.NONE) return this.#onRefused(connection, response.errorCode);
     this.#failures = 0;
+    this.#failure = null;
     this.#warnings.clear();
     if (response.responses.length > 0) this.#quietMs = 0;
     this.#requests.onResponse(response.sessionId, () => this.#ready());

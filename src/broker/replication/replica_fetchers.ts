@@ -6,7 +6,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import { NO_NODE } from "../../core/ids.ts";
 import type { Partition } from "../replica/partition.ts";
-import type { LeaderFetcher } from "./leader_fetcher.ts";
+import { type FetchStall, type LeaderFetcher } from "./leader_fetcher.ts";
 
 interface FetcherAssignment {
   readonly leader: NodeId;
@@ -27,6 +27,10 @@ export class ReplicaFetchers {
     this.#nodeId = nodeId;
     this.#perLeader = perLeader;
     this.#create = create;
+  }
+
+  get stalls(): FetchStall[] {
+    return [...this.#fetchers.values()].flat().flatMap((fetcher) => fetcher?.stall ?? []);
   }
 
   /** Starts, moves or stops the fetching of a partition, according to its current leader. */

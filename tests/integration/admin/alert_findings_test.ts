@@ -168,6 +168,7 @@ Deno.test("a node's health findings report a full disk, an unresponsive broker o
       partitions: () => [{ topic: "t", index: 0, isLeader: true }],
       metrics: {
         oldestTransactionSeconds: () => 1_800,
+        fetchStalls: () => [],
         uncleanableLogs: () => [{ log: { name: "t-0" }, reason: "no space" }],
       },
     } as never,

@@ -693,6 +693,7 @@ const unmoved: Readonly<Record<string, string>> = {
   sluice_certificate_expiry_timestamp_seconds: "it takes TLS: see renewed_credentials_test.ts",
   process_start_time_seconds: "it never changes",
   sluice_http_requests_in_flight: "whoever looks is the one that is answered",
+  sluice_broker_stalled_replicas: "it takes a broken link: see dead_connections_test.ts",
   sluice_disk_size_bytes: "disks do not grow",
   sluice_disk_backlog_bytes: "it takes a slow disk: see saturated_disk_test.ts",
   sluice_disk_saturated: "the same",

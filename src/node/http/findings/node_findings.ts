@@ -14,6 +14,7 @@ import type { GroupSample, NodeFinding } from "../../../metrics/samples.ts";
 import { THRESHOLDS } from "../../../metrics/thresholds.ts";
 import { type MemberStatus, statusText } from "../../cores/member_status.ts";
 import type { Trends } from "./trends.ts";
+import { counted } from "../../../core/text/amounts.ts";
 
 /** The health checks whose subjects `doctor` examines in more detail for the whole cluster. */
 const CHECKED_BY_DOCTOR = [
@@ -51,11 +52,20 @@ export async function nodeFindings(sources: FindingSources): Promise<NodeFinding
       detail: statusText(member),
     })),
     ...trends.findings(),
+    ...stalledReplicas(sources),
     ...uncleanableLogs(sources),
     ...laggingGroups(groups),
     ...await runSteps(oldTransactions(sources), { loop: context, what: "node findings" }),
     ...omittedMetrics(sources, groups),
   ];
+}
+
+function stalledReplicas({ broker }: FindingSources): NodeFinding[] {
+  return broker.metrics.fetchStalls().map(({ leaderId, replicas, reason }) => ({
+    status: "wrong",
+    check: "replication",
+    detail: `${counted(replicas, "replica")} cannot fetch from broker ${leaderId}: ${reason}`,
+  }));
 }
 
 function uncleanableLogs({ broker }: FindingSources): NodeFinding[] {
