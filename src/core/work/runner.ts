@@ -18,10 +18,13 @@ const LATE_TURN_MS = 0.5;
  * by at most about this long.
  */
 const BACKGROUND_TURN_MS = 0.25;
-/** Background work that is behind may run this many times as long as it has waited, so clients keep a fifth. */
-const BEHIND_SHARE = 4;
+/**
+ * Background work that is far behind may run this many times as long as it has waited. Compacting small records costs
+ * about ten times as much as appending them.
+ */
+const BEHIND_SHARE = 24;
 /** The time limit in milliseconds for such work in one event loop iteration. */
-const MAX_SHARED_TURN_MS = 16;
+const MAX_SHARED_TURN_MS = 40;
 /** How many short steps run between two checks of the clock. */
 const QUICK_STEPS = 8;
 /** If steps take longer than this on average, in milliseconds, the clock is checked after every step. */
@@ -59,8 +62,8 @@ export interface Work {
    * set for background work, and for requests that are slow anyway.
    */
   readonly hasShortTurns?: boolean;
-  /** For work with short time slices: returns true while its backlog grows. The work then gets longer slices. */
-  readonly isBehind?: () => boolean;
+  /** For work with short time slices: returns how far it is behind, from 0 to 1. Its slices grow in proportion. */
+  readonly urgency?: () => number;
   /** Returns true once the work is cancelled. It is checked each time the work resumes. */
   readonly isStopped?: () => boolean;
   /**
@@ -187,9 +190,8 @@ class Run<R> {
     const fromMs = clock.monotonicMs();
     await timers.yield();
     const nowMs = clock.monotonicMs();
-    const sharedMs = this.#work.isBehind?.()
-      ? Math.min((nowMs - fromMs) * BEHIND_SHARE, MAX_SHARED_TURN_MS)
-      : 0;
+    const sharedMs = (this.#work.urgency?.() ?? 0) *
+      Math.min((nowMs - fromMs) * BEHIND_SHARE, MAX_SHARED_TURN_MS);
     this.#untilMs = nowMs + (this.#isShort ? Math.max(BACKGROUND_TURN_MS, sharedMs) : TURN_MS);
     this.#mayTake = 1;
   }

@@ -38,6 +38,8 @@ import { MAX_SEGMENT_BYTES } from "../segments/offset_index.ts";
 const RECORDS_AT_ONCE = 256;
 const IO_BUFFER_BYTES = 512 * 1024;
 const MIN_IO_BUFFER_BYTES = 4 * 1024;
+/** A pass that is this far behind the appends takes its largest share of a busy event loop. */
+const FAR_BEHIND_BYTES = 128 * 1024 * 1024;
 
 export interface CompactionOptions {
   /** `log.cleaner.io.max.bytes.per.second`; no limit by default. */
@@ -135,12 +137,12 @@ class Compaction {
     const { context: loop } = this.#log;
     const { isStopped = () => false } = this.#options;
     const appendedBefore = loop.activity.compactableBytes;
-    const isBehind = () => this.#isBehind(loop.activity.compactableBytes - appendedBefore);
+    const urgency = () => this.#urgency(loop.activity.compactableBytes - appendedBefore);
     const outcome = await runSteps(this.#attempt(), {
       loop,
       what: COMPACTION,
       hasShortTurns: true,
-      isBehind,
+      urgency,
       isStopped,
     });
     const endOffset = this.#map.latestOffset + 1;
@@ -160,11 +162,12 @@ class Compaction {
   }
 
   /** A pass keeps pace if it compacts twice as much as is appended to all compacted logs meanwhile. */
-  #isBehind(appendedBytes: number): boolean {
+  #urgency(appendedBytes: number): number {
     const { cleanBytes, dirtyBytes } = this.#plan;
     // The dirty bytes are read once for the map, and once for the copy.
-    const progress = this.#bytesRead / (cleanBytes + 2 * dirtyBytes);
-    return progress * dirtyBytes < 2 * appendedBytes;
+    const progress = this.#bytesRead / Math.max(1, cleanBytes + 2 * dirtyBytes);
+    const behindBytes = 2 * appendedBytes - progress * dirtyBytes;
+    return Math.min(Math.max(behindBytes / FAR_BEHIND_BYTES, 0), 1);
   }
 
   *#attempt(): Steps<CompactionOutcome> {

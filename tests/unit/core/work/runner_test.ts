@@ -204,16 +204,17 @@ Deno.test("background work yields several times within 2 ms of work, and time sp
 
 Deno.test("background work takes all of an idle event loop, and its share of a busy one", async () => {
   const cases = [
-    { othersMs: 0, isBehind: false, percent: 100 },
-    { othersMs: 3.6, isBehind: false, percent: 10 },
-    { othersMs: 3.6, isBehind: true, percent: 80 },
+    { othersMs: 0, urgency: 0, percent: 100 },
+    { othersMs: 3.6, urgency: 0, percent: 10 },
+    { othersMs: 3.6, urgency: 0.1, percent: 50 },
+    { othersMs: 3.6, urgency: 1, percent: 90 },
     // The time slice has a limit, so that clients do not wait long.
-    { othersMs: 64, isBehind: true, percent: 20 },
+    { othersMs: 64, urgency: 1, percent: 40 },
   ];
-  for (const { othersMs, isBehind, percent } of cases) {
+  for (const { othersMs, urgency, percent } of cases) {
     const { world, steps, work } = backgroundWork();
     world.othersMs = othersMs;
-    await runSteps(steps(5000), { ...work, isBehind: () => isBehind });
+    await runSteps(steps(5000), { ...work, urgency: () => urgency });
     assert.equal(Math.round(1000 / (world.nowMs - 1000) * 10) * 10, percent);
   }
 });
