@@ -163,8 +163,8 @@ const faults: readonly Fault[] = [
     weight: 3,
     needsLab: true,
     async do({ lab }, id) {
-      await lab!.slow(id);
-      return { what: `slow link of ${id}`, undo: () => lab!.unslow(id) };
+      await lab!.shape(id, { bitsPerSecond: 2_000_000 });
+      return { what: `slow link of ${id}`, undo: () => lab!.shape(id, {}) };
     },
   },
 ];

@@ -26,7 +26,7 @@ import {
 } from "../../chaos/clients.ts";
 import { doFaults, isWell, RECOVERY_MS } from "../../chaos/faults.ts";
 import { History, type Kept } from "../../chaos/history.ts";
-import { labProblem, NetworkLab } from "../../chaos/namespaces.ts";
+import { NETWORK_LAB, NetworkLab } from "../../chaos/namespaces.ts";
 import { observe } from "../../chaos/observers.ts";
 import { readLogs } from "../../chaos/read_logs.ts";
 import { eventually } from "../../harness/eventually.ts";
@@ -146,14 +146,6 @@ async function told(surroundings: Surroundings): Promise<void> {
   }
 }
 
-const networkProblem = await labProblem();
-const NETWORK_LAB: Requirement = {
-  name: "permission to create network links",
-  remedy: "run the tests as root on Linux, with iproute2 installed",
-  isPrivilege: true,
-  isMet: () => networkProblem === null,
-};
-
 function chaos(name: string, fn: () => Promise<void>, requirements: readonly Requirement[] = []): void {
   requires(...requirements).test({
     name: `chaos: ${name}, ${seconds} s (seed ${seed})`,
@@ -170,4 +162,4 @@ chaos("links cut and slowed too, everything over TLS with logins", async () => {
   // Brokers, controllers and clients speak TLS and log in to each other: reconnecting takes many more steps.
   const secured = await Secured.make(lab.ids.map((id) => lab.hostOf(id)));
   await told({ lab, secured });
-}, [NETWORK_LAB]);
+}, NETWORK_LAB);
