@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { join, sep } from "node:path";
 import { pathToFileURL } from "node:url";
-import { fetchDirect } from "../../src/platform/adapters/http/http_client.ts";
+import { httpClient } from "../../src/platform/adapters/http/http_client.ts";
 import { eventually, IS_EMULATED, type Session, TIMEOUT } from "./session.ts";
 
 /** A broker without TLS that most features share. It has a folder as its store, and runs deployed applications. */
@@ -31,7 +31,7 @@ export function benchFlags({ folder }: Session): string {
 
 /** The body of a page. */
 async function page(url: string): Promise<string> {
-  const response = await fetchDirect(new Request(url, { headers: { accept: "text/html,*/*" } }));
+  const response = await httpClient.fetchDirect(new Request(url, { headers: { accept: "text/html,*/*" } }));
   const text = await response.text();
   assert(response.ok, `${url} answered ${response.status}: ${text}`);
   return text;

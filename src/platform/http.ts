@@ -73,12 +73,19 @@ export function streamedWhile(
 /** The client certificate and the trusted CAs for an HTTPS request. They replace the runtime's defaults. */
 export type HttpCredentials = Pick<TlsMaterial, "key" | "chain" | "trusted">;
 
-/**
- * CA certificates in PEM format that an HTTPS request trusts, in addition to the runtime's default CAs. The runtime's
- * proxy settings still apply to the request on Bun and Deno.
- */
+/** CA certificates in PEM format that an HTTPS request trusts, in addition to the runtime's default CAs. */
 export interface ExtraAuthorities {
   readonly authorities: string;
+}
+
+export interface FetchOptions {
+  /** Without credentials, HTTPS trusts the runtime's default CAs. */
+  readonly credentials?: HttpCredentials | ExtraAuthorities | null;
+  /**
+   * Called when bytes have been sent or received, to restart a `SilenceTimer`. `graceMs` estimates how long the
+   * transfer may continue without another call.
+   */
+  readonly onProgress?: (graceMs?: number) => void;
 }
 
 /** A response whose body was written to the caller's buffer. */
@@ -101,9 +108,9 @@ export interface Http {
   /**
    * Sends a request and resolves when the response headers have arrived. Rejects with {@link NotSentError} when
    * the server is known to be unreachable, and with another error if the request may have arrived.
-   * Without `credentials`, HTTPS trusts the runtime's default CAs.
+   * Uses the proxy that the environment names, and follows no redirects.
    */
-  fetch(request: Request, credentials?: HttpCredentials | ExtraAuthorities | null): Promise<Response>;
+  fetch(request: Request, options?: FetchOptions): Promise<Response>;
   /** Like {@link fetch}, for plain HTTP to another process of this machine: it ignores HTTP_PROXY. */
   fetchDirect(request: Request): Promise<Response>;
   /**
@@ -112,5 +119,9 @@ export interface Http {
    *
    * In-memory implementations omit this method.
    */
-  receive?(request: Request, target: Uint8Array<SharedArrayBuffer>): Promise<ReceivedResponse>;
+  receive?(
+    request: Request,
+    target: Uint8Array<SharedArrayBuffer>,
+    options?: FetchOptions,
+  ): Promise<ReceivedResponse>;
 }

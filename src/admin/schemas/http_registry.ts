@@ -9,6 +9,7 @@ import { bodyOf } from "../../platform/http_body.ts";
 import type { Platform } from "../../platform/platform.ts";
 import type { ClientConfig } from "../../config/client_config.ts";
 import { backoffMs } from "../../platform/time/backoff.ts";
+import { SilenceTimer } from "../../platform/time/silence_timer.ts";
 import type { PasswordLogin } from "../../security/sasl/client_login.ts";
 import type { RegistryApi } from "./registry_api.ts";
 
@@ -108,12 +109,10 @@ export class HttpRegistry implements RegistryApi {
   async #send(url: string, init: RequestInit, credentials: HttpCredentials | null) {
     const { http, timers } = this.#platform;
     if (http === undefined) throw this.#errors.unusable("HTTP is not supported on this platform");
-    const abort = new AbortController();
-    const waitMs = Math.max(RESPONSE_TIMEOUT_MS, this.#access.timeoutMs ?? 0);
-    const timer = timers.after(waitMs, () => abort.abort(new Error(`no response within ${waitMs} ms`)));
+    const timer = new SilenceTimer(timers, Math.max(RESPONSE_TIMEOUT_MS, this.#access.timeoutMs ?? 0));
     try {
-      const request = new Request(url, { ...init, signal: abort.signal, redirect: "error" });
-      const response = await http.fetch(request, credentials);
+      const request = new Request(url, { ...init, signal: timer.signal, redirect: "error" });
+      const response = await http.fetch(request, { credentials, onProgress: timer.onProgress });
       const body = await bodyOf(response, MAX_RESPONSE_BYTES);
       return {
         status: response.status,

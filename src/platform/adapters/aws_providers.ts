@@ -2,6 +2,10 @@
 
 import process from "node:process";
 import type { AwsProviders, ContainerEndpoint, ProfileFiles } from "../aws.ts";
+import { bodyOf } from "../http_body.ts";
+import { SilenceTimer } from "../time/silence_timer.ts";
+import { httpClient } from "./http/http_client.ts";
+import { systemTimers } from "./system_time.ts";
 
 const TOKEN_SERVICE_MS = 10_000;
 const CONTAINER_MS = 2_000;
@@ -10,6 +14,7 @@ const CONTAINER_MS = 2_000;
  */
 const INSTANCE_MS = 1_000;
 const RETRIES = 2;
+const MAX_RESPONSE_BYTES = 1024 * 1024;
 
 export const awsProviders: AwsProviders = {
   async profiles(files) {
@@ -27,7 +32,7 @@ export const awsProviders: AwsProviders = {
       profile,
       ...fileOptions(files),
       ...(container === null ? {} : containerOptions(container)),
-      clientConfig: { requestHandler: await requestHandler() },
+      clientConfig: { requestHandler },
       parentClientConfig: {
         profile,
         ...(tokenService.region === null ? {} : { region: tokenService.region }),
@@ -42,7 +47,7 @@ export const awsProviders: AwsProviders = {
       roleSessionName: sessionName,
       webIdentityToken: token,
       clientConfig: {
-        requestHandler: await requestHandler(),
+        requestHandler,
         ...(endpoint === null ? {} : { endpoint }),
         ...(region === null ? {} : { region }),
       },
@@ -83,11 +88,40 @@ function setVariable(name: string, value: string | null): void {
   if (value !== null) process.env[name] = value;
 }
 
-/**
- * Returns a request handler based on `fetch`. This handler honours HTTPS_PROXY, just like the requests to the bucket.
- * The providers' default handler does not.
- */
-async function requestHandler() {
-  const { FetchHttpHandler } = await import("@smithy/fetch-http-handler");
-  return new FetchHttpHandler({ requestTimeout: TOKEN_SERVICE_MS });
+/** A request in the form of the AWS SDK. */
+interface SdkRequest {
+  readonly method: string;
+  readonly protocol: string;
+  readonly hostname: string;
+  readonly port?: number;
+  readonly path: string;
+  readonly query?: Record<string, string>;
+  readonly headers: Record<string, string>;
+  readonly body?: BodyInit;
 }
+
+/** Sends the providers' requests with Sluice's HTTP client, because their default handler ignores HTTPS_PROXY. */
+const requestHandler = {
+  async handle({ method, protocol, hostname, port, path, query, headers, body }: SdkRequest) {
+    const url = new URL(`${protocol}//${hostname}${port ? `:${port}` : ""}${path}`);
+    url.search = String(new URLSearchParams(query));
+    const timer = new SilenceTimer(systemTimers, TOKEN_SERVICE_MS);
+    try {
+      const request = new Request(url, { method, headers, body: body || null, signal: timer.signal });
+      const response = await httpClient.fetch(request, { onProgress: timer.onProgress });
+      const content = await bodyOf(response, MAX_RESPONSE_BYTES);
+      return {
+        response: {
+          statusCode: response.status,
+          headers: Object.fromEntries(response.headers),
+          body: content,
+        },
+      };
+    } catch (error) {
+      // The SDK retries an error with this name.
+      throw timer.signal.aborted ? Object.assign(timer.signal.reason, { name: "TimeoutError" }) : error;
+    } finally {
+      timer.cancel();
+    }
+  },
+};

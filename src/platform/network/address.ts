@@ -34,9 +34,11 @@ export function isSameAddress(one: Address, other: Address): boolean {
   return one.host === other.host && one.port === other.port;
 }
 
+export const ANY_IPV4 = "0.0.0.0";
+
 /** Whether a listener with this host takes connections for all addresses of the machine. */
 export function isWildcard(host: string): boolean {
-  return host === "0.0.0.0" || host === "::" || host === "";
+  return host === ANY_IPV4 || host === "::" || host === "";
 }
 
 /**

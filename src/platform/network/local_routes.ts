@@ -17,7 +17,11 @@ export interface LocalRoute {
 
 /** Returns the route from a listener's advertised address to `bound`, the address that it is bound to. */
 export function localRoute({ host, port }: Address, bound: Address): LocalRoute {
-  const loopbacks: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" };
+  const loopbacks: Readonly<Record<string, string>> = {
+    "": "127.0.0.1",
+    "0.0.0.0": "127.0.0.1",
+    "::": "::1",
+  };
   return {
     advertised: { host, port },
     local: { host: loopbacks[bound.host] ?? bound.host, port: bound.port },

@@ -44,7 +44,8 @@ export function openBucket(settings: BucketSettings, platform: Platform, { autho
     bucket,
     credentials,
     isPathStyle: settings.isPathStyle,
-    http: authorities === null ? http : { fetch: (request) => http.fetch(request, { authorities }) },
+    http,
+    trust: authorities === null ? null : { authorities },
     async locate() {
       const profile = await credentials.profile();
       if (settings.endpoint === null && profile !== null) checkEndpoint(profile);

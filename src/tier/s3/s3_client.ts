@@ -7,18 +7,20 @@
 import { createHash } from "node:crypto";
 import { DecodeError, messageOf } from "../../core/errors.ts";
 import { backoffMs } from "../../platform/time/backoff.ts";
-import type { Http } from "../../platform/http.ts";
+import { SilenceTimer } from "../../platform/time/silence_timer.ts";
+import type { ExtraAuthorities, Http } from "../../platform/http.ts";
 import { bodyOf, checkEnd } from "../../platform/http_body.ts";
 import type { Clock, Random, Timers } from "../../platform/platform.ts";
 import { StoreError } from "../store/object_store.ts";
 import type { CredentialFinder } from "./credentials.ts";
 import { encodeKey, encodeQuery, signedHeaders } from "./signature.ts";
-import { elementsIn } from "./xml.ts";
+import { elementsIn, isResponse } from "./xml.ts";
 
 const DEFAULT_REGION = "us-east-1";
 
 export interface S3ClientOptions {
   readonly http: Pick<Http, "fetch" | "receive">;
+  readonly trust?: ExtraAuthorities | null;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -49,9 +51,11 @@ export interface S3Request {
    * different buffer.
    */
   readonly into?: Uint8Array | undefined;
-  /** Optional lower limits for this request, which replace {@link TRIES} and {@link TIMEOUT_MS}. */
+  /** Optional limits for this request, which replace {@link TRIES} and {@link TIMEOUT_MS}. */
   readonly tries?: number;
   readonly timeoutMs?: number;
+  /** For a request that can fail after status 200 has been sent: the XML element that confirms its success. */
+  readonly confirmation?: string;
 }
 
 export interface S3Response {
@@ -61,7 +65,7 @@ export interface S3Response {
   readonly range: string | null;
 }
 
-/** The maximum number of attempts for a request, and the timeout of each attempt, in milliseconds. */
+/** The maximum number of attempts for a request, and how long an attempt may be silent, in milliseconds. */
 const TRIES = 5;
 const TIMEOUT_MS = 60_000;
 /** One timeout may be a dead connection. After this many, the service hangs or is too slow, which must be reported. */
@@ -147,18 +151,19 @@ export class S3Client {
     const what = `${asked.method} s3://${bucket}/${asked.key || (asked.query?.["prefix"] ?? "")}`;
     const { timeoutMs = TIMEOUT_MS } = asked;
     let host = "";
-    const controller = new AbortController();
-    const timer = timers.after(
-      timeoutMs,
-      () => controller.abort(new Error(`no response within ${timeoutMs} ms`)),
-    );
+    const timer = new SilenceTimer(timers, timeoutMs);
     try {
       const target = this.#target ?? await this.#locate();
       const request = await this.#signed(asked, target);
       ({ host } = new URL(request.url));
-      const result = await this.#fetch(new Request(request, { signal: controller.signal }), asked);
+      const result = await this.#fetch(new Request(request, { signal: timer.signal }), asked, timer);
       const { status, headers, body } = result;
-      if (isOk(status)) return { body, etag: headers.get("etag"), range: headers.get("content-range") };
+      const { confirmation } = asked;
+      const isConfirmed = confirmation === undefined ||
+        isResponse(new TextDecoder().decode(body), confirmation);
+      if (isOk(status) && isConfirmed) {
+        return { body, etag: headers.get("etag"), range: headers.get("content-range") };
+      }
       return this.#handleErrorResponse(what, {
         status,
         headers,
@@ -170,23 +175,27 @@ export class S3Client {
       const message = `${what}${host && ` at ${host}`}: ${messageOf(error)}`;
       return {
         error: new StoreError(message, { isTransient: !(error instanceof DecodeError) }),
-        isTimeout: controller.signal.aborted,
+        isTimeout: timer.signal.aborted,
       };
     } finally {
       timer.cancel();
     }
   }
 
-  async #fetch(request: Request, { maxBytes = MAX_RESPONSE_BYTES, into }: S3Request) {
-    const { http } = this.#options;
+  async #fetch(
+    request: Request,
+    { maxBytes = MAX_RESPONSE_BYTES, into }: S3Request,
+    { onProgress }: SilenceTimer,
+  ) {
+    const { http, trust: credentials = null } = this.#options;
     if (
       http.receive !== undefined && into !== undefined && isShared(into) && into.length >= MAX_ERROR_BYTES
     ) {
-      const { status, headers, byteLength } = await http.receive(request, into);
+      const { status, headers, byteLength } = await http.receive(request, into, { credentials, onProgress });
       checkEnd(headers, byteLength);
       return { status, headers, body: byteLength === into.length ? into : into.subarray(0, byteLength) };
     }
-    const response = await http.fetch(request);
+    const response = await http.fetch(request, { credentials, onProgress });
     const { status, headers } = response;
     const body = await bodyOf(response, isOk(status) ? maxBytes : MAX_ERROR_BYTES);
     return { status, headers, body };
@@ -226,7 +235,8 @@ export class S3Client {
     // Google Cloud Storage gives the reason in Details.
     const [code, message, details, region] = ["Code", "Message", "Details", "Region"]
       .map((name) => elementsIn(text, name)[0]);
-    const reason = [code, message, details].filter(Boolean).join(": ");
+    const reason = [code, message, details].filter(Boolean).join(": ") ||
+      (isOk(status) ? "without a confirmation of success" : "");
     const retryAfterMs = Number(headers.get("retry-after")) * 1000 || (status === 429 ? THROTTLED_MS : 0);
     const isCorrected = (WRONG_REGION.has(status) &&
       this.#correctRegion(headers.get("x-amz-bucket-region") ?? region, target)) ||
@@ -235,7 +245,8 @@ export class S3Client {
     return {
       error: new StoreError(`${what}: ${status} ${reason}`.trim(), {
         isMissing: code === "NoSuchKey" || code === "NoSuchUpload",
-        isTransient: isCorrected || status === 408 || status === 429 || (status >= 500 && status !== 501) ||
+        isTransient: isCorrected || isOk(status) || status === 408 || status === 429 ||
+          (status >= 500 && status !== 501) ||
           RETRIABLE_CODES.has(code!),
       }),
       pauseMs: Math.min(retryAfterMs, BACKOFF.maxMs),

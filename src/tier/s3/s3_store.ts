@@ -25,6 +25,11 @@ const PART_BYTES = 8 * 1024 * 1024;
  * has both parts.
  */
 const UPLOAD = "?uploadId=";
+/**
+ * A service may take minutes to join the parts of an upload. Amazon S3 sends status 200 at once and then whitespace until
+ * it knows the result, but other services and buffering proxies stay silent.
+ */
+const COMPLETION = { confirmation: "CompleteMultipartUploadResult", timeoutMs: 600_000 };
 /** How many objects are removed at the same time. */
 const PARALLEL_REMOVALS = 16;
 
@@ -79,16 +84,7 @@ export class S3Store implements ObjectStore {
       }
       const xml = `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`;
       const body = new TextEncoder().encode(xml);
-      const completed = await this.#client.text({ method: "POST", key, query: { uploadId }, body });
-      // Checks the body for an error, because the service may send status 200 before it knows whether the upload
-      // succeeds.
-      if (!isResponse(completed, "CompleteMultipartUploadResult")) {
-        const [code = "the response does not confirm that the upload is complete"] = elementsIn(
-          completed,
-          "Code",
-        );
-        throw new StoreError(`POST ${key}: failed to complete the multipart upload: ${code}`);
-      }
+      await this.#client.send({ method: "POST", key, query: { uploadId }, body, ...COMPLETION });
     } catch (error) {
       await this.#uploads?.abort({ key, uploadId });
       // Does not report an "unknown upload id" error as a missing object, because a new upload can succeed. MinIO and

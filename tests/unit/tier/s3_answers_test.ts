@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { systemRandom } from "../../../src/platform/adapters/system_random.ts";
-import type { Http } from "../../../src/platform/http.ts";
+import type { FetchOptions, Http } from "../../../src/platform/http.ts";
 import { contentOf } from "../../../src/tier/store/object_store.ts";
 import { S3Client } from "../../../src/tier/s3/s3_client.ts";
 import { S3Store } from "../../../src/tier/s3/s3_store.ts";
@@ -11,14 +11,14 @@ import { silentLogger } from "../../../src/core/logger.ts";
 import { storeWarning } from "../../../src/tier/store/store_warnings.ts";
 
 /** A bucket whose service gives these answers, the last one again and again; nothing is sent anywhere. */
-function bucketOf(...answers: readonly ((request: Request) => Response)[]) {
+function bucketOf(...answers: readonly ((request: Request, options?: FetchOptions) => Response)[]) {
   const asked: Request[] = [];
   const http: Http = {
     serve: () => Promise.reject(new Error("nobody listens here")),
     fetchDirect: () => Promise.reject(new Error("a bucket may be behind a proxy")),
-    fetch(request) {
+    fetch(request, options) {
       asked.push(request);
-      return Promise.resolve(answers[Math.min(asked.length, answers.length) - 1]!(request));
+      return Promise.resolve(answers[Math.min(asked.length, answers.length) - 1]!(request, options));
     },
   };
   const time = new RestlessTime();
@@ -160,7 +160,7 @@ Deno.test("s3: a listing includes all its pages, and a truncated page is an erro
   }
 });
 
-Deno.test("s3: a multipart upload fails and is aborted unless the service confirms its completion", async () => {
+Deno.test("s3: the completion of a multipart upload may take minutes, is retried until confirmed, and otherwise aborts the upload", async () => {
   const begun = content(
     "<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>",
   );
@@ -173,13 +173,26 @@ Deno.test("s3: a multipart upload fails and is aborted unless the service confir
   for (
     const [answer, reason] of [[error(200, "InternalError"), /InternalError/], [
       content(""),
-      /complete/,
+      /without a confirmation/,
     ]] as const
   ) {
-    const { store, asked } = bucketOf(begun, part, part, answer, content("", {}, 200));
+    const { store, asked } = bucketOf(begun, part, part, answer);
     await assert.rejects(store.put("a", large), reason);
-    assert.deepEqual(asked.map(({ method }) => method), ["POST", "PUT", "PUT", "POST", "DELETE"]);
+    assert.deepEqual(asked.map(({ method }) => method), [
+      "POST",
+      "PUT",
+      "PUT",
+      ...Array(5).fill("POST"),
+      "DELETE",
+    ]);
+    await bucketOf(begun, part, part, answer, complete).store.put("a", large);
   }
+  const slow = bucketOf(begun, part, part, ({ signal }): Response => {
+    slow.time.advance(300_000);
+    signal.throwIfAborted();
+    return complete();
+  });
+  await slow.store.put("a", large);
 });
 
 Deno.test("s3: a failing ListMultipartUploads is logged once, does not fail the object listing, and is retried after an hour", async () => {
@@ -280,4 +293,17 @@ Deno.test("s3: a request that times out twice fails with a non-transient timeout
   });
   await assert.rejects(store.get("a"), { message: /no response within 60000 ms/, isTransient: false });
   assert.equal(asked.length, 2);
+});
+
+Deno.test("s3: an upload that makes progress does not time out", async () => {
+  const { store, asked, time } = bucketOf(({ signal }, options): Response => {
+    for (let step = 0; step < 20; step++) {
+      time.advance(50_000);
+      options!.onProgress!();
+    }
+    signal.throwIfAborted();
+    return new Response(null);
+  });
+  await store.put("a", contentOf(new Uint8Array(1)));
+  assert.equal(asked.length, 1);
 });

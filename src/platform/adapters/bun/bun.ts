@@ -3,6 +3,7 @@
 import process from "node:process";
 import type { Platform } from "../../platform.ts";
 import { awsProviders } from "../aws_providers.ts";
+import { withAllInterfaces } from "../network/all_interfaces.ts";
 import { withExclusivePorts } from "../network/exclusive_ports.ts";
 import { bunNetwork } from "./bun_network.ts";
 import type { BunSockets } from "./bun_sockets.ts";
@@ -20,7 +21,7 @@ import { systemTls } from "../network/system_tls.ts";
 /** The platform implementation for Bun. */
 export function bunPlatform(): Platform {
   const { Bun: bun } = globalThis as unknown as { Bun: BunSockets };
-  const network = withExclusivePorts(bunNetwork(bun));
+  const network = withAllInterfaces(withExclusivePorts(bunNetwork(bun)));
   return {
     clock: systemClock,
     timers: systemTimers,

@@ -2,6 +2,7 @@
 
 import type { Platform } from "../../platform.ts";
 import { awsProviders } from "../aws_providers.ts";
+import { withAllInterfaces } from "../network/all_interfaces.ts";
 import { withExclusivePorts } from "../network/exclusive_ports.ts";
 import { startDenoHelper } from "./deno_child.ts";
 import { denoHttp } from "./deno_http.ts";
@@ -30,7 +31,7 @@ export function denoPlatform(): Platform {
     timers: { ...systemTimers, yield: (isShort) => turnQueue.next(isShort) },
     random: systemRandom,
     disk: new FsDisk(denoLockDirectory, isCached),
-    network: withExclusivePorts(denoNetwork),
+    network: withAllInterfaces(withExclusivePorts(denoNetwork)),
     lookUp: systemLookUp,
     datagrams: nodeDatagrams,
     tls: systemTls,

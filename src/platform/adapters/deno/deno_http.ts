@@ -7,10 +7,12 @@
 
 import type { Http, HttpHandler, HttpRequestInfo, HttpServer, HttpTls } from "../../http.ts";
 import type { Address } from "../../network/network.ts";
-import { refuseOverlap } from "../network/exclusive_ports.ts";
+import { ANY_IPV4 } from "../../network/address.ts";
+import { onAllInterfaces, withAllInterfaces } from "../network/all_interfaces.ts";
+import { refuseOverlap, withExclusivePorts } from "../network/exclusive_ports.ts";
 import { denoNetwork } from "./deno_network.ts";
 import { http1 } from "../http/http1_server.ts";
-import { fetchDirect, fetchResponse, receiveResponse } from "../http/http_client.ts";
+import { httpClient } from "../http/http_client.ts";
 import { listenError, plainHost } from "../network/network_errors.ts";
 import { systemTimers } from "../system_time.ts";
 import { fetchResponseOf } from "../../http_messages.ts";
@@ -19,8 +21,8 @@ class DenoHttpServer implements HttpServer {
   readonly address: Address;
   readonly #server: Deno.HttpServer<Deno.NetAddr>;
 
-  constructor(server: Deno.HttpServer<Deno.NetAddr>) {
-    this.address = { host: plainHost(server.addr.hostname), port: server.addr.port };
+  constructor(server: Deno.HttpServer<Deno.NetAddr>, host = plainHost(server.addr.hostname)) {
+    this.address = { host, port: server.addr.port };
     this.#server = server;
   }
 
@@ -58,28 +60,29 @@ class DenoRequestInfo implements HttpRequestInfo {
   }
 }
 
+function listen(address: Address, handler: HttpHandler): Deno.HttpServer<Deno.NetAddr> {
+  refuseOverlap(denoNetwork, address);
+  try {
+    return Deno.serve({
+      hostname: address.host,
+      port: address.port,
+      onListen() {},
+      onError: () => new Response(null, { status: 500 }),
+    }, async (request, info) => fetchResponseOf(await handler(request, new DenoRequestInfo(info))));
+  } catch (error) {
+    throw listenError(address, error);
+  }
+}
+
 /** The HTTP implementation for Deno. */
 export const denoHttp: Http = {
   async serve(address: Address, handler: HttpHandler, tls?: HttpTls): Promise<HttpServer> {
-    refuseOverlap(denoNetwork, address);
     // Deno.serve supports neither client certificates nor reloading certificates, so TLS uses our own server.
-    if (tls !== undefined) return await http1(denoNetwork).serve(address, handler, tls);
-    try {
-      const server = Deno.serve(
-        {
-          hostname: address.host,
-          port: address.port,
-          onListen() {},
-          onError: () => new Response(null, { status: 500 }),
-        },
-        async (request, info) => fetchResponseOf(await handler(request, new DenoRequestInfo(info))),
-      );
-      return new DenoHttpServer(server);
-    } catch (error) {
-      throw listenError(address, error);
+    if (tls !== undefined) {
+      return await http1(withAllInterfaces(withExclusivePorts(denoNetwork))).serve(address, handler, tls);
     }
+    if (address.host !== "") return new DenoHttpServer(listen(address, handler));
+    return new DenoHttpServer(onAllInterfaces((host) => listen({ ...address, host }, handler)), ANY_IPV4);
   },
-  fetch: fetchResponse,
-  fetchDirect,
-  receive: receiveResponse,
+  ...httpClient,
 };

@@ -11,7 +11,7 @@ import type { Address, Connection, Listener, Network } from "../../network/netwo
 import { every } from "../../time/repeater.ts";
 import { BadRequestError, Http1Input, type RequestBody, type RequestHead } from "./http1_input.ts";
 import { type Sending, sendResponse } from "./http1_output.ts";
-import { fetchDirect, fetchResponse, receiveResponse } from "./http_client.ts";
+import { httpClient } from "./http_client.ts";
 import { systemClock, systemTimers } from "../system_time.ts";
 
 /** The server closes a connection that has been idle for this long, in milliseconds. */
@@ -325,8 +325,6 @@ export function http1(network: Network): Http {
       const listener = network.listen(address, tls === undefined ? {} : { tls: () => tls.side() });
       return new Http1Server(listener, handler, tls === undefined ? "http" : "https");
     },
-    fetch: fetchResponse,
-    fetchDirect,
-    receive: receiveResponse,
+    ...httpClient,
   };
 }

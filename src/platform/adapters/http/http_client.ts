@@ -1,39 +1,31 @@
-/** Sends HTTP requests, the same way on every runtime. */
+/** The HTTP client of all runtimes. Its parts are loaded on first use. */
 
-import type { ExtraAuthorities, HttpCredentials, ReceivedResponse } from "../../http.ts";
+import process from "node:process";
+import type { FetchOptions, Http } from "../../http.ts";
+import { bodyOf } from "../../http_body.ts";
 import { fetchError } from "../network/network_errors.ts";
+import { hasProxyVariable } from "./proxy_variables.ts";
 
-/** Sends an HTTP request. It does not follow redirects; the caller decides about them. */
-export async function fetchResponse(
+async function send(
   request: Request,
-  credentials?: HttpCredentials | ExtraAuthorities | null,
+  options: FetchOptions & { readonly isDirect?: boolean } = {},
 ): Promise<Response> {
-  try {
-    if (credentials && request.url.startsWith("https:")) {
-      if ("authorities" in credentials) {
-        const { fetchTrusting } = await import("./fetch_trusting.ts");
-        return await fetchTrusting(request, credentials.authorities);
-      }
-      const { directRequest } = await import("./direct_request.ts");
-      return await directRequest(request, credentials);
+  const { sendRequest } = await import("./client_request.ts");
+  return await sendRequest(request, options).catch((error) => Promise.reject(fetchError(error)));
+}
+
+export const httpClient: Required<Omit<Http, "serve">> = {
+  fetch: send,
+  fetchDirect: (request) => send(request, { isDirect: true }),
+  async receive(request, target, options = {}) {
+    // The receiving thread uses the runtime's `fetch`, so it gets only requests that involve no proxy or certificate.
+    if (!options.credentials && !hasProxyVariable(process.env)) {
+      const { responseReceiver } = await import("./response_receiver.ts");
+      return await responseReceiver.receive(request, target, options);
     }
-    return await fetch(request, { redirect: "manual" });
-  } catch (error) {
-    throw fetchError(error);
-  }
-}
-
-/** Implements {@link Http.fetchDirect} for all runtimes. */
-export async function fetchDirect(request: Request): Promise<Response> {
-  const { directRequest } = await import("./direct_request.ts");
-  return await directRequest(request).catch((error) => Promise.reject(fetchError(error)));
-}
-
-/** Implements {@link Http.receive} for all runtimes. */
-export async function receiveResponse(
-  request: Request,
-  target: Uint8Array<SharedArrayBuffer>,
-): Promise<ReceivedResponse> {
-  const { responseReceiver } = await import("./response_receiver.ts");
-  return await responseReceiver.receive(request, target);
-}
+    const response = await send(request, options);
+    const body = await bodyOf(response, target.length);
+    target.set(body);
+    return { status: response.status, headers: response.headers, byteLength: body.length };
+  },
+};

@@ -14,17 +14,18 @@
 
 import { Worker } from "node:worker_threads";
 import { DecodeError } from "../../../core/errors.ts";
-import type { ReceivedResponse } from "../../http.ts";
+import type { FetchOptions, ReceivedResponse } from "../../http.ts";
 import { fetchError } from "../network/network_errors.ts";
 
 /** The nice value of the receiving thread and of Bun's network thread; 0 is normal, and 19 is the lowest priority. */
 const PRIORITY = 10;
+/** The minimum time between two progress reports, so that a fast download does not wake the main thread. */
+const PROGRESS_INTERVAL_MS = 100;
 
 /**
  * The source code of the thread that receives responses.
  *
- * - On Deno, the thread reads a response in parts, because Deno keeps whole responses in memory for a long time.
- * - On Bun, the thread reads the whole response at once, which is twice as fast.
+ * - The thread reads a response in parts, and reports its progress.
  * - If a response does not fit into its buffer, the reported length is the buffer size plus 1.
  * - The buffer of a cancelled request may be reused at once. The thread handles the cancellation before the next
  *   request, so it has stopped writing by then.
@@ -43,13 +44,15 @@ const lowerPriority = () => {
   }
 };
 let isFirst = true;
-const partsOf = async (response, room) => {
-  const announced = Number(response.headers.get("content-length") ?? 0);
-  const isWhole = globalThis.Bun !== undefined && announced > 0 && announced <= room;
-  return isWhole ? [new Uint8Array(await response.arrayBuffer())] : response.body ?? [];
-};
-const receive = async ({ url, method, headers, memory, position, room }, signal) => {
+const receive = async ({ url, method, headers, memory, position, room }, signal, id) => {
+  let reportedMs = performance.now();
+  const reportProgress = () => {
+    if (performance.now() - reportedMs < ${PROGRESS_INTERVAL_MS}) return;
+    reportedMs = performance.now();
+    parentPort.postMessage({ id, isProgress: true });
+  };
   const response = await fetch(url, { method, headers, signal, redirect: "manual" });
+  reportProgress();
   if (isFirst) {
     isFirst = false;
     try {
@@ -60,7 +63,8 @@ const receive = async ({ url, method, headers, memory, position, room }, signal)
   }
   const target = new Uint8Array(memory, position, room);
   let byteLength = 0;
-  for await (const part of await partsOf(response, room)) {
+  for await (const part of response.body ?? []) {
+    reportProgress();
     signal.throwIfAborted();
     if (byteLength + part.length > room) {
       byteLength = room + 1;
@@ -76,7 +80,7 @@ parentPort.on("message", async ({ id, request }) => {
   const controller = new AbortController();
   running.set(id, controller);
   try {
-    parentPort.postMessage({ id, answer: await receive(request, controller.signal) });
+    parentPort.postMessage({ id, answer: await receive(request, controller.signal, id) });
   } catch (error) {
     const { code, message } = error?.cause ?? error;
     parentPort.postMessage({ id, failure: { code, message: String(message) } });
@@ -88,6 +92,8 @@ parentPort.on("message", async ({ id, request }) => {
 /** The result that the thread reports for a request. */
 interface Outcome {
   readonly id: number;
+  /** Set if the request is still running. */
+  readonly isProgress?: true;
   readonly answer?: {
     readonly status: number;
     readonly headers: [string, string][];
@@ -100,15 +106,19 @@ class ResponseReceiver {
   /** The receiving thread. The first request starts it; null while it is not running. */
   #thread: Worker | null = null;
   #lastId = 0;
-  readonly #waiting = new Map<number, PromiseWithResolvers<Outcome>>();
+  readonly #waiting = new Map<number, PromiseWithResolvers<Outcome> & { onProgress(): void }>();
 
-  async receive(request: Request, target: Uint8Array<SharedArrayBuffer>): Promise<ReceivedResponse> {
+  async receive(
+    request: Request,
+    target: Uint8Array<SharedArrayBuffer>,
+    { onProgress = () => {} }: Pick<FetchOptions, "onProgress"> = {},
+  ): Promise<ReceivedResponse> {
     const { url, method, signal } = request;
     signal.throwIfAborted();
     const thread = this.#thread ??= this.#begin();
     const id = ++this.#lastId;
     const waiting = Promise.withResolvers<Outcome>();
-    this.#waiting.set(id, waiting);
+    this.#waiting.set(id, { ...waiting, onProgress });
     thread.ref();
     const { buffer: memory, byteOffset: position, length: room } = target;
     const headers = [...request.headers];
@@ -135,7 +145,11 @@ class ResponseReceiver {
 
   #begin(): Worker {
     const thread = new Worker(RECEIVE, { eval: true });
-    thread.on("message", (outcome: Outcome) => this.#waiting.get(outcome.id)?.resolve(outcome));
+    thread.on("message", (outcome: Outcome) => {
+      const waiting = this.#waiting.get(outcome.id);
+      if (outcome.isProgress) waiting?.onProgress();
+      else waiting?.resolve(outcome);
+    });
     let reason = new Error("the thread that receives responses has exited");
     thread.on("error", (error: Error) => reason = error);
     // Rejects the pending requests only after the thread has exited. Until then, the thread can still write to the

@@ -90,6 +90,7 @@ export function listenError(address: Address, cause: unknown, system = process.p
  * server.
  */
 export function fetchError(thrown: unknown): Error {
+  if (thrown instanceof NotSentError) return thrown;
   const cause = (Object(thrown) as { cause?: unknown }).cause ?? thrown;
   const code = String((Object(cause) as { code?: unknown }).code);
   const known = meanings[code];

@@ -4,6 +4,7 @@ import type { Platform } from "../../platform.ts";
 import { awsProviders } from "../aws_providers.ts";
 import { FsDisk } from "../disk/fs_disk.ts";
 import { http1 } from "../http/http1_server.ts";
+import { withAllInterfaces } from "../network/all_interfaces.ts";
 import { withExclusivePorts } from "../network/exclusive_ports.ts";
 import { startNodeHelper } from "./node_child.ts";
 import { nodeDatagrams } from "./node_datagrams.ts";
@@ -16,7 +17,7 @@ import { systemTls } from "../network/system_tls.ts";
 
 /** The platform implementation for Node. */
 export function nodePlatform(): Platform {
-  const network = withExclusivePorts(nodeNetwork);
+  const network = withAllInterfaces(withExclusivePorts(nodeNetwork));
   return {
     clock: systemClock,
     timers: systemTimers,

@@ -8,6 +8,8 @@ import dns from "node:dns";
 import { isIP } from "node:net";
 import type { Datagrams, DatagramSocket, StallSeries } from "../../network/datagrams.ts";
 import type { Address } from "../../network/network.ts";
+import { ANY_IPV4 } from "../../network/address.ts";
+import { isDualStack } from "../network/all_interfaces.ts";
 import { networkError } from "../network/network_errors.ts";
 import { startNodeThread, type StartSendingThread } from "./sending_thread.ts";
 import { type ResolvedSeries, StallSender } from "./stall_sender.ts";
@@ -106,10 +108,11 @@ class NodeDatagramSocket implements DatagramSocket {
       untilMs: performance.now() + ADDRESS_CACHE_MS,
     };
     this.#names.set(name, asked);
-    dns.lookup(name, { family: this.#family === 4 ? 4 : 0 }, (error, address) => {
+    dns.lookup(name, { family: this.address.host === "::" ? 0 : this.#family, all: true }, (error, found) => {
       // After an error, the last known address stays in use, and the next datagram repeats the lookup.
       if (error !== null) return void (asked.untilMs = 0);
-      asked.address = address;
+      // A dual-stack socket prefers IPv4, because the other node may listen on 0.0.0.0.
+      asked.address = (found.find(({ family }) => family === 4) ?? found[0])?.address ?? null;
       if (!this.#isClosed) this.#stallSender?.update();
     });
     return asked.address;
@@ -125,6 +128,12 @@ async function familyOf(host: string): Promise<4 | 6> {
 /** The UDP implementation for all runtimes. They differ only in the thread that sends during stalls. */
 export function datagramsWith(startThread: StartSendingThread): Datagrams {
   const open: Datagrams["open"] = async (address, onMessage) => {
+    if (address.host === "") {
+      const onIpv4 = () => open({ ...address, host: ANY_IPV4 }, onMessage);
+      return await (isDualStack("udp")
+        ? open({ ...address, host: "::" }, onMessage).catch(onIpv4)
+        : onIpv4());
+    }
     try {
       const family = await familyOf(address.host);
       const socket = dgram.createSocket(family === 4 ? "udp4" : "udp6");

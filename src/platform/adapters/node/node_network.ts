@@ -13,9 +13,11 @@ import type {
   Network,
 } from "../../network/network.ts";
 import type { TlsServerSide } from "../../network/tls.ts";
+import { childProcess } from "../builtins.ts";
 import { connectTimeoutError, listenError, networkError, systemError } from "../network/network_errors.ts";
 import { NodeConnection } from "./node_connection.ts";
 import { acceptSecurely, connectSecurely } from "./node_tls_connection.ts";
+import { openSocket } from "./open_socket.ts";
 
 class NodeListener implements Listener {
   readonly address: Address;
@@ -53,13 +55,24 @@ interface TcpBinding {
   readonly constants: { readonly SERVER: number };
 }
 
+const PRINT_ADDRESS =
+  'require("node:dns").lookup(process.argv[1], (_, address) => console.log(address ?? ""))';
+
+/** Returns the first address of a name, or "". Node.js has no synchronous lookup, so a child process does it. */
+function lookUpSync(name: string): string {
+  const env = { ...process.env, NODE_OPTIONS: "" };
+  return childProcess().execFileSync(process.execPath, ["-e", PRINT_ADDRESS, "--", name], {
+    encoding: "utf8",
+    env,
+  }).trim();
+}
+
 /**
  * Returns a TCP handle that is bound to the address, so that `listen` can be synchronous. `server.listen(port, host)`
- * is not synchronous: it first resolves the host, even if that is an IP address, and reports the result only later. The
- * host must therefore be an IP address or "localhost".
+ * is not synchronous: it first resolves the host, even if that is an IP address, and reports the result only later.
  */
 function boundHandle({ host, port }: Address): TcpHandle {
-  const literal = host === "localhost" ? "127.0.0.1" : host;
+  const literal = host === "localhost" ? "127.0.0.1" : net.isIP(host) === 0 ? lookUpSync(host) : host;
   const family = net.isIP(literal);
   if (family === 0) throw systemError("ENOTFOUND");
   const { TCP, constants } = (process as unknown as { binding(name: string): TcpBinding }).binding(
@@ -85,30 +98,22 @@ function listen(address: Address, { tls }: ListenOptions = {}): Listener {
   }
 }
 
-function connect(address: Address, { timeoutMs, tls }: ConnectOptions = {}): Promise<Connection> {
-  return new Promise((resolve, reject) => {
-    const socket = net.connect({ host: address.host, port: address.port, allowHalfOpen: true });
-    const timer = timeoutMs === undefined ? undefined : setTimeout(() => {
-      socket.destroy();
-      reject(connectTimeoutError(address, timeoutMs));
-    }, timeoutMs);
-    const onError = (error: unknown) => {
-      clearTimeout(timer);
-      socket.destroy();
-      reject(networkError("connect to", address, error));
-    };
-    const onReady = (connection: Connection) => {
-      clearTimeout(timer);
-      resolve(connection);
-    };
-    socket.once("error", onError);
-    socket.once("connect", () => {
-      socket.off("error", onError);
-      const connection = NodeConnection.of(socket);
-      if (tls === undefined) onReady(connection);
-      else connectSecurely(connection, address, tls).then(onReady, onError);
-    });
-  });
+async function connect(address: Address, { timeoutMs, tls }: ConnectOptions = {}): Promise<Connection> {
+  const expiry = new AbortController();
+  const timer = timeoutMs === undefined ? undefined : setTimeout(() => expiry.abort(), timeoutMs);
+  let connection: NodeConnection | undefined;
+  try {
+    connection = NodeConnection.of(await openSocket(address, { signal: expiry.signal, allowHalfOpen: true }));
+    if (tls === undefined) return connection;
+    expiry.signal.addEventListener("abort", () => connection!.close());
+    return await connectSecurely(connection, address, tls);
+  } catch (error) {
+    connection?.close();
+    if (expiry.signal.aborted) throw connectTimeoutError(address, timeoutMs ?? 0);
+    throw networkError("connect to", address, error);
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
 /** The TCP network implementation for Node. */

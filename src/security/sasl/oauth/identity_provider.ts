@@ -4,6 +4,7 @@ import { messageOf } from "../../../core/errors.ts";
 import { truncated } from "../../../core/event_log.ts";
 import type { HttpCredentials } from "../../../platform/http.ts";
 import type { Platform } from "../../../platform/platform.ts";
+import { SilenceTimer } from "../../../platform/time/silence_timer.ts";
 import type { JaasEntry } from "../jaas.ts";
 
 const RESPONSE_TIMEOUT_MS = 10_000;
@@ -33,16 +34,12 @@ export async function askProvider(
   { http, timers, disk }: Pick<Platform, "http" | "timers" | "disk">,
 ): Promise<string> {
   if (http === undefined) throw new Error("HTTP is not supported on this platform");
-  const abort = new AbortController();
-  const timer = timers.after(
-    RESPONSE_TIMEOUT_MS,
-    () => abort.abort(new Error(`no response within ${RESPONSE_TIMEOUT_MS} ms`)),
-  );
+  const timer = new SilenceTimer(timers, RESPONSE_TIMEOUT_MS);
   let isOutage = true;
   try {
     const response = await http.fetch(
-      new Request(url, { ...request, signal: abort.signal, redirect: "error" }),
-      await credentialsOf(jaas, disk),
+      new Request(url, { ...request, signal: timer.signal, redirect: "error" }),
+      { credentials: await credentialsOf(jaas, disk), onProgress: timer.onProgress },
     );
     let text = "";
     const decoder = new TextDecoder();
