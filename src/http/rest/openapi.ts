@@ -54,7 +54,8 @@ export function openApiOf(routes: readonly Route[], info: DocumentInfo): Tree {
       version: info.version,
       license: { name: "MIT", identifier: "MIT" },
     },
-    servers: [{ url: "/", description: "The node that serves this document." }],
+    // The URL is relative to the document, because a reverse proxy may add a path prefix.
+    servers: [{ url: ".", description: "The node that serves this document." }],
     tags,
     paths,
     components: { schemas: Object.fromEntries(schemas) },

@@ -157,3 +157,9 @@ http(
     await becomes(ready, 200);
   },
 );
+
+Deno.test("the server URL of the OpenAPI document keeps the path prefix of a reverse proxy", async () => {
+  await using broker = await startBroker({ http: "127.0.0.1:0" });
+  const { servers } = await (await fetch(`${broker.httpUrl}/openapi.json`)).json();
+  assert.equal(new URL(servers[0].url, "https://proxy.example/kafka/openapi.json").pathname, "/kafka/");
+});
