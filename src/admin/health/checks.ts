@@ -13,7 +13,7 @@ import { busyTopicFindings } from "./busy_topics.ts";
 import { connectionFindings } from "./connections.ts";
 import { deadLetterFindings } from "./dead_letters.ts";
 import { groupFindings } from "./groups.ts";
-import { type Finding, MAX_NAMED_PARTITIONS, shortened } from "./finding.ts";
+import { type Finding, MAX_NAMED_PARTITIONS, notRun, shortened } from "./finding.ts";
 import { listPrograms } from "../applications.ts";
 import { messageOf } from "../../core/errors.ts";
 import { storageFindings } from "./storage_checks.ts";
@@ -30,7 +30,13 @@ const MAX_LAG = 1_000;
 export async function findingsOf(
   cluster: Cluster,
   overview: ClusterOverview,
+  { unreachable = [] }: { readonly unreachable?: readonly number[] } = {},
 ): Promise<Finding[]> {
+  const ifAllReachable = async (
+    check: string,
+    run: (cluster: Cluster, overview: ClusterOverview) => Promise<Finding[]>,
+  ) => unreachable.length === 0 ? await run(cluster, overview) : [notRun(check, unreachable)];
+  const reachable = overview.brokers.filter(({ id }) => !unreachable.includes(id));
   const topics = await listTopics(cluster);
   const dirs = ofTopics(await describeLogDirs(cluster, null, { storage: true, strays: true }), topics);
   return [
@@ -39,13 +45,14 @@ export async function findingsOf(
     partitions(overview),
     ...leaderless(topics),
     ...await singleReplicas(cluster, overview, topics),
-    ...storageFindings(dirs, overview),
+    ...storageFindings(dirs, { ...overview, brokers: reachable }),
+    ...unreachable.flatMap((id) => ["health", "disk"].map((part) => notRun(`${part} of broker ${id}`, [id]))),
     ...busyTopicFindings(dirs, topics),
-    ...await applicationFindings(cluster),
-    ...await deadLetterFindings(cluster),
-    ...await groupFindings(cluster, overview),
-    ...await connectionFindings(cluster, overview),
-    ...await mirrorFindings(cluster),
+    ...await ifAllReachable("stream programs", applicationFindings),
+    ...await ifAllReachable("dead letters", deadLetterFindings),
+    ...await ifAllReachable("groups", groupFindings),
+    ...await ifAllReachable("connections", connectionFindings),
+    ...await ifAllReachable("mirrors", mirrorFindings),
   ];
 }
 

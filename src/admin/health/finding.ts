@@ -21,3 +21,9 @@ export function shortened(findings: readonly Finding[], check: string): Finding[
   const detail = `${counted(omitted.length, "more finding")} of this kind`;
   return [...findings.slice(0, MAX_NAMED_PARTITIONS), { status, check, detail }];
 }
+
+/** The finding of a check that needs brokers which cannot be reached. */
+export function notRun(check: string, brokerIds: readonly number[]): Finding {
+  const brokers = `${brokerIds.length === 1 ? "broker" : "brokers"} ${brokerIds.join(", ")}`;
+  return { status: "note", check, detail: `not run, because ${brokers} cannot be reached` };
+}

@@ -10,7 +10,8 @@ import { ClusterPermission, TopicPermission } from "../../security/acl/permissio
 import { operation } from "../operation.ts";
 import { anyJson, boolean, type Json, list, mapOf, optional, struct, withDefault } from "../schema.ts";
 import { findingsOf } from "./checks.ts";
-import { finding } from "./finding.ts";
+import { finding, notRun } from "./finding.ts";
+import { withReachableBrokers } from "./reachability.ts";
 import { checkRecords } from "./records.ts";
 
 export const checkCluster = operation({
@@ -30,16 +31,18 @@ export const checkCluster = operation({
     ),
   },
   output: struct({ findings: list(finding), report: optional(mapOf(anyJson())) }),
-  async run(cluster, { report, records }) {
-    const overview = await describeOverview(cluster);
-    const findings = await findingsOf(cluster, overview);
-    // Reads could wait for the unhealthy partitions, and delay the more urgent findings.
-    if (records && findings.every(({ status }) => status !== "wrong")) {
-      findings.push(...await checkRecords(cluster));
-    }
-    if (!report) return { findings };
-    return { findings, report: await reportOf(cluster, overview) as unknown as Record<string, Json> };
-  },
+  run: (client, { report, records }) =>
+    withReachableBrokers(client, async (cluster, unreachable) => {
+      const overview = await describeOverview(cluster);
+      const findings = await findingsOf(cluster, overview, { unreachable });
+      // Reads could wait for the unhealthy partitions, and delay the more urgent findings.
+      if (records && unreachable.length > 0) findings.push(notRun("records", unreachable));
+      else if (records && findings.every(({ status }) => status !== "wrong")) {
+        findings.push(...await checkRecords(cluster));
+      }
+      if (!report) return { findings };
+      return { findings, report: await reportOf(cluster, overview) as unknown as Record<string, Json> };
+    }),
 });
 
 /**

@@ -1,0 +1,59 @@
+/** Finds the brokers that do not respond before the checks of `sluice doctor` begin, so that it waits for them once. */
+
+import { Cluster } from "../../client/cluster.ts";
+import { isConnectionError } from "../../client/errors.ts";
+import { messageOf } from "../../core/errors.ts";
+import { formatAddress } from "../../platform/network/address.ts";
+import { type Network, NetworkError } from "../../platform/network/network.ts";
+import { within } from "../../platform/time/within.ts";
+import { metadata } from "../../protocol/messages/03_metadata.ts";
+
+/** A busy broker must not count as unreachable, even if the client's connect timeout is short. */
+const MIN_WAIT_MS = 5_000;
+
+/** Calls `check` with the ids of the unreachable brokers, and a client whose requests to them fail at once. */
+export async function withReachableBrokers<T>(
+  cluster: Cluster,
+  check: (cluster: Cluster, unreachable: readonly number[]) => Promise<T>,
+): Promise<T> {
+  await cluster.refresh([]);
+  const probes = await Promise.all(
+    [...cluster.brokers].map(async ([id, address]) => ({
+      id,
+      address,
+      problem: await problemOf(cluster, id),
+    })),
+  );
+  const failed = probes.filter(({ problem }) => problem !== null);
+  if (failed.length === 0) return await check(cluster, []);
+  const problems = new Map(failed.map(({ address, problem }) => [formatAddress(address), problem]));
+  const { options } = cluster;
+  const network: Network = {
+    listen: (...args) => options.network.listen(...args),
+    connect(address, connectOptions) {
+      const problem = problems.get(formatAddress(address));
+      return problem
+        ? Promise.reject(new NetworkError("unreachable", problem))
+        : options.network.connect(address, connectOptions);
+    },
+  };
+  const limited = new Cluster({
+    ...options,
+    network,
+    bootstrap: [...options.bootstrap, ...cluster.brokers.values()],
+  });
+  return await check(limited, failed.map(({ id }) => id)).finally(() => limited.close());
+}
+
+async function problemOf(cluster: Cluster, brokerId: number): Promise<string | null> {
+  const waitMs = Math.max(MIN_WAIT_MS, cluster.options.connectTimeoutMs);
+  try {
+    const response = cluster.send(brokerId, metadata, { topics: [], allowAutoTopicCreation: false });
+    return await within(cluster.options.timers, waitMs, response) === null
+      ? `no response within ${waitMs} ms`
+      : null;
+  } catch (error) {
+    if (isConnectionError(error)) return messageOf(error);
+    throw error;
+  }
+}
