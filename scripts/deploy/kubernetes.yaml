@@ -87,9 +87,9 @@ spec:
             - name: NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - name: SLUICE_LISTENERS
-              value: PLAINTEXT://0.0.0.0:9092
+              value: PLAINTEXT://:9092
             - name: SLUICE_CONTROLLER_LISTEN
-              value: 0.0.0.0:9093
+              value: ":9093"
             - name: SLUICE_CONTROLLER_QUORUM_VOTERS
               value: 0@sluice-0.sluice:9093,1@sluice-1.sluice:9093,2@sluice-2.sluice:9093
             # Only all controllers together begin a cluster: two on empty volumes never replace the one with the data.
@@ -102,7 +102,7 @@ spec:
             - name: SLUICE_MIN_INSYNC_REPLICAS
               value: "2"
             - name: SLUICE_HTTP_LISTEN
-              value: 0.0.0.0:8080
+              value: ":8080"
             # Probes and Prometheus come from outside the pod; keep others away with a NetworkPolicy.
             - name: SLUICE_HTTP_ALLOW_REMOTE
               value: "true"

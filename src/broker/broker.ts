@@ -153,7 +153,7 @@ export class Broker {
   readonly handlers: readonly Handler[];
   readonly metrics: BrokerMetrics;
   /** Set by the node if it has health checks and metrics. */
-  nodeFindings: BrokerContext["nodeFindings"] = () => Promise.resolve([]);
+  readonly findingSources: BrokerContext["nodeFindings"][] = [];
   readonly #options: BrokerOptions;
   readonly #context: BrokerContext;
   readonly #replication: Replication;
@@ -374,7 +374,7 @@ export class Broker {
       corruptReplicas: this.#corrupt,
       rates: new PartitionRates(platform, () => replicas.partitions()),
       slowDirectories: () => this.#slowDisks.paths,
-      nodeFindings: () => this.nodeFindings(),
+      nodeFindings: async () => (await Promise.all(this.findingSources.map((find) => find()))).flat(),
       logMoves: new LogMoves({ config, logger, clock, logs, replicas, diskGuard }),
       autoTopics,
       diskGuard,

@@ -30,6 +30,8 @@ export interface NodeNotes {
    * empty, the node detects a lost disk.
    */
   readonly logDirs?: ReadonlyMap<string, Uuid>;
+  /** Whether the node advertises derived hosts, and so has no earlier addresses to keep. */
+  readonly derivesHosts?: boolean;
   /** A backup of the content of `meta.properties`, in case that file is deleted. */
   readonly meta?: MetaProperties;
 }
@@ -66,6 +68,7 @@ export function readNotes(disk: Disk, directory: string): NodeNotes {
     controllerPort,
     controllers: controllers.map((one) => parsePeerAddress(one, `${path}: controllers`)),
     ...(logDirs.length === 0 ? {} : { logDirs: new Map(logDirs) }),
+    ...(entries.get("derives.hosts") === "true" ? { derivesHosts: true } : {}),
     ...(isWhole
       ? { meta: { nodeId: nodeId(Number(id)), clusterId, directoryId: parseUuid(directoryId) } }
       : {}),
@@ -94,10 +97,13 @@ export async function writeNotes(disk: Disk, directory: string, notes: NodeNotes
   await disk.writeFileAtomic(`${directory}/${FILE}`, encodeChecked(text));
 }
 
-function encodeNotes({ controllerPort, controllers, logDirs = new Map(), meta }: NodeNotes): string {
+function encodeNotes(
+  { controllerPort, controllers, logDirs = new Map(), meta, derivesHosts }: NodeNotes,
+): string {
   const identity = meta === undefined
     ? ""
     : `node.id=${meta.nodeId}\ncluster.id=${meta.clusterId}\ndirectory.id=${meta.directoryId}\n`;
   return `controller.port=${controllerPort}\ncontrollers=${controllers.map(formatAddress).join()}\n` +
-    [...logDirs].map(([path, id]) => `${LOG_DIR}${id}=${path}\n`).join("") + identity;
+    [...logDirs].map(([path, id]) => `${LOG_DIR}${id}=${path}\n`).join("") + identity +
+    (derivesHosts ? "derives.hosts=true\n" : "");
 }

@@ -17,7 +17,7 @@ import { type Address, NetworkError } from "../platform/network/network.ts";
 export function httpAddress(config: BrokerConfig): Address | null {
   const text = config.get("http.listen").trim();
   if (text === "" || text.toLowerCase() === "off") return null;
-  const match = /^(\[[0-9A-Fa-f:.%a-z]+\]|[^:[\]/\s]+):(\d{1,5})$/.exec(text);
+  const match = /^(\[[0-9A-Fa-f:.%a-z]+\]|[^:[\]/\s]*):(\d{1,5})$/.exec(text);
   const port = asksForFreePorts(config) ? 0 : Number(match?.[2]);
   if (match === null || port > 65535) {
     throw new UsageError(`http.listen: invalid address "${text}"; expected HOST:PORT or off`);

@@ -146,7 +146,7 @@ export class BrokerPart {
     });
     context.onFailure(() => broker.stop());
     quorum.member.quorum.onImage((image, change) => broker.onImage(image, change));
-    broker.nodeFindings = () => Promise.resolve(context.tls.findings());
+    broker.findingSources.push(() => Promise.resolve(context.tls.findings()));
     listeners.server.connectionQuota = broker.connectionQuota;
     const apis = handlerTable(broker.handlers, quorum.features, metas.metadata);
     context.clients.useBroker(listeners.server, apis);

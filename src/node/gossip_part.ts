@@ -23,6 +23,7 @@ import type { GossipSample } from "../metrics/samples.ts";
 import type { DatagramSocket } from "../platform/network/datagrams.ts";
 import type { Address } from "../platform/network/network.ts";
 import type { Timer } from "../platform/platform.ts";
+import { within } from "../platform/time/within.ts";
 import { watchOverdueBrokers } from "../quorum/overdue_brokers.ts";
 import { observerFetchWaitMs } from "../quorum/raft_config.ts";
 import type { ClientListeners } from "./listeners/client_listeners.ts";
@@ -44,6 +45,8 @@ const HMAC_BYTES = 16;
 const DEATH_VALID_MS = 10_000;
 /** After this long without contact, the quorum counts as having no leader. */
 const QUORUM_OUTAGE_MS = 2_000;
+/** The time between the pings of a check by `sluice doctor`. */
+const CHECK_PING_INTERVAL_MS = 250;
 
 /** Another node, as it is registered in the cluster metadata. */
 interface Peer {
@@ -65,8 +68,11 @@ export function startGossip(
 ): GossipPart | null {
   const { id, config, listeners, peers, quorum: { gossipKeys: keys, member } } = node;
   const name = interBrokerListener(config);
-  const address = listeners.addresses.get(name) ?? peers.address;
-  if (keys === null || address === null) return null;
+  const bound = listeners.addresses.get(name) ?? peers.address;
+  if (keys === null || bound === null) return null;
+  // The bound address does not show that a listener without a host also serves IPv6.
+  const configured = listeners.listeners.find((one) => one.name === name) ?? peers.open;
+  const address = configured?.address.host === "" ? { ...bound, host: "" } : bound;
   const gossip = new GossipPart(context, {
     id,
     address,
@@ -100,6 +106,7 @@ export class GossipPart {
   #peers: ReadonlyMap<NodeId, Peer> = new Map();
   /** The time at which each node was declared dead, on the monotonic clock. */
   readonly #deadMs = new Map<NodeId, number>();
+  readonly #awaitedResponses = new Map<NodeId, PromiseWithResolvers<true>>();
   #brokers: MetadataImage["brokers"] | null = null;
   #controllers: MetadataImage["controllers"] | null = null;
   #voterIds = "";
@@ -139,6 +146,21 @@ export class GossipPart {
   /** The state of a node; null if it is not a member or has never responded. */
   standingOf(id: NodeId): Standing | null {
     return this.#gossip.standingOf(id);
+  }
+
+  /** Pings a node until it responds. Returns its address if it stays silent for `timeoutMs`, and otherwise null. */
+  async silentAddressOf(id: NodeId, timeoutMs: number): Promise<Address | null> {
+    const { timers } = this.#context.platform;
+    const response = this.#awaitedResponses.get(id) ?? Promise.withResolvers<true>();
+    this.#awaitedResponses.set(id, response);
+    for (let waitedMs = 0; waitedMs < timeoutMs && !this.#isStopped; waitedMs += CHECK_PING_INTERVAL_MS) {
+      // This ping is not one of the protocol's probes, so its loss raises no suspicion.
+      const { incarnation } = this.#gossip;
+      this.#send({ kind: "ping", from: this.#place.id, to: id, about: id, number: 0, incarnation, news: [] });
+      if (await within(timers, CHECK_PING_INTERVAL_MS, response.promise)) return null;
+    }
+    if (this.#awaitedResponses.get(id) === response) this.#awaitedResponses.delete(id);
+    return this.#peers.get(id)?.address ?? null;
   }
 
   get sample(): GossipSample {
@@ -210,7 +232,15 @@ export class GossipPart {
     // same machine can verify them, so it would do nothing else.
     if (message !== null && this.#gossip.isNeedless(message)) return;
     if (message === null || !this.#isSigned(content, bytes.subarray(-HMAC_BYTES))) this.#traffic.dropped++;
-    else this.#step({ type: "message", message });
+    else this.#onMessage(message);
+  }
+
+  #onMessage(message: GossipMessage): void {
+    if (message.kind === "response") {
+      this.#awaitedResponses.get(message.from)?.resolve(true);
+      this.#awaitedResponses.delete(message.from);
+    }
+    this.#step({ type: "message", message });
   }
 
   #isSigned(content: Uint8Array, code: Uint8Array): boolean {

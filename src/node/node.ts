@@ -41,6 +41,7 @@ import { PeerListener, QuorumPart } from "./quorum_part.ts";
 import { writeNotes } from "../data_dir/node_notes.ts";
 import { restoreMetas } from "../data_dir/restore_metas.ts";
 import { keepsControllerLocal } from "./listeners/local_controller.ts";
+import { chooseHosts, warnOfLoopback } from "./listeners/node_hosts.ts";
 import { NodeTls } from "./listeners/node_tls.ts";
 import { warnOfFewFiles } from "./open_files.ts";
 import { warnOfOpenListeners } from "./listeners/open_listeners.ts";
@@ -156,6 +157,8 @@ export class Node {
     if (joining === null && existing === null) firstUserRecords(options.config, platform);
     const isBroker = roles.includes("broker");
 
+    const directory = directories.metadata;
+    const { derivesHosts } = context.hosts = await chooseHosts(context, { membership, directory });
     const listeners = new ClientListeners(context, options.config, isBroker);
     const id = nodeId(await nodeIdOf(options.config, membership, listeners, search));
     const config = context.config = settledConfig(
@@ -166,7 +169,7 @@ export class Node {
     context.tls.follow(config);
     logIneffectiveConfigs(config, logger);
     if (isBroker) warnOfUnknownNames(config, logger);
-    const directory = directories.metadata;
+    warnOfLoopback(context, membership);
     const isLocal = await keepsControllerLocal(membership, { config, directory, platform, logger });
     const peers = new PeerListener(context, config, { ...membership, isLocal });
     warnOfOpenListeners(
@@ -177,7 +180,7 @@ export class Node {
     const clusterId = config.get("cluster.id") ?? known;
     // Saves the controller addresses before the cluster id. Otherwise a crash could leave a saved cluster id but no
     // addresses, and the next start would create a new cluster instead of joining.
-    const notes = notesOf(membership, peers.chosenPort);
+    const notes = { ...notesOf(membership, peers.chosenPort), derivesHosts };
     await writeNotes(platform.disk, directories.metadata, notes);
     const metas = await openMetas(directories, platform, { nodeId: id, clusterId });
     const logDirs = directoriesToNote(directories, metas);
@@ -192,6 +195,9 @@ export class Node {
       ? await BrokerPart.open(context, { config, directories, metas, listeners, joins }, quorum)
       : null;
     const gossip = startGossip(context, { id, config, listeners, peers, quorum });
+    broker?.broker.findingSources.push(async () =>
+      (await import("./peer_findings.ts")).peerFindings(context, { id, quorum: quorum.member.quorum, gossip })
+    );
     const waitReason = () => quorum.watch.waitReason;
     quorum.watch.onWaiting = () => listeners.explainUntilServed(waitReason);
     if (http !== null) http.waitReason = waitReason;

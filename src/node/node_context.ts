@@ -25,6 +25,7 @@ import { Server, type ServerLimits } from "../server/server.ts";
 import { acceptRate } from "./listeners/accept_limits.ts";
 import { Accounts } from "./login/accounts.ts";
 import type { GossipPart } from "./gossip_part.ts";
+import type { NodeHosts } from "./listeners/advertised.ts";
 import { IpLimits } from "./listeners/ip_limits.ts";
 import { nodeClaimVerifier } from "./login/node_claims.ts";
 import { connectionsWithin } from "./open_files.ts";
@@ -99,6 +100,8 @@ export class NodeContext {
   readonly platform: Platform;
   readonly logger: Logger;
   readonly hostName: string;
+  /** The hosts that listeners without a host of their own advertise. It is set before they open. */
+  hosts: NodeHosts;
   /** The platform's network, plus an in-process network that connects the components of a combined node. */
   readonly network: Network;
   readonly tls: NodeTls;
@@ -129,6 +132,7 @@ export class NodeContext {
     this.platform = options.platform;
     this.logger = options.logger;
     this.hostName = options.hostName ?? "localhost";
+    this.hosts = { machine: this.hostName };
     const plain = options.platform.network;
     const memory = new MemoryNetwork();
     const network = composeNetworks({ [MEMORY_HOST]: memory }, plain);

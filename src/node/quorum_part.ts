@@ -19,12 +19,8 @@ import type { ClusterSearchOptions } from "./membership/cluster_search.ts";
 import { LeaderWatch } from "./membership/leader_watch.ts";
 import type { Membership } from "./membership/membership.ts";
 import { watchRemoval } from "./membership/removal_watch.ts";
-import {
-  bindController,
-  type ConfiguredListener,
-  controllerListener,
-  endpointOf,
-} from "./listeners/listeners.ts";
+import { bindController, type ConfiguredListener, controllerListener } from "./listeners/listeners.ts";
+import { endpointOf } from "./listeners/advertised.ts";
 import { DRAIN_MS, type NodeContext, supportedFeatures } from "./node_context.ts";
 import { interBrokerListener } from "./login/peer_login.ts";
 import { QuorumMember } from "./quorum_member.ts";
@@ -71,7 +67,7 @@ export class PeerListener {
       ? this.server.bind(IN_PROCESS_LISTENER, { host: MEMORY_HOST, port: 0 })
       : null;
     this.chosenPort = listener.isChosen ? this.address?.port ?? 0 : 0;
-    this.#advertised = this.address && endpointOf(listener, this.address, context.hostName);
+    this.#advertised = this.address && endpointOf(listener, this.address, context.hosts);
   }
 
   /** The endpoints that are advertised to other nodes; empty without the controller role. */

@@ -108,7 +108,7 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   },
   sizing: { replace: [[/--cores all/g, "--cores 2"]] },
   clustering: {
-    skip: [[/--controllers 1@a:/, OTHER_MACHINE]],
+    skip: [[/--controllers 1@a:|node-\d:9092/, "integration/hosts/manual_test.ts runs it"]],
     replace: [[/NODE/g, "4"]],
     before: [[
       /drain NODE/,
@@ -126,7 +126,10 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
     env: { SLUICE_PASSWORD: "secret", SLUICE_NEW_PASSWORD: "other" },
     replace: [
       [/,10\.0\.0\.1/g, ""],
-      [/0\.0\.0\.0(.*--advertise node-(\d).*)/g, "127.0.0.1$2$1 --data-dir data/$2 --http off"],
+      [
+        /(:9092 --advertise node-(\d).* )(:9093.*)/g,
+        "127.0.0.1$2$01127.0.0.1$2$3 --data-dir data/$2 --http off",
+      ],
       [/node-(\d)/g, "127.0.0.1$1"],
     ],
     before: [

@@ -3,26 +3,10 @@
  * node, three, TLS and logins, a bucket, an upgrade, and a restore after all disks are lost.
  */
 
-import assert from "node:assert/strict";
-import { root } from "../../scripts/checks/check.ts";
-import { commandsIn, runPage, USER_NAMESPACES } from "../harness/manual_script.ts";
+import { runPage, USER_NAMESPACES } from "../harness/manual_script.ts";
+import { firstCommands, found, section } from "../harness/manual_text.ts";
 import { requires } from "../harness/requires.ts";
 
-/** The text of a page from a heading on. */
-function section(page: string, heading: string): string {
-  const text = Deno.readTextFileSync(`${root}src/manual/${page}.md`);
-  const at = text.indexOf(`# ${heading}`);
-  assert(at >= 0, `${page} has the heading ${heading}`);
-  return text.slice(at);
-}
-
-function found(text: string, pattern: RegExp): string {
-  const match = pattern.exec(text);
-  assert(match !== null, `the manual has ${pattern}`);
-  return match[1] ?? match[0];
-}
-
-const firstCommands = (text: string) => commandsIn(found(text, /```sh[^]*?```/)).map(({ text }) => text);
 /** A folder takes the place of the bucket. */
 const inFolder = (text: string) => text.replace("s3://archive/kafka", "file://$PWD/archive");
 
@@ -35,10 +19,10 @@ function script(): string {
   const [recover] = firstCommands(section("backup", "Rebuild a cluster"));
   // The page has one machine for each node. Here they share one, as in `clustering`, so their ports are two apart.
   const listeners = found(steps, /```properties\n([^]*?) *```/).replaceAll(/^ +/gm, "")
-    .replaceAll(/0\.0\.0\.0|node-1(?=:)/g, "127.0.0.1")
+    .replaceAll(/(?<=\/\/)(node-1)?(?=:)/g, "127.0.0.1")
     .replaceAll(/:(\d+)/g, ":$(($1 + 2 * (n - 1)))")
     .replace(/\/etc\/sluice\/node-1/g, "certificates/127.0.0.1").replace("/etc/sluice/", "");
-  const controllerPort = found(section("clustering", "Create a cluster"), /--controller-listen [\d.]+:(\d+)/);
+  const controllerPort = found(section("clustering", "Create a cluster"), /--controller-listen :(\d+)/);
   const securePort = found(steps, /Move the clients to port (\d+)/);
   return String.raw`
 directories=("" sluice-data node-2 node-3)

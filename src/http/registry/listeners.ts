@@ -3,7 +3,7 @@
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import { UsageError } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
-import { isLoopback, parsePeerAddress } from "../../platform/network/address.ts";
+import { isLoopback, parseAddress } from "../../platform/network/address.ts";
 import type { HttpHandler } from "../../platform/http.ts";
 import type { Address } from "../../platform/network/network.ts";
 import type { HttpResponse } from "../../platform/http_messages.ts";
@@ -27,7 +27,7 @@ export function registryListeners(config: BrokerConfig, logger: Logger): Registr
         `${NAME}: invalid listener "${text}"; expected http://HOST:PORT or https://HOST:PORT`,
       );
     }
-    const address = parsePeerAddress(match[2]!, NAME);
+    const address = parseAddress(match[2]!, NAME);
     const isSecure = match[1]!.toLowerCase() === "https";
     if (isSecure && !config.get("http.tls")) {
       throw new UsageError(

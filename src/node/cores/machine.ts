@@ -11,7 +11,8 @@ import type { BrokerConfig } from "../../config/broker_config.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
 import { uuidFromRandom } from "../../core/bytes/uuid.ts";
-import { configuredListeners, controllerListener, endpointOf } from "../listeners/listeners.ts";
+import { configuredListeners, controllerListener } from "../listeners/listeners.ts";
+import { derivedHosts, endpointOf, type NodeHosts } from "../listeners/advertised.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
 import { isSameAddress } from "../../platform/network/address.ts";
 import type { LocalRoute } from "../../platform/network/local_routes.ts";
@@ -101,10 +102,9 @@ export class Machine {
    * start, and the first broker may start it before the other brokers are running.
    */
   #planRoutes(): void {
-    const hostName = this.#host.process.hostName();
     for (let core = 2; core <= wantedCores(this.#config, this.#host); core++) {
       const own = withSettings(this.#config, listenerSettings(this.#config, core, this.#ports));
-      this.#updateRoutes(core, routesTo(own, { ready: undefined, hostName }));
+      this.#updateRoutes(core, routesTo(own, { ready: undefined, ...this.#hosts }));
     }
   }
 
@@ -218,7 +218,6 @@ export class Machine {
   #add(core: number): Member {
     const { process, platform } = this.#host;
     const { logger } = this.#run;
-    const hostName = process.hostName();
     /** The config with which this broker's process was last started. */
     let own = this.#config;
     const member = new Member(core, {
@@ -233,7 +232,7 @@ export class Machine {
           ? firstSettings(this.#config, this.#ports)
           : otherSettings(this.#config, core, { ports: this.#ports, first: this.#firstAddress() });
         own = withSettings(this.#config, settings);
-        this.#updateRoutes(core, routesTo(own, { ready: undefined, hostName }));
+        this.#updateRoutes(core, routesTo(own, { ready: undefined, ...this.#hosts }));
         return {
           settings,
           routes: [...this.#routes.values()].flat(),
@@ -243,7 +242,7 @@ export class Machine {
       onStateChange: () => this.#sendStatus(),
       onReady: (facts) => {
         this.#readyMessages.set(core, facts);
-        this.#updateRoutes(core, routesTo(own, { ready: facts, hostName }));
+        this.#updateRoutes(core, routesTo(own, { ready: facts, ...this.#hosts }));
         this.#keepPorts(core, facts);
         logger.info("a broker is ready", { core, node: facts.nodeId, address: shownAddresses(facts) });
       },
@@ -284,6 +283,10 @@ export class Machine {
   #firstAddress(): Address {
     const name = interBrokerListener(this.#config);
     const listener = configuredListeners(this.#config, "broker").find((one) => one.name === name)!;
-    return endpointOf(listener, this.#readyMessages.get(1)!.listeners[name]!, this.#host.process.hostName());
+    return endpointOf(listener, this.#readyMessages.get(1)!.listeners[name]!, this.#hosts);
+  }
+
+  get #hosts(): NodeHosts {
+    return { machine: this.#host.process.hostName(), derived: derivedHosts(this.#config) };
   }
 }

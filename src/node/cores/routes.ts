@@ -4,7 +4,10 @@
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
-import { configuredListeners, controllerAddresses, endpointOf } from "../listeners/listeners.ts";
+import type { Address } from "../../platform/network/network.ts";
+import { quorumVoters } from "../../quorum/raft_config.ts";
+import { derivedHosts, endpointOf, type NodeHosts } from "../listeners/advertised.ts";
+import { type ConfiguredListener, configuredListeners, controllerListener } from "../listeners/listeners.ts";
 import { type LocalRoute, localRoute } from "../../platform/network/local_routes.ts";
 import type { Ready } from "../ready.ts";
 
@@ -14,19 +17,31 @@ import type { Ready } from "../ready.ts";
  */
 export function routesTo(
   config: BrokerConfig,
-  { ready, hostName }: {
+  { ready, machine, derived = derivedHosts(config) }: NodeHosts & {
     readonly ready: Pick<Ready, "nodeId" | "listeners" | "controller"> | undefined;
-    readonly hostName: string;
   },
 ): LocalRoute[] {
-  const routes = configuredListeners(config, "broker").map((listener) => {
-    const bound = ready?.listeners[listener.name] ?? listener.address;
-    return localRoute(endpointOf(listener, bound, hostName), bound);
-  });
+  // A node may keep an established host instead of a derived one, so both have routes.
+  const routesOf = (listener: ConfiguredListener, bound: Address) => {
+    const [plain, other] = [{ machine }, { machine, derived }].map((hosts) =>
+      endpointOf(listener, bound, hosts)
+    );
+    return (plain!.host === other!.host ? [plain!] : [plain!, other!]).map((one) => localRoute(one, bound));
+  };
+  const routes = configuredListeners(config, "broker")
+    .flatMap((listener) => routesOf(listener, ready?.listeners[listener.name] ?? listener.address));
   if (ready?.controller) {
     const { controller, nodeId } = ready;
-    const advertised = controllerAddresses(config, { nodeId, bound: controller, hostName });
-    routes.push(...advertised.map((address) => localRoute(address, controller)));
+    const listed = quorumVoters(config).filter(({ id }) => id === nodeId).flatMap(({ endpoints }) =>
+      endpoints
+    );
+    const listener = controllerListener(config, controller.port, {
+      isLocal: controller.host === "127.0.0.1",
+    });
+    routes.push(
+      ...routesOf(listener, controller),
+      ...listed.map((address) => localRoute(address, controller)),
+    );
   }
   return routes.filter(({ local }) => local.port !== 0);
 }

@@ -192,11 +192,10 @@ export class NodeHttp {
     const trends = new Trends(() => metrics.eventCounts(), clock.monotonicMs());
     if (node.serving !== null) {
       const { broker } = node.serving;
-      broker.nodeFindings = async () => {
+      broker.findingSources.unshift(async () => {
         const { nodeFindings } = await import("./findings/node_findings.ts");
-        const findings = await nodeFindings({ context, broker, trends, others: neighbours?.others ?? [] });
-        return [...findings, ...this.#context.tls.findings()];
-      };
+        return await nodeFindings({ context, broker, trends, others: neighbours?.others ?? [] });
+      });
       broker.metrics.remoteEnd = (topic, partition) => remoteEnds.find(topic, partition);
       broker.metrics.nextTimestamp = (place) =>
         timestamps.find(place, context.image().topics.byName.get(place.topic)?.id);

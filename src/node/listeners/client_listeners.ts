@@ -15,7 +15,8 @@ import { formatAddress } from "../../platform/network/address.ts";
 import { type Address, NetworkError } from "../../platform/network/network.ts";
 import type { HandlerTable } from "../../server/handlers.ts";
 import type { Server } from "../../server/server.ts";
-import { type ConfiguredListener, configuredListeners, controllerListener, endpointOf } from "./listeners.ts";
+import { type ConfiguredListener, configuredListeners, controllerListener } from "./listeners.ts";
+import { endpointOf } from "./advertised.ts";
 import { type NodeContext, supportedFeatures } from "../node_context.ts";
 import { warnOfOpenListeners } from "./open_listeners.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
@@ -81,8 +82,8 @@ export class ClientListeners {
 
   /** The endpoints at which clients and other brokers reach this broker. */
   get endpoints(): readonly EndpointImage[] {
-    const { hostName } = this.#context;
-    return this.listeners.map((one) => endpointOf(one, this.addresses.get(one.name)!, hostName));
+    const { hosts } = this.#context;
+    return this.listeners.map((one) => endpointOf(one, this.addresses.get(one.name)!, hosts));
   }
 
   /**
@@ -256,7 +257,7 @@ export class ClientListeners {
 
   #register(listener: ConfiguredListener): void {
     const { name, advertised, protocol } = listener;
-    const endpoint = endpointOf(listener, this.addresses.get(name)!, this.#context.hostName);
+    const endpoint = endpointOf(listener, this.addresses.get(name)!, this.#context.hosts);
     this.#open.set(name, listener);
     // A plaintext listener without a configured advertised address is not added to `advertised`. Instead, each client
     // is told the IP address that it connected to.

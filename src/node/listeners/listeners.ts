@@ -4,12 +4,11 @@
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
-import { SECURITY_PROTOCOLS, type SecurityProtocol } from "../../config/changes/rules.ts";
+import type { SecurityProtocol } from "../../config/changes/rules.ts";
 import { securityProtocolOf } from "../../config/listeners/security_protocol.ts";
 import { quorumVoters } from "../../quorum/raft_config.ts";
 import { UsageError } from "../../core/errors.ts";
-import type { EndpointImage } from "../../metadata/image.ts";
-import { isWildcard, parsePeerAddress } from "../../platform/network/address.ts";
+import { parseAddress } from "../../platform/network/address.ts";
 import { type Address, type ListenOptions, NetworkError } from "../../platform/network/network.ts";
 import type { Server } from "../../server/server.ts";
 
@@ -37,7 +36,7 @@ function parseListener(
     );
   }
   const host = match[2]!.replace(/^\[|\]$/g, "");
-  return { name: match[1]!.toUpperCase(), address: { host: host === "" ? "0.0.0.0" : host, port } };
+  return { name: match[1]!.toUpperCase(), address: { host, port } };
 }
 
 /** Returns the configured listeners of a role. The controller's listeners are those in `controller.listener.names`. */
@@ -72,11 +71,10 @@ export function configuredListeners(
   return found;
 }
 
-/** The advertised endpoint of a listener; `hostName` replaces a wildcard address. */
-export function endpointOf(listener: ConfiguredListener, bound: Address, hostName: string): EndpointImage {
-  const { host, port } = listener.advertised ?? bound;
-  const securityProtocol = SECURITY_PROTOCOLS.indexOf(listener.protocol);
-  return { name: listener.name, host: isWildcard(host) ? hostName : host, port, securityProtocol };
+/** The address of a node in the configured list of voters; null if it is not listed. */
+export function voterAddress(config: BrokerConfig): Address | null {
+  const voter = quorumVoters(config).find(({ id }) => id === config.get("node.id"))?.endpoints[0];
+  return voter === undefined ? null : { host: voter.host, port: voter.port };
 }
 
 /**
@@ -95,32 +93,18 @@ export function controllerListener(
   if (configured !== undefined) return { ...configured, isChosen: false };
   const name = (config.get("controller.listener.names")[0] ?? "CONTROLLER").toUpperCase();
   const protocol = securityProtocolOf(config, name);
-  const voter = quorumVoters(config).find(({ id }) => id === config.get("node.id"))?.endpoints[0];
   // If the configured voter list contains this node, advertises the address from that list, because other nodes connect
   // to it.
-  const advertised = voter === undefined ? null : { host: voter.host, port: voter.port };
+  const advertised = voterAddress(config);
   const listen = config.get("controller.listen");
   if (listen !== null) {
-    const address = parsePeerAddress(listen, "controller.listen");
+    const address = parseAddress(listen, "controller.listen");
     return { name, protocol, address, advertised, isChosen: false };
   }
   if (advertised !== null) return { name, protocol, address: advertised, advertised, isChosen: false };
   const first = isLocal ? undefined : configuredListeners(config, "broker")[0];
   const host = first?.address.host ?? "127.0.0.1";
   return { name, protocol, address: { host, port: rememberedPort }, advertised: null, isChosen: true };
-}
-
-/** The addresses by which peers know a running controller: its own endpoint, and its address in the list of voters. */
-export function controllerAddresses(
-  config: BrokerConfig,
-  { nodeId, bound, hostName }: {
-    readonly nodeId: number;
-    readonly bound: Address;
-    readonly hostName: string;
-  },
-): Address[] {
-  const listed = quorumVoters(config).filter(({ id }) => id === nodeId).flatMap(({ endpoints }) => endpoints);
-  return [endpointOf(controllerListener(config, bound.port), bound, hostName), ...listed];
 }
 
 /** Binds the controller's listener. If the port was chosen automatically and is now taken, another port is chosen. */

@@ -4,21 +4,18 @@
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
-import { peerEndpoint } from "../../metadata/machines.ts";
 import { isLoopback, isWildcard } from "../../platform/network/address.ts";
-import { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
 import type { QuorumOptions } from "../../quorum/options.ts";
-import { readCommitMark } from "../../quorum/files/commit_mark.ts";
-import { interBrokerListener } from "../login/peer_login.ts";
 import type { Membership } from "../membership/membership.ts";
 import { type ConfiguredListener, configuredListeners, controllerListener } from "./listeners.ts";
 import { clientAuthOf } from "./node_tls.ts";
+import { isKnownToPeers, storedImage } from "./stored_metadata.ts";
 
 type LocalControllerParts = Pick<QuorumOptions, "config" | "directory" | "platform" | "logger">;
 
 /**
  * True if the listener would admit unauthenticated clients, and no other machine needs it. Throws the errors of
- * {@link MetadataQuorum.open}.
+ * {@link storedImage}.
  */
 export async function keepsControllerLocal(
   membership: Membership,
@@ -31,7 +28,8 @@ export async function keepsControllerLocal(
   if (!bypassesAccessControl(config)) return false;
   // The directory of another node is refused later.
   if (existing?.nodeId !== config.get("node.id")) return true;
-  return !await isKnownToPeers({ ...place, meta: existing, joins });
+  const node = { ...place, meta: existing, joins };
+  return !isKnownToPeers(node, await storedImage(node));
 }
 
 function bypassesAccessControl(config: BrokerConfig): boolean {
@@ -44,22 +42,4 @@ function bypassesAccessControl(config: BrokerConfig): boolean {
     !configuredListeners(config, "broker").some((one) =>
       isUnauthenticated(one) && (one.address.host === host || isWildcard(one.address.host))
     );
-}
-
-/** The configs of the node that created a cluster name no peers. Only its metadata tells that others have joined. */
-async function isKnownToPeers(
-  place: LocalControllerParts & Pick<QuorumOptions, "meta" | "joins">,
-): Promise<boolean> {
-  const { config, meta: { nodeId }, platform, directory } = place;
-  const transport = { send: () => Promise.reject(new Error("the quorum is not started")) };
-  const quorum = await MetadataQuorum.open({ ...place, canBeVoter: true, endpoints: [], transport });
-  const { brokers, controllers } = await quorum.readAll().finally(() => quorum.shutdown(0));
-  if (controllers.get(nodeId)?.endpoints.some(({ host }) => isLoopback(host))) return false;
-  // Additional brokers on this machine (`broker.cores`) share its host and are not controllers, so they do not count.
-  const hosts = new Set(
-    [...brokers.values()].map((one) => peerEndpoint(one, interBrokerListener(config))?.host),
-  );
-  return hosts.size > 1 || [...controllers.keys()].some((id) => id !== nodeId) ||
-    // The log may have lost the records that name them.
-    (readCommitMark(platform.disk, directory)?.voters ?? 1) > 1;
 }

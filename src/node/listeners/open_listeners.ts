@@ -3,7 +3,7 @@
  * network.
  */
 
-import { isLoopback, isWildcard } from "../../platform/network/address.ts";
+import { ANY_IPV4, formatAddress, isLoopback, isWildcard } from "../../platform/network/address.ts";
 import type { NodeOptions } from "../node_context.ts";
 import type { ConfiguredListener } from "./listeners.ts";
 
@@ -21,7 +21,7 @@ export function warnOfOpenListeners(
     const { host, port } = address;
     logger.warn(danger, {
       listener: name,
-      address: `${host}:${port}`,
+      address: formatAddress({ host: host || ANY_IPV4, port }),
       instead: "--tls FILE, or a protocol with SSL",
     });
   }

@@ -66,7 +66,7 @@ class Nodes {
     const known = this.#configs.get(id) ?? new Map<string, string>();
     this.#configs.set(id, known);
     for (const [name, value] of configs) {
-      const here = value.replaceAll(/0\.0\.0\.0|node-1(?=:)/g, "127.0.0.1")
+      const here = value.replaceAll(/(?<=\/\/)(node-1)?(?=:)/g, "127.0.0.1")
         .replaceAll(":9092", `:${this.#ports[id - 1]}`).replaceAll(":9192", `:${this.#ports[id + 2]}`)
         .replaceAll("/etc/sluice/node-1.pem", this.identityOf(id)).replaceAll("/etc/sluice", this.directory);
       known.set(name, here);
@@ -129,7 +129,7 @@ Deno.test({
     const [old, next] = [await TestAuthority.make("Old"), await TestAuthority.make("New")];
     await nodes.certify(old, [old]);
     for (const id of IDS) {
-      nodes.set(id, [["listeners", "PLAINTEXT://0.0.0.0:9092"], ["http.listen", "off"]]);
+      nodes.set(id, [["listeners", "PLAINTEXT://:9092"], ["http.listen", "off"]]);
       await cluster.add();
     }
     const shape = { partitions: 3, replicationFactor: 3, configs: [["min.insync.replicas", "2"]] as const };

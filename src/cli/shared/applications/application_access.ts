@@ -8,11 +8,8 @@ import { BrokerError } from "../../../client/errors.ts";
 import type { BrokerConfig } from "../../../config/broker_config.ts";
 import { listenerSetting } from "../../../config/listeners/listener_settings.ts";
 import { UsageError } from "../../../core/errors.ts";
-import {
-  type ConfiguredListener,
-  configuredListeners,
-  endpointOf,
-} from "../../../node/listeners/listeners.ts";
+import { type ConfiguredListener, configuredListeners } from "../../../node/listeners/listeners.ts";
+import { endpointOf } from "../../../node/listeners/advertised.ts";
 import type { Node } from "../../../node/node.ts";
 import { interBrokerListener } from "../../../node/login/peer_login.ts";
 import { formatAddress } from "../../../platform/network/address.ts";
@@ -82,7 +79,9 @@ export class ApplicationAccess {
       settings.set("sasl.mechanism", "SCRAM-SHA-256").set("sasl.jaas.config", token.jaas);
       renewMs = token.renewMs;
     }
-    const endpoint = endpointOf(listener, this.#node.addresses.get(name)!, this.#context.process.hostName());
+    const endpoint = endpointOf(listener, this.#node.addresses.get(name)!, {
+      machine: this.#context.process.hostName(),
+    });
     return { bootstrap: formatAddress(endpoint), settings, renewMs };
   }
 

@@ -26,10 +26,11 @@ export const nodeFlags = {
   })),
   listen: optional(option("--listen", address, {
     description:
-      message`The address to listen on for clients (default: 127.0.0.1:9092). Port 0 picks a free port.`,
+      message`The address to listen on for clients (default: 127.0.0.1:9092). Without a host, it accepts IPv4 and IPv6 on all interfaces. Port 0 picks a free port.`,
   })),
   advertise: optional(option("--advertise", address, {
-    description: message`The address advertised to clients (default: the address that they connected to).`,
+    description:
+      message`The address advertised to clients and other nodes (default: the address that they connected to).`,
   })),
   tls: optional(option("--tls", string({ metavar: "FILE" }), {
     description:

@@ -94,7 +94,7 @@ async function serve(config: BrokerConfig, run: Run, context: CliContext): Promi
   await print(context, readyLine(ready, { format, isHttpSecure: config.get("http.tls") })).catch(() => {});
   run.onReady(ready);
   const locking = platform.timers.after(LOCK_CODE_AFTER_MS, () => void process.keepCodeResident?.());
-  const routes = () => supervised?.routes ?? routesTo(config, { ready, hostName: process.hostName() });
+  const routes = () => supervised?.routes ?? routesTo(config, { ready, machine: process.hostName() });
   const applications = config.get("stream.deploy.enable") && node.roles.includes("broker")
     ? (await import("../applications/host.ts")).startApplications(
       node,

@@ -28,7 +28,7 @@ Deno.test("an additional broker on a machine gets its own ports, directories and
     "broker.rack": "r",
     "num.partitions": 12,
   });
-  assert.deepEqual(config.get("listeners"), ["INSIDE://10.0.0.1:9093", "OUTSIDE://0.0.0.0:9193"]);
+  assert.deepEqual(config.get("listeners"), ["INSIDE://10.0.0.1:9093", "OUTSIDE://:9193"]);
   assert.deepEqual(config.get("advertised.listeners"), ["OUTSIDE://kafka.example:19193"]);
   assert.deepEqual(config.get("log.dirs"), ["/a/cores/3", "/b/cores/3"]);
   assert.equal(config.get("metadata.log.dir"), "/c/cores/3");

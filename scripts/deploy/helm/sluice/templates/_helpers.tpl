@@ -76,15 +76,15 @@ volumeMounts:
 {{- if and .Values.podMonitor.enabled (ne $protocol "PLAINTEXT") }} --set http.open=health,metrics{{ end }}
 {{- if .Values.racksFromZones }} --rack "${ZONE:?the machine of this pod has no zone}"{{ end }}
 {{- if $external.type }}
-{{- $host := $external.host | replace "{id}" "${HOSTNAME##*-}" | default "$HOST_IP" }}
+{{- $host := $external.host | replace "{id}" "${HOSTNAME##*-}" | default `$(case $HOST_IP in (*:*) echo "[$HOST_IP]";; (*) echo "$HOST_IP";; esac)` }}
 {{- $port := eq $external.type "NodePort" | ternary (printf "$((%d + ${HOSTNAME##*-}))" (int $external.firstNodePort)) (int $external.port) }}
-{{- printf " --set listeners=%s://0.0.0.0:9092,EXTERNAL://0.0.0.0:9094" $protocol }}
+{{- printf " --set listeners=%s://:9092,EXTERNAL://:9094" $protocol }}
 {{- printf ` --set "advertised.listeners=%s://%s,EXTERNAL://%s:%v"` $protocol $own $host $port }}
 {{- $controller := .Values.tls.secret | empty | ternary $protocol "SSL" }}
 {{- printf " --set listener.security.protocol.map=CONTROLLER:%s,%s:%s,EXTERNAL:%s" $controller $protocol $protocol $protocol }}
 {{- printf " --set inter.broker.listener.name=%s" $protocol }}
 {{- else }}
-{{- if ne $protocol "PLAINTEXT" }} --listen 0.0.0.0:9092{{ end }} --advertise "{{ $own }}"
+{{- if ne $protocol "PLAINTEXT" }} --listen :9092{{ end }} --advertise "{{ $own }}"
 {{- end }}
 {{- if .Values.config }} "$@"{{ end }}
 {{- end }}

@@ -99,9 +99,9 @@ spec:
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
             {{- end }}
             - name: SLUICE_LISTENERS
-              value: {{ include "sluice.protocol" . }}://0.0.0.0:9092
+              value: {{ include "sluice.protocol" . }}://:9092
             - name: SLUICE_CONTROLLER_LISTEN
-              value: 0.0.0.0:9093
+              value: ":9093"
             - name: SLUICE_CONTROLLER_QUORUM_VOTERS
               value: {{ include "sluice.voters" . }}
             # Only all controllers together begin a cluster: two on empty volumes never replace the one with the data.
@@ -114,7 +114,7 @@ spec:
             - name: SLUICE_MIN_INSYNC_REPLICAS
               value: "{{ ternary 2 1 (ge (int .Values.replicas) 3) }}"
             - name: SLUICE_HTTP_LISTEN
-              value: 0.0.0.0:8080
+              value: ":8080"
             # Probes and Prometheus come from outside the pod; keep others away with a NetworkPolicy.
             - name: SLUICE_HTTP_ALLOW_REMOTE
               value: "true"
