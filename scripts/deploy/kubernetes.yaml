@@ -1,4 +1,4 @@
-# Generated from scripts/deploy/helm/sluice by scripts/generate/kubernetes.ts (7da8d6bb4c72).
+# Generated from scripts/deploy/helm/sluice by scripts/generate/kubernetes.ts (7f340fcf4075).
 #
 # Three nodes, each broker and controller, behind the name "sluice": kubectl apply -f scripts/deploy/kubernetes.yaml
 # Build the image as sluice:0.2.0 and load it into the cluster, or push it to your registry and name that below.
