@@ -1,6 +1,6 @@
 /**
  * The manual's procedures for several machines, with the commands of its pages, on separate hosts. Each procedure runs
- * with names, with IPv4 addresses only, and with IPv6 addresses only.
+ * with one or two kinds of addresses, and with all three if LONG_TESTS is set.
  */
 
 import assert from "node:assert/strict";
@@ -23,8 +23,8 @@ interface Site {
   localized(text: string): string;
 }
 
-function procedure(name: string, run: (site: Site) => Promise<void>): void {
-  for (const addressing of Object.keys(NETWORKS) as Addressing[]) {
+function procedure(name: string, sample: readonly Addressing[], run: (site: Site) => Promise<void>): void {
+  for (const addressing of Deno.env.get("LONG_TESTS") ? Object.keys(NETWORKS) as Addressing[] : sample) {
     requires(...NETWORK_LAB, debianPackage("curl")).test(`hosts with ${addressing}: ${name}`, async () => {
       await using machines = await openMachines(NAMES.length, NETWORKS[addressing]);
       const { lab, servers, client } = machines;
@@ -80,26 +80,26 @@ async function checkServes(client: Machine, flags = ""): Promise<void> {
   await client.until(`sluice consume orders --from start --exit ${flags}`, new RegExp(value));
 }
 
-procedure("the executable, Node.js and Deno form a static quorum", async (site) => {
+procedure("the executable, Node.js and Deno form a static quorum", ["names", "IPv6"], async (site) => {
   site.nodes[1]!.install(programs["node"]!);
   site.nodes[2]!.install(programs["deno"]!);
   await formCluster(site, section("clustering", "The controller quorum"));
   await checkServes(site.client);
 });
 
-procedure("a cluster with TLS", async (site) => {
+procedure("a cluster with TLS", ["IPv4"], async (site) => {
   await formCluster(site, section("security", "A cluster with TLS\n"));
   await checkServes(site.client, "--cert certificates/alice.pem");
 });
 
-procedure("a cluster with TLS and passwords", async (site) => {
+procedure("a cluster with TLS and passwords", ["names", "IPv6"], async (site) => {
   for (const node of site.nodes) await node.run("umask 077; echo admin:secret >users.txt");
   site.client.profile += " SLUICE_PASSWORD=secret";
   await formCluster(site, section("security", "A cluster with TLS and passwords"));
   await checkServes(site.client, "--ca certificates/ca.pem --user app");
 });
 
-procedure("a cluster is upgraded, grows and shrinks", async (site) => {
+procedure("a cluster is upgraded, grows and shrinks", ["IPv4"], async (site) => {
   const { nodes, spare, client, localized } = site;
   const starts = await formByJoining(site);
   const upgrade = section("upgrading", "Rolling upgrade");
@@ -120,7 +120,7 @@ procedure("a cluster is upgraded, grows and shrinks", async (site) => {
   await checkServes(client);
 });
 
-procedure("a cluster is mirrored, and the mirror is promoted", async (site) => {
+procedure("a cluster is mirrored, and the mirror is promoted", ["IPv6"], async (site) => {
   const { spare, client, localized } = site;
   const [first] = await formByJoining(site);
   await checkServes(client);
@@ -137,7 +137,7 @@ procedure("a cluster is mirrored, and the mirror is promoted", async (site) => {
   await client.run("sluice produce orders --value promoted --timeout 30s");
 });
 
-procedure("a running cluster moves from plain text to TLS", async (site) => {
+procedure("a running cluster moves from plain text to TLS", ["IPv6"], async (site) => {
   const { nodes, client, localized } = site;
   await formByJoining(site);
   await checkServes(client);
