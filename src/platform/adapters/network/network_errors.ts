@@ -93,7 +93,7 @@ export function fetchError(thrown: unknown): Error {
   if (thrown instanceof NotSentError) return thrown;
   const cause = (Object(thrown) as { cause?: unknown }).cause ?? thrown;
   const code = String((Object(cause) as { code?: unknown }).code);
-  const known = meanings[code];
+  const known = meanings[code] ?? (messageOf(cause).includes("Connection refused") ? refused : undefined);
   const text = messageOf(cause).replace(/^error sending request .*(?<!certificate): /, "");
   // Deno has no codes, but names the step that has failed.
   const isNotSent = known === refused || known === unresolved || known === unreachable ||
