@@ -26,6 +26,7 @@ import {
   sourceOf,
 } from "./other_replicas.ts";
 import { REPAIR_BYTES } from "./repair_reads.ts";
+import { RECOVERING } from "../replication/leader_state.ts";
 
 type Others = Pick<OtherReplicas, "of" | "ask">;
 
@@ -124,12 +125,25 @@ function continuationOf(partition: Partition, other: ReplicaResponse): number | 
   // records, so these records must not be replaced.
   if (partition.role.repeatsEndCheck && common < partition.log.highWatermark) return null;
   // If the other replica has a later leader epoch, its records replace the local records from the offset where the logs
-  // diverge. No committed record is lost, because the leader of the later epoch had all committed records.
-  if (otherEpoch === ownEpoch) return null;
+  // diverge, unless the local ones may have been committed after that epoch.
+  if (otherEpoch === ownEpoch || wasLeftBehind(partition, other, common)) return null;
   if (common > 0) return common;
   // Logs that share no record have diverged at or before the later of their starts.
   const start = Math.max(logStartOffset, other.logStartOffset);
   return start < other.logEndOffset ? start : null;
+}
+
+/**
+ * Whether the partition has continued without the other replica, whose records from `offset` on were not committed. A
+ * leader can commit inherited records without writing one of its own, so the epochs of the records do not show that.
+ */
+function wasLeftBehind({ log, role, state }: Partition, other: ReplicaResponse, offset: number): boolean {
+  const mayLackRecords = state.leaderRecoveryState === RECOVERING || role.checksRestoredReplica ||
+    log.isShort;
+  const wasInSync = [...state.isr, ...state.elr, ...state.lastKnownElr, role.predecessor?.id].includes(
+    other.id,
+  );
+  return !mayLackRecords && !wasInSync && other.highWatermark <= offset;
 }
 
 /**

@@ -50,7 +50,7 @@ export interface LeaderPoint {
   readonly nowMs: number;
 }
 
-const RECOVERING = 1;
+export const RECOVERING = 1;
 
 export class LeaderState {
   /** The log end offset at the start of this leader epoch: a replica below this offset cannot be in sync. */

@@ -268,3 +268,29 @@ Deno.test("a broker restart keeps the producer state that a dynamically raised p
   await staged.wait(2000);
   assert.deepEqual([1, 2].map((id) => staged.replica(id, "t")!.log.producers.size), [1, 1]);
 });
+
+Deno.test("uncommitted records of a later epoch do not replace records that a still later leader has committed", async () => {
+  const staged = new StagedCluster([["broker"], ["broker"], ["broker"], ["controller"]], {
+    "replica.lag.time.max.ms": 60_000,
+  });
+  await staged.start();
+  await staged.createTopic("t", [1, 2, 3]);
+  await staged.write("t", [{ value: "first" }]);
+  const links = ["10.0.0.1", "10.0.0.3"].flatMap((host) =>
+    staged.world.fabric.linksBetween("10.0.0.2", host)
+  );
+  for (const link of links) link.cut = true;
+  for (const [id, value] of [[1, "committed later"], [2, "never committed"]] as const) {
+    await staged.reach(() => staged.replica(id, "t")!.isLeader);
+    assert.equal(staged.replica(id, "t")!.append(batch([{ value }]), { origin: "coordinator" }).error, null);
+    await staged.wait(100);
+    staged.node(id).crash("process");
+  }
+  const committed = await staged.read("t");
+  assert.equal(committed.get(1), "=committed later");
+  staged.node(3).crash("process");
+  for (const link of links) link.cut = false;
+  await staged.start(2);
+  await staged.start(3);
+  assert.deepEqual(await staged.read("t"), committed);
+});
