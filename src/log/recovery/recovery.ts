@@ -161,13 +161,17 @@ export function* recoverSegments(
     last.sealed = false;
     if (last.indexes === null) yield* rebuildIndexes(last, options.config.indexIntervalBytes);
   }
+  // Corrupt headers resemble the gaps of compaction. Without that policy, only intact segments can show it.
+  const evidence = list.filter(({ baseOffset }) =>
+    options.config.cleanupCompact || !suspects.some((one) => one.baseOffset === baseOffset)
+  );
   const end = action === "truncate and fetch" ? "records missing" : "scanned";
   return {
     list,
     nextOffset,
     end,
     suspects,
-    sparseTo: isDense || !isRepairable ? 0 : yield* sparseEndOf(list),
+    sparseTo: isDense || !isRepairable ? 0 : yield* sparseEndOf(evidence),
   };
 }
 

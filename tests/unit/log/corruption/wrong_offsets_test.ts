@@ -115,3 +115,18 @@ for (const indexIntervalBytes of [0, 200, 4096]) {
     assert.deepEqual(failures, []);
   });
 }
+
+Deno.test("after a crash, a corrupt base offset does not make a log look compacted", async () => {
+  for (const [index, wrongOffset] of [[0, 64], [2, 64], [2, 3], [2, 0], [4, 0], [4, 64]] as const) {
+    const disk = new CrashDisk();
+    const options = { isRepairable: true, config: { segmentBytes: 1 << 20 } };
+    const { log } = await openTinyLog(disk, options);
+    for (let count = 0; count < 6; count++) appended(log.append(batchOf(["value"]), { leaderEpoch: 0 }));
+    await log.flushWithNames();
+    const corrupt = batchOf(["value"]);
+    setBaseOffset(corrupt, 0, wrongOffset);
+    disk.open(offsetPath(log.directory, 0, ".log")).write(corrupt.subarray(0, 8), index * corrupt.length);
+    const again = await openTinyLog(disk.afterKill(), { ...options, lastEnd: "killed" });
+    assert.equal(again.log.mayBeCompacted, false, `${index} as ${wrongOffset}`);
+  }
+});
