@@ -38,7 +38,7 @@ export class TxnOutcomes {
     this.#log = log;
     this.#from = from;
     this.#quota = quota;
-    this.#endOffset = Math.min(log.highWatermark, log.flushedOffset);
+    this.#endOffset = log.highWatermark;
     this.#segments = log.segments.list.slice(log.segments.indexOf(from)).reverse();
   }
 
@@ -55,11 +55,22 @@ export class TxnOutcomes {
       if (!(yield* waitFor(reader.fill()))) this.#reader = null;
       this.#quota?.record(reader.bytesRead - before);
       while (this.#reader?.next()) {
-        if (reader.batch.lastOffset < this.#endOffset) this.#note(reader.batch);
+        const { isControl, nextOffset } = reader.batch;
+        if (isControl && nextOffset <= this.#endOffset) {
+          if (!(yield* this.#flushTo(nextOffset))) return false;
+          this.#note(reader.batch);
+        }
         yield;
       }
     }
     return true;
+  }
+
+  /** Nothing else may flush the active segment of an idle log. Returns false if the log cannot be flushed now. */
+  *#flushTo(offset: number): Steps<boolean> {
+    const log = this.#log;
+    if (offset <= log.flushedOffset) return true;
+    return !log.isBusy && offset <= log.logEndOffset && (yield* waitFor(log.flushedTo(offset)));
   }
 
   *#openNext(): Steps<OrderedBatches | null> {
@@ -74,7 +85,7 @@ export class TxnOutcomes {
   }
 
   #note(batch: BatchView): void {
-    if (!batch.isControl || batch.producerId < 0) return;
+    if (batch.producerId < 0) return;
     const marker = endTxnMarkerOf(batch);
     if (marker === null) return;
     addTo(this.#markers, batch.producerId, { offset: batch.baseOffset, aborted: marker.aborted });

@@ -24,6 +24,7 @@ import {
   readAll,
   retentionAt,
 } from "../../../harness/log_world.ts";
+import { txnMarkerBatch } from "../../../../src/records/txn_marker.ts";
 
 const DELETE_RETENTION_MS = 10_000;
 const LARGE_MAP_BYTES = 1 << 20;
@@ -590,4 +591,23 @@ Deno.test("compaction splits a segment that grows past the size limit, or that a
     assert.deepEqual(await recordsIn(log), written);
     assert.deepEqual(await recordsIn((await open(disk.afterKill())).log), written);
   }
+});
+
+Deno.test("a transaction is compacted although nobody flushes its marker in the active segment", async () => {
+  const { log, time } = await open(new CrashDisk());
+  const producer = { producerId: 7, producerEpoch: 0 };
+  for (let baseSequence = 0; baseSequence < 5; baseSequence++) {
+    const batch = batchOf(["value"], { ...producer, key: "k", baseSequence, isTransactional: true });
+    appended(log.append(batch, { leaderEpoch: 0 }));
+  }
+  log.roll();
+  await log.flush();
+  await log.flusher.idle();
+  const marker = txnMarkerBatch({ ...producer, coordinatorEpoch: 0, committed: true, timestamp: 1000 });
+  appended(log.append(marker, { leaderEpoch: 0, origin: "coordinator" }));
+  log.highWatermark = log.logEndOffset;
+  const { outcome, recordsKept } = await compactLog(log, await planCompaction(log, time.nowMs), {
+    mapBytes: LARGE_MAP_BYTES,
+  });
+  assert.deepEqual([outcome, recordsKept, log.flushedOffset], ["done", 1, 6]);
 });
