@@ -43,7 +43,7 @@ export class UnsentResponses {
 
   /** The preferred maximum size of the next response. */
   get responseBytes(): number {
-    return Math.max(MIN_RESPONSE_BYTES, (this.#maxBytes - this.#bytes) * SHARE_OF_ROOM);
+    return Math.max(MIN_RESPONSE_BYTES, Math.floor((this.#maxBytes - this.#bytes) * SHARE_OF_ROOM));
   }
 
   get isFull(): boolean {

@@ -139,6 +139,13 @@ Deno.test("when unsent responses exceed the memory limit, the connection with th
   assert.deepEqual(closed, ["first"]);
 });
 
+Deno.test("responses shrink to a whole number of bytes as their memory fills", () => {
+  const time = new ManualTime();
+  const unsent = new UnsentResponses(16 * MIB, { clock: time.clock, timers: time });
+  unsent.add({ bytes: 1, sinceMs: 0, giveUp() {} });
+  assert.equal(unsent.responseBytes, MIB - 1);
+});
+
 Deno.test("above the memory limit, slow readers keep their connections, and freed memory goes to the longest waiter", () => {
   const time = new ManualTime();
   const unsent = new UnsentResponses(MIB, { clock: time.clock, timers: time });
