@@ -14,6 +14,7 @@ import { refuseMistakenTime } from "../checked_points.ts";
 import { statesOf, type TransactionState } from "./fetch_with_states.ts";
 import { FETCH_BYTES, type SearchOptions } from "./search.ts";
 import { OperationError } from "../errors.ts";
+import { fetchOnce } from "../../client/consumer/fetch_once.ts";
 
 /** The maximum bytes of records that one read fetches. */
 const MAX_READ_BYTES = 4_194_304;
@@ -52,11 +53,31 @@ export async function startingPoint(
   const [point] = await startingPoints(cluster, [place], position, isolation);
   const { offset, startOffset, endOffset } = point!;
   if (offset >= startOffset && offset <= endOffset) return point!;
+  if (offset >= 0 && offset < startOffset && await isServed(cluster, place, offset)) {
+    return { ...point!, offset: startOffset };
+  }
   throw new BrokerError(
     `cannot read ${place.topic}-${place.partition} at offset ${nearestLong(offset)}`,
     ErrorCode.OFFSET_OUT_OF_RANGE,
     `the partition's log start offset is ${startOffset}, and its end offset is ${endOffset}`,
   );
+}
+
+/** Whether the leader accepts an offset below the log start, as it does after the reset of a test cluster. */
+async function isServed(cluster: Cluster, place: TopicPartition, offset: number): Promise<boolean> {
+  try {
+    await fetchOnce(cluster, place, {
+      offset,
+      maxBytes: 1,
+      maxWaitMs: 0,
+      emptyRetryMs: 0,
+      isolation: "read_uncommitted",
+    });
+    return true;
+  } catch (error) {
+    if (error instanceof BrokerError && error.code === ErrorCode.OFFSET_OUT_OF_RANGE) return false;
+    throw error;
+  }
 }
 
 interface ReadOptions extends Pick<SearchOptions, "forEach"> {

@@ -89,3 +89,23 @@ Deno.test("a consumer that is behind reaches the end and then the next record, a
   await command("produce orders --value new");
   assert.deepEqual(await fetched(), [[1, 6]]);
 });
+
+Deno.test("a REST consumer that is behind continues after a reset, but not after a trim", async () => {
+  await using broker = await startBroker({
+    http: "127.0.0.1:0",
+    configs: { "test.controls.enable": "true" },
+  });
+  const command = commands(bootstrapOf(broker.address)).output;
+  const poll = async () => {
+    const response = await fetch(`${broker.httpUrl}/topics/orders/partitions/0/consume?offset=1`);
+    const { records, nextOffset } = await response.json();
+    return [response.status, records?.length, nextOffset];
+  };
+  await command("produce orders", "1\n2\n3\n");
+  await command("cluster reset --keep-topics --yes");
+  assert.deepEqual(await poll(), [200, 0, 3]);
+  await command("produce orders --value new");
+  assert.deepEqual(await poll(), [200, 1, 4]);
+  await command("topic trim orders --before end");
+  assert.deepEqual(await poll(), [422, undefined, undefined]);
+});
