@@ -98,6 +98,13 @@ export class Fetcher {
     return (this.#sessions.get(leaderId)?.throttledUntilMs ?? 0) > 0;
   }
 
+  /** Whether responses of the partition's leader are arriving, but slowly. */
+  isLinkBusy(place: TopicPartition): boolean {
+    const session = this.#sessions.get(this.#readings.get(keyOf(place))?.leaderId ?? -1);
+    return session !== undefined && session.transferMs > 2 * this.#options.maxWaitMs &&
+      this.#nowMs() - session.receivedMs < SILENT_MS;
+  }
+
   #begin(reading: Reading, start: number | Position): void {
     if (typeof start === "number") reading.offset = start;
     else reading.wanted = start;

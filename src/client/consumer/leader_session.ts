@@ -51,6 +51,7 @@ export class LeaderSession {
   throttledUntilMs = 0;
   readonly #cluster: Cluster;
   readonly #size = new TransferSize({ firstBytes: 1_048_576, minBytes: 262_144, targetMs: 3_000 });
+  #lastTransferMs = 0;
   readonly #sequence = new SessionSequence();
   /**
    * The partitions that the next request reads without listing them, by {@link keyOf}. Those that have last returned
@@ -77,6 +78,11 @@ export class LeaderSession {
   /** When the broker last sent a byte, on the monotonic clock. */
   get receivedMs(): number {
     return this.#connection?.receivedMs ?? -Infinity;
+  }
+
+  /** The time that the last response took, or that the current one has taken so far if that is longer. */
+  get transferMs(): number {
+    return Math.max(this.#lastTransferMs, this.receivedMs - this.askedMs);
   }
 
   readings(): Reading[] {
@@ -124,7 +130,8 @@ export class LeaderSession {
       const timeoutMs = options.maxWaitMs + requestTimeoutMs;
       const { receivedBytes } = this.#connection;
       const response = await this.#connection.send(fetch, request, { version: maxVersion, timeoutMs });
-      this.#size.onResponse(this.#connection.receivedBytes - receivedBytes, this.receivedMs - this.askedMs);
+      this.#lastTransferMs = this.receivedMs - this.askedMs;
+      this.#size.onResponse(this.#connection.receivedBytes - receivedBytes, this.#lastTransferMs);
       const { errorCode, sessionId, throttleTimeMs } = response;
       if (errorCode === ErrorCode.NONE) this.#sequence.onResponse(sessionId);
       else this.#sequence.restart();

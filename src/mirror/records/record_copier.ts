@@ -85,7 +85,8 @@ export class RecordCopier {
    * proves nothing, so only a later batch or a higher start offset at the source lets a partition skip offsets.
    */
   async probe(partition: MirroredPartition, source: Cluster): Promise<void> {
-    if (this.#quota.isExceeded) return;
+    // A probe downloads a whole batch. On a busy link, the partition is more likely waiting for its turn.
+    if (this.#quota.isExceeded || this.#fetcher?.isLinkBusy(partition)) return;
     const { log, log: { position: offset } } = partition;
     // A large fetch passes a low quota only if nothing else uses it, so repeated probes would starve the fetcher.
     if (partition.readableOffset === offset && this.#fetcher?.isThrottled(partition)) return;
