@@ -8,6 +8,8 @@ import { Producer } from "../../src/client/producer/producer.ts";
 import { silentLogger } from "../../src/core/logger.ts";
 import { soundLink } from "../simulator/network/link.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";
+import { ShareWorker } from "../../src/client/share/worker.ts";
+import { alterConfigs, ResourceType } from "../../src/client/admin/configs.ts";
 
 const CLIENT = "10.0.9.1";
 const BYTES_PER_US = 0.125;
@@ -21,6 +23,8 @@ const DEFAULTS = {
   "controller.quorum.fetch.timeout.ms": 2000,
   "controller.quorum.fetch.max.bytes": 1 << 20,
   "controller.quorum.fetch.snapshot.max.bytes": 1 << 20,
+  "group.share.record.lock.duration.ms": 30_000,
+  "group.share.session.timeout.ms": 45_000,
   "replica.fetch.max.bytes": 1 << 20,
   "replica.fetch.response.max.bytes": 10 << 20,
 };
@@ -146,4 +150,35 @@ Deno.test("batches grow while records wait, and shrink again for a topic that re
   await staged.createTopic(topics[0] = "small", [1], { "max.message.bytes": "50000" });
   await mustCarry(10e6, produce(10e6, { ...sizes, bufferBytes: 1e6 }));
   assert.equal(staged.replica(1, "small")!.log.logEndOffset, 1000);
+});
+
+Deno.test("slow link: a producer splits its waiting batches once a topic has refused their size", async () => {
+  const { staged, topics, slowDown, produce, mustCarry } = await start(1);
+  await staged.createTopic(topics[0] = "small", [1], { "max.message.bytes": "25000" });
+  slowDown(CLIENT);
+  await mustCarry(4e6, produce(4e6, { batchBytes: 32_768, maxBatchBytes: 1_000_000 }));
+  assert.equal(staged.replica(1, "small")!.log.logEndOffset, 400);
+});
+
+Deno.test("slow link: a worker fetches no more jobs than arrive before their locks expire", async () => {
+  const { slowDown, produce, mustCarry, client, warnings } = await start(1);
+  await mustCarry(6e6, produce(6e6));
+  const fromStart = [{ name: "share.auto.offset.reset", value: "earliest" }];
+  await mustCarry(1e6, alterConfigs(client, { type: ResourceType.GROUP, name: "workers" }, fromStart));
+  slowDown(CLIENT);
+  const offsets: number[] = [];
+  const worker = new ShareWorker(client, {
+    topic: "t0",
+    groupId: "workers",
+    parallel: 600,
+    stopsWhenEmpty: false,
+    handle({ offset }) {
+      offsets.push(offset);
+      return Promise.resolve({ type: "accept" });
+    },
+  });
+  void worker.run();
+  await mustCarry(1e6, () => offsets.length > 0);
+  await mustCarry((600 - offsets.length) * RECORD.value.length, () => offsets.length >= 600);
+  assert.deepEqual([new Set(offsets).size, warnings], [600, []]);
 });

@@ -79,6 +79,8 @@ export class ProducerBatch {
   lastError: Error | null = null;
   /** The records' tickets, in the same order as the records. Null until a record with a ticket is added. */
   tickets: (Ticket | undefined)[] | null = null;
+  /** The distance to the `createdOrder` of the next batch. Halves share it. */
+  #orderSpan = 1;
   #builder: BatchBuilder | null;
   #bytes: Uint8Array<ArrayBuffer> | null = null;
 
@@ -183,15 +185,19 @@ export class ProducerBatch {
     return dropped.map(({ ticket }) => ticket!);
   }
 
-  /** Splits the batch into two halves, after a broker has rejected it. Each record keeps its sequence number. */
+  /** Splits the batch into two halves. Each record keeps its sequence number, and can no longer be withdrawn. */
   split(compression: CompressionName): readonly [ProducerBatch, ProducerBatch] {
     const records = this.records();
     const { isTransactional } = new BatchView(this.bytes);
+    const { topic, partition, createdMs } = this;
+    const orderSpan = this.#orderSpan / 2;
+    this.wasSent = true;
     const half = (from: number, to: number): ProducerBatch => {
-      const batch = new ProducerBatch(this, null);
+      const createdOrder = this.createdOrder + (from === 0 ? 0 : orderSpan);
+      const batch = new ProducerBatch({ topic, partition, createdMs, createdOrder }, null);
+      batch.#orderSpan = orderSpan;
       batch.#fill(records.slice(from, to), { compression, isTransactional });
-      // The halves count as retries, which are sent one at a time, so no other batch can be stored between them.
-      batch.attempts = Math.max(this.attempts, 1);
+      batch.attempts = this.attempts;
       batch.wasSent = true;
       batch.mayBeStored = this.mayBeStored;
       const { sequence } = this;

@@ -61,7 +61,11 @@ export class Outcomes {
     queue.refused(batch);
     if (batch.isDone) return this.#leaveGap(queue, batch);
     if (tooLargeCodes.has(errorCode)) queue.onTooLarge(batch);
-    if (batch.count > 1 && this.#mayHelpToSplit(errorCode)) return this.#split(part);
+    if (batch.count > 1 && this.#mayHelpToSplit(errorCode)) {
+      // The halves count as retries, which are sent one at a time.
+      batch.attempts ||= 1;
+      return this.#split(part);
+    }
     const error = new BrokerError(keyOf(batch), errorCode, response.errorMessage);
     if (this.#options.idempotent && lostSequenceCodes.has(errorCode)) {
       return this.#onLostSequence(part, error);
@@ -90,6 +94,11 @@ export class Outcomes {
     batch.mayBeStored ||= queue.inFlight.includes(batch);
     queue.isUnresolved ||= batch.mayBeStored;
     this.#fail({ queue, batch }, error, noResponse);
+  }
+
+  /** Splits the next batch, which is sealed, until it is smaller than those that the topic has refused. */
+  splitToFit(queue: PartitionQueue): void {
+    while (queue.isNextTooLarge) this.#split({ queue, batch: queue.waiting.takeFirst()! });
   }
 
   #onLostSequence(part: Part, error: BrokerError): void {

@@ -52,6 +52,8 @@ export class PartitionQueue {
   isUnresolved = false;
   readonly #options: QueueOptions;
   #maxBatchBytes: number;
+  /** The size of the smallest batch of several records that the topic has refused. */
+  #refusedBytes = Infinity;
   #topicId = "";
   #identity: ProducerIdentity | null = null;
   #nextSequence = 0;
@@ -84,8 +86,15 @@ export class PartitionQueue {
   }
 
   /** Keeps later batches below the size of one that the topic has refused. */
-  onTooLarge({ sizeBytes }: ProducerBatch): void {
+  onTooLarge({ sizeBytes, count }: ProducerBatch): void {
     this.#maxBatchBytes = Math.min(this.#maxBatchBytes, sizeBytes / 2);
+    if (count > 1) this.#refusedBytes = Math.min(this.#refusedBytes, sizeBytes);
+  }
+
+  /** Whether the next batch is nearly as large as a refused one, and is safe to split. */
+  get isNextTooLarge(): boolean {
+    const { sizeBytes, count, mayBeStored } = this.waiting.first()!;
+    return sizeBytes > 0.75 * this.#refusedBytes && count > 1 && !mayBeStored;
   }
 
   /** The id of the topic for which the records' partition was chosen. */

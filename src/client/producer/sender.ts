@@ -258,8 +258,10 @@ export class Sender {
       const head = queue.waiting.first()!;
       if (parts.length > 0 && bytesInRequest(head) > leftBytes) break;
       this.#events.seal(head);
-      leftBytes -= bytesInRequest(head);
-      parts.push({ queue, batch: queue.take(this.#identity.current, leaderId) });
+      this.outcomes.splitToFit(queue);
+      const batch = queue.take(this.#identity.current, leaderId);
+      leftBytes -= bytesInRequest(batch);
+      parts.push({ queue, batch });
       this.#active.delete(queue);
       this.#active.add(queue);
     }

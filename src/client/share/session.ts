@@ -32,6 +32,7 @@ import {
 } from "./deliveries.ts";
 import { type UnconfirmedPartition, UnconfirmedPartitions } from "./unconfirmed_partitions.ts";
 import { type Lock, Locks } from "./locks.ts";
+import { TransferSize } from "../connection/transfer_size.ts";
 
 interface SessionOptions {
   readonly brokerId: number;
@@ -61,6 +62,8 @@ const CLOSE_TIMEOUT_MS = 2_000;
 /** A warning is logged at this many consecutive failures. An ordinary broker restart causes fewer. */
 const SILENT_FAILURES = 10;
 const SESSION_ENDED = "the session with its broker ended";
+const ARRIVED_LATE =
+  "it expired before the record had arrived; on a slow link, raise share.record.lock.duration.ms";
 const NEW_LEADER = "the partition's leader changed";
 /** The errors with which a broker says that it has dropped the locks of a partition. */
 const WHY_DROPPED: ReadonlyMap<number, string> = new Map([
@@ -98,6 +101,8 @@ export class ShareSession {
   readonly #options: SessionOptions;
   readonly #unconfirmed: UnconfirmedPartitions;
   readonly #confirmations = new Confirmations();
+  /** Locks expire while their records are in transit, and renewals wait behind the response. */
+  readonly #size = new TransferSize({ firstBytes: 524_288, minBytes: 262_144, targetMs: 2_000 });
   /** The acknowledgements of the request in flight. */
   #sent: readonly Acknowledgement[] = [];
   /** Whether the broker hands locks to the next leader. Sluice does, and Kafka does not. */
@@ -233,13 +238,14 @@ export class ShareSession {
     const connection = this.#connection ??= await this.#connect();
     const askedMs = this.#nowMs();
     const epoch = this.#nextEpoch();
+    const { receivedBytes } = connection;
     const response = await connection.send(shareFetch, {
       groupId: this.#options.groupId,
       memberId: this.#options.memberId,
       shareSessionEpoch: epoch,
       maxWaitMs,
       minBytes: 1,
-      maxBytes: MAX_BYTES,
+      maxBytes: Math.min(MAX_BYTES, this.#size.bytes),
       maxRecords,
       batchSize: maxRecords,
       shareAcquireMode: RECORD_LIMIT_MODE,
@@ -258,6 +264,7 @@ export class ShareSession {
     this.#sessionPartitions = wanted;
     this.#failures = 0;
     this.fetchedMs = this.#nowMs();
+    this.#size.onResponse(connection.receivedBytes - receivedBytes, this.fetchedMs - askedMs);
     this.locks.takesBackUnused = response.knowsSluiceWorkers;
     this.#handsLocksOver = response.handsLocksOver;
     const isComplete = !response.knowsSluiceWorkers ||
@@ -278,6 +285,7 @@ export class ShareSession {
         for (const one of deliveries) acquired.push(this.locks.add(place, one, grant));
       }
     }
+    if (this.fetchedMs >= askedMs + grant.lockMs) this.locks.lose(acquired, ARRIVED_LATE);
     this.#sent = [];
     if (maxRecords === 0) return acquired;
     this.isDry = acquired.length === 0 && !this.hasAcknowledgements;
