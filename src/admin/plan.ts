@@ -217,7 +217,7 @@ function concurrentGroups(steps: readonly Step[]): Step[][] {
   const groups: Step[][] = [];
   for (const step of steps) {
     const last = groups.at(-1);
-    if (step.concurrency !== undefined && last?.[0]!.concurrency === step.concurrency) last.push(step);
+    if (step.concurrency !== undefined && last?.[0]?.concurrency === step.concurrency) last.push(step);
     else groups.push([step]);
   }
   return groups;
