@@ -6,6 +6,7 @@ import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
 import { FakeProcess } from "../unit/cli/fake_process.ts";
 import { soundLink } from "../simulator/network/link.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";
+import { abortTransaction } from "../../src/client/admin/transactions.ts";
 
 const CLIENT = "10.0.9.1";
 const ROUND_TRIP_US = 600_000;
@@ -24,7 +25,7 @@ async function roundTrips(count: number): Promise<[command: string, trips: numbe
   const run = async (command: string, file = "") => {
     await staged.withClient(() => platform.disk.writeFileAtomic("/file", encodeUtf8(file)));
     const { host, port } = staged.cluster.addresses[0]!;
-    const words = command.split(" ").flatMap((word) =>
+    const words = command.replace("COUNT", `${count}`).split(" ").flatMap((word) =>
       word.includes("NAME") ? names.map((name) => word.replace("NAME", name)) : word
     );
     const process = new FakeProcess({
@@ -52,7 +53,15 @@ async function roundTrips(count: number): Promise<[command: string, trips: numbe
       quotas: names.map((user) => ({ user, limits: { consumer_byte_rate: `${size}MiB` } })),
     });
   for (const size of [1, 2, 2]) await run("apply /file", clusterFile(size));
-  for (const name of names) await staged.write(name, [{ value: "v" }]);
+  for (const name of names) {
+    await staged.write(name, [{ value: "v" }]);
+    // This creates the transactional id.
+    await staged.withClient((cluster) =>
+      abortTransaction(cluster, { transactionalId: name, timeoutMs: 60_000 })
+    );
+  }
+  await run("topic create wide -p COUNT");
+  await run("produce wide -k :", Array.from({ length: 200 }, (_, key) => `${key}:v\n`).join(""));
   await run(
     "group import",
     names.map((name) => JSON.stringify({ group: name, topic: name, partition: 0, offset: 0 })).join("\n"),
@@ -69,6 +78,11 @@ async function roundTrips(count: number): Promise<[command: string, trips: numbe
       "group reset n0 --topic=NAME --to end",
       "user list",
       "quota list",
+      "transaction list",
+      "transaction abort NAME",
+      "topic analyze wide",
+      "topic trim wide --before end",
+      "cluster reassign --wait",
       "cluster status",
       "doctor",
       "group delete NAME",

@@ -26,10 +26,11 @@ import { ClusterPermission, TopicPermission } from "../../security/acl/permissio
 import type { Change } from "../change.ts";
 import { brokerId, topicName, warnings, warningsOf } from "../fields.ts";
 import { changeOperation, type GivenInput } from "../operation.ts";
-import { batch, errorOf, type Step } from "../plan.ts";
+import { batch, concurrent, errorOf, type Step } from "../plan.ts";
 import { list, oneOf, optional, string, struct } from "../schema.ts";
 import { BrokerError, isConnectionError } from "../../client/errors.ts";
 import { otherBrokers } from "./brokers.ts";
+import { mapConcurrently } from "../../core/work/concurrently.ts";
 
 const RETRY_ADVICE = 'run "sluice cluster reassign --wait" when it is back';
 
@@ -67,12 +68,12 @@ export const removeThrottles = changeOperation({
     const ids = brokers ??
       [...running, ...await otherBrokers(cluster, running)].filter((id) => !spared.includes(id));
     const configs = brokers ? diskThrottleConfigs(ids) : throttleConfigs(ids, names);
-    const removals: OwnerRemoval[] = [];
-    for (const same of Map.groupBy(configs, ownerOf).values()) {
-      removals.push(await planOwnerRemoval(cluster, same, earlier));
-    }
+    const removals = await mapConcurrently(
+      Map.groupBy(configs, ownerOf).values(),
+      (same) => planOwnerRemoval(cluster, same, earlier),
+    );
     return {
-      steps: removals.flatMap(({ steps }) => steps),
+      steps: concurrent(removals.flatMap(({ steps }) => steps)),
       output: () => warningsOf(removals.map(({ warning }) => warning)),
       facts: removals.flatMap(({ now }) => now),
     };

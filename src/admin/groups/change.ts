@@ -45,7 +45,7 @@ import { type Change } from "../change.ts";
 import { batch, changesIn, errorOf, needing, planOf, type Step, step } from "../plan.ts";
 import { nextTimestamp } from "./next_timestamp.ts";
 import { subtractLongs } from "../../core/bytes/long.ts";
-import { mapConcurrently } from "../../core/work/concurrently.ts";
+import { FETCHES, mapConcurrently } from "../../core/work/concurrently.ts";
 
 const chosenTopic = struct({ topic: topicName, partitions: partitionIndexes });
 
@@ -134,9 +134,9 @@ export const resetGroup = changeOperation({
     }).sort(comparePlaces);
     const planned = moves.map(({ topic, partition, after }) => ({ topic, partition, offset: after }));
     const ranges = new Map(moves.map((one) => [keyOf(one), one]));
-    for (const one of moves) {
+    await mapConcurrently(moves, async (one) => {
       if (await skipsNoRecord(cluster, one)) ranges.set(keyOf(one), { ...one, startOffset: one.after });
-    }
+    }, FETCHES);
     const caveat = topics === undefined && await mayMissTopics(cluster)
       ? `the reset of group "${group}" may be incomplete: it covers only the topics that this user is authorized to see`
       : undefined;

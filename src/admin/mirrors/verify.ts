@@ -122,7 +122,7 @@ export async function compareMirror(
   );
   let done = 0;
   onProgress?.(done, places.length);
-  const partitions = await mapConcurrently(cluster, places, async (client, place) => {
+  const partitions = await mapWithOwnClients(cluster, places, async (client, place) => {
     const key = keyOf(place);
     const known = {
       progress: progress.get(key),
@@ -151,7 +151,7 @@ export async function compareMirror(
  * Runs `task` for several partitions at once. Each worker has its own client, because a slow response delays all later
  * ones on its connection.
  */
-async function mapConcurrently<Result>(
+async function mapWithOwnClients<Result>(
   cluster: Cluster,
   places: readonly TopicPartition[],
   task: (client: Cluster, place: TopicPartition) => Promise<Result>,

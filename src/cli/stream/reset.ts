@@ -17,7 +17,7 @@ import { checkedApplicationId, defaultStateDir, withStreamConfig } from "../../s
 import { stateDirFlag } from "./run_command.ts";
 import { runPlan, sayPreviewWarnings } from "../shared/change.ts";
 import { findGroup, listGroups } from "../../admin/groups/describe.ts";
-import { deleteTopic } from "../../admin/topics/delete.ts";
+import { deleteTopics } from "../../admin/topics/delete.ts";
 import { listTopics } from "../../admin/topics/describe.ts";
 import { changesIn, planOf } from "../../admin/plan.ts";
 
@@ -44,7 +44,7 @@ export const resetCommand = defineCommand({
       // Deletes the group before the topics. If an instance has just started, the coordinator refuses to delete the
       // group. The reset then stops before any topic is deleted.
       const plans = group === null ? [] : [await deleteGroup.plan(cluster, { group: id })];
-      for (const topic of topics) plans.push(await deleteTopic.plan(cluster, { topic }));
+      if (topics.length > 0) plans.push(await deleteTopics.plan(cluster, { topics }));
       const plan = planOf(
         ...plans.flatMap(({ steps }) => steps).map((one) => ({ ...one, isIndependent: false })),
       );

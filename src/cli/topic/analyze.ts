@@ -15,8 +15,9 @@ import { printResult, sizeCell } from "../shared/terminal/output.ts";
 import { chosenPartitions, matchingTopics } from "../shared/values/partitions.ts";
 import { topicNames } from "../shared/topic_names.ts";
 import { UsageError } from "../../core/errors.ts";
+import { FETCHES, mapConcurrently } from "../../core/work/concurrently.ts";
 
-const FETCH_BYTES = 4 * 1024 * 1024;
+const FETCH_BYTES = 1024 * 1024;
 
 export const analyzeCommand = defineCommand({
   options: {
@@ -69,7 +70,7 @@ export const analyzeCommand = defineCommand({
 async function countBatches(cluster: Cluster, points: readonly StartingPoint[]) {
   const sizes = new Map<number, number>();
   let records = 0;
-  for (const point of points) {
+  await mapConcurrently(points, async (point) => {
     const range = { from: point.offset, to: point.endOffset, maxBytes: FETCH_BYTES };
     for await (const piece of new RangeReader(cluster, point, { ...range, isolation: "read_uncommitted" })) {
       for (const batch of piece.batches) {
@@ -78,7 +79,7 @@ async function countBatches(cluster: Cluster, points: readonly StartingPoint[]) 
         sizes.set(sizeBytes, (sizes.get(sizeBytes) ?? 0) + 1);
       }
     }
-  }
+  }, FETCHES);
   return { records, sizes: [...sizes].sort(([a], [b]) => a - b) };
 }
 

@@ -12,7 +12,8 @@ import { complain, sayOnTerminal, warn } from "../context.ts";
 import { argument, message, multiple, string, toggle } from "../shared/values/options.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { type Change } from "../../admin/change.ts";
-import { planOf, type Step } from "../../admin/plan.ts";
+import { concurrent, planOf } from "../../admin/plan.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
 
 export const abortCommand = defineCommand({
   options: {
@@ -52,18 +53,23 @@ export const abortCommand = defineCommand({
             ),
         });
       }
-      const steps: Step[] = [];
-      const refusals: string[] = [];
-      for (const transactionalId of new Set(names)) {
+      const plans = await mapConcurrently(new Set(names), async (transactionalId) => {
         try {
-          steps.push(...(await abortTransaction.plan(cluster, { transactionalId })).steps);
+          return await abortTransaction.plan(cluster, { transactionalId });
         } catch (error) {
           if (!(error instanceof BrokerError || error instanceof OperationError)) throw error;
-          refusals.push(error.message);
+          return error.message;
         }
-      }
+      }, OWN_CONNECTIONS);
+      const refusals = plans.filter((one) => typeof one === "string");
+      const steps = plans.flatMap((one) => typeof one === "string" ? [] : one.steps);
       const said = ({ name }: Change) => `aborted transaction ${name}`;
-      const code = await runPlan(planOf(...steps), { cluster, context, dryRun: options.dryRun, said });
+      const code = await runPlan(planOf(...concurrent(steps)), {
+        cluster,
+        context,
+        dryRun: options.dryRun,
+        said,
+      });
       return Math.max(code, await complain(context, ...refusals));
     });
   },

@@ -12,6 +12,7 @@ import { CoordinatorClient } from "../group/coordinator_client.ts";
 import { requestTopics, type TopicPartition } from "../leaders.ts";
 import { takeTransactionalId } from "../transactions/transactional_id.ts";
 import { askUntilServed } from "./call.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
 
 /** One entry in the result of ListTransactions. */
 export interface TransactionListing {
@@ -160,14 +161,13 @@ export async function findHanging(
   if (open.length === 0) return [];
   const listed = await listTransactions(cluster);
   const byProducer = new Map<Long, TransactionListing>(listed.map((one) => [one.producerId, one]));
-  const hanging: HangingTransaction[] = [];
-  for (const one of open) {
+  const isKnown = await mapConcurrently(open, async (one) => {
     const owner = byProducer.get(one.producerId);
     const described = owner === undefined ? null : await describeTransaction(cluster, owner.transactionalId);
-    const isKnown = described !== null && isOpen(described) &&
+    return described !== null && isOpen(described) &&
       described.partitions.some(({ topic, partition }) => topic === one.topic && partition === one.partition);
-    if (!isKnown) hanging.push(one);
-  }
+  }, OWN_CONNECTIONS);
+  const hanging = open.filter((_, index) => !isKnown[index]);
   if (hanging.length === 0) return [];
   // A transaction that ended normally between the request to its leader and the request to its coordinator looks like a
   // hanging one. Asking the leaders again rules out such transactions.

@@ -4,6 +4,8 @@
 const AT_ONCE = 1_000;
 /** The limit for requests that may each open a connection. */
 export const OWN_CONNECTIONS = { atOnce: 100 };
+/** For requests whose responses hold records, about a megabyte each. */
+export const FETCHES = { atOnce: 50 };
 
 /**
  * Calls `request` for each item, in concurrent batches, and returns the results in the order of the items. Throws the

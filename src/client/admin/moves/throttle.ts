@@ -18,6 +18,7 @@ import {
   topicConfigValues,
 } from "../configs.ts";
 import { listReassignments } from "./reassignments.ts";
+import { mapConcurrently } from "../../../core/work/concurrently.ts";
 
 const RATES = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"] as const;
 export const DISK_RATE = "replica.alter.log.dirs.io.max.bytes.per.second";
@@ -55,14 +56,14 @@ export async function setThrottle(
     topicConfigValues(cluster, names, LEADER_REPLICAS),
     topicConfigValues(cluster, names, FOLLOWER_REPLICAS),
   ]);
-  for (const [name, group] of topics) {
+  const ofTopics = await mapConcurrently(topics, ([name, group]) => {
     const changes = [
       { name: LEADER_REPLICAS, value: merged(leaders.get(name), pairs(group, (one) => one.sources)) },
       { name: FOLLOWER_REPLICAS, value: merged(followers.get(name), pairs(group, (one) => one.adding)) },
     ];
-    outcomes.push(await alterConfigs(cluster, { type: ResourceType.TOPIC, name }, changes));
-  }
-  return outcomes;
+    return alterConfigs(cluster, { type: ResourceType.TOPIC, name }, changes);
+  });
+  return [...outcomes, ...ofTopics];
 }
 
 /** Returns the topics that have throttled replicas, including topics whose throttle an earlier command left behind. */
@@ -116,8 +117,10 @@ export async function throttleSettings(
   configs: readonly ThrottleConfig[],
 ): Promise<ThrottleSetting[]> {
   const settings: ThrottleSetting[] = [];
-  for (const same of Map.groupBy(configs, ({ kind, owner }) => `${kind} ${owner}`).values()) {
-    const entries = await describeConfigs(cluster, resourceOf(same[0]!));
+  const byOwner = [...Map.groupBy(configs, ({ kind, owner }) => `${kind} ${owner}`).values()];
+  const described = await mapConcurrently(byOwner, (same) => describeConfigs(cluster, resourceOf(same[0]!)));
+  for (const [index, same] of byOwner.entries()) {
+    const entries = described[index]!;
     for (const one of same) {
       const entry = entries.find(({ name, source }) => name === one.name && source === one.kind);
       // Kafka hides the value of a config that it does not know.
