@@ -138,6 +138,8 @@ function continuationOf(partition: Partition, other: ReplicaResponse): number | 
  * leader can commit inherited records without writing one of its own, so the epochs of the records do not show that.
  */
 function wasLeftBehind({ log, role, state }: Partition, other: ReplicaResponse, offset: number): boolean {
+  // No leader has come between the other replica's records and this one.
+  if (lastEpochOf(other) >= state.leaderEpoch - 1) return false;
   const mayLackRecords = state.leaderRecoveryState === RECOVERING || role.checksRestoredReplica ||
     log.isShort;
   const wasInSync = [...state.isr, ...state.elr, ...state.lastKnownElr, role.predecessor?.id].includes(
