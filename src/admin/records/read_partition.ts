@@ -14,7 +14,6 @@ import { refuseMistakenTime } from "../checked_points.ts";
 import { statesOf, type TransactionState } from "./fetch_with_states.ts";
 import { FETCH_BYTES, type SearchOptions } from "./search.ts";
 import { OperationError } from "../errors.ts";
-import { fetchOnce } from "../../client/consumer/fetch_once.ts";
 
 /** The maximum bytes of records that one read fetches. */
 const MAX_READ_BYTES = 4_194_304;
@@ -66,13 +65,8 @@ export async function startingPoint(
 /** Whether the leader accepts an offset below the log start, as it does after the reset of a test cluster. */
 async function isServed(cluster: Cluster, place: TopicPartition, offset: number): Promise<boolean> {
   try {
-    await fetchOnce(cluster, place, {
-      offset,
-      maxBytes: 1,
-      maxWaitMs: 0,
-      emptyRetryMs: 0,
-      isolation: "read_uncommitted",
-    });
+    await new RangeReader(cluster, place, { from: offset, maxBytes: 1, isolation: "read_uncommitted" })
+      .next();
     return true;
   } catch (error) {
     if (error instanceof BrokerError && error.code === ErrorCode.OFFSET_OUT_OF_RANGE) return false;
