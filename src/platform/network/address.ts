@@ -60,3 +60,8 @@ export function parseAddresses(text: string): readonly Address[] {
   if (parts.length === 0) throw new UsageError(`invalid broker list "${text}"; expected HOST:PORT,...`);
   return parts.map((part) => /^[^:[\]]+$/.test(part) ? { host: part, port: KAFKA_PORT } : parseAddress(part));
 }
+
+/** A host name as TLS and certificates write it: without the final dot of an absolute name (RFC 6066). */
+export function tlsNameOf(host: string): string {
+  return host.replace(/\.$/, "");
+}

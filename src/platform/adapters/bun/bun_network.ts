@@ -13,13 +13,14 @@ import type {
   ListenOptions,
   Network,
 } from "../../network/network.ts";
-import type { TlsServerSide } from "../../network/tls.ts";
+import type { TlsServerSide, TlsSession } from "../../network/tls.ts";
 import type { SocketData } from "./bun_connection.ts";
 import type { BunSocketHandler, BunSockets, BunTcpListener } from "./bun_sockets.ts";
 import { BunTcpConnection } from "./bun_tcp_connection.ts";
-import { upgrade } from "./bun_tls_connection.ts";
+import { type BunTlsConnection, upgrade } from "./bun_tls_connection.ts";
 import { connectTimeoutError, listenError, networkError, systemError } from "../network/network_errors.ts";
 import type { SystemTlsContext } from "../network/tls_context.ts";
+import { connectToFirst } from "../network/first_address.ts";
 
 /**
  * The data attached to a plaintext socket. It holds the connection once the socket is open, and a callback that reports
@@ -126,47 +127,53 @@ function tlsAcceptHandler(tls: () => TlsServerSide, queue: AcceptQueue): BunSock
   });
 }
 
-/**
- * Connects to `address`. Bun's connect has no timeout, so this uses its own timer and closes a connection that opens
- * too late.
- */
-function connect(bun: BunSockets, address: Address, { timeoutMs, tls }: ConnectOptions): Promise<Connection> {
-  return new Promise((resolve, reject) => {
-    let opened: Connection | null = null;
-    let late = false;
-    const timer = timeoutMs === undefined ? undefined : setTimeout(() => {
-      late = true;
-      opened?.close();
-      reject(connectTimeoutError(address, timeoutMs));
-    }, timeoutMs);
-    const fail = (error: unknown) => {
-      clearTimeout(timer);
-      opened?.close();
-      reject(networkError("connect to", address, error));
-    };
-    const onReady = (connection: Connection) => {
-      clearTimeout(timer);
-      if (late) connection.close();
-      else resolve(connection);
-    };
-    const place = { hostname: address.host, port: address.port, allowHalfOpen: true };
+/** Connects to `address`. Names are resolved here, because Bun would use the old address of a moved node for 30 s. */
+async function connect(
+  bun: BunSockets,
+  address: Address,
+  { timeoutMs, tls }: ConnectOptions,
+): Promise<Connection> {
+  const expiry = new AbortController();
+  const timer = timeoutMs === undefined ? undefined : setTimeout(() => expiry.abort(), timeoutMs);
+  const close = (one: Connection) => one.close();
+  const placeOf = (hostname: string) => ({ hostname, port: address.port, allowHalfOpen: true });
+  try {
     if (tls === undefined) {
-      const onOpen = (connection: BunTcpConnection) => {
-        connection.take();
-        onReady(connection);
-      };
-      return void bun.connect({ ...place, data: { connection: null, onOpen }, socket: handler }).catch(fail);
+      const open = (ip: string) =>
+        new Promise<Connection>((resolve, reject) => {
+          const onOpen = (connection: BunTcpConnection) => {
+            connection.take();
+            resolve(connection);
+          };
+          bun.connect({ ...placeOf(ip), data: { connection: null, onOpen }, socket: handler }).catch(reject);
+        });
+      return await connectToFirst(address.host, { open, close }, expiry);
     }
-    const socket = carrier((socket) => {
-      if (late) return socket.end();
-      const connection = upgrade(socket, tls.context, { server: address });
-      opened = connection;
-      connection.secured.then((session) => {
-        const refusal = (tls.context as SystemTlsContext).refusal(address, session, tls);
-        if (refusal === null) onReady(connection);
-        else fail(refusal);
-      }).catch(fail);
-    });
-    bun.connect({ ...place, data: null, socket }).catch(fail);
-  });
+    const open = (ip: string, signal: AbortSignal) =>
+      new Promise<BunTlsConnection>((resolve, reject) => {
+        const socket = carrier((socket) =>
+          signal.aborted ? socket.end() : resolve(upgrade(socket, tls.context, { server: address }))
+        );
+        bun.connect({ ...placeOf(ip), data: null, socket }).catch(reject);
+      });
+    const connection = await connectToFirst<BunTlsConnection>(address.host, { open, close }, expiry);
+    try {
+      const session = await new Promise<TlsSession>((resolve, reject) => {
+        expiry.signal.addEventListener("abort", reject);
+        connection.secured.then(resolve, reject);
+      });
+      const refusal = (tls.context as SystemTlsContext).refusal(address, session, tls);
+      if (refusal !== null) throw refusal;
+      return connection;
+    } catch (error) {
+      connection.close();
+      throw error;
+    }
+  } catch (error) {
+    throw expiry.signal.aborted
+      ? connectTimeoutError(address, timeoutMs ?? 0)
+      : networkError("connect to", address, error);
+  } finally {
+    clearTimeout(timer);
+  }
 }

@@ -10,8 +10,9 @@ import { BunConnection, type SocketData } from "./bun_connection.ts";
 import type { BunSocket, BunTlsHandler, BunTlsSocket } from "./bun_sockets.ts";
 import type { SystemTlsContext } from "../network/tls_context.ts";
 import { distrustOf, endedError, handshakeError } from "../network/tls_errors.ts";
+import { tlsNameOf } from "../../network/address.ts";
 
-class BunTlsConnection extends BunConnection {
+export class BunTlsConnection extends BunConnection {
   readonly #handshake = Promise.withResolvers<TlsSession>();
 
   constructor(socket: BunSocket<SocketData>) {
@@ -71,7 +72,9 @@ export function upgrade(
 ): BunTlsConnection {
   const data: SocketData = { connection: null };
   const isServer = "clientAuth" in side;
-  const names = !isServer && net().isIP(side.server.host) === 0 ? { serverName: side.server.host } : {};
+  const names = !isServer && net().isIP(side.server.host) === 0
+    ? { serverName: tlsNameOf(side.server.host) }
+    : {};
   socket.upgradeTLS({
     isServer,
     tls: {

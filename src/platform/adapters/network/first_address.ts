@@ -3,11 +3,12 @@
  * when it starts the next one, which fails on a link with a long round trip.
  */
 
-import { net } from "../builtins.ts";
 import { addressesOf } from "./system_lookup.ts";
 
 /** How long an attempt runs alone before the next one starts beside it. */
 const ATTEMPT_DELAY_MS = 250;
+/** Tells addresses from names without loading node:net, which would slow the start of every command. */
+const IP_ADDRESS = /^[\d.]+$|:/;
 
 export interface Connector<T> {
   /** Connects to an IP address. The signal is never aborted for the connection that is returned to the caller. */
@@ -58,8 +59,9 @@ export function connectToFirst<T>(
   };
   signal.addEventListener("abort", onAbort);
   if (signal.aborted) onAbort();
-  else if (net().isIP(host) !== 0) tryNext([host]);
-  else addressesOf(host || "localhost").then(tryNext, fail);
+  else if (IP_ADDRESS.test(host)) tryNext([host]);
+  else if (host === "" || host === "localhost") tryNext(["127.0.0.1", "::1"]);
+  else addressesOf(host).then(tryNext, fail);
   return result.promise;
 }
 

@@ -11,6 +11,7 @@ import { messageOf, UsageError } from "../../../core/errors.ts";
 import type { Address, NetworkError } from "../../network/network.ts";
 import type { ClientAuth, TlsClientSide, TlsContext, TlsMaterial, TlsSession } from "../../network/tls.ts";
 import { tlsError } from "./tls_errors.ts";
+import { tlsNameOf } from "../../network/address.ts";
 
 /** A TLS context that wraps a secure context of node:tls. */
 export class SystemTlsContext implements TlsContext {
@@ -61,7 +62,7 @@ export class SystemTlsContext implements TlsContext {
 
   /** Starts TLS as a client. {@link refusal} verifies the server. */
   connect(stream: Duplex, host: string): tls.TLSSocket {
-    const names = isIP(host) === 0 ? { servername: host } : {};
+    const names = isIP(host) === 0 ? { servername: tlsNameOf(host) } : {};
     return tls.connect({ socket: stream, secureContext: this.secure, rejectUnauthorized: false, ...names });
   }
 
@@ -76,7 +77,9 @@ export class SystemTlsContext implements TlsContext {
     if (!checksHost) return null;
     const certificate = new X509Certificate(peer);
     const isNamed = (host: string) =>
-      (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
+      (isIP(host) === 0
+        ? certificate.checkHost(tlsNameOf(host)) ?? certificate.checkHost(host)
+        : certificate.checkIP(host)) !== undefined;
     if (hosts.some(isNamed)) return null;
     const names = certificate.subjectAltName ?? certificate.subject.replaceAll("\n", ", ");
     return tlsError(

@@ -15,7 +15,7 @@ import { startNodeThread, type StartSendingThread } from "./sending_thread.ts";
 import { type ResolvedSeries, StallSender } from "./stall_sender.ts";
 
 /** How long the resolved address of a name is cached, in milliseconds. */
-const ADDRESS_CACHE_MS = 30_000;
+const ADDRESS_CACHE_MS = 5_000;
 
 interface CachedLookup {
   /** The resolved IP address; null until the lookup has succeeded. */

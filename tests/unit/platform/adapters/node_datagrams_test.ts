@@ -12,9 +12,13 @@ Deno.test("datagrams go to the last known address while DNS fails", async () => 
     for (const minute of [0, 1, 2]) {
       performance.now = () => minute * 60_000;
       Object.assign(dns, {
-        lookup(name: string, _options: unknown, done: (error: Error | null, address?: string) => void) {
+        lookup(
+          name: string,
+          _options: unknown,
+          done: (error: Error | null, found?: dns.LookupAddress[]) => void,
+        ) {
           if (name === "localhost" && minute > 0) done(new Error("DNS is down"));
-          else done(null, "127.0.0.1");
+          else done(null, [{ address: "127.0.0.1", family: 4 }]);
         },
       });
       socket.send(Uint8Array.of(minute), { host: "localhost", port: socket.address.port });
