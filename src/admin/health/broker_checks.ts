@@ -12,8 +12,14 @@ import { type Finding, shortened } from "./finding.ts";
 
 const MAX_CLOCK_DIFFERENCE_MS = 1_000;
 
-export async function brokerFindings(cluster: Cluster, { brokers }: ClusterOverview): Promise<Finding[]> {
-  const addresses = await Promise.all(brokers.map((broker) => checkAddress(cluster, broker, brokers)));
+export async function brokerFindings(
+  cluster: Cluster,
+  { brokers }: ClusterOverview,
+  unreachable: readonly number[] = [],
+): Promise<Finding[]> {
+  const addresses = await Promise.all(
+    brokers.map((broker) => checkAddress(cluster, broker, { brokers, unreachable })),
+  );
   const alive = brokers.filter(({ state }) => state !== "fenced");
   const [clock, own] = await Promise.all([
     clocks(cluster, alive),
@@ -61,7 +67,7 @@ function builds(brokers: readonly BrokerOverview[]): Finding {
 async function checkAddress(
   cluster: Cluster,
   { id, host, port, state }: BrokerOverview,
-  brokers: readonly BrokerOverview[],
+  { brokers, unreachable }: { brokers: readonly BrokerOverview[]; unreachable: readonly number[] },
 ): Promise<Finding> {
   const address = formatAddress({ host, port });
   const finding = (status: Finding["status"], detail: string) => ({ status, check: `broker ${id}`, detail });
@@ -74,6 +80,12 @@ async function checkAddress(
   }
   try {
     const isThere = await isItself(cluster, id);
+    if (isThere && unreachable.includes(id)) {
+      return finding(
+        "wrong",
+        `it responds at ${address}, but gives clients another address, which is not reachable from here; set advertised.listeners`,
+      );
+    }
     if (isThere) return finding("ok", `it responds at its advertised address ${address}`);
     if (isThere === null) {
       return finding("note", `a broker responds at ${address}, but does not report its id`);

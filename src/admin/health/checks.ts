@@ -40,7 +40,7 @@ export async function findingsOf(
   const topics = await listTopics(cluster);
   const dirs = ofTopics(await describeLogDirs(cluster, null, { storage: true, strays: true }), topics);
   return [
-    ...await brokerFindings(cluster, overview),
+    ...await brokerFindings(cluster, overview, unreachable),
     ...controllers(overview),
     partitions(overview),
     ...leaderless(topics),

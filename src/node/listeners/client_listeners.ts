@@ -21,6 +21,7 @@ import { type NodeContext, supportedFeatures } from "../node_context.ts";
 import { warnOfOpenListeners } from "./open_listeners.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
 import { checkListenerLogin, isSaslConfig } from "../login/listener_login.ts";
+import { quorumVoters } from "../../quorum/raft_config.ts";
 
 /** The names of the configs that define a broker's listeners and their addresses. */
 const SETTINGS: readonly BrokerConfigName[] = [
@@ -264,8 +265,13 @@ export class ClientListeners {
     //
     // A TLS listener is always added. It needs a fixed host name, because clients check the certificate against that
     // name.
-    if (advertised !== null || protocol.endsWith("SSL")) this.advertised.set(name, endpoint);
-    else this.advertised.delete(name);
+    //
+    // A member of a static quorum names itself as its peers name it, which also works behind NAT.
+    const { hosts, config } = this.#context;
+    const isNamedByPeers = hosts.derived?.has(name) === true && quorumVoters(config).length > 1;
+    if (advertised !== null || protocol.endsWith("SSL") || isNamedByPeers) {
+      this.advertised.set(name, endpoint);
+    } else this.advertised.delete(name);
   }
 
   #serveListener(name: string, config: BrokerConfig): void {

@@ -9,7 +9,7 @@ import { derivedHosts, type NodeHosts } from "./advertised.ts";
 import { establishedListeners } from "./established_hosts.ts";
 import { configuredListeners, controllerListener, voterAddress } from "./listeners.ts";
 
-/** `derivesHosts` is for the node's notes, where it saves later starts from reading the metadata log twice. */
+/** `derivesHosts` is for the node's notes, so that later starts follow the flags. */
 export async function chooseHosts(
   { options, platform, logger, hostName: machine }: NodeContext,
   { membership, directory }: { readonly membership: Membership; readonly directory: string },
@@ -25,7 +25,7 @@ export async function chooseHosts(
     ? []
     : await establishedListeners({ config, meta, directory, joins, platform, logger }, { machine, derived });
   for (const name of established) derived.delete(name);
-  return { machine, derived, derivesHosts: derived.size > 0 && established.length === 0 };
+  return { machine, derived, derivesHosts: established.length === 0 };
 }
 
 /** This is only a warning, because different host names may still belong to one machine. */

@@ -18,14 +18,14 @@ for (
   })
 ) {
   test(`${runtime}: listeners accept both IP versions or a name, and a client tries all addresses of a name`, async () => {
-    await using machines = await openMachines(1, { names: ["a"] });
+    await using machines = await openMachines(1, { names: ["a a."] });
     const { lab, client } = machines;
     const server = machines.servers[0]!;
     server.install(program);
     await server.run("sluice certificate a");
     await server.start("sluice broker --listen a:9092 --tls certificates/a.pem --data-dir named");
     await client.until(
-      `sluice cluster status -b a:9092 --cert ${server.directory}/certificates/a.pem`,
+      `sluice cluster status -b a.:9092 --cert ${server.directory}/certificates/a.pem`,
       /\ba:9092/,
     );
     await server.stop();
@@ -53,15 +53,17 @@ test("a broker on loopback names the missing flag if its quorum is on other mach
   );
 });
 
-test("a controller keeps the name of its machine only if other nodes already use it", async () => {
+test("a controller keeps the name of its machine only if other nodes have used it with an earlier release", async () => {
   await using machines = await openMachines(2, { names: ["a machine-1", "b"] });
   const { servers: [first, second], client } = machines;
-  for (const [directory, expected] of [["alone", "a"], ["joined", "machine-1"]]) {
+  for (const [directory, expected] of [["alone", "a"], ["corrected", "a"], ["upgraded", "machine-1"]]) {
     const command = `sluice broker --data-dir ${directory} --listen :9092 --controller-listen :9093`;
     await first!.start(command);
-    if (directory === "joined") await second!.start(`${command} --advertise b:9092 --join a:9092`);
+    if (directory !== "alone") await second!.start(`${command} --advertise b:9092 --join a:9092`);
     await second!.stop();
     await first!.stop();
+    // The notes of an earlier release do not say that the node derives its hosts.
+    if (directory === "upgraded") await first!.run("rm upgraded/sluice.properties");
     await first!.start(`${command} --advertise a:9092`);
     await client.until("sluice cluster quorum -b a:9092", new RegExp(`\\b${expected}:9093`));
     await first!.stop();
@@ -105,4 +107,21 @@ test("doctor names blocked UDP and unreachable addresses, and waits for each add
   for (const check of ["disk of broker 2", "groups", "mirrors", "records"]) {
     assert.match(findings, new RegExp(`note +${check}: not run, because broker 2`));
   }
+});
+
+test("a member of a static quorum names itself as the list does, whatever address the client has used", async () => {
+  await using machines = await openMachines(2, { names: ["a", "b"] });
+  await Promise.all(
+    machines.servers.map((server, index) =>
+      server.start(
+        `sluice broker --node-id ${
+          index + 1
+        } --controllers 1@a:9093,2@b:9093 --listen :9092 --controller-listen :9093`,
+      )
+    ),
+  );
+  await machines.client.until(
+    `sluice doctor -b ${machines.lab.hostOf(1)}:9092`,
+    /address a:9092[^]*address b:9092/,
+  );
 });
