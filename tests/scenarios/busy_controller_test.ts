@@ -44,7 +44,9 @@ function runRarely(
   const { scheduler } = staged.world;
   ids.forEach((id, at) => {
     for (let startMs = at * shiftMs; startMs < STARVED_MS; startMs += stopMs + runMs) {
-      scheduler.after(1000 * startMs, "preempt", null, () => staged.pause(id, stopMs));
+      // All resume together. A leader that stayed stopped while the others run would rightly be replaced.
+      const pauseMs = Math.min(stopMs, STARVED_MS - startMs);
+      scheduler.after(1000 * startMs, "preempt", null, () => staged.pause(id, pauseMs));
     }
   });
 }

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { findCoordinator } from "../../src/protocol/messages/10_find_coordinator.ts";
 import { soundDisk } from "../simulator/disk/disk_faults.ts";
 import { SmallCluster } from "./small_cluster.ts";
+import { batch } from "../harness/batches.ts";
 
 Deno.test("the simulator cuts no other replica's power until a node whose disk failed during shutdown is back in sync (seed 510169)", async () => {
   const small = new SmallCluster();
@@ -13,7 +14,12 @@ Deno.test("the simulator cuts no other replica's power until a node whose disk f
   await small.reach(() => cluster.isWhole);
   assert(cluster.mayEnd(other!, "power"));
 
+  // A node loses its proof only if the sync of a partition fails before that of the metadata log has ended the process.
+  await small.world.runFor(100_000);
+  const [replica] = stopped!.partitions;
+  assert.equal(replica!.append(batch([{ value: "v" }]), { origin: "coordinator" }).error, null);
   stopped!.machine.faults.conduct = { ...soundDisk, syncErrorChance: 1 };
+  assert.equal(await small.until(replica!.log.flush()), false);
   stopped!.stop();
   await small.reach(() => stopped!.state === "down");
   stopped!.machine.faults.conduct = soundDisk;
