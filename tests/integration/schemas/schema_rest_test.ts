@@ -67,9 +67,10 @@ Deno.test("rest: an undecodable record is returned as bytes, with the reason if 
   ];
   await produce(node, "t --format json", lines.map((one) => JSON.stringify(one)).join("\n"));
   const place = (offset: number) => `{"topic":"t","partition":0,"offset":${offset},"timestamp":5,`;
+  const { topicId } = await (await rest.request("GET", "/topics/t")).json();
   assert.equal(
     await (await rest.request("GET", "/topics/t/partitions/0/consume")).text(),
-    `{"topic":"t","partition":0,"records":[${
+    `{"topic":"t","partition":0,"topicId":"${topicId}","records":[${
       place(0)
     }"key":"k","value":"{\\"a\\":1.0}","headers":[{"key":"h","value":"x"}],"keyHash":{"name":"java","partition":0}},${
       place(1)
