@@ -85,7 +85,7 @@ export interface BrokerOptions {
   /** The credentials with which this broker logs in to other nodes. Omitted if no authentication is required. */
   readonly logins?: NodeLogins;
   /** Whether this node has contact with the quorum. Default: always true. */
-  readonly isInTouch?: () => boolean;
+  readonly hasQuorumContact?: () => boolean;
   /** The pauses of this process, which do not count toward the timeouts of requests to the controller. */
   readonly pausedMs?: PausedMs;
   readonly softwareVersion: string;
@@ -261,9 +261,9 @@ export class Broker {
       slowMs: () => config.get("log.dir.slow.ms"),
       onChange: () => this.#lifecycle?.tell(),
     });
-    const { nodeId, isInTouch } = this.#context;
+    const { nodeId, hasLease } = this.#context;
     const tellController = () => this.#lifecycle?.tell();
-    const services = { nodeId, config, logger, platform, replicas, metadata, isInTouch, tellController };
+    const services = { nodeId, config, logger, platform, replicas, metadata, hasLease, tellController };
     this.#parts.list = this.#listParts(
       [markerPeers, verifierPeers, repairPeers, faultPeers, ...Object.values(sharePeers)],
       options.tiering?.(services),
@@ -411,7 +411,7 @@ export class Broker {
       descriptions: new TopicDescriptions(metadata),
       fetchSessions: new FetchSessions(platform.random),
       faults: new FaultRules({ nodeId, peers: faultPeers, aliveBrokers: () => metadata.aliveBrokers() }),
-      isInTouch: () => this.#lifecycle?.isInTouch === true && options.isInTouch?.() !== false,
+      hasLease: () => this.#lifecycle?.hasValidSession === true && options.hasQuorumContact?.() !== false,
       advertised: options.advertised,
       checkConfigs: options.checkConfigs ?? (() => Promise.resolve(null)),
     };

@@ -72,7 +72,7 @@ export interface BrokerContext {
    * Returns true while this broker's session with the controller is certainly valid. The broker can then be sure that
    * it still leads its partitions.
    */
-  readonly isInTouch: () => boolean;
+  readonly hasLease: () => boolean;
   /**
    * The advertised address that is configured for each listener. A listener without one advertises the address that the
    * client used to connect. So containers and forwarded ports work without configuration.

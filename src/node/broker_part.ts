@@ -128,7 +128,7 @@ export class BrokerPart {
       networks: towards,
       controllerAddress: () => quorum.member.activeAddress,
       onControllerChange: (listener) => quorum.member.quorum.onLeadership(listener),
-      isInTouch: () => quorum.member.quorum.isInTouch,
+      hasQuorumContact: () => quorum.member.quorum.hasQuorumContact,
       pausedMs: quorum.member.quorum.pausedMs,
       logins: context.logins,
       softwareVersion: VERSION,

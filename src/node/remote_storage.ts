@@ -46,7 +46,7 @@ export class RemoteStorage {
     }
     const cluster = this.#cluster = new ClusterStore({ ...broker, ...this.#parts });
     const { store } = cluster;
-    return new Tiering({ ...broker, times, store, permissions: store, isInTouch: () => cluster.isInTouch });
+    return new Tiering({ ...broker, times, store, permissions: store, hasLease: () => cluster.hasLease });
   }
 
   /** Backs up metadata and group offsets from now on. Does nothing on a read-only node. */

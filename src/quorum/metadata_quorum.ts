@@ -255,8 +255,8 @@ export class MetadataQuorum {
    * partitions that it led may have new leaders. This is a safety guard, which any short pause trips, so it is no
    * reason for a warning.
    */
-  get isInTouch(): boolean {
-    return this.#driver.raft.isInTouch(this.#options.platform.clock.monotonicMs());
+  get hasQuorumContact(): boolean {
+    return this.#driver.raft.hasQuorumContact(this.#options.platform.clock.monotonicMs());
   }
 
   /** When this node last heard from the quorum, on the monotonic clock. */

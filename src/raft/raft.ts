@@ -185,7 +185,7 @@ export class Raft {
    * a fetch response from the leader. A leader is connected if it recently got fetches from a majority of the voters,
    * or is the only voter. In any other role the result is false.
    */
-  isInTouch(nowMs: number): boolean {
+  hasQuorumContact(nowMs: number): boolean {
     const replica = this.#replica;
     const { role } = replica.state;
     if (role !== "leader" && role !== "follower") return false;
@@ -198,7 +198,7 @@ export class Raft {
 
   /**
    * When this replica last heard from a leader or, as the leader, from a majority. Infinity for a leader that is the
-   * only voter; -Infinity if no leader has responded yet. Unlike `isInTouch`, it ignores process pauses, so it is not
+   * only voter; -Infinity if no leader has responded yet. Unlike `hasQuorumContact`, it ignores process pauses, so it is not
    * for safety decisions.
    */
   get lastContactMs(): number {

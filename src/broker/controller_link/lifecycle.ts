@@ -153,7 +153,7 @@ export class BrokerLifecycle {
    * True while the controller session is certainly valid. Otherwise this broker's partitions may already have other
    * leaders.
    */
-  get isInTouch(): boolean {
+  get hasValidSession(): boolean {
     return this.#options.clock.monotonicMs() - this.#unfencedMs < this.#options.sessionTimeoutMs;
   }
 

@@ -24,7 +24,7 @@ import type { FetchReader } from "./readers.ts";
 
 export interface ReadParts {
   readonly replicas: ReplicaManager;
-  readonly isInTouch: () => boolean;
+  readonly hasLease: () => boolean;
 }
 
 type Reader = Pick<
@@ -131,7 +131,7 @@ export function readPartition(
   if (read.kind === "cold") return read.load().then((loaded) => finish(found, reader, loaded, wanted));
   // Returns NOT_LEADER_OR_FOLLOWER instead of OFFSET_OUT_OF_RANGE if this broker may have lost leadership. The new
   // leader may have the records, and OFFSET_OUT_OF_RANGE would make the consumer reset its offset.
-  const mayBeStale = read.kind === "offset-out-of-range" && !broker.isInTouch();
+  const mayBeStale = read.kind === "offset-out-of-range" && !broker.hasLease();
   return mayBeStale
     ? refusedRead(ErrorCode.NOT_LEADER_OR_FOLLOWER, replica)
     : finish(found, reader, read, wanted);

@@ -34,7 +34,7 @@ export interface AdmissionParts {
   readonly replicas: ReplicaManager;
   readonly diskGuard: DiskGuard;
   readonly schemaChecks: SchemaChecks;
-  readonly isInTouch: () => boolean;
+  readonly hasLease: () => boolean;
 }
 
 export const ACKS_ALL = -1;

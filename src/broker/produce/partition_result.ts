@@ -18,7 +18,7 @@ export function refusalOfLog({ broker, partition, data }: Offer, refused: Append
   // The batches that seem to be missing may have gone to the new leader.
   //
   // A false sequence error would be harmful: producers treat it as data loss, and librdkafka treats it as fatal.
-  const mayBeStale = refused.error === "out-of-order-sequence" && !broker.isInTouch();
+  const mayBeStale = refused.error === "out-of-order-sequence" && !broker.hasLease();
   const errorCode = mayBeStale ? ErrorCode.NOT_LEADER_OR_FOLLOWER : appendErrorCode[refused.error];
   const refusal = { ...refuse(data.index, errorCode, refused.message), recordErrors: errorsOf(refused) };
   // Includes the log start offset in the error response, so that the producer can tell whether its earlier records were

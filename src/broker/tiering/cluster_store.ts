@@ -68,13 +68,13 @@ export class ClusterStore {
       logger,
       isCopy: parts.note.isElsewhere,
       history: () => this.#history,
-      isInTouch: () => this.isInTouch,
+      hasLease: () => this.hasLease,
       renewalMs: () => this.#renewalMs,
       isHeld: (takeoverMs) =>
         takeoverMs > replicas.retentionClock.limitMs(config.get("remote.storage.takeover.hold.ms")),
     });
     this.#timer = new Repeater(parts.platform.timers, async () => {
-      if (!this.isInTouch) return JOIN_POLL_MS;
+      if (!this.hasLease) return JOIN_POLL_MS;
       await this.#check();
       return this.#renewalMs;
     }).runAfter(JOIN_POLL_MS);
@@ -86,9 +86,9 @@ export class ClusterStore {
    * Such a broker also knows the current controller term (see core/store_terms.ts), because the controller writes the
    * term to the metadata before it unfences any broker.
    */
-  get isInTouch(): boolean {
-    const { isInTouch, metadata, nodeId } = this.#parts;
-    return isInTouch() && isAlive(metadata.image, nodeId);
+  get hasLease(): boolean {
+    const { hasLease, metadata, nodeId } = this.#parts;
+    return hasLease() && isAlive(metadata.image, nodeId);
   }
 
   /**
@@ -149,7 +149,7 @@ export class ClusterStore {
    */
   #whyNotMark(): ReturnType<MarkedStoreParts["whyNotMark"]> {
     const { metadata: { image }, nodeId, platform, times = TIER_TIMES } = this.#parts;
-    if (!this.isInTouch) return { message: "this node has not joined its cluster yet", isLocal: true };
+    if (!this.hasLease) return { message: "this node has not joined its cluster yet", isLocal: true };
     const otherBroker = storeUseOf(image).brokers.find((id) =>
       id !== nodeId && image.brokers.has(id as typeof nodeId)
     );

@@ -136,9 +136,9 @@ export class Leftovers {
    * id, and its metadata must be up to date.
    */
   get #isSearcher(): boolean {
-    const { metadata, nodeId, isInTouch } = this.#parts;
+    const { metadata, nodeId, hasLease } = this.#parts;
     const alive = [...metadata.image.brokers.values()].filter(({ fenced }) => !fenced).map(({ id }) => id);
-    return isInTouch() && !metadata.isBehind && nodeId === Math.min(...alive);
+    return hasLease() && !metadata.isBehind && nodeId === Math.min(...alive);
   }
 
   /** Whether only this cluster uses the store. In a shared store, an unknown topic may belong to another cluster. */

@@ -42,7 +42,7 @@ export interface TieringServices {
   readonly replicas: ReplicaManager;
   readonly metadata: MetadataCache;
   /** Returns true if this broker has not missed heartbeats, so that it certainly still leads its partitions. */
-  readonly isInTouch: () => boolean;
+  readonly hasLease: () => boolean;
   /** Sends a heartbeat at once. */
   readonly tellController: () => void;
 }
@@ -156,8 +156,7 @@ export class Tiering {
 
   #removalOf(partition: Partition): StoredRemoval {
     const { platform: { clock, random } } = this.#context;
-    const isWanted = () =>
-      partition.isLeader && this.#parts.isInTouch() && partition.log.config.tier === null;
+    const isWanted = () => partition.isLeader && this.#parts.hasLease() && partition.log.config.tier === null;
     const removal = new StoredRemoval({ ...this.#context, clock, random, isWanted }, partition);
     this.#removals.set(partition, removal);
     return removal;
@@ -170,7 +169,7 @@ export class Tiering {
       get log() {
         return partition.log;
       },
-      isLeader: () => partition.isLeader && this.#parts.isInTouch(),
+      isLeader: () => partition.isLeader && this.#parts.hasLease(),
       isNew,
       mayBeLost: hasNoRecords(partition.log) && partition.leaderEpoch > 0,
       onReadFinished: () => partition.fetches.onStored(),

@@ -65,7 +65,7 @@ export class LeaderWatch {
   /** Says what the node is waiting for, once that has taken longer than an election; otherwise null. */
   get waitReason(): string | null {
     const { quorum } = this.#member;
-    if (this.#misses < FIRST_MISSES || quorum.isInTouch) return null;
+    if (this.#misses < FIRST_MISSES || quorum.hasQuorumContact) return null;
     if (this.#transport.isDenied) return `${DENIED}; ${DENIED_HELP}`;
     const missing = quorum.voters.filter(({ endpoints }) => this.#transport.hasFailed(endpoints)).map((
       { id },
@@ -83,10 +83,10 @@ export class LeaderWatch {
     // again.
     const hadContact = quorum.lastContactMs > this.#contactMs;
     this.#contactMs = quorum.lastContactMs;
-    if ((hadContact || quorum.isInTouch) && this.#misses >= WARNING_MISSES) {
+    if ((hadContact || quorum.hasQuorumContact) && this.#misses >= WARNING_MISSES) {
       this.#logger.info("this node has found an active controller again");
     }
-    const misses = this.#misses = quorum.isInTouch ? 0 : hadContact ? 1 : this.#misses + 1;
+    const misses = this.#misses = quorum.hasQuorumContact ? 0 : hadContact ? 1 : this.#misses + 1;
     if (misses === FIRST_MISSES) this.onWaiting();
     if (misses === 0 || misses !== FIRST_MISSES && misses % WARNING_MISSES !== 0) return;
     const { isDenied, troubles } = this.#transport;

@@ -35,7 +35,7 @@ export interface WriterStoreParts {
   readonly isCopy: boolean;
   readonly history: () => History;
   /** True while this node is certain that its cluster metadata is up to date. */
-  readonly isInTouch: () => boolean;
+  readonly hasLease: () => boolean;
   readonly renewalMs: () => number;
   /**
    * After a takeover from another cluster, that cluster's objects are protected from removal for some time. Returns
@@ -183,7 +183,7 @@ export class WriterStore extends StoreLayer implements StorePermissions {
     if (this.#isReleased) return;
     const beganMs = this.#nowMs;
     const claim = await this.#read();
-    if (!this.#parts.isInTouch()) {
+    if (!this.#parts.hasLease()) {
       throw new StoreError("this node has lost contact with its cluster", { isLocal: true });
     }
     const { history } = this;

@@ -65,7 +65,7 @@ export class HealthCheck {
     );
     // A node with old metadata cannot know the state of a partition.
     const informed = new Set(
-      responding.filter((node) => node.parts!.quorum.isInTouch).map(({ plan }) => plan.id),
+      responding.filter((node) => node.parts!.quorum.hasQuorumContact).map(({ plan }) => plan.id),
     );
     for (const { id, name, partitions } of image?.topics.byId.values() ?? []) {
       for (const [index, { replicas, leader }] of partitions.entries()) {

@@ -89,21 +89,21 @@ Deno.test("raft: an observer retries a leader reported unreachable if all other 
 
 Deno.test("raft: a follower counts as connected only shortly after a timely fetch response, and a sole voter always does", () => {
   const replica = followerOfTwo();
-  assert.equal(replica.raft.isInTouch(replica.nowMs + 500), true);
-  assert.equal(replica.raft.isInTouch(replica.nowMs + 700), false);
+  assert.equal(replica.raft.hasQuorumContact(replica.nowMs + 500), true);
+  assert.equal(replica.raft.hasQuorumContact(replica.nowMs + 700), false);
   // What has waited in its sockets while it stood still is no news.
   replica.advance(5_000);
   replica.answerFetch();
-  assert.equal(replica.raft.isInTouch(replica.nowMs), false);
+  assert.equal(replica.raft.hasQuorumContact(replica.nowMs), false);
   const alone = new TestReplica({ voters: [1] });
   alone.lead();
-  assert.equal(alone.raft.isInTouch(alone.nowMs + 60_000), true);
+  assert.equal(alone.raft.hasQuorumContact(alone.nowMs + 60_000), true);
 });
 
 Deno.test("raft: a follower counts as in contact with the quorum only after a Fetch response, not on learning the leader's id", () => {
   const replica = new TestReplica({ id: 1 });
   replica.follow(2, 3);
-  assert.equal(replica.raft.isInTouch(replica.nowMs), false);
+  assert.equal(replica.raft.hasQuorumContact(replica.nowMs), false);
   replica.answerFetch();
-  assert.equal(replica.raft.isInTouch(replica.nowMs), true);
+  assert.equal(replica.raft.hasQuorumContact(replica.nowMs), true);
 });

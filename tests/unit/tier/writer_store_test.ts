@@ -27,7 +27,7 @@ function world() {
       platform: { clock: time.clock, random },
       logger: silentLogger,
       history: () => node.history,
-      isInTouch: () => true,
+      hasLease: () => true,
       renewalMs: () => RENEWAL_MS,
       isHeld: () => true,
     });

@@ -271,19 +271,19 @@ Deno.test("a broker registers again with its log directories once a metadata ver
 Deno.test("a broker counts as connected to the controller for one session timeout after sending its last successful heartbeat", async () => {
   const world = new World();
   world.publish(EPOCH);
-  assert.equal(world.lifecycle.isInTouch, false);
+  assert.equal(world.lifecycle.hasValidSession, false);
   await world.lifecycle.start();
   await world.settle();
-  assert.equal(world.lifecycle.isInTouch, true);
+  assert.equal(world.lifecycle.hasValidSession, true);
   world.answer = () => new NetworkError("timeout", "nobody is there");
   await world.advance(8_999);
-  assert.equal(world.lifecycle.isInTouch, true);
+  assert.equal(world.lifecycle.hasValidSession, true);
   await world.advance(1);
-  assert.equal(world.lifecycle.isInTouch, false);
+  assert.equal(world.lifecycle.hasValidSession, false);
   world.answer = () => ({ isFenced: true });
   await world.advance(100);
-  assert.equal(world.lifecycle.isInTouch, false);
+  assert.equal(world.lifecycle.hasValidSession, false);
   world.answer = () => ({});
   await world.advance(100);
-  assert.equal(world.lifecycle.isInTouch, true);
+  assert.equal(world.lifecycle.hasValidSession, true);
 });

@@ -16,7 +16,7 @@ const FAST_DISK = { diskDelayMs: () => 0 };
 
 interface BrokerState {
   readonly partition: Record<string, unknown>;
-  readonly isInTouch?: boolean;
+  readonly hasLease?: boolean;
 }
 
 /** Connects to a broker that is like this. `send` returns the error code of an append with acks=all. */
@@ -44,7 +44,7 @@ function connect(options: BrokerState) {
     quotas: noQuotas,
     diskGuard: { admits: () => true },
     platform: { timers: { after: () => ({ cancel() {} }) } },
-    isInTouch: () => options.isInTouch ?? true,
+    hasLease: () => options.hasLease ?? true,
   } as unknown as BrokerContext;
   const handler = produceHandler(broker);
   const context = { apiVersion: 9, connection: { closed: false } };
@@ -98,9 +98,9 @@ Deno.test("a leader out of contact with the controller returns NOT_LEADER_OR_FOL
   const log = { logStartOffset: 0 };
   const outOfOrder = { log, append: () => ({ error: "out-of-order-sequence", message: "" }) };
   assert.equal(await codeOf({ partition: outOfOrder }), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
-  assert.equal(await codeOf({ partition: outOfOrder, isInTouch: false }), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  assert.equal(await codeOf({ partition: outOfOrder, hasLease: false }), ErrorCode.NOT_LEADER_OR_FOLLOWER);
   const tooLarge = { log, append: () => ({ error: "message-too-large", message: "" }) };
-  assert.equal(await codeOf({ partition: tooLarge, isInTouch: false }), ErrorCode.MESSAGE_TOO_LARGE);
+  assert.equal(await codeOf({ partition: tooLarge, hasLease: false }), ErrorCode.MESSAGE_TOO_LARGE);
 });
 
 Deno.test("produce: in-flight batches after a refused batch get the same error; a real sequence gap gets OUT_OF_ORDER_SEQUENCE_NUMBER", async () => {

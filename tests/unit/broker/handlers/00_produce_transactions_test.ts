@@ -62,7 +62,7 @@ async function produceTo(
         return Promise.resolve(answer);
       },
     },
-    isInTouch: () => true,
+    hasLease: () => true,
   } as unknown as BrokerContext;
   const partitionData = [{ index: 0, records: record(1) }, { index: 1, records: record(0) }];
   const request = {

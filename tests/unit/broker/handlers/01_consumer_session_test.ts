@@ -59,7 +59,7 @@ class World {
       },
       access: { ...openAccess, ...access },
       quotas: noQuotas,
-      isInTouch: () => true,
+      hasLease: () => true,
       fetchSessions: new FetchSessions(new Prng(1)),
       groups: { readers: { onRequest() {}, onRecords() {} } },
       replicas: {

@@ -52,7 +52,7 @@ async function world({ isShared }: { readonly isShared: boolean }) {
       isBehind: false,
       topicById: (id: Uuid) => id === known ? {} : undefined,
     } as unknown as MetadataCache,
-    isInTouch: () => true,
+    hasLease: () => true,
   });
   const pass = async (ms: number) => {
     time.advance(ms);

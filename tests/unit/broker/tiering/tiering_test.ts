@@ -35,7 +35,7 @@ async function partitionOn(store: ObjectStore, config: Partial<LogConfig> = { ti
     permissions: soleWriter(),
     replicas: { directories: ["/"], partitions: () => [partition] } as unknown as ReplicaManager,
     metadata: new MetadataCache("cluster", time),
-    isInTouch: () => true,
+    hasLease: () => true,
   });
   tiering.onRole(partition);
   return { ...replica, replica, tiering };

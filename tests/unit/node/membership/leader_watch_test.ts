@@ -6,7 +6,12 @@ import type { Timers } from "../../../../src/platform/platform.ts";
 Deno.test("a node reports a missing controller only after it has recovered its logs and joined the quorum", () => {
   const due: (() => void)[] = [];
   const warnings: unknown[] = [];
-  const quorum = { isInTouch: false, lastContactMs: 0, leadership: { leaderId: -1 }, voters: [{ id: 1 }] };
+  const quorum = {
+    hasQuorumContact: false,
+    lastContactMs: 0,
+    leadership: { leaderId: -1 },
+    voters: [{ id: 1 }],
+  };
   const watch = new LeaderWatch({ member: { quorum }, transport: { troubles: [] } } as never, {
     clock: { wallMs: () => 0, monotonicMs: () => 0 },
     timers: { after: (_: number, task: () => void) => (due.push(task), { cancel() {} }) } as Timers,

@@ -44,5 +44,5 @@ Deno.test("raft: a leader that keeps its role after a pause is still out of touc
   const replica = new TestReplica();
   replica.lead();
   replica.pause(60_000);
-  assert.deepEqual([replica.raft.role, replica.raft.isInTouch(replica.nowMs)], ["leader", false]);
+  assert.deepEqual([replica.raft.role, replica.raft.hasQuorumContact(replica.nowMs)], ["leader", false]);
 });
