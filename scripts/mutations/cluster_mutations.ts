@@ -436,14 +436,9 @@ const gossip: readonly Mutation[] = [
     name: "gossip: fence a broker that the controller hears",
     exactly: ["lost-datagrams"],
     seconds: 30,
-    in: "VanishedBrokers.#dueMs",
-    find: "broker.id === this.#formerLeader ? -Infinity : this.#activeMs + 2 * this.#silenceMs",
-    replace: "this.#activeMs + this.#silenceMs",
-    and: [{
-      in: "VanishedBrokers.#dueMs",
-      find: "if (heardMs >= 0) return heardMs + this.#silenceMs;",
-      replace: "",
-    }],
+    in: "vanishesMs",
+    find: "silentMs(liveness, facts)",
+    replace: "liveness.startMs + facts.times.silenceMs",
   },
 ];
 

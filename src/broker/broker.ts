@@ -57,7 +57,8 @@ import { OtherReplicas } from "./repair/other_replicas.ts";
 import { RestoredRecords } from "./repair/restored_records.ts";
 import { ReplicaManager, type UnopenedReplica } from "./replica/replica_manager.ts";
 import { HANDOVER_MS } from "./replica/role.ts";
-import type { PausedMs } from "../platform/time/pauses.ts";
+import { patienceMsOf } from "../core/failure_detection.ts";
+import type { PauseClock } from "../platform/time/pauses.ts";
 import { Replication } from "./replication/replication.ts";
 import { SchemaChecks } from "./produce/schema_checks.ts";
 import { type SharePeers, Shares } from "./shares/shares.ts";
@@ -86,8 +87,8 @@ export interface BrokerOptions {
   readonly logins?: NodeLogins;
   /** Whether this node has contact with the quorum. Default: always true. */
   readonly hasQuorumContact?: () => boolean;
-  /** The pauses of this process, which do not count toward the timeouts of requests to the controller. */
-  readonly pausedMs?: PausedMs;
+  /** The pauses of this process, which do not count toward the timeouts for other nodes. */
+  readonly pauses: PauseClock;
   readonly softwareVersion: string;
   /** Proves to brokers that a connection belongs to this node. */
   readonly nodeSecret?: string | undefined;
@@ -137,13 +138,6 @@ export interface BrokerPresence {
 /** The timeout for connecting to another broker. */
 const CONNECT_TIMEOUT_MS = 3_000;
 /**
- * The number of attempts to connect to the controller within one broker session timeout.
- *
- * Several short attempts are better than one long attempt. Within one attempt, the kernel retransmits the SYN with
- * exponential back-off, so it could take most of the session to notice that the network has recovered.
- */
-const CONNECTS_PER_SESSION = 3;
-/**
  * How long a broker waits for its own metadata to show that it was unfenced or fenced. The wait is limited because the
  * broker may be fenced again in the meantime, or the quorum may stop.
  */
@@ -181,9 +175,7 @@ export class Broker {
     const { clock, timers, random } = platform;
     const metadata = new MetadataCache(options.clusterId, timers);
     const channel = channelToController(options);
-    this.#heartbeats = channelToController(options, {
-      connectTimeoutMs: config.get("broker.session.timeout.ms") / CONNECTS_PER_SESSION,
-    });
+    this.#heartbeats = channelToController(options, { connectTimeoutMs: patienceMsOf(config) });
     const replicas = new ReplicaManager({
       nodeId: options.nodeId,
       config,
@@ -255,7 +247,8 @@ export class Broker {
         this.#corrupt.isLost(partition) ? LOST_DIRECTORY : this.#idOf(replicas.directoryOf(partition)),
     });
     this.#slowDisks = new SlowDisks({
-      ...platform,
+      clock,
+      pauses: options.pauses,
       logger,
       directories: options.logs.directories,
       slowMs: () => config.get("log.dir.slow.ms"),
@@ -708,7 +701,7 @@ function channelToController(
     softwareVersion: options.softwareVersion,
     requestTimeoutMs: config.get("request.timeout.ms"),
     login: options.logins?.controllers ?? null,
-    pausedMs: options.pausedMs,
+    pausedMs: options.pauses.pausedMs,
     controllerAddress: options.controllerAddress,
     onControllerChange: options.onControllerChange,
     ...times,

@@ -5,12 +5,10 @@
 
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { messageOf } from "../core/errors.ts";
-import type { NodeId } from "../core/ids.ts";
 import type { Logger } from "../core/logger.ts";
 import { runSteps } from "../core/work/runner.ts";
 import { isSteps, type PlainSteps } from "../core/work/steps.ts";
 import type { GossipKeys } from "../gossip/keys.ts";
-import type { BrokerImage } from "../metadata/image.ts";
 import type { MetadataRecordDraft } from "../metadata/record_codec.ts";
 import { within } from "../platform/time/within.ts";
 import type { Platform } from "../platform/platform.ts";
@@ -19,9 +17,8 @@ import type { BrokerHeartbeatRequest } from "../protocol/messages/63_broker_hear
 import type { Network } from "../platform/network/network.ts";
 import { Access } from "../server/access/access.ts";
 import { untilBrokersKnow } from "./brokers/broker_awareness.ts";
-import { fenceBroker } from "./brokers/broker_changes.ts";
 import { BrokerHeartbeats } from "./brokers/broker_heartbeats.ts";
-import { BrokerProbes } from "./brokers/broker_probe.ts";
+import { FailureDetector } from "./brokers/failure_detector.ts";
 import { ClusterView } from "./partitions/cluster_view.ts";
 import { MutationQuota } from "./partitions/mutation_quota.ts";
 import { done, isRefusal, NOT_CONTROLLER, type Outcome, type Refusal, refuse } from "./outcome.ts";
@@ -66,8 +63,6 @@ interface ControllerParts
 }
 
 export class ControllerContext {
-  /** The brokers that this controller has fenced as failed. `SessionWatch` warns if they do not return soon. */
-  readonly missedBrokers = new Map<NodeId, { readonly epoch: number; readonly sinceMs: number }>();
   readonly platform: ControllerParts["platform"];
   readonly logger: Logger;
   readonly config: BrokerConfig;
@@ -81,7 +76,7 @@ export class ControllerContext {
   /** Authorizes the requests of this controller's clients. */
   readonly access: Access;
   readonly mutations: MutationQuota;
-  readonly probes: BrokerProbes;
+  readonly detector: FailureDetector;
   /** True if one of this node's data directories is on a disk that ignores case. */
   readonly ignoresCase: boolean;
   readonly loads = new PartitionLoads();
@@ -98,12 +93,12 @@ export class ControllerContext {
     this.meta = parts.meta;
     this.ignoresCase = parts.ignoresCase ?? false;
     this.quorum = parts.quorum;
-    this.heartbeats = new BrokerHeartbeats(parts.config.get("broker.session.timeout.ms"));
+    this.heartbeats = new BrokerHeartbeats();
     this.network = parts.network;
     this.gossipKeys = parts.gossipKeys;
     this.access = new Access(parts.config, { logger: parts.logger, clock: parts.platform.clock });
     this.mutations = new MutationQuota(parts.config, parts.platform.clock);
-    this.probes = new BrokerProbes(this);
+    this.detector = new FailureDetector(this);
   }
 
   get isActive(): boolean {
@@ -160,25 +155,6 @@ export class ControllerContext {
       this.logger.error("a request to the controller failed", { reason: messageOf(error) });
       return refuse(ErrorCode.UNKNOWN_SERVER_ERROR, "The controller failed; see its log for the cause.");
     }
-  }
-
-  /**
-   * Queues a metadata write that fences a broker and logs `message`. `isDue` is called just before the write; if it
-   * returns false, the broker is not fenced.
-   */
-  async fence(
-    id: NodeId,
-    message: string,
-    isDue: (broker: BrokerImage, nowMs: number) => boolean,
-  ): Promise<void> {
-    await this.write(({ image, view, nowMs }) => {
-      const broker = image.brokers.get(id);
-      if (broker === undefined || !isDue(broker, nowMs) || broker.fenced) return NOTHING;
-      this.heartbeats.fence(id);
-      this.logger.info(message, { broker: id });
-      this.missedBrokers.set(id, { epoch: broker.epoch, sinceMs: nowMs });
-      return { records: fenceBroker(view, broker), result: null };
-    });
   }
 
   /**

@@ -21,8 +21,7 @@ import { controllerHandlers } from "./handlers/index.ts";
 import { type Leadership, MetadataQuorum } from "../quorum/metadata_quorum.ts";
 import type { QuorumOptions } from "../quorum/options.ts";
 import { Upkeep } from "./upkeep/upkeep.ts";
-import { SessionWatch } from "./brokers/session_watch.ts";
-import { VanishedBrokers } from "./brokers/vanished_brokers.ts";
+import type { GossipEvidence } from "./brokers/failure_detector.ts";
 
 const DEFAULT_SHUTDOWN_MS = 5000;
 
@@ -32,8 +31,6 @@ export class Controller {
   readonly #options: QuorumOptions;
   readonly #quorum: MetadataQuorum;
   readonly #context: ControllerContext;
-  readonly #sessions: SessionWatch;
-  readonly #vanished: VanishedBrokers;
   /** The most recent quorum leader other than this node. */
   #formerLeader: NodeId | null = null;
   readonly #registrar: ControllerRegistrar;
@@ -47,8 +44,6 @@ export class Controller {
     const directories = [options.directory, ...config.get("log.dirs") ?? []];
     const isCaseInsensitive = directories.some((directory) => ignoresCase(disk, directory));
     this.#context = new ControllerContext({ ...options, quorum, ignoresCase: isCaseInsensitive });
-    this.#sessions = new SessionWatch(this.#context);
-    this.#vanished = new VanishedBrokers(this.#context);
     this.#upkeep = new Upkeep(this.#context);
     const incarnationId = options.incarnationId ??
       uuidFromRandom((length) => options.platform.random.bytes(length));
@@ -71,6 +66,7 @@ export class Controller {
     quorum.onImage((image, change) => {
       this.#context.access.useAcls(image.acls);
       this.#context.mutations.useQuotas(image.clientQuotas);
+      if (change.brokers.size > 0) this.#context.detector.onBrokers(change.brokers);
       this.#upkeep.onImage(image, change);
       if (change.controllers.size > 0) this.#registrar.check();
     });
@@ -127,18 +123,19 @@ export class Controller {
     return this.#quorum;
   }
 
-  /**
-   * Stores the ids of the unreachable nodes. A node counts as unreachable while a majority of the other nodes report
-   * that they cannot reach it.
-   */
+  useGossip(gossip: GossipEvidence): void {
+    this.#context.detector.gossip = gossip;
+  }
+
+  /** Sets the nodes that gossip has declared dead. */
   setUnreachable(ids: ReadonlySet<NodeId>): void {
-    this.#vanished.setUnreachable(ids);
+    this.#context.detector.setUnreachable(ids);
   }
 
   #activate({ leaderEpoch }: Leadership): void {
     const { logger, platform, directory, config } = this.#options;
     logger.info("this node is the active controller", { epoch: leaderEpoch });
-    this.#context.heartbeats.reset(this.image.brokers.values(), platform.clock.monotonicMs());
+    this.#context.heartbeats.reset(this.image.brokers.values());
     if (this.#quorum.isInTransaction) {
       // Aborts the open metadata transaction, because the controller that began it is no longer active.
       void this.#context.write(() => ({
@@ -157,16 +154,12 @@ export class Controller {
       ];
       return { records: first, result: null };
     });
-    this.#sessions.start();
-    this.#context.probes.start(this.#formerLeader);
-    this.#vanished.start(this.#formerLeader);
+    this.#context.detector.start(this.#formerLeader);
     this.#upkeep.start(this.image);
   }
 
   #deactivate(): void {
-    this.#sessions.stop();
-    this.#context.probes.stop();
-    this.#vanished.stop();
+    this.#context.detector.stop();
     this.#upkeep.stop();
   }
 }

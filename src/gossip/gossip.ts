@@ -21,6 +21,7 @@
  */
 
 import { assert } from "../core/assert.ts";
+import { DETECTION } from "../core/failure_detection.ts";
 import type { NodeId } from "../core/ids.ts";
 import { GossipState } from "./gossip_state.ts";
 import type { GossipMessage } from "./messages.ts";
@@ -28,34 +29,29 @@ import { handleMessage, handleProbeTimeouts, pingNext, pingSuspects, pingUrgent 
 import { deathMs, declareDead, heardOf, learn } from "./suspicion.ts";
 import type { GossipConfig, GossipEffects, GossipEvent, Standing } from "./types.ts";
 
-/**
- * If a step runs at least this many milliseconds after its deadline, this node assumes that its own process was paused.
- */
-const MAX_STEP_DELAY_MS = 30;
-/** The limit on pings in flight. At this limit, this node ignores requests to ping on behalf of other nodes. */
-const MAX_PROBES = 64;
-/** This many signs of life cover a stall of about three seconds. A node that is stalled for longer has failed. */
-const SIGNS_OF_LIFE = 15;
-
 export class Gossip {
   readonly #state: GossipState;
-  #deadlineMs = Infinity;
+  #pausedMs = 0;
 
   constructor(config: GossipConfig) {
     this.#state = new GossipState(config);
   }
 
-  /** Handles one event. `nowMs` is monotonic. */
-  step(event: GossipEvent, nowMs: number): GossipEffects {
+  /**
+   * Handles one event. `nowMs` is the running time, which leaves out the pauses of this process, and `pausedMs` is their
+   * total length.
+   */
+  step(event: GossipEvent, nowMs: number, pausedMs = 0): GossipEffects {
     const state = this.#state;
     assert(nowMs >= state.nowMs, () => `time never moves back: ${nowMs} after ${state.nowMs}`);
     state.nowMs = nowMs;
     state.effects = [];
-    this.#extendTimeoutsAfterPause(nowMs - this.#deadlineMs);
+    if (pausedMs - this.#pausedMs >= DETECTION.slowingPauseMs) state.onSlow();
+    this.#pausedMs = pausedMs;
     if (event.type === "members") this.#setMembers(event.ids, event.voters);
     else if (event.type === "message") this.#receive(event.message);
     else if (event.type === "overdue") this.#pingOutOfTurn(event.ids);
-    else if (event.type === "stalled") state.incarnation += SIGNS_OF_LIFE + 1;
+    else if (event.type === "stalled") state.incarnation += DETECTION.signsOfLife + 1;
     handleProbeTimeouts(state);
     for (const member of state.members.suspects) {
       if (nowMs >= deathMs(state, member)) declareDead(state, member);
@@ -63,8 +59,7 @@ export class Gossip {
     pingSuspects(state);
     pingUrgent(state);
     pingNext(state);
-    this.#deadlineMs = this.#nextDeadlineMs();
-    return { effects: state.effects, nextDeadlineMs: this.#deadlineMs };
+    return { effects: state.effects, nextDeadlineMs: this.#nextDeadlineMs() };
   }
 
   get incarnation(): number {
@@ -79,7 +74,7 @@ export class Gossip {
     const { incarnation, config: { localId: from } } = this.#state;
     const message = { kind: "news", from, to, number: 0, about: to, news: [] } as const;
     return Array.from(
-      { length: SIGNS_OF_LIFE },
+      { length: DETECTION.signsOfLife },
       (_, at) => ({ ...message, incarnation: incarnation + at + 1 }),
     );
   }
@@ -104,18 +99,6 @@ export class Gossip {
     return counts;
   }
 
-  /**
-   * If a step is so late that this process must have been paused, extends all timeouts by the length of the pause,
-   * because no responses could be received during it.
-   */
-  #extendTimeoutsAfterPause(lateMs: number): void {
-    if (lateMs < MAX_STEP_DELAY_MS) return;
-    const { probes, members } = this.#state;
-    for (const probe of probes.values()) probe.deadlineMs += lateMs;
-    for (const member of members.suspects) member.suspectedMs += lateMs;
-    this.#state.onSlow();
-  }
-
   #setMembers(ids: readonly NodeId[], voters: readonly NodeId[]): void {
     const { members, rumours, probes, config, nowMs } = this.#state;
     this.#state.voters = voters;
@@ -125,7 +108,7 @@ export class Gossip {
     }
     if (members.size === 0) this.#state.nextPingMs = Infinity;
     else if (this.#state.nextPingMs === Infinity) {
-      this.#state.nextPingMs = nowMs + config.random(config.pingIntervalMs);
+      this.#state.nextPingMs = nowMs + config.random(DETECTION.pingIntervalMs);
     }
   }
 
@@ -145,7 +128,7 @@ export class Gossip {
     const isRefutation = message.news.some(({ id }) => id === sender.id);
     heardOf(state, { id: sender.id, incarnation: message.incarnation }, { isRefutation });
     for (const news of message.news) learn(state, news);
-    if (message.kind === "ask" && state.probes.size >= MAX_PROBES) return;
+    if (message.kind === "ask" && state.probes.size >= DETECTION.maxPings) return;
     handleMessage(state, message);
     // If the sender has never responded to a ping from this node, schedules a new first ping. The sender is clearly
     // running, so the earlier ping may have been lost.
@@ -157,9 +140,6 @@ export class Gossip {
     let deadlineMs = state.nextPingMs;
     for (const probe of state.probes.values()) deadlineMs = Math.min(deadlineMs, probe.deadlineMs);
     for (const member of state.members.suspects) deadlineMs = Math.min(deadlineMs, deathMs(state, member));
-    // Never returns a time in the past. Otherwise the next step would seem to run late, and this node would wrongly
-    // conclude that its process was paused.
-    //
     // A deadline can be in the past after a node has died. With fewer live nodes, fewer confirmations are needed to
     // declare the next suspect dead, so its deadline becomes earlier.
     return Math.max(state.nowMs, deadlineMs);

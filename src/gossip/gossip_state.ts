@@ -1,14 +1,12 @@
 /** The state of one node's gossip. The rules that change it are in probing.ts and suspicion.ts. */
 
+import { DETECTION } from "../core/failure_detection.ts";
 import type { NodeId } from "../core/ids.ts";
 import { type Member, Members, newsOf } from "./members.ts";
 import type { GossipMessage, MessageKind } from "./messages.ts";
 import type { Probe } from "./probing.ts";
 import { Rumours } from "./rumours.ts";
 import type { GossipConfig, GossipEffect } from "./types.ts";
-
-/** The maximum local health score. At this score, a node's timeouts are five times as long. */
-const MAX_SLOWNESS = 8;
 
 export class GossipState {
   readonly config: GossipConfig;
@@ -51,7 +49,7 @@ export class GossipState {
   }
 
   onSlow(): void {
-    this.#slowness = Math.min(MAX_SLOWNESS, this.#slowness + 1);
+    this.#slowness = Math.min(DETECTION.maxSlowness, this.#slowness + 1);
   }
 
   onPingSucceeded(): void {

@@ -1,5 +1,6 @@
 /** One node's view of the other nodes, and the order in which it pings them. */
 
+import { DETECTION } from "../core/failure_detection.ts";
 import type { NodeId } from "../core/ids.ts";
 import { MAX_WITNESSES } from "./messages.ts";
 import type { News, Standing } from "./types.ts";
@@ -19,12 +20,6 @@ export interface Member {
   /** The nodes that have failed to reach this member since it became suspected. */
   readonly witnesses: Set<NodeId>;
 }
-
-/**
- * The maximum number of witnesses that are needed to declare a node dead. A witness is a node that pinged the suspected
- * node and got no response.
- */
-const MAX_WITNESSES_NEEDED = 3;
 
 export class Members {
   /** The members in the state "suspect". With this set and the next, a step need not walk all members. */
@@ -120,7 +115,7 @@ export class Members {
     for (const { id, hasResponded, standing } of this.#members.values()) {
       if (id !== target && hasResponded && standing !== "dead") others++;
       // More members would not raise the result, and this runs for every suspect at every step.
-      if (others === 2 * (MAX_WITNESSES_NEEDED - 1)) break;
+      if (others === 2 * (DETECTION.witnesses - 1)) break;
     }
     return Math.floor(others / 2) + 1;
   }

@@ -3,29 +3,12 @@
  * not count as a node failure (SWIM section 3.1).
  */
 
+import { DETECTION } from "../core/failure_detection.ts";
 import type { NodeId } from "../core/ids.ts";
 import type { GossipState } from "./gossip_state.ts";
 import type { Member } from "./members.ts";
 import type { GossipMessage } from "./messages.ts";
 import { suspect } from "./suspicion.ts";
-
-/** The number of helper nodes that ping a node that does not respond. */
-const HELPERS = 3;
-/**
- * How long to wait for the reports of helper nodes, as a multiple of the ping timeout. It is longer because a helper
- * must first send its own ping.
- */
-const HELPER_TIMEOUT_FACTOR = 1.5;
-/**
- * The maximum number of suspected nodes that are pinged continuously. Without this limit, a node that is cut off would
- * ping all other nodes.
- */
-const MAX_PINGED_SUSPECTS = 4;
-/**
- * While this many pings are in flight, pings out of turn are postponed. Otherwise all members of a large
- * cluster would respond at the same moment.
- */
-const MAX_URGENT_PINGS = 16;
 
 /** A ping without a response yet. */
 export interface Probe {
@@ -42,7 +25,7 @@ export interface Probe {
 
 function ping(state: GossipState, target: NodeId, asker: Probe["asker"]): void {
   const number = state.newNumber();
-  const deadlineMs = state.nowMs + state.config.pingTimeoutMs * (asker === null ? state.timeoutFactor : 1);
+  const deadlineMs = state.nowMs + DETECTION.pingTimeoutMs * (asker === null ? state.timeoutFactor : 1);
   state.probes.set(number, {
     target,
     asker,
@@ -67,7 +50,7 @@ function isPinged(state: GossipState, id: NodeId): boolean {
  */
 export function pingUrgent(state: GossipState): void {
   for (const member of state.members.urgent) {
-    if (state.probes.size >= MAX_URGENT_PINGS) return;
+    if (state.probes.size >= DETECTION.maxProbes) return;
     // A ping in flight may have arrived before the member knew this node, so another follows if it fails.
     if (isPinged(state, member.id)) continue;
     state.members.urgent.delete(member);
@@ -77,10 +60,10 @@ export function pingUrgent(state: GossipState): void {
 
 /** Pings the next member when it is time. A voter takes turns among the voters and among the other nodes. */
 export function pingNext(state: GossipState): void {
-  const { nowMs, config, members } = state;
+  const { nowMs, members } = state;
   if (nowMs < state.nextPingMs) return;
   const { voters, isVoter } = state;
-  const intervalMs = isVoter ? config.pingIntervalMs : config.observerPingIntervalMs;
+  const intervalMs = isVoter ? DETECTION.pingIntervalMs : DETECTION.observerPingIntervalMs;
   state.nextPingMs = Math.max(state.nextPingMs + intervalMs, nowMs + intervalMs / 2);
   const votes = ({ id }: Member) => voters.includes(id);
   const targets = isVoter
@@ -108,13 +91,13 @@ export function handleProbeTimeouts(state: GossipState): void {
 }
 
 function askHelpers(state: GossipState, number: number, probe: Probe): void {
-  const { members, nowMs, config, timeoutFactor } = state;
+  const { members, nowMs, timeoutFactor } = state;
   probe.isIndirect = true;
-  probe.deadlineMs = nowMs + config.pingTimeoutMs * HELPER_TIMEOUT_FACTOR * timeoutFactor;
+  probe.deadlineMs = nowMs + DETECTION.helperTimeoutMs * timeoutFactor;
   // Pings again, because the first datagram may have been lost.
   state.send("ping", probe.target, probe.target, number);
   if (!state.isVoter || members.get(probe.target)?.hasResponded !== true) return;
-  const helpers = members.helpers(probe.target, HELPERS);
+  const helpers = members.helpers(probe.target, DETECTION.witnesses);
   probe.helperCount = helpers.length;
   for (const { id } of helpers) state.send("ask", id, probe.target, number);
 }
@@ -135,7 +118,7 @@ export function pingSuspects(state: GossipState): void {
   let pingedCount = 0;
   for (const member of state.members.suspects) {
     if (!member.hasResponded) continue;
-    if (++pingedCount > MAX_PINGED_SUSPECTS) return;
+    if (++pingedCount > DETECTION.maxPingedSuspects) return;
     if (!isPinged(state, member.id)) ping(state, member.id, null);
   }
 }

@@ -3,6 +3,7 @@
  * nodes can confirm the suspicion, and the node itself can refute it.
  */
 
+import { DETECTION } from "../core/failure_detection.ts";
 import type { NodeId } from "../core/ids.ts";
 import type { GossipState } from "./gossip_state.ts";
 import { type Member, newsOf } from "./members.ts";
@@ -104,7 +105,7 @@ export function deathMs(state: GossipState, member: Member): number {
   if (member.standing !== "suspect" || member.witnesses.size < state.members.witnessesNeeded(member.id)) {
     return Infinity;
   }
-  return member.suspectedMs + state.config.suspicionMs * state.timeoutFactor;
+  return member.suspectedMs + DETECTION.suspicionMs * state.timeoutFactor;
 }
 
 export function declareDead(state: GossipState, member: Member): void {

@@ -22,32 +22,14 @@ export interface News {
   readonly witnesses: readonly NodeId[];
 }
 
-/** The gossip settings of one node. All times are in milliseconds. */
+/** The gossip settings of one node. */
 export interface GossipConfig {
   readonly localId: NodeId;
   /** The initial incarnation number. It must be higher than every number that this node used before its restart. */
   readonly incarnation: number;
-  /** How often a voter pings another voter, and one of the other nodes. */
-  readonly pingIntervalMs: number;
-  /** How often a node that is not a voter pings another node. */
-  readonly observerPingIntervalMs: number;
-  readonly pingTimeoutMs: number;
-  /** How long a suspected node has to respond. */
-  readonly suspicionMs: number;
   /** The only source of randomness: an integer in [0, bound). */
   readonly random: (bound: number) => number;
 }
-
-/**
- * The default times. They allow a node to pause for 300 ms and still respond in time, even if datagrams are lost or
- * late.
- */
-export const DEFAULT_TIMES = {
-  pingIntervalMs: 200,
-  observerPingIntervalMs: 2_000,
-  pingTimeoutMs: 80,
-  suspicionMs: 400,
-} as const;
 
 export type GossipEvent =
   /**

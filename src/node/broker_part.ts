@@ -129,7 +129,7 @@ export class BrokerPart {
       controllerAddress: () => quorum.member.activeAddress,
       onControllerChange: (listener) => quorum.member.quorum.onLeadership(listener),
       hasQuorumContact: () => quorum.member.quorum.hasQuorumContact,
-      pausedMs: quorum.member.quorum.pausedMs,
+      pauses: quorum.member.quorum.pauses,
       logins: context.logins,
       softwareVersion: VERSION,
       nodeSecret: context.nodeSecret,

@@ -13,19 +13,18 @@ import { createHmac, timingSafeEqual } from "node:crypto";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { peerEndpoint } from "../metadata/machines.ts";
 import { messageOf } from "../core/errors.ts";
+import { DETECTION } from "../core/failure_detection.ts";
 import type { NodeId, Uuid } from "../core/ids.ts";
 import { Gossip } from "../gossip/gossip.ts";
 import type { GossipKeys } from "../gossip/keys.ts";
 import { decodeMessage, encodeMessage, type GossipMessage } from "../gossip/messages.ts";
-import { DEFAULT_TIMES, type GossipEvent, type Standing } from "../gossip/types.ts";
+import type { GossipEvent, Standing } from "../gossip/types.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import type { GossipSample } from "../metrics/samples.ts";
 import type { DatagramSocket } from "../platform/network/datagrams.ts";
 import type { Address } from "../platform/network/network.ts";
 import type { Timer } from "../platform/platform.ts";
 import { within } from "../platform/time/within.ts";
-import { watchOverdueBrokers } from "../quorum/overdue_brokers.ts";
-import { observerFetchWaitMs } from "../quorum/raft_config.ts";
 import type { ClientListeners } from "./listeners/client_listeners.ts";
 import type { NodeContext } from "./node_context.ts";
 import { interBrokerListener } from "./login/peer_login.ts";
@@ -35,16 +34,6 @@ import type { PeerListener, QuorumPart } from "./quorum_part.ts";
 /** The length in bytes to which the HMAC-SHA-256 is truncated. Half of the hash is sufficient (RFC 2104 section 5). */
 const HMAC_BYTES = 16;
 
-/**
- * How long a node counts as unreachable after gossip declares it dead, in milliseconds. After this time, only the
- * normal timeouts apply to the node.
- *
- * The limit exists because gossip can be wrong, for example if a firewall blocks UDP to a healthy node. For a broker
- * that is not a voter, the time runs only while the quorum has a leader that could fence the broker.
- */
-const DEATH_VALID_MS = 10_000;
-/** After this long without contact, the quorum counts as having no leader. */
-const QUORUM_OUTAGE_MS = 2_000;
 /** The time between the pings of a check by `sluice doctor`. */
 const CHECK_PING_INTERVAL_MS = 250;
 
@@ -73,14 +62,7 @@ export function startGossip(
   // The bound address does not show that a listener without a host also serves IPv6.
   const configured = listeners.listeners.find((one) => one.name === name) ?? peers.open;
   const address = configured?.address.host === "" ? { ...bound, host: "" } : bound;
-  const gossip = new GossipPart(context, {
-    id,
-    address,
-    listener: name,
-    member,
-    keys,
-    fetchMaxWaitMs: observerFetchWaitMs(config),
-  });
+  const gossip = new GossipPart(context, { id, address, listener: name, member, keys });
   context.onFailure(() => gossip.stop());
   return gossip;
 }
@@ -94,15 +76,12 @@ export interface GossipPlace {
   readonly listener: string;
   readonly member: QuorumMember;
   readonly keys: GossipKeys;
-  /** How long the quorum leader holds an observer's fetch that has nothing to return. */
-  readonly fetchMaxWaitMs: number;
 }
 
 export class GossipPart {
   readonly #context: NodeContext;
   readonly #place: GossipPlace;
   readonly #gossip: Gossip;
-  readonly #overdueWatch: Timer;
   #peers: ReadonlyMap<NodeId, Peer> = new Map();
   /** The time at which each node was declared dead, on the monotonic clock. */
   readonly #deadMs = new Map<NodeId, number>();
@@ -122,7 +101,7 @@ export class GossipPart {
   readonly #traffic = { received: 0, receivedBytes: 0, sent: 0, sentBytes: 0, dropped: 0 };
 
   constructor(context: NodeContext, place: GossipPlace) {
-    const { clock, timers, random } = context.platform;
+    const { clock, random } = context.platform;
     this.#context = context;
     this.#place = place;
     this.#gossip = new Gossip({
@@ -131,13 +110,10 @@ export class GossipPart {
       // set back, other nodes report the earlier number, and this node then continues above it.
       incarnation: Math.max(0, Math.floor(clock.wallMs())),
       random: (bound) => random.below(bound),
-      ...DEFAULT_TIMES,
     });
-    this.#overdueWatch = watchOverdueBrokers(place.member.quorum, {
-      clock,
-      timers,
-      fetchMaxWaitMs: place.fetchMaxWaitMs,
-      onOverdue: (ids) => this.#step({ type: "overdue", ids }),
+    place.member.controller?.useGossip({
+      isAlive: (id) => this.standingOf(id) === "alive",
+      ping: (ids) => this.#step({ type: "overdue", ids }),
     });
     place.member.quorum.onImage((image) => this.#onImage(image));
     this.#onImage(place.member.quorum.image);
@@ -169,7 +145,6 @@ export class GossipPart {
 
   stop(): void {
     this.#isStopped = true;
-    this.#overdueWatch.cancel();
     this.#timer?.cancel();
     this.#socket?.close();
   }
@@ -249,7 +224,12 @@ export class GossipPart {
 
   #step(event: GossipEvent): void {
     const { clock } = this.#context.platform;
-    const { effects, nextDeadlineMs } = this.#gossip.step(event, clock.monotonicMs());
+    const { pauses } = this.#place.member.quorum;
+    const { effects, nextDeadlineMs } = this.#gossip.step(
+      event,
+      pauses.clock.monotonicMs(),
+      pauses.pausedMs(),
+    );
     for (const effect of effects) {
       if (effect.type === "send") this.#send(effect.message);
       else {
@@ -283,7 +263,7 @@ export class GossipPart {
   }
 
   #scheduleTick(deadlineMs: number): void {
-    const { clock, timers } = this.#context.platform;
+    const { clock, timers } = this.#place.member.quorum.pauses;
     this.#timer?.cancel();
     this.#timer = deadlineMs === Infinity || this.#isStopped
       ? null
@@ -305,14 +285,14 @@ export class GossipPart {
     if (this.#deadMs.size === 0 && this.#unreachable.size === 0) return;
     const { quorum, controller } = this.#place.member;
     const nowMs = this.#context.platform.clock.monotonicMs();
-    if (nowMs - quorum.lastContactMs > QUORUM_OUTAGE_MS) {
+    if (nowMs - quorum.lastContactMs > DETECTION.quorumOutageMs) {
       for (const id of this.#unreachable) {
         if (this.#deadMs.has(id) && !quorum.voters.some((voter) => voter.id === id)) {
           this.#deadMs.set(id, nowMs);
         }
       }
     }
-    const sinceMs = nowMs - DEATH_VALID_MS;
+    const sinceMs = nowMs - DETECTION.deathValidMs;
     const ids = new Set([...this.#deadMs].filter(([, deadMs]) => deadMs > sinceMs).map(([id]) => id));
     if (ids.size === this.#unreachable.size && [...ids].every((id) => this.#unreachable.has(id))) return;
     this.#unreachable = ids;

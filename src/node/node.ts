@@ -48,6 +48,7 @@ import { warnOfOpenListeners } from "./listeners/open_listeners.ts";
 import { refuseOpenPeers, refuseUnmappedListeners } from "./listeners/protections.ts";
 import type { OwnClients } from "./own_clients.ts";
 import type { NodeSchemaRegistry } from "./schema_registry.ts";
+import type { PausedMs } from "../platform/time/pauses.ts";
 
 export type { NodeOptions, WatchedParts } from "./node_context.ts";
 
@@ -256,6 +257,11 @@ export class Node {
   /** The newest committed metadata that this node has applied. */
   get image(): MetadataImage {
     return this.#parts.quorum.member.quorum.image;
+  }
+
+  /** Returns the total length of this process's pauses since the node has started. */
+  get pausedMs(): PausedMs {
+    return this.#parts.quorum.member.quorum.pauses.pausedMs;
   }
 
   /** A new client of the cluster with the permissions of a node. The caller closes it. */

@@ -112,7 +112,7 @@ export class QuorumPart {
     search: ClusterSearchOptions,
   ): Promise<QuorumPart> {
     const { platform, logger, options: { onFailure } } = context;
-    const pausedMs = (): number => member.quorum.pausedMs();
+    const pausedMs = (): number => member.quorum.pauses.pausedMs();
     const transport = new PeerTransport({ ...search, pausedMs, clientId: `node-${place.meta.nodeId}` });
     context.onFailure(() => transport.close());
     const hasGossip = place.config.get("gossip.enable") && platform.datagrams !== undefined;

@@ -185,7 +185,7 @@ export class Driver {
     if (logStartOffset !== null) this.#enqueue({ type: "logStartAdvanced", logStartOffset });
   }
 
-  /** Tells raft which nodes are currently unreachable for most other nodes. */
+  /** Tells raft which nodes gossip has declared dead. */
   setUnreachable(ids: ReadonlySet<NodeId>): void {
     if (this.#isStarted) this.#enqueue({ type: "unreachable", ids });
   }

@@ -74,7 +74,7 @@ export class ElectionLog {
     }
     if (this.#hasLeaderExited) return `the process of the leader, node ${leader}, has exited`;
     return this.#unreachable.has(leader)
-      ? `most nodes cannot reach the leader, node ${leader}`
+      ? `other nodes cannot reach the leader, node ${leader}, either`
       : `timeout waiting for the leader, node ${leader}`;
   }
 

@@ -7,6 +7,7 @@
 
 import { Deque } from "../core/collections/deque.ts";
 import { messageOf } from "../core/errors.ts";
+import { DETECTION } from "../core/failure_detection.ts";
 import { Histogram } from "../metrics/histogram.ts";
 import { type LeaderEpoch, NO_NODE, type NodeId, type Offset } from "../core/ids.ts";
 import type { MetadataChange } from "../metadata/change.ts";
@@ -14,7 +15,8 @@ import { compareImages } from "../metadata/replay/compare_images.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import { ImageLoader, type ImageUpdate } from "../metadata/replay/image_loader.ts";
 import type { Address } from "../platform/network/network.ts";
-import { type PausedMs, PauseMeter } from "../platform/time/pauses.ts";
+import type { Timer } from "../platform/platform.ts";
+import { PauseClock } from "../platform/time/pauses.ts";
 import type { RaftRequest, UpgradeKRaftVersionRequest } from "../raft/messages.ts";
 import type { Endpoint, OffsetAndEpoch, QuorumDescription, Role, Voter } from "../raft/types.ts";
 import { type AppendRefusal, Appends, type MakeRecords } from "./appends.ts";
@@ -68,11 +70,13 @@ interface Waiter {
 }
 
 export class MetadataQuorum {
+  /** The pauses of this process. They do not count toward the timeouts for other nodes. */
+  readonly pauses: PauseClock;
   readonly #options: QuorumOptions;
   readonly #log: MetadataLog;
   readonly #peers: PeerRequests;
   readonly #driver: Driver;
-  #pauses: PauseMeter | null = null;
+  #pauseWatch: Timer | null = null;
   readonly #commits: CommitLog;
   readonly #mark: CommitMark;
   readonly #loader: ImageLoader;
@@ -95,6 +99,7 @@ export class MetadataQuorum {
 
   private constructor(options: QuorumOptions, parts: QuorumParts) {
     this.#options = options;
+    this.pauses = new PauseClock(options.platform);
     this.#log = parts.log;
     this.#peers = parts.peers;
     this.#mark = parts.mark;
@@ -111,7 +116,11 @@ export class MetadataQuorum {
       onBatch: (batch, updates) => this.#onBatch(batch, updates),
       onFailure: (error) => this.#fail(error),
     });
-    this.#driver = new Driver({ ...parts.driver, pausedMs: this.pausedMs, listener: this.#listener() });
+    this.#driver = new Driver({
+      ...parts.driver,
+      pausedMs: this.pauses.pausedMs,
+      listener: this.#listener(),
+    });
     this.#appends = new Appends({
       platform: options.platform,
       propose: (proposal) => this.#driver.propose(proposal),
@@ -163,14 +172,14 @@ export class MetadataQuorum {
   }
 
   start(): void {
-    this.#pauses = new PauseMeter(this.#options.platform, () => this.#pauseCheckMs);
+    this.#pauseWatch = this.pauses.watch(() => this.#pauseCheckMs);
     this.#driver.start();
   }
 
   /** Hands over leadership within `timeoutMs`, and closes the log. */
   async shutdown(timeoutMs: number): Promise<void> {
     await this.#driver.shutdown(timeoutMs);
-    this.#pauses?.cancel();
+    this.#pauseWatch?.cancel();
     this.#setLeadership({ ...this.#leadership, isActive: false });
     this.#commits.close();
     await this.#mark.save();
@@ -181,19 +190,16 @@ export class MetadataQuorum {
   abandon(): void {
     this.#driver.close();
     this.#commits.close();
-    this.#pauses?.cancel();
+    this.#pauseWatch?.cancel();
     this.#mark.cancel();
     this.#log.abandon();
   }
 
-  /** The pauses of this process since {@link start}. They do not count toward the timeouts for other nodes. */
-  readonly pausedMs: PausedMs = () => this.#pauses?.pausedMs() ?? 0;
-
-  /** A single node need not wake up as often, because only the session of its own broker could time out. */
   get #pauseCheckMs(): number {
     const { brokers } = this.image;
     const isAlone = this.voters.length === 1 && brokers.size === 1 && brokers.has(this.voters[0]!.id);
-    return Math.min(isAlone ? 1_000 : 250, this.#options.config.get("broker.session.timeout.ms") / 4);
+    const intervalMs = isAlone ? DETECTION.lonePauseCheckMs : DETECTION.pauseCheckMs;
+    return Math.min(intervalMs, this.#options.config.get("broker.session.timeout.ms") / 4);
   }
 
   /** The numbers of waiting requests, buffered fetch responses and queued events in the driver. */
@@ -264,7 +270,7 @@ export class MetadataQuorum {
     return this.#driver.raft.lastContactMs;
   }
 
-  /** Sets the nodes that most other nodes currently cannot reach: this node uses shorter timeouts for them. */
+  /** Sets the nodes that gossip has declared dead: this node uses shorter timeouts for them. */
   setUnreachable(ids: ReadonlySet<NodeId>): void {
     this.#driver.setUnreachable(ids);
   }
@@ -282,11 +288,6 @@ export class MetadataQuorum {
   /** The content of DescribeQuorum. Times are monotonic milliseconds of this node. */
   describe(): QuorumDescription {
     return this.#driver.raft.describe();
-  }
-
-  /** The monotonic time at which node `id` last fetched from this leader; -1 if unknown, or on a follower. */
-  lastFetchMs(id: NodeId): number {
-    return this.#driver.raft.lastFetchMs(id);
   }
 
   /** Calls `listener` for every committed image from now on. Returns a function that removes the listener. */

@@ -68,7 +68,7 @@ export type RaftEvent =
   | { readonly type: "shutdown"; readonly timeoutMs: number }
   /** The state machine of this leader has failed: another node should lead. */
   | { readonly type: "resign"; readonly leaderEpoch: LeaderEpoch }
-  /** The nodes that most other nodes currently cannot reach. This replica uses shorter timeouts for them. */
+  /** The nodes that gossip has declared dead. This replica uses shorter timeouts for them. */
   | { readonly type: "unreachable"; readonly ids: ReadonlySet<NodeId> }
   /** Replaces the bootstrap servers with other nodes that may know the leader. */
   | { readonly type: "servers"; readonly ids: readonly NodeId[] };

@@ -217,12 +217,6 @@ export class Raft {
     return describeQuorum(this.#replica);
   }
 
-  /** When node `id` last fetched from this leader in its epoch; -1 if unknown, or if this replica does not lead. */
-  lastFetchMs(id: NodeId): number {
-    const { state } = this.#replica;
-    return state.role === "leader" ? state.lastFetchMsByNode.get(id) ?? -1 : -1;
-  }
-
   #handle(event: RaftEvent): void {
     const replica = this.#replica;
     const isReport = event.type === "appended" || event.type === "appendFailed" ||

@@ -1,15 +1,15 @@
 /** Nodes that gossip over a network that loses, delays and cuts, under virtual time: only the pure part runs. */
 
 import { Heap } from "../../src/core/collections/heap.ts";
+import { DETECTION } from "../../src/core/failure_detection.ts";
 import { type NodeId, nodeId } from "../../src/core/ids.ts";
 import { Prng } from "../../src/core/prng.ts";
 import { Gossip } from "../../src/gossip/gossip.ts";
 import { decodeMessage, encodeMessage } from "../../src/gossip/messages.ts";
-import { DEFAULT_TIMES, type GossipEvent, type Standing } from "../../src/gossip/types.ts";
+import type { GossipEvent, Standing } from "../../src/gossip/types.ts";
 import { STALL_ROUND_MS } from "../../src/platform/network/datagrams.ts";
 
 const FETCH_INTERVAL_MS = 350;
-const OVERDUE_MS = 25;
 
 interface Due {
   readonly atMs: number;
@@ -22,6 +22,10 @@ interface GossipNode {
   gossip: Gossip;
   /** Until when its process stands still. What arrives meanwhile waits in its socket. */
   pausedUntilMs: number;
+  /** The pauses that the node has noticed, by the lateness of its timer. */
+  pausedMs: number;
+  /** Its running time at the last step. */
+  runningMs: number;
   wakeMs: number;
   /** A wake-up that is out of date does nothing. */
   armed: number;
@@ -76,7 +80,7 @@ export class GossipWorld {
     const leader = this.ids[0]!;
     const isConnected = this.passes(id, leader) && this.passes(leader, id);
     if (!isConnected || this.nowMs < this.#nodes.get(id)!.pausedUntilMs) {
-      this.at(this.nowMs + OVERDUE_MS, () => this.#step(leader, { type: "overdue", ids: [id] }));
+      this.at(this.nowMs + DETECTION.roundTripMs, () => this.#step(leader, { type: "overdue", ids: [id] }));
     }
     this.at(this.nowMs + FETCH_INTERVAL_MS, () => this.#fetch(id));
   }
@@ -84,12 +88,14 @@ export class GossipWorld {
   /** Starts a node, or another process of it, which remembers nothing. */
   start(id: NodeId, incarnation: number): void {
     const random = (bound: number) => this.prng.below(bound);
-    const gossip = new Gossip({ localId: id, incarnation, random, ...DEFAULT_TIMES });
+    const gossip = new Gossip({ localId: id, incarnation, random });
     const before = this.#nodes.get(id);
     this.#nodes.set(id, {
       id,
       gossip,
       pausedUntilMs: 0,
+      pausedMs: 0,
+      runningMs: 0,
       wakeMs: Infinity,
       armed: (before?.armed ?? 0) + 1,
       sentBytes: 0,
@@ -146,18 +152,21 @@ export class GossipWorld {
   #step(id: NodeId, event: GossipEvent): void {
     const node = this.#nodes.get(id)!;
     if (this.nowMs < node.pausedUntilMs) return this.at(node.pausedUntilMs, () => this.#step(id, event));
-    const { effects, nextDeadlineMs } = node.gossip.step(event, this.nowMs);
+    node.pausedMs += Math.max(0, this.nowMs - node.wakeMs - DETECTION.usualDelayMs);
+    node.runningMs = Math.max(node.runningMs, this.nowMs - node.pausedMs);
+    const { effects, nextDeadlineMs } = node.gossip.step(event, node.runningMs, node.pausedMs);
     for (const effect of effects) {
       if (effect.type === "send") this.#send(node, encodeMessage(effect.message), effect.message.to);
       else this.beliefs.push({ atMs: this.nowMs, by: id, of: effect.id, standing: effect.standing });
     }
-    if (nextDeadlineMs === node.wakeMs || nextDeadlineMs === Infinity) return;
-    node.wakeMs = nextDeadlineMs;
+    // A microsecond keeps rounding errors from waking the node just before its deadline.
+    const wakeMs = nextDeadlineMs + node.pausedMs + 0.001;
+    if (wakeMs === node.wakeMs && event.type !== "tick") return;
+    node.wakeMs = wakeMs;
     const armed = ++node.armed;
-    this.at(nextDeadlineMs, () => {
-      if (this.#nodes.get(id)!.armed !== armed) return;
-      node.wakeMs = Infinity;
-      this.#step(id, { type: "tick" });
+    if (wakeMs === Infinity) return;
+    this.at(wakeMs, () => {
+      if (this.#nodes.get(id)!.armed === armed) this.#step(id, { type: "tick" });
     });
   }
 

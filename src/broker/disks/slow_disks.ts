@@ -6,12 +6,13 @@
 import type { Logger } from "../../core/logger.ts";
 import type { LogDirectory } from "../../log/log_directory.ts";
 import { every } from "../../platform/time/repeater.ts";
-import type { Clock, Timer, Timers } from "../../platform/platform.ts";
+import type { PauseClock } from "../../platform/time/pauses.ts";
+import type { Clock, Timer } from "../../platform/platform.ts";
 
 export interface SlowDisksParts {
   readonly directories: readonly Pick<LogDirectory, "path" | "latency">[];
   readonly clock: Clock;
-  readonly timers: Timers;
+  readonly pauses: PauseClock;
   readonly logger: Logger;
   /** Returns `log.dir.slow.ms`, which is read at each check. 0 disables the detection of slow disks. */
   readonly slowMs: () => number;
@@ -20,10 +21,6 @@ export interface SlowDisksParts {
 }
 
 const CHECK_INTERVAL_MS = 500;
-/**
- * A check that is later than this shows that the process was stalled. The stall inflates sync times, so it is ignored.
- */
-const MAX_LATE_MS = 100;
 /** How long a disk must be fast before it counts as recovered, so that leaders do not move back and forth. */
 const RECOVERY_MS = 30_000;
 
@@ -33,11 +30,13 @@ export class SlowDisks {
   readonly #slow = new Map<string, number>();
   readonly #timer: Timer;
   #checkedAtMs: number;
+  #pausedMs: number;
 
   constructor(parts: SlowDisksParts) {
     this.#parts = parts;
     this.#checkedAtMs = parts.clock.monotonicMs();
-    this.#timer = every(parts, CHECK_INTERVAL_MS, (lateMs) => this.#check(lateMs));
+    this.#pausedMs = parts.pauses.pausedMs();
+    this.#timer = every({ ...parts, timers: parts.pauses.timers }, CHECK_INTERVAL_MS, () => this.#check());
   }
 
   /** The directories with a slow disk. */
@@ -49,14 +48,18 @@ export class SlowDisks {
     this.#timer.cancel();
   }
 
-  #check(lateMs: number): void {
-    const { directories, clock, logger, slowMs, onChange } = this.#parts;
+  #check(): void {
+    const { directories, clock, pauses, logger, slowMs, onChange } = this.#parts;
     const nowMs = clock.monotonicMs();
     const limitMs = slowMs() || Infinity;
     const passedMs = nowMs - this.#checkedAtMs;
+    const pausedMs = pauses.pausedMs();
+    // A stall of the process inflates the sync times.
+    const hasStalled = pausedMs - this.#pausedMs > CHECK_INTERVAL_MS / 2;
     this.#checkedAtMs = nowMs;
+    this.#pausedMs = pausedMs;
     for (const { path, latency } of directories) {
-      if (lateMs > MAX_LATE_MS) {
+      if (hasStalled) {
         latency.disregard(passedMs);
         continue;
       }

@@ -1,7 +1,7 @@
 /**
- * Tracks which registered brokers are alive, as seen by the active controller (KIP-631). A newly active controller
- * starts a new session for each registered broker. A session also holds the broker's metadata offset, shutdown progress
- * and slow disks, in memory only. The caller supplies monotonic times in milliseconds.
+ * What the brokers have reported to the active controller in their heartbeats (KIP-631): their metadata offset, shutdown
+ * progress and slow disks. It is kept in memory only, so a newly active controller starts without any reports.
+ * liveness.ts decides whether a broker is alive.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -9,13 +9,7 @@ import type { BrokerImage } from "../../metadata/image.ts";
 
 interface Session {
   readonly epoch: number;
-  lastContactMs: number;
-  /** The last contact, postponed by the pauses of the controller since then. */
-  renewedMs: number;
-  /**
-   * Whether the broker's registered process has sent a request to this controller. If true, no other process can
-   * register with the same broker id until the session times out or the registered process is found to have exited.
-   */
+  /** Whether the broker's registered process has sent a request to this controller. */
   isSeen: boolean;
   fenced: boolean;
   /** The offset up to which the broker has applied the metadata log. */
@@ -48,12 +42,7 @@ export interface HeartbeatState {
 
 export class BrokerHeartbeats {
   readonly #sessions = new Map<NodeId, Session>();
-  readonly #sessionTimeoutMs: number;
   readonly #listeners = new Set<(id: NodeId) => void>();
-
-  constructor(sessionTimeoutMs: number) {
-    this.#sessionTimeoutMs = sessionTimeoutMs;
-  }
 
   /** Calls `listener` whenever {@link isBehind} may have changed for a broker. Returns a function that ends this. */
   onChange(listener: (id: NodeId) => void): () => void {
@@ -61,17 +50,15 @@ export class BrokerHeartbeats {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Resets all sessions, so that every broker gets a full session timeout to find the new controller. */
-  reset(brokers: Iterable<BrokerImage>, nowMs: number): void {
+  /** Forgets all reports. */
+  reset(brokers: Iterable<BrokerImage>): void {
     this.#sessions.clear();
-    for (const broker of brokers) this.register(broker, nowMs, false);
+    for (const broker of brokers) this.register(broker, false);
   }
 
-  register(broker: Pick<BrokerImage, "id" | "epoch" | "fenced">, nowMs: number, isSeen = true): void {
+  register(broker: Pick<BrokerImage, "id" | "epoch" | "fenced">, isSeen = true): void {
     this.#sessions.set(broker.id, {
       epoch: broker.epoch,
-      lastContactMs: nowMs,
-      renewedMs: nowMs,
       isSeen,
       fenced: broker.fenced,
       metadataOffset: -1,
@@ -89,14 +76,13 @@ export class BrokerHeartbeats {
     this.#notify(id);
   }
 
-  /** Records a heartbeat, which renews the broker's session. */
-  touch(broker: Pick<BrokerImage, "id" | "epoch">, state: HeartbeatState, nowMs: number): void {
+  /** Records a heartbeat. */
+  touch(broker: Pick<BrokerImage, "id" | "epoch">, state: HeartbeatState): void {
     let session = this.#sessions.get(broker.id);
     if (session === undefined || session.epoch !== broker.epoch) {
-      this.register({ ...broker, fenced: state.fenced }, nowMs);
+      this.register({ ...broker, fenced: state.fenced });
       session = this.#sessions.get(broker.id)!;
     }
-    session.lastContactMs = session.renewedMs = nowMs;
     session.isSeen = true;
     session.fenced = state.fenced;
     session.metadataOffset = state.metadataOffset;
@@ -114,51 +100,6 @@ export class BrokerHeartbeats {
   /** Whether a broker has reported the disk of a directory as slow. */
   isSlow(id: NodeId, directory: Uuid): boolean {
     return this.#sessions.get(id)?.slowLogDirs.includes(directory) === true;
-  }
-
-  /** Whether the session of a broker's registered process is valid. */
-  hasValidSession(broker: Pick<BrokerImage, "id" | "epoch">, nowMs: number): boolean {
-    return this.heardMs(broker) !== -Infinity &&
-      nowMs < this.#sessions.get(broker.id)!.renewedMs + this.#sessionTimeoutMs;
-  }
-
-  /**
-   * Returns the time of the last request from a broker's registered process, or -Infinity if this controller has
-   * received none.
-   */
-  heardMs({ id, epoch }: Pick<BrokerImage, "id" | "epoch">): number {
-    const session = this.#sessions.get(id);
-    return session?.isSeen === true && session.epoch === epoch ? session.lastContactMs : -Infinity;
-  }
-
-  /** Ends a broker's session early, because the broker's process is known to have exited. */
-  markGone(broker: Pick<BrokerImage, "id" | "epoch">): void {
-    const session = this.#sessions.get(broker.id);
-    if (session?.epoch !== broker.epoch) return;
-    session.isSeen = false;
-    this.fence(broker.id);
-  }
-
-  /** Returns the unfenced brokers that have sent no request after `sinceMs`. */
-  silentSince(sinceMs: number): NodeId[] {
-    return [...this.#sessions]
-      .filter(([, { fenced, renewedMs }]) => !fenced && renewedMs <= sinceMs)
-      .map(([id]) => id);
-  }
-
-  /** Returns the unfenced brokers whose session has timed out. */
-  expired(nowMs: number): NodeId[] {
-    return this.silentSince(nowMs - this.#sessionTimeoutMs);
-  }
-
-  /**
-   * Extends all sessions by `durationMs`. Called after the controller was paused for that long and could not receive
-   * heartbeats.
-   */
-  forgive(durationMs: number, nowMs: number): void {
-    for (const session of this.#sessions.values()) {
-      session.renewedMs = Math.min(nowMs, session.renewedMs + durationMs);
-    }
   }
 
   /** Marks a broker's session as fenced, when the controller fences the broker on its own initiative. */

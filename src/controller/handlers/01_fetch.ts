@@ -6,7 +6,7 @@
  * which nodes detect each other's failures.
  */
 
-import type { LeaderEpoch, Offset } from "../../core/ids.ts";
+import type { LeaderEpoch, NodeId, Offset } from "../../core/ids.ts";
 import { METADATA_TOPIC_ID } from "../../core/bytes/uuid.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { fetch, type FetchRequest } from "../../protocol/messages/01_fetch.ts";
@@ -31,6 +31,7 @@ export function fetchHandler(controller: ControllerContext): Handler {
     const partition = metadataPartition(request, apiVersion);
     if (partition === undefined) return { errorCode: ErrorCode.INVALID_REQUEST, responses: [] };
     const replicaId = apiVersion >= 15 ? request.replicaState.replicaId : request.replicaId;
+    controller.detector.onFetch(replicaId as NodeId);
     const { reply, bytes } = await controller.quorum.request({
       type: "fetch",
       replicaKey: keyOf(replicaId, partition.replicaDirectoryId),

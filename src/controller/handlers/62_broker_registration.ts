@@ -11,6 +11,7 @@
  * all its records. A decommissioned node is rejected unless it was started with `--join`.
  */
 
+import { DETECTION } from "../../core/failure_detection.ts";
 import type { NodeId, Uuid } from "../../core/ids.ts";
 import { WarningLimiter } from "../../core/warning_limiter.ts";
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
@@ -18,6 +19,7 @@ import type { BrokerImage, MetadataImage } from "../../metadata/image.ts";
 import { METADATA_VERSION, MetadataVersion } from "../../metadata/features.ts";
 import { isRemoved, letIn } from "../../metadata/removed_nodes.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
+import { within } from "../../platform/time/within.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
   brokerRegistration,
@@ -54,7 +56,6 @@ export function brokerRegistrationHandler(controller: ControllerContext): Handle
       return { errorCode: outcome.errorCode };
     }
     warnings.clear({ key: String(id) });
-    controller.probes.onRegistered(id, connection);
     controller.logger.info("registered a broker", { broker: id, epoch: outcome.result });
     return { errorCode: ErrorCode.NONE, brokerEpoch: outcome.result };
   }, { needs: controller.access.onCluster(ClusterPermission.CLUSTER_ACTION) });
@@ -108,7 +109,8 @@ async function register(
       const before = at.image.brokers.get(id);
       // A new process starts fenced. A process that registers again keeps its fencing state.
       const fenced = before?.incarnationId !== request.incarnationId || before.fenced;
-      controller.heartbeats.register({ id, epoch: brokerEpoch, fenced }, at.nowMs);
+      controller.heartbeats.register({ id, epoch: brokerEpoch, fenced });
+      controller.detector.onHeartbeat({ id, epoch: brokerEpoch }, connection);
       return { records, result: brokerEpoch };
     });
     if (isRefusal(outcome)) return outcome;
@@ -185,7 +187,7 @@ function sharedWithPredecessor(
  * - It was in controlled shutdown.
  * - Its heartbeat connection is closed, and the new process has the same directory or the same address.
  * - Its heartbeats stop, and the new process has the same directory and the same address.
- * - Its address refuses connections, and the new process has a different address.
+ * - The failure detector has found that it has exited.
  *
  * The same directory and address alone are no proof. The registration request may be a delayed request from a process
  * that has already exited.
@@ -195,18 +197,39 @@ async function examinePredecessor(
   request: BrokerRegistrationRequest,
   connection: ConnectionInfo,
 ): Promise<Predecessor | null> {
-  const { quorum, probes, heartbeats, platform, isActive } = controller;
+  const { quorum, detector, platform, isActive } = controller;
   const before = quorum.image.brokers.get(request.brokerId as NodeId);
   if (!isActive || before === undefined || before.incarnationId === request.incarnationId) return null;
   // Yields to the event loop first, so that an already closed connection is reported as closed.
   await platform.timers.yield();
-  const { epoch, id } = before;
-  const isHeard = heartbeats.hasValidSession(before, platform.clock.monotonicMs());
-  if (!isHeard || before.inControlledShutdown) return { epoch, isGone: true };
+  const { epoch } = before;
+  if (!detector.holdsId(before) || before.inControlledShutdown) return { epoch, isGone: true };
   const { hasAddress, hasDirectory } = sharedWithPredecessor(controller, before, request);
-  if ((hasAddress || hasDirectory) && !probes.isConnected(id, connection)) return { epoch, isGone: true };
-  if (hasAddress && hasDirectory) return { epoch, isGone: await probes.givesWay(before, connection) };
-  return { epoch, isGone: !hasAddress && await probes.isGone(before) };
+  const old = detector.connectionOf(before);
+  if (old === undefined || old === connection) return { epoch, isGone: hasAddress || hasDirectory };
+  const connections = { old, next: connection };
+  return { epoch, isGone: hasAddress && hasDirectory && await givesWay(controller, before, connections) };
+}
+
+/**
+ * Resolves to true if the connection of a broker's old process closes, or if that process misses a heartbeat. A dead
+ * connection can look open after a network failure.
+ */
+async function givesWay(
+  { quorum: { pauses: { clock, timers } }, detector, config }: ControllerContext,
+  broker: BrokerImage,
+  { old, next }: Readonly<Record<"old" | "next", ConnectionInfo>>,
+): Promise<boolean> {
+  const sinceMs = clock.monotonicMs();
+  const { promise, resolve } = Promise.withResolvers<boolean>();
+  const subscriptions = [next.onClose(() => resolve(false)), old.onClose(() => resolve(true))];
+  const isGone = await within(
+    timers,
+    config.get("broker.heartbeat.interval.ms") * DETECTION.lateFactor,
+    promise,
+  );
+  for (const unsubscribe of subscriptions) unsubscribe();
+  return isGone ?? detector.heartbeatMs(broker) <= sinceMs;
 }
 
 /**
@@ -215,7 +238,7 @@ async function examinePredecessor(
  */
 function registrationRecords(
   controller: ControllerContext,
-  { view, image, nowMs, baseOffset }: PlanPoint,
+  { view, image, baseOffset }: PlanPoint,
   request: BrokerRegistrationRequest,
   predecessor: Predecessor | null,
 ): MetadataRecordDraft[] | Refusal | null {
@@ -228,7 +251,7 @@ function registrationRecords(
     return refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, message);
   }
   const isHeard = before !== undefined && !isSameProcess && !before.inControlledShutdown &&
-    controller.heartbeats.hasValidSession(before, nowMs);
+    controller.detector.holdsId(before);
   if (isHeard && before.epoch !== predecessor?.epoch) return null;
   if (isHeard && !predecessor!.isGone) {
     return refuse(

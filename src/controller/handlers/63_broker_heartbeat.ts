@@ -43,19 +43,24 @@ export function brokerHeartbeatHandler(controller: ControllerContext): Handler {
     // Ignores delayed heartbeats from an earlier process of the broker, because they do not show that the current
     // process is alive.
     if (controller.quorum.image.brokers.get(id)?.epoch === request.brokerEpoch) {
-      controller.probes.onHeartbeat(id, connection);
       controller.loads.take(id, request);
       controller.topicDefaults.set(id, request.topicDefaults);
     }
     const tellLoads = controller.loads.isAsked(id);
     const isStoreChanged = changesStoreUse(controller, controller.quorum.image, request);
     const quick = isStoreChanged ? null : tryFastPath(controller, request);
-    if (quick !== null) return { ...quick, tellLoads };
+    const renewSession = () =>
+      controller.detector.onHeartbeat({ id, epoch: request.brokerEpoch }, connection);
+    if (quick !== null) {
+      renewSession();
+      return { ...quick, tellLoads };
+    }
     const outcome = await controller.write((at) => {
       const problem = at.view.staleBroker(request.brokerId, request.brokerEpoch);
       if (problem !== null) {
         return { records: [], result: { errorCode: problem.errorCode, shouldShutDown: false } };
       }
+      renewSession();
       return decide(controller, at, request);
     });
     return isRefusal(outcome)
@@ -69,7 +74,7 @@ export function brokerHeartbeatHandler(controller: ControllerContext): Handler {
  * without entering the controller's write queue. Returns null if the heartbeat needs the normal path.
  */
 function tryFastPath(
-  { quorum, heartbeats, platform, isActive }: ControllerContext,
+  { quorum, heartbeats, isActive }: ControllerContext,
   request: BrokerHeartbeatRequest,
 ) {
   const broker = quorum.image.brokers.get(request.brokerId as NodeId);
@@ -81,13 +86,13 @@ function tryFastPath(
   if (!isSteady) return null;
   const { currentMetadataOffset: metadataOffset, confirmsChanges } = request;
   const state = { fenced: false, metadataOffset, confirmsChanges, shutdownOffset: -1 };
-  heartbeats.touch(broker, state, platform.clock.monotonicMs());
+  heartbeats.touch(broker, state);
   heartbeats.noteSlow(broker.id, []);
   return { errorCode: ErrorCode.NONE, isCaughtUp: true, isFenced: false, shouldShutDown: false };
 }
 
 function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHeartbeatRequest) {
-  const { view, image, nowMs, baseOffset } = at;
+  const { view, image, baseOffset } = at;
   const broker = image.brokers.get(request.brokerId as NodeId)!;
   const before: BrokerState = broker.fenced
     ? "fenced"
@@ -126,7 +131,7 @@ function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHea
     metadataOffset: request.currentMetadataOffset,
     confirmsChanges: request.confirmsChanges,
     shutdownOffset: isLeaving ? baseOffset + records.length - 1 : -1,
-  }, nowMs);
+  });
   return {
     records,
     result: {

@@ -1,70 +1,98 @@
 /** Measures and logs the pauses of this process: the times in which it is suspended, blocked or waiting for a CPU. */
 
 import { EventLog } from "../../core/event_log.ts";
+import { DETECTION } from "../../core/failure_detection.ts";
 import type { Logger } from "../../core/logger.ts";
-import type { Platform, Timer } from "../platform.ts";
-import { every, Repeater, untilTickMs } from "./repeater.ts";
-
-const INTERVAL_MS = 1_000;
-const MIN_PAUSE_MS = 2_000;
-
-/** A healthy event loop runs a timer at most this late. */
-const USUAL_DELAY_MS = 10;
+import type { Platform, Timer, Timers } from "../platform.ts";
+import { every } from "./repeater.ts";
 
 /** Returns the total length of this process's pauses so far, in milliseconds. */
 export type PausedMs = () => number;
 
 /**
- * Adds up how late a periodic timer runs. A paused process cannot receive a response, so timeouts that detect the
- * failure of another node do not count that time. Otherwise the nodes of a busy machine would give up on each other,
- * and their elections and new connections would prolong the overload.
+ * Adds up how late its timers run. A paused process cannot receive a response, so timeouts that detect the failure of
+ * another node do not count that time. Otherwise the nodes of a busy machine would give up on each other, and their
+ * elections and new connections would prolong the overload.
+ *
+ * It misses the part of a pause that lies before the next of its timers.
  */
-export class PauseMeter implements Timer {
-  readonly #clock: Platform["clock"];
-  readonly #timer: Timer;
-  #dueMs = Infinity;
-  #earlierMs = 0;
+export class PauseClock {
+  /** Timers that report their lateness to this clock. Their delays are real time. */
+  readonly timers: Timers;
+  /** Its monotonic time is the running time, which stands still during a pause. */
+  readonly clock: Platform["clock"];
+  readonly #real: Pick<Platform, "clock" | "timers">;
+  readonly #pending = new Set<{ readonly lateFromMs: number }>();
+  #totalMs = 0;
+  #countedUntilMs = -Infinity;
 
-  /** The meter misses the part of a pause that lies before its next check, which is at most `intervalMs`. */
-  constructor({ clock, timers }: Pick<Platform, "clock" | "timers">, intervalMs: () => number) {
-    this.#clock = clock;
-    const schedule = () => {
-      this.#earlierMs = this.pausedMs();
-      const nowMs = clock.monotonicMs();
-      const waitMs = untilTickMs(nowMs, intervalMs());
-      this.#dueMs = nowMs + waitMs + USUAL_DELAY_MS;
-      return waitMs;
+  constructor(real: Pick<Platform, "clock" | "timers">) {
+    this.#real = real;
+    const runningMs = (nowMs: number) => nowMs - this.#count(nowMs);
+    let latestMs = -Infinity;
+    this.clock = {
+      wallMs: () => real.clock.wallMs(),
+      // Rounding errors of the subtraction must not move the time back.
+      monotonicMs: () => latestMs = Math.max(latestMs, runningMs(real.clock.monotonicMs())),
     };
-    this.#timer = new Repeater(timers, schedule).runAfter(schedule());
+    this.timers = {
+      after: (delayMs, task) => this.#after(delayMs, task),
+      sleep: (delayMs) => real.timers.sleep(delayMs),
+      yield: () => real.timers.yield(),
+    };
   }
 
-  /** Includes a pause that has just ended, because other timers may run before that of the meter. */
-  readonly pausedMs: PausedMs = () => this.#earlierMs + Math.max(0, this.#clock.monotonicMs() - this.#dueMs);
+  /** Includes a pause that has just ended, because other events may be handled before the late timer. */
+  readonly pausedMs: PausedMs = () => this.#count(this.#real.clock.monotonicMs());
 
-  cancel(): void {
-    this.#timer.cancel();
-    this.#earlierMs = this.pausedMs();
-    this.#dueMs = Infinity;
+  /** Keeps a timer pending until the result is cancelled, so that pauses are noticed on an idle node too. */
+  watch(intervalMs: () => number): Timer {
+    return every({ clock: this.#real.clock, timers: this.timers }, { intervalMs }, () => {});
+  }
+
+  #after(delayMs: number, task: () => void): Timer {
+    const { clock, timers } = this.#real;
+    const entry = { lateFromMs: clock.monotonicMs() + delayMs + DETECTION.usualDelayMs };
+    const end = () => {
+      this.pausedMs();
+      this.#pending.delete(entry);
+    };
+    this.#pending.add(entry);
+    const timer = timers.after(delayMs, () => (end(), task()));
+    return { cancel: () => (end(), timer.cancel()) };
+  }
+
+  #count(nowMs: number): number {
+    let fromMs = Infinity;
+    for (const { lateFromMs } of this.#pending) fromMs = Math.min(fromMs, lateFromMs);
+    fromMs = Math.max(fromMs, this.#countedUntilMs);
+    if (fromMs < nowMs) {
+      this.#totalMs += nowMs - fromMs;
+      this.#countedUntilMs = nowMs;
+    }
+    return this.#totalMs;
   }
 }
 
 /** Logs long pauses until the returned timer is cancelled, because they explain the timeouts that follow. */
-export function logPauses({ clock, timers }: Pick<Platform, "clock" | "timers">, logger: Logger): Timer {
+export function logPauses(
+  { clock, timers }: Pick<Platform, "clock" | "timers">,
+  { logger, pausedMs }: { readonly logger: Logger; readonly pausedMs: PausedMs },
+): Timer {
   const events = new EventLog({ clock, logger });
-  const read = () => ({ monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs() });
+  // On most systems, the monotonic clock stops while the machine sleeps.
+  const read = () => ({ pausedMs: pausedMs(), sleptMs: clock.wallMs() - clock.monotonicMs() });
   let last = read();
-  return every({ clock, timers }, INTERVAL_MS, (lateMs) => {
+  return every({ clock, timers }, DETECTION.lonePauseCheckMs, () => {
     const now = read();
-    // On most systems, the monotonic clock stops while the machine sleeps.
-    const sleptMs = Math.max(0, now.wallMs - last.wallMs - (now.monotonicMs - last.monotonicMs));
-    const pausedMs = Math.round(lateMs + sleptMs);
+    const stoppedMs = now.pausedMs - last.pausedMs;
+    const totalMs = Math.round(stoppedMs + Math.max(0, now.sleptMs - last.sleptMs));
     last = now;
-    if (pausedMs < MIN_PAUSE_MS) return;
-    const reason = lateMs >= MIN_PAUSE_MS
+    if (totalMs < DETECTION.loggedPauseMs) return;
+    const reason = stoppedMs >= DETECTION.loggedPauseMs
       ? "the process was suspended, blocked or short of CPU time"
       : "the machine slept, or its clock was set forward";
-    events.info("the process was paused; sessions and transactions may time out", { pausedMs, reason }, {
-      subject: "",
-    });
+    const fields = { pausedMs: totalMs, reason };
+    events.info("the process was paused; sessions and transactions may time out", fields, { subject: "" });
   });
 }

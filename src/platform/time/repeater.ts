@@ -68,7 +68,7 @@ export class Repeater implements Timer {
 const TICK_MS = 250;
 
 /** Shortens a pause that is a multiple of `TICK_MS`, so that it ends on a tick. */
-export function untilTickMs(nowMs: number, pauseMs: number): number {
+function untilTickMs(nowMs: number, pauseMs: number): number {
   return pauseMs > 0 && pauseMs % TICK_MS === 0 ? pauseMs - Math.round(nowMs) % TICK_MS : pauseMs;
 }
 

@@ -6,6 +6,7 @@
  * leader.
  */
 
+import { DETECTION } from "../../core/failure_detection.ts";
 import { NO_NODE, type NodeId, type Offset, offset } from "../../core/ids.ts";
 import { FENCED_LEADER_EPOCH, INVALID_VOTER_KEY, NONE, NOT_LEADER_OR_FOLLOWER } from "../error_codes.ts";
 import type {
@@ -153,7 +154,7 @@ const LOSS_NOTICE_MS = 10;
 const ELECTION_STAGGER_MS = 40;
 
 /**
- * Called when the leader refuses or resets a connection, or is silent while most nodes report it as unreachable.
+ * Called when the leader refuses or resets a connection, or is silent while gossip reports it as dead.
  *
  * - An observer asks other nodes for the new leader.
  * - A voter starts to grant pre-votes, and soon requests pre-votes itself (KIP-996). Voters with higher ids wait longer
@@ -229,14 +230,8 @@ export function followHighWatermark(replica: Replica, leaderHighWatermark: Offse
 }
 
 /**
- * A leader counts as silent if it has not responded for `fetchMaxWaitMs` multiplied by this factor. A follower gives up
- * on a silent leader before the fetch timeout if most nodes also report the leader as unreachable.
- */
-const SILENCE_FACTOR = 1.5;
-const OBSERVER_WAIT_FACTOR = 0.7;
-/**
  * The minimum interval between pre-vote attempts, in milliseconds. It applies while the leader does not respond and
- * most nodes report it as unreachable.
+ * gossip reports it as dead.
  */
 const PREVOTE_RETRY_MS = 100;
 
@@ -245,17 +240,17 @@ const PREVOTE_RETRY_MS = 100;
  * margin for short pauses of the process.
  */
 export function silenceMs({ fetchMaxWaitMs }: Pick<RaftConfig, "fetchMaxWaitMs">): number {
-  return fetchMaxWaitMs * SILENCE_FACTOR;
+  return fetchMaxWaitMs * DETECTION.lateFactor;
 }
 
 /** An observer's fetch waits less than a voter's, because a missing fetch is the first sign of its failure. */
 export function observerWaitMs({ fetchMaxWaitMs }: Pick<RaftConfig, "fetchMaxWaitMs">): number {
-  return Math.floor(fetchMaxWaitMs * OBSERVER_WAIT_FACTOR);
+  return Math.floor(fetchMaxWaitMs * DETECTION.observerWaitShare);
 }
 
 /**
- * Returns when this follower gives up on a leader that most nodes report as unreachable through gossip. Returns
- * Infinity if they do not report that.
+ * Returns when this follower gives up on a leader that gossip reports as dead. Returns Infinity without such a
+ * report.
  *
  * Each response from the leader postpones this time, because the reports may be wrong: a firewall may block only the
  * leader's gossip traffic.

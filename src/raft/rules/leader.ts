@@ -87,7 +87,6 @@ function recordFetch(replica: Replica, leader: LeaderState, request: FetchReques
 
 function recordContact(replica: Replica, leader: LeaderState, progress: Progress): void {
   progress.lastFetchMs = replica.nowMs;
-  leader.lastFetchMsByNode.set(progress.key.id, replica.nowMs);
   leader.announceAtMs.set(progress.key.id, replica.nowMs + announceIntervalMs(replica));
 }
 
@@ -207,10 +206,7 @@ function forgetObservers(replica: Replica, leader: LeaderState): void {
   leader.sweepAtMs = replica.nowMs + OBSERVER_SESSION_MS / 10;
   for (const [text, progress] of leader.replicas) {
     const isSilent = progress.lastFetchMs >= 0 && progress.lastFetchMs + OBSERVER_SESSION_MS < replica.nowMs;
-    if (!isSilent || replica.voters.includes(progress.key)) continue;
-    leader.replicas.delete(text);
-    const { id } = progress.key;
-    if (leader.lastFetchMsByNode.get(id) === progress.lastFetchMs) leader.lastFetchMsByNode.delete(id);
+    if (isSilent && !replica.voters.includes(progress.key)) leader.replicas.delete(text);
   }
 }
 

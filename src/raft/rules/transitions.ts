@@ -154,7 +154,6 @@ export function becomeLeader(replica: Replica): void {
     leadsUntilMs: replica.nowMs,
     epochStartOffset: replica.log.logEndOffset,
     replicas: new Map(),
-    lastFetchMsByNode: new Map(),
     voters: null,
     held: new HeldFetches(),
     sweepAtMs: replica.nowMs,

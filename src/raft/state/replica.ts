@@ -61,7 +61,7 @@ export class Replica {
 
   /** Nodes besides the voters that may know the leader. */
   serverIds: readonly NodeId[];
-  /** Nodes that most of the others cannot reach. */
+  /** The nodes that gossip has declared dead. */
   unreachable: ReadonlySet<NodeId> = new Set();
   /**
    * When this replica last got a response from the leader of {@link heardEpoch}. Before the first response, the value

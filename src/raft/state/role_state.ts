@@ -83,8 +83,6 @@ export interface LeaderState {
   readonly epochStartOffset: Offset;
   /** The progress of all voters and observers. The map key is the result of `canonicalKey`, as a string. */
   readonly replicas: Map<string, Progress>;
-  /** The latest `lastFetchMs` in `replicas` for each node. A node whose disk was replaced has two replicas. */
-  readonly lastFetchMsByNode: Map<NodeId, number>;
   voters: VoterProgress | null;
   readonly held: HeldFetches;
   /**

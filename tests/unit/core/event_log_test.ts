@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { EventLog } from "../../../src/core/event_log.ts";
 import { type LogFields, silentLogger } from "../../../src/core/logger.ts";
-import { logPauses } from "../../../src/platform/time/pauses.ts";
+import { logPauses, PauseClock } from "../../../src/platform/time/pauses.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 
 function setUp() {
@@ -51,7 +51,10 @@ Deno.test("a logged subject name is truncated to 500 characters", () => {
 
 Deno.test("a long process pause is logged with its duration, even if only the wall clock shows it", () => {
   const { time, lines, logger } = setUp();
-  const watch = logPauses({ clock: time.clock, timers: time }, logger);
+  const platform = { clock: time.clock, timers: time };
+  const pauses = new PauseClock(platform);
+  pauses.watch(() => 1_000);
+  const watch = logPauses(platform, { logger, pausedMs: pauses.pausedMs });
   for (const stepMs of [1_000, 2_500, 8_000, 1_000]) time.advance(stepMs);
   for (const jumpedMs of [60_000, 0]) {
     time.jumpedMs = jumpedMs;
@@ -59,5 +62,5 @@ Deno.test("a long process pause is logged with its duration, even if only the wa
   }
   watch.cancel();
   time.advance(8_000);
-  assert.deepEqual(lines.map((fields) => fields["pausedMs"]), [7_000, 60_000]);
+  assert.deepEqual(lines.map((fields) => fields["pausedMs"]), [6_990, 60_000]);
 });

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { type NodeId, nodeId } from "../../../src/core/ids.ts";
 import { Gossip } from "../../../src/gossip/gossip.ts";
 import type { GossipMessage } from "../../../src/gossip/messages.ts";
-import { DEFAULT_TIMES, type GossipEvent, type News } from "../../../src/gossip/types.ts";
+import type { GossipEvent, News } from "../../../src/gossip/types.ts";
 
 const ids = [2, 3, 4, 5].map(nodeId);
 
 /** Node 1 of five, whose clock only moves to its deadlines. */
 class FirstNode {
-  readonly #gossip = new Gossip({ localId: nodeId(1), incarnation: 1, random: () => 0, ...DEFAULT_TIMES });
+  readonly #gossip = new Gossip({ localId: nodeId(1), incarnation: 1, random: () => 0 });
   readonly silent = new Set<NodeId>();
   readonly deadMs = new Map<NodeId, number>();
   nowMs = 0;

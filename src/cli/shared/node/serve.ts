@@ -107,7 +107,7 @@ async function serve(config: BrokerConfig, run: Run, context: CliContext): Promi
   if (supervised !== null) ends.push(supervised.leaving.then(leave));
   if (supervised?.isWanted === true) void (await import("./leave.ts")).cancelDecommission(node, run, context);
   const compilation = compileWhenBusy(platform, process);
-  const pauses = logPauses(platform, logger);
+  const pauses = logPauses(platform, { logger, pausedMs: node.pausedMs });
   try {
     const signal = await Promise.race(ends) ?? undefined;
     logger.info("stopping", { signal });

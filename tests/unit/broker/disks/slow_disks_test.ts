@@ -6,6 +6,7 @@ import { BrokerConfig } from "../../../../src/config/broker_config.ts";
 import { silentLogger } from "../../../../src/core/logger.ts";
 import { DiskLatency } from "../../../../src/log/files/disk_latency.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
+import { PauseClock } from "../../../../src/platform/time/pauses.ts";
 
 function watchDisks() {
   const time = new ManualTime();
@@ -15,7 +16,7 @@ function watchDisks() {
   const disks: SlowDisks = new SlowDisks({
     directories: [{ path: "/a", latency }, { path: "/b", latency: new DiskLatency(time.clock) }],
     clock: time.clock,
-    timers: time,
+    pauses: new PauseClock({ clock: time.clock, timers: time }),
     logger: silentLogger,
     slowMs: () => config.get("log.dir.slow.ms"),
     onChange: () => seen.push(disks.paths.join()),

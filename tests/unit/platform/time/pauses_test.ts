@@ -1,20 +1,31 @@
 import assert from "node:assert/strict";
-import { PauseMeter } from "../../../../src/platform/time/pauses.ts";
+import { PauseClock } from "../../../../src/platform/time/pauses.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 
-Deno.test("a pause meter counts a pause before its own timer has run, and counts it once", () => {
+Deno.test("the pause clock counts a pause before its own timer has run, and counts it once", () => {
   const time = new ManualTime();
   let skippedMs = 0;
   const clock = { ...time.clock, monotonicMs: () => time.clock.monotonicMs() + skippedMs };
-  const meter = new PauseMeter({ clock, timers: time }, () => 250);
+  const pauses = new PauseClock({ clock, timers: time });
+  const watch = pauses.watch(() => 250);
   const run = (ms: number) => Array.from({ length: ms }, () => time.advance(1));
   run(5_000);
-  assert.equal(meter.pausedMs(), 0);
+  assert.equal(pauses.pausedMs(), 0);
   skippedMs += 3_000;
-  assert(meter.pausedMs() >= 2_740 && meter.pausedMs() <= 3_000, `${meter.pausedMs()} ms`);
+  assert(pauses.pausedMs() >= 2_740 && pauses.pausedMs() <= 3_000, `${pauses.pausedMs()} ms`);
   run(5_000);
-  assert.equal(meter.pausedMs(), 2_990);
-  meter.cancel();
+  assert.equal(pauses.pausedMs(), 2_990);
+  watch.cancel();
   run(5_000);
-  assert.equal(meter.pausedMs(), 2_990);
+  assert.equal(pauses.pausedMs(), 2_990);
+});
+
+Deno.test("a pause that delays several timers counts from the first of them, and the running time leaves it out", () => {
+  const time = new ManualTime();
+  const pauses = new PauseClock({ clock: time.clock, timers: time });
+  const startMs = pauses.clock.monotonicMs();
+  for (const delayMs of [300, 100, 200]) pauses.timers.after(delayMs, () => {});
+  pauses.timers.after(50, () => {}).cancel();
+  time.advance(1_000);
+  assert.deepEqual([pauses.pausedMs(), pauses.clock.monotonicMs() - startMs], [890, 110]);
 });

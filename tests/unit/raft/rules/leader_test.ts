@@ -318,7 +318,10 @@ Deno.test("raft leader: the quorum description has each voter's log end offset, 
 
 Deno.test("raft leader: knows each node's last fetch until it forgets the observer or stops leading", () => {
   const replica = leaderOfThree();
-  const lastFetches = () => [2, 3, 4].map((id) => replica.raft.lastFetchMs(nodeId(id)));
+  const lastFetches = () => {
+    const { voters, observers } = replica.raft.describe();
+    return [2, 3, 4].map((id) => [...voters, ...observers].find((one) => one.id === id)?.lastFetchMs ?? -1);
+  };
   replica.request(fetchRequest(4, 1, [3, 1]));
   replica.advance(100);
   replica.request(fetchRequest(2, 1, [3, 1]));

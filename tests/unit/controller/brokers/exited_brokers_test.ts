@@ -49,7 +49,7 @@ function register(world: World, id: number, port: number, logDirs: readonly Uuid
 /** Lets so much time pass, in steps in which whatever is due can run. */
 async function pass(world: World, durationMs: number): Promise<void> {
   for (let ms = 0; ms < durationMs; ms += 100) {
-    world.time.advance(100);
+    world.run(100);
     await new Promise((resolve) => setTimeout(resolve, 0));
   }
 }
@@ -92,13 +92,32 @@ Deno.test("a new active controller probes every broker, and fences those that di
   await old.shutdown();
   listeners.get(2)!.close();
   await world.open();
+  await pass(world, 1_400);
+  assert.equal(
+    isFenced(world, 2),
+    false,
+    "a firewall may refuse for a broker that is searching for this controller",
+  );
+  await pass(world, 200);
   await world.until(() => isFenced(world, 2) === true);
   assert.deepEqual([isFenced(world, 3), world.partition("t").leader], [false, 3]);
   await world.controller.shutdown();
 });
 
+Deno.test("a broker whose address has always refused the controller keeps its id and is not fenced when it reconnects", async () => {
+  const { world } = await startCluster([]);
+  const epoch = await world.addBroker(2);
+  world.connection("broker 2").close();
+  await pass(world, 3_000);
+  assert.equal(isFenced(world, 2), false);
+  await world.heartbeat(2, epoch);
+  const { errorCode } = await register(world, 2, 9999, [world.uuid()]);
+  assert.equal(errorCode, ErrorCode.DUPLICATE_BROKER_REGISTRATION);
+  await world.controller.shutdown();
+});
+
 Deno.test("a killed broker can re-register immediately with the same directory or address", async () => {
-  const { world, directories, network, kill } = await startCluster([1, 2, 3]);
+  const { world, directories, network, kill } = await startCluster([2, 3, 4]);
   // Its connection may look open a little longer.
   const next = register(world, 2, 9094, [directories.get(2)!]);
   await new Promise((resolve) => setTimeout(resolve, 0));
@@ -110,11 +129,12 @@ Deno.test("a killed broker can re-register immediately with the same directory o
   assert.equal((await register(world, 3, 9095, [world.uuid()])).errorCode, ErrorCode.NONE);
   // Somewhere else, and nobody listens at the old place.
   assert.equal(
-    (await register(world, 1, 9999, [world.uuid()])).errorCode,
+    (await register(world, 4, 9999, [world.uuid()])).errorCode,
     ErrorCode.DUPLICATE_BROKER_REGISTRATION,
   );
-  kill(1);
-  assert.equal((await register(world, 1, 9999, [world.uuid()])).errorCode, ErrorCode.NONE);
+  kill(4);
+  await world.until(() => isFenced(world, 4) === true);
+  assert.equal((await register(world, 4, 9999, [world.uuid()])).errorCode, ErrorCode.NONE);
   await world.controller.shutdown();
 });
 
