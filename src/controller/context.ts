@@ -24,7 +24,7 @@ import { MutationQuota } from "./partitions/mutation_quota.ts";
 import { done, isRefusal, NOT_CONTROLLER, type Outcome, type Refusal, refuse } from "./outcome.ts";
 import { PartitionLoads } from "./partitions/partition_loads.ts";
 import type { AppendPoint } from "../quorum/appends.ts";
-import type { MetadataQuorum } from "../quorum/metadata_quorum.ts";
+import type { AppendOutcome, MetadataQuorum } from "../quorum/metadata_quorum.ts";
 import type { MetaProperties } from "../quorum/files/meta_properties.ts";
 import type { QuorumOptions } from "../quorum/options.ts";
 
@@ -53,6 +53,8 @@ export interface WriteOptions {
   readonly awaitsBrokers?: boolean;
   /** True if the plan writes no records, so that a timeout leaves no doubt about the result. */
   readonly validateOnly?: boolean;
+  /** True if a result without records may come from a deposed controller, because the request is repeated anyway. */
+  readonly mayBeStale?: boolean;
 }
 
 interface ControllerParts
@@ -113,12 +115,14 @@ export class ControllerContext {
    * promise resolves when these records and all earlier records are committed.
    *
    * Only one `plan` runs at a time, even if it yields to the event loop. It sees the records of all earlier plans.
+   * If it writes no records, the voters confirm that this controller still leads, because its metadata could be outdated.
    *
    * Failures are returned, not thrown. After a timeout or a loss of leadership, the records may still be committed.
    */
   async write<T>(
     plan: (at: PlanPoint) => Plan<T> | Refusal | PlainSteps<Plan<T> | Refusal>,
-    { timeoutMs, what = "controller", awaitsBrokers = false, validateOnly = false }: WriteOptions = {},
+    { timeoutMs, what = "controller", awaitsBrokers = false, validateOnly = false, mayBeStale = false }:
+      WriteOptions = {},
   ): Promise<Outcome<T>> {
     if (!this.isActive && !(await this.isActiveSoon())) return NOT_CONTROLLER;
     let planned: Plan<T> | Refusal | undefined;
@@ -133,6 +137,10 @@ export class ControllerContext {
       const steps = plan({ ...at, view: new ClusterView(at.image, this.config), nowMs });
       const made = isSteps(steps) ? runSteps(steps, { loop: this.platform, what }) : steps;
       return made instanceof Promise ? made.then(take) : take(made);
+    }).then(async (outcome): Promise<AppendOutcome> => {
+      const hasWritten = planned !== undefined && !isRefusal(planned) && planned.records.length > 0;
+      const isCurrent = !outcome.ok || hasWritten || mayBeStale || await this.quorum.confirmLeadership();
+      return isCurrent ? outcome : { ok: false, reason: "lost" };
     });
     try {
       const { timers } = this.platform;

@@ -71,6 +71,8 @@ export interface DriverListener {
    * far, before it acts as the active controller.
    */
   onLeaderReady(leaderEpoch: LeaderEpoch): void;
+  /** Called when a majority has confirmed this leader, for all calls of {@link Driver.confirm} up to `round`. */
+  onConfirmed(round: number): void;
   /** Called before the log is truncated to `endOffset`. If it throws, the log stays unchanged and the replica stops. */
   onTruncating(endOffset: Offset): void;
   /** Called to replace the state with a snapshot from the leader. Throws `DecodeError` to reject the snapshot. */
@@ -183,6 +185,11 @@ export class Driver {
   snapshotCreated(snapshotId: OffsetAndEpoch, logStartOffset: Offset | null): void {
     this.#enqueue({ type: "snapshotCreated", snapshotId });
     if (logStartOffset !== null) this.#enqueue({ type: "logStartAdvanced", logStartOffset });
+  }
+
+  /** Asks the voters to confirm that this node still leads. `round` must increase with each call. */
+  confirm(round: number): void {
+    this.#enqueue({ type: "confirm", round });
   }
 
   /** Tells raft which nodes gossip has declared dead. */
@@ -311,6 +318,8 @@ export class Driver {
         return void listener.onLeader(effect.leaderId, effect.leaderEpoch);
       case "leaderReady":
         return void listener.onLeaderReady(effect.leaderEpoch);
+      case "confirmed":
+        return void listener.onConfirmed(effect.round);
       case "votersChanged":
         this.#options.logger.info("the voters of the metadata quorum changed", {
           voters: effect.voters.map((voter) => voter.id).join(","),

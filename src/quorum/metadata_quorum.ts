@@ -85,6 +85,9 @@ export class MetadataQuorum {
   readonly #leaderListeners = new Set<LeaderListener>();
   /** The callers that wait for an offset to be committed, in ascending order of offset. */
   readonly #waiters = new Deque<Waiter>();
+  /** The callers of {@link confirmLeadership}, by round. */
+  readonly #confirmations = new Map<number, (isConfirmed: boolean) => void>();
+  #lastRound = 0;
   #leadership: Leadership = { leaderId: NO_NODE, leaderEpoch: 0 as LeaderEpoch, isActive: false };
   /** A new leader becomes active when it has applied the log up to this offset. */
   #readyAt: { readonly leaderEpoch: LeaderEpoch; readonly offset: Offset } | null = null;
@@ -327,6 +330,26 @@ export class MetadataQuorum {
     });
   }
 
+  /**
+   * Resolves with true once a majority of the voters has confirmed that this node was still the leader at the time of
+   * the call. Resolves with false if it is not the active leader, or ceases to be.
+   */
+  confirmLeadership(): Promise<boolean> {
+    if (!this.#leadership.isActive) return Promise.resolve(false);
+    return new Promise((resolve) => {
+      this.#confirmations.set(++this.#lastRound, resolve);
+      this.#driver.confirm(this.#lastRound);
+    });
+  }
+
+  #endConfirmations(lastRound: number, { isConfirmed }: { readonly isConfirmed: boolean }): void {
+    for (const [round, resolve] of this.#confirmations) {
+      if (round > lastRound) return;
+      this.#confirmations.delete(round);
+      resolve(isConfirmed);
+    }
+  }
+
   #wait(waiter: Waiter): void {
     if (waiter.lastOffset < this.#commits.nextOffset) {
       return waiter.resolve({ ok: true, lastOffset: waiter.lastOffset });
@@ -348,6 +371,7 @@ export class MetadataQuorum {
         this.#readyAt = { leaderEpoch, offset: this.#highWatermark };
         this.#activateIfReady();
       },
+      onConfirmed: (round) => this.#endConfirmations(round, { isConfirmed: true }),
       onTruncating: (endOffset) => {
         checkTruncation(endOffset, this.#mark, this.#log.directory);
         this.#commits.truncated(endOffset);
@@ -409,6 +433,7 @@ export class MetadataQuorum {
   #setLeadership(leadership: Leadership): void {
     this.#leadership = leadership;
     if (!leadership.isActive) {
+      this.#endConfirmations(Infinity, { isConfirmed: false });
       for (let first = this.#waiters.takeFirst(); first !== undefined; first = this.#waiters.takeFirst()) {
         first.resolve({ ok: false, reason: "lost" });
       }

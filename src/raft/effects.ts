@@ -83,6 +83,8 @@ export type Effect =
    * up to the high watermark.
    */
   | { readonly type: "leaderReady"; readonly leaderEpoch: LeaderEpoch }
+  /** No other leader had been elected when the `confirm` events up to `round` arrived. */
+  | { readonly type: "confirmed"; readonly round: number }
   /** The voter set has changed. It is in force from now on, although it may not be committed yet (KIP-853). */
   | { readonly type: "votersChanged"; readonly voters: readonly Voter[] }
   /** The snapshot is downloaded: verify and load it, and restart the log at its end. */

@@ -64,6 +64,11 @@ export type RaftEvent =
   }
   /** The downloaded snapshot was invalid and is deleted. */
   | { readonly type: "snapshotRefused"; readonly snapshotId: OffsetAndEpoch }
+  /**
+   * The controller wants proof that this replica still leads now. `round` must increase with each such event. A
+   * replica that does not lead ignores it.
+   */
+  | { readonly type: "confirm"; readonly round: number }
   /** Hand over leadership, then emit `shutdownComplete`, at the latest after `timeoutMs`. */
   | { readonly type: "shutdown"; readonly timeoutMs: number }
   /** The state machine of this leader has failed: another node should lead. */

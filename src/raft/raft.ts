@@ -238,6 +238,9 @@ export class Raft {
         return this.#handleRequestFailed(event);
       case "propose":
         return propose(replica, event);
+      case "confirm":
+        if (replica.state.role === "leader") replica.state.confirmation.wanted = event.round;
+        return;
       case "flushed":
         return replica.log.flushed(event.logEnd);
       case "snapshotCreated":
@@ -324,6 +327,10 @@ export class Raft {
         return handleFetchResponse(replica, sent, response);
       case "fetchSnapshot":
         return handleFetchSnapshotResponse(replica, sent, response);
+      case "beginQuorumEpoch":
+        if (response.errorCode !== NONE) return replica.peers.backOff(sent.to, replica.nowMs);
+        if (replica.state.role === "leader") replica.state.confirmation.onAccepted(sent.to);
+        return;
       case "endQuorumEpoch":
         if (replica.state.role === "resigned") replica.state.unacknowledged.delete(sent.to);
         return;

@@ -62,7 +62,7 @@ export function brokerHeartbeatHandler(controller: ControllerContext): Handler {
       }
       renewSession();
       return decide(controller, at, request);
-    });
+    }, { mayBeStale: true });
     return isRefusal(outcome)
       ? { errorCode: outcome.errorCode, shouldShutDown: false }
       : { ...outcome.result, tellLoads };

@@ -4,7 +4,7 @@
  * calls the `poll` function of the current role after each event.
  */
 
-import { type LeaderEpoch, offset } from "../../core/ids.ts";
+import { type LeaderEpoch, type NodeId, offset } from "../../core/ids.ts";
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import {
   BROKER_NOT_AVAILABLE,
@@ -124,6 +124,7 @@ export function pollLeader(replica: Replica, leader: LeaderState): boolean {
     return true;
   }
   leader.held.respondToDue(replica);
+  leader.confirmation.poll(replica, leader);
   announce(replica, leader);
   forgetObservers(replica, leader);
   return false;
@@ -180,13 +181,14 @@ export function quorumDeadlineMs(replica: Replica, leader: LeaderState): number 
 
 /**
  * Sends BeginQuorumEpoch to the voters that are not fetching from this leader (KIP-595). The request is sent right
- * after the election, and is then repeated periodically.
+ * after the election, and is then repeated periodically. It also goes to the voters that must confirm the leadership.
  */
 function announce(replica: Replica, leader: LeaderState): void {
   for (const { voter } of voterProgress(replica, leader).others) {
-    if (replica.nowMs < (leader.announceAtMs.get(voter.id) ?? 0)) continue;
+    if (replica.nowMs < announceAtMs(leader, voter.id)) continue;
     if (!replica.peers.isReady(voter.id, replica.nowMs)) continue;
     leader.announceAtMs.set(voter.id, replica.nowMs + announceIntervalMs(replica));
+    leader.confirmation.onSent(voter.id);
     replica.send(voter.id, voter.endpoints, {
       type: "beginQuorumEpoch",
       leaderId: replica.localKey.id,
@@ -195,6 +197,10 @@ function announce(replica: Replica, leader: LeaderState): void {
       voterKey: keyOf(voter),
     });
   }
+}
+
+function announceAtMs(leader: LeaderState, id: NodeId): number {
+  return leader.confirmation.awaits(id) ? 0 : leader.announceAtMs.get(id) ?? 0;
 }
 
 function announceIntervalMs(replica: Replica): number {
@@ -218,8 +224,10 @@ export function leaderDeadlineMs(replica: Replica, leader: LeaderState): number 
     leader.held.deadlineMs,
   );
   for (const { voter } of voterProgress(replica, leader).others) {
-    const announceAtMs = leader.announceAtMs.get(voter.id) ?? 0;
-    deadlineMs = Math.min(deadlineMs, Math.max(announceAtMs, replica.peers.readyAtMs(voter.id)));
+    deadlineMs = Math.min(
+      deadlineMs,
+      Math.max(announceAtMs(leader, voter.id), replica.peers.readyAtMs(voter.id)),
+    );
   }
   return deadlineMs;
 }

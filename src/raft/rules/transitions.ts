@@ -8,6 +8,7 @@ import { assert } from "../../core/assert.ts";
 import { type LeaderEpoch, leaderEpoch, NO_NODE, type NodeId, offset } from "../../core/ids.ts";
 import type { ControlRecord } from "../effects.ts";
 import { BROKER_NOT_AVAILABLE, NOT_LEADER_OR_FOLLOWER } from "../error_codes.ts";
+import { Confirmation } from "./confirmation.ts";
 import { HeldFetches } from "./held_fetches.ts";
 import type { Replica } from "../state/replica.ts";
 import type { LeaderState, RoleState } from "../state/role_state.ts";
@@ -156,6 +157,7 @@ export function becomeLeader(replica: Replica): void {
     replicas: new Map(),
     voters: null,
     held: new HeldFetches(),
+    confirmation: new Confirmation(),
     sweepAtMs: replica.nowMs,
     announceAtMs: new Map(),
     isReady: false,

@@ -6,6 +6,7 @@ import type { ChangeVoterResponse } from "../messages.ts";
 import type { EpochStart, KRaftVersionAt, OffsetAndEpoch, ReplicaKey, Voter, VotersAt } from "../types.ts";
 import type { Progress, VoterProgress } from "./progress.ts";
 import type { VoteTally } from "./vote_tally.ts";
+import type { Confirmation } from "../rules/confirmation.ts";
 
 /** The state of a replica that knows no leader. It waits for a leader or for its election timeout. */
 export interface UnattachedState {
@@ -85,6 +86,7 @@ export interface LeaderState {
   readonly replicas: Map<string, Progress>;
   voters: VoterProgress | null;
   readonly held: HeldFetches;
+  readonly confirmation: Confirmation;
   /**
    * A node with a new disk whose old voter entry was removed. No other node automatically joins in its place before
    * `untilMs`.

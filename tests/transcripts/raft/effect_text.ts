@@ -73,6 +73,8 @@ export function effectText(effect: Effect): string {
         : `sees leader ${id(effect.leaderId)} in epoch ${effect.leaderEpoch}`;
     case "leaderReady":
       return `is ready to lead epoch ${effect.leaderEpoch}`;
+    case "confirmed":
+      return `has confirmed its leadership in round ${effect.round}`;
     case "votersChanged":
       return `has voters ${ids(effect.voters)}`;
     case "installSnapshot":
