@@ -41,6 +41,7 @@ import type { ClientLogin } from "../security/sasl/client_login.ts";
 import { brokerHandlers } from "./handlers/index.ts";
 import { DirectoryAssignments } from "./disks/directory_assignments.ts";
 import { BrokerLifecycle, type LifecycleOptions } from "./controller_link/lifecycle.ts";
+import { Redirection } from "./controller_link/redirection.ts";
 import { BrokerMetrics } from "./metrics/broker_metrics.ts";
 import { isCordoned } from "./replica/log_configs.ts";
 import { LogMoves } from "./disks/log_moves.ts";
@@ -85,8 +86,8 @@ export interface BrokerOptions {
   readonly onControllerChange: (listener: () => void) => void;
   /** The credentials with which this broker logs in to other nodes. Omitted if no authentication is required. */
   readonly logins?: NodeLogins;
-  /** Whether this node has contact with the quorum. Default: always true. */
-  readonly hasQuorumContact?: () => boolean;
+  /** This node's contact with the quorum, as `MetadataQuorum` describes it. */
+  readonly quorum: { readonly hasQuorumContact: boolean; readonly lastContactMs: number };
   /** The pauses of this process, which do not count toward the timeouts for other nodes. */
   readonly pauses: PauseClock;
   readonly softwareVersion: string;
@@ -162,6 +163,7 @@ export class Broker {
   readonly #corrupt: CorruptReplicas;
   readonly #restored: RestoredRecords;
   readonly #slowDisks: SlowDisks;
+  readonly #redirection: Redirection;
   readonly #publisher: MetadataPublisher;
   /** The ids of the log directories, in the same order as the directories. */
   #logDirs: readonly Uuid[] = [];
@@ -229,7 +231,8 @@ export class Broker {
       epoch: () => this.epoch,
       onApplied: (image, change) => this.#parts.onMetadata(change, image),
     });
-    this.#replication = this.#newReplication(this.#context, others);
+    const allPeers = [markerPeers, verifierPeers, repairPeers, faultPeers, ...Object.values(sharePeers)];
+    this.#replication = this.#newReplication(this.#context, others, allPeers);
     this.#assignments = new DirectoryAssignments({
       channel,
       clock,
@@ -254,14 +257,21 @@ export class Broker {
       slowMs: () => config.get("log.dir.slow.ms"),
       onChange: () => this.#lifecycle?.tell(),
     });
+    this.#redirection = new Redirection({
+      clock,
+      timers,
+      config,
+      logger,
+      lastContactMs: () => options.quorum.lastContactMs,
+      hasLostReplica: () => this.#replication.hasLostReplica(),
+      connections: options.connections,
+    });
     const { nodeId, hasLease } = this.#context;
     const tellController = () => this.#lifecycle?.tell();
     const services = { nodeId, config, logger, platform, replicas, metadata, hasLease, tellController };
-    this.#parts.list = this.#listParts(
-      [markerPeers, verifierPeers, repairPeers, faultPeers, ...Object.values(sharePeers)],
-      options.tiering?.(services),
-    );
-    const handlers = brokerHandlers(this.#context).map((one) => this.#context.quotas.measured(one));
+    this.#parts.list = this.#listParts(allPeers, options.tiering?.(services));
+    const handlers = brokerHandlers(this.#context)
+      .map((one) => this.#redirection.guard(this.#context.quotas.measured(one)));
     this.handlers = config.get("test.controls.enable")
       ? withFaultRules(this.#context, handlers, { dryRun: produceHandler(this.#context), peers: faultPeers })
       : handlers;
@@ -327,6 +337,7 @@ export class Broker {
       },
       rates,
       this.#slowDisks,
+      this.#redirection,
     ];
   }
 
@@ -404,7 +415,7 @@ export class Broker {
       descriptions: new TopicDescriptions(metadata),
       fetchSessions: new FetchSessions(platform.random),
       faults: new FaultRules({ nodeId, peers: faultPeers, aliveBrokers: () => metadata.aliveBrokers() }),
-      hasLease: () => this.#lifecycle?.hasValidSession === true && options.hasQuorumContact?.() !== false,
+      hasLease: () => this.#lifecycle?.hasValidSession === true && options.quorum.hasQuorumContact,
       advertised: options.advertised,
       checkConfigs: options.checkConfigs ?? (() => Promise.resolve(null)),
     };
@@ -419,8 +430,9 @@ export class Broker {
   #newReplication(
     { config, logger, metadata, channel, replicas, diskGuard }: BrokerContext,
     others: OtherReplicas,
+    allPeers: readonly Peers[],
   ): Replication {
-    const { networks, platform, softwareVersion, nodeSecret, logins } = this.#options;
+    const { networks, platform, softwareVersion, nodeSecret, logins, pauses } = this.#options;
     return new Replication({
       config,
       logger,
@@ -440,6 +452,11 @@ export class Broker {
         partition.state.isr.includes(partition.localId) ||
         !diskGuard.isFull(replicas.directoryOf(partition)),
       login: logins?.brokers ?? null,
+      pausedMs: pauses.pausedMs,
+      tellController: () => this.#lifecycle?.tell(),
+      onReconnected: (id, sinceMs) => {
+        for (const peers of allPeers) peers.replaceIfSilent(id, sinceMs, patienceMsOf(config));
+      },
     });
   }
 
@@ -616,6 +633,8 @@ export class Broker {
       // The controller's rebalancer needs the defaults that decide which records this broker retains.
       topicDefaults: () => decidingConfigs(config.topic()),
       remoteStorageTerms: this.#options.remoteStorageTerms,
+      unreachableBrokers: () => this.#replication.unreachable.ids,
+      onReconnected: (sinceMs) => this.#context.channel.replaceIfSilent(sinceMs, patienceMsOf(config)),
       onRegistered: () => {
         this.#options.logs.noteBrokerEpoch(this.epoch);
         this.#publisher.catchUp();

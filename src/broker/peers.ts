@@ -72,6 +72,11 @@ export class Peers {
     }
   }
 
+  /** See {@link ClientConnection.retireIfSilent}. */
+  replaceIfSilent(id: NodeId, sinceMs: number, graceMs: number): void {
+    if (this.#links.get(id)?.open?.retireIfSilent(sinceMs, graceMs)) this.#links.delete(id);
+  }
+
   close(): void {
     this.#closed = true;
     for (const [id, link] of this.#links) this.#drop(id, link);

@@ -17,6 +17,7 @@ import type { BrokerHeartbeatRequest } from "../protocol/messages/63_broker_hear
 import type { Network } from "../platform/network/network.ts";
 import { Access } from "../server/access/access.ts";
 import { untilBrokersKnow } from "./brokers/broker_awareness.ts";
+import { BrokenLinks } from "./brokers/broken_links.ts";
 import { BrokerHeartbeats } from "./brokers/broker_heartbeats.ts";
 import { FailureDetector } from "./brokers/failure_detector.ts";
 import { ClusterView } from "./partitions/cluster_view.ts";
@@ -79,6 +80,7 @@ export class ControllerContext {
   readonly access: Access;
   readonly mutations: MutationQuota;
   readonly detector: FailureDetector;
+  readonly links: BrokenLinks;
   /** True if one of this node's data directories is on a disk that ignores case. */
   readonly ignoresCase: boolean;
   readonly loads = new PartitionLoads();
@@ -101,6 +103,7 @@ export class ControllerContext {
     this.access = new Access(parts.config, { logger: parts.logger, clock: parts.platform.clock });
     this.mutations = new MutationQuota(parts.config, parts.platform.clock);
     this.detector = new FailureDetector(this);
+    this.links = new BrokenLinks(parts.config);
   }
 
   get isActive(): boolean {

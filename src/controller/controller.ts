@@ -154,6 +154,7 @@ export class Controller {
       ];
       return { records: first, result: null };
     });
+    this.#context.links.clear();
     this.#context.detector.start(this.#formerLeader);
     this.#upkeep.start(this.image);
   }

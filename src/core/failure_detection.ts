@@ -79,6 +79,10 @@ export const DETECTION = {
    * attempts notice a recovered network sooner than one long attempt, whose retransmissions back off.
    */
   patienceShare: 1 / 3,
+  /** How often a broker checks whether it is cut off. */
+  cutOffCheckMs: 500,
+  /** A cut-off broker sends its clients on at least this often, because new clients may have found it. */
+  maxRedirectPauseMs: 30_000,
 } as const;
 
 /** How long a connection between nodes may be silent before it is replaced. Three seconds by default. */

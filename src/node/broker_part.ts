@@ -128,7 +128,7 @@ export class BrokerPart {
       networks: towards,
       controllerAddress: () => quorum.member.activeAddress,
       onControllerChange: (listener) => quorum.member.quorum.onLeadership(listener),
-      hasQuorumContact: () => quorum.member.quorum.hasQuorumContact,
+      quorum: quorum.member.quorum,
       pauses: quorum.member.quorum.pauses,
       logins: context.logins,
       softwareVersion: VERSION,

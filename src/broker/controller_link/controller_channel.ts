@@ -140,6 +140,15 @@ export class ControllerChannel {
     }
   }
 
+  /** See {@link ClientConnection.retireIfSilent}. */
+  replaceIfSilent(sinceMs: number, graceMs: number): void {
+    const link = this.#link;
+    // A failure to connect reaches the request that waits for the connection.
+    link?.connection.then((connection) => {
+      if (connection.retireIfSilent(sinceMs, graceMs)) this.#retire(link, connection, null);
+    }, () => {});
+  }
+
   close(): void {
     this.#closed = true;
     for (const link of this.#links()) this.#drop(link);

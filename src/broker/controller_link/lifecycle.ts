@@ -66,6 +66,10 @@ export interface LifecycleOptions extends Registrant, Pick<Platform, "clock" | "
    * has saved locally and that are missing from the metadata.
    */
   readonly remoteStorageTerms?: (() => BrokerHeartbeatRequest["storeTerms"]) | undefined;
+  /** Returns the leaders that this broker cannot connect to. */
+  readonly unreachableBrokers?: () => readonly NodeId[];
+  /** Called when a heartbeat has got a response after others have had none since `silentSinceMs`. */
+  readonly onReconnected?: (silentSinceMs: number) => void;
   /** Called when the broker has registered and received its broker epoch. */
   readonly onRegistered: () => void;
   /** Called when the controller has accepted a heartbeat. */
@@ -120,8 +124,10 @@ export class BrokerLifecycle {
   #wake: (() => void) | undefined;
   /** The cordoned directories in the last heartbeat. */
   #reportedCordoned = "";
-  /** The directories that the last heartbeat reported as nearly full. */
-  #reportedFull = "";
+  /** The {@link #urgentNews} in the last heartbeat. */
+  #reportedNews = "";
+  /** When the first of the heartbeats without a response was sent; null after a response. */
+  #silentSinceMs: number | null = null;
   /**
    * When the last heartbeat was sent, on the monotonic clock, if the response said that this broker is unfenced.
    * Otherwise -Infinity.
@@ -273,10 +279,16 @@ export class BrokerLifecycle {
       metadataVersionOf(image) >= MetadataVersion.V3_7_IV2;
   }
 
+  /** The facts whose change must not wait for the next regular heartbeat, as text. */
+  get #urgentNews(): string {
+    const { directories, unreachableBrokers } = this.#options;
+    return `${directories().full} ${unreachableBrokers?.()}`;
+  }
+
   /** Sleeps until the next heartbeat, or until one is needed earlier. */
   async #pause(waitMs: number): Promise<void> {
-    const { metadata, directories } = this.#options;
-    if (directories().full.join() !== this.#reportedFull || this.#hasNewEndpoints && !this.#stopping) return;
+    const { metadata } = this.#options;
+    if (this.#urgentNews !== this.#reportedNews || this.#hasNewEndpoints && !this.#stopping) return;
     const woken = new Promise<void>((resolve) => this.#wake = resolve);
     const timer = this.#options.timers.after(waitMs, () => this.#wake?.());
     // `#reportedImage` is the metadata image at the time when the last heartbeat was sent. Comparing with that image
@@ -320,7 +332,7 @@ export class BrokerLifecycle {
     // If all log directories have failed, the broker cannot lead any partition, so it asks to be fenced.
     const haveAllDirsFailed = offline.length > 0 && offline.length === this.#options.logDirs.length;
     this.#reportedCordoned = cordoned.join();
-    this.#reportedFull = full.join();
+    this.#reportedNews = this.#urgentNews;
     this.#reportedImage = metadata.image;
     // A controller that is only slow may already be moving the leaderships, so a stopping broker waits for it.
     const timeouts = isShutdownRequest
@@ -338,12 +350,15 @@ export class BrokerLifecycle {
         cordonedLogDirs: cordoned,
         fullLogDirs: full,
         slowLogDirs: slow,
+        unreachableBrokers: this.#options.unreachableBrokers?.() ?? [],
         loads: this.#mustReportLoads ? this.#options.loads?.() ?? [] : null,
         disks: this.#mustReportLoads ? this.#options.disks?.() ?? null : null,
         topicDefaults: this.#options.topicDefaults?.() ?? null,
         confirmsChanges: true,
         storeTerms: this.#options.remoteStorageTerms?.() ?? null,
       }, timeouts);
+      if (this.#silentSinceMs !== null) this.#options.onReconnected?.(this.#silentSinceMs);
+      this.#silentSinceMs = null;
       if (response.errorCode === ErrorCode.STALE_BROKER_EPOCH && !isShutdownRequest) {
         if (await this.#wasRemoved() && !this.#detectReadmission()) {
           this.#logProblem(
@@ -377,6 +392,7 @@ export class BrokerLifecycle {
       this.#failures = 0;
       return response.tellLoads || this.#stopping ? FAST_HEARTBEAT_MS : heartbeatIntervalMs;
     } catch (error) {
+      this.#silentSinceMs ??= sentMs;
       // Only "info": a lasting loss of contact has its own warnings, on this node and on the controller.
       this.#logProblem("no response to a heartbeat", messageOf(error), "info");
       if (isShutdownRequest) this.#resolveShutdown?.(false);

@@ -12,7 +12,7 @@ import { assert, InvariantError } from "../../core/assert.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { Logger } from "../../core/logger.ts";
-import { type Address, NetworkError } from "../../platform/network/network.ts";
+import type { Address } from "../../platform/network/network.ts";
 import { Repeater } from "../../platform/time/repeater.ts";
 import { forward } from "../../protocol/own/forward.ts";
 import type { Encodable } from "../../protocol/schema.ts";
@@ -21,17 +21,21 @@ import { joinBatches } from "../../records/join_batches.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { FollowedPartition } from "./followed_partition.ts";
 import { type ForwardedRun, forwardedRuns, type ForwardResponse } from "./forwarded_runs.ts";
+import { isTimeout, type LeaderContact } from "./leader_contact.ts";
 import { waitAfter, type WaitSettings } from "./idle_wait.ts";
 
 export interface ForwardLinkParts {
   readonly leaderId: NodeId;
   readonly connection: ClientConnectionOptions;
+  readonly contact: LeaderContact;
   readonly logger: Logger;
   readonly self: () => { readonly id: NodeId; readonly epoch: number };
   readonly settings: WaitSettings & { readonly maxBytes: number };
   readonly hasRoom: (partition: Partition) => boolean;
   /** Makes the fetcher fetch a partition again. */
   readonly giveBack: (followed: FollowedPartition) => void;
+  /** Called when the link was given up because nothing has arrived since `sinceMs`. */
+  readonly onSilent: (error: unknown, sinceMs: number) => void;
 }
 
 interface Flow {
@@ -66,10 +70,6 @@ export class ForwardLink {
   #pingMs = 0;
   /** For how long no flow has changed, counted in pings. */
   #quietMs = 0;
-  /** For how long the leader has sent nothing, counted in pings. */
-  #silentMs = 0;
-  /** The bytes that had arrived at the last ping. A large response on a slow link takes many pings. */
-  #receivedBytes = 0;
   #isFailing = false;
   #closed = false;
 
@@ -161,9 +161,11 @@ export class ForwardLink {
     if (this.#closed || connection.versionsOf(forward) === undefined) return connection.close();
     this.#connection = connection;
     this.#brokerEpoch = this.#parts.self().epoch;
-    this.#silentMs = 0;
     connection.listen(forward, (responses) => this.#onResponses(responses), (reason) => {
-      if (this.#connection === connection) this.#onLost(reason);
+      if (this.#connection !== connection) return;
+      const { contact, connection: { clock }, onSilent } = this.#parts;
+      this.#onLost(reason);
+      if (isTimeout(reason)) onSilent(reason, clock.monotonicMs() - contact.responseWaitMs);
     });
     this.#restartPings();
   }
@@ -289,15 +291,9 @@ export class ForwardLink {
    * A ping tells the leader that this follower is alive, as a waiting Fetch would, and proves the same of the leader.
    */
   #ping(): number | null {
-    const { requestTimeoutMs } = this.#parts.connection;
-    const receivedBytes = this.#connection?.receivedBytes ?? 0;
-    if (receivedBytes !== this.#receivedBytes) this.#silentMs = 0;
-    this.#receivedBytes = receivedBytes;
-    const hasTimedOut = this.#silentMs > requestTimeoutMs;
-    this.#silentMs += this.#pingMs;
     this.#quietMs += this.#pingMs;
-    if (hasTimedOut) this.#onLost(new NetworkError("timeout", `no response within ${requestTimeoutMs} ms`));
-    else this.#post(true);
+    this.#post(true);
+    this.#connection?.expectBytes(this.#parts.contact.responseWaitMs);
     return this.#connection === null ? null : this.#pingMs = this.#pingPauseMs();
   }
 

@@ -31,6 +31,7 @@ import { FetchRequests } from "./fetch_requests.ts";
 import { type FetchedData, FollowedPartition } from "./followed_partition.ts";
 import { ForwardLink } from "./forward_link.ts";
 import { waitAfter, type WaitSettings } from "./idle_wait.ts";
+import type { LeaderContact } from "./leader_contact.ts";
 import { LogComparisons } from "./log_comparisons.ts";
 import { LogRepairs } from "./log_repairs.ts";
 import type { ReplicationQuotas } from "./replication_quota.ts";
@@ -38,6 +39,7 @@ import type { ReplicationQuotas } from "./replication_quota.ts";
 export interface LeaderFetcherParts {
   readonly leaderId: NodeId;
   readonly connection: ClientConnectionOptions;
+  readonly contact: LeaderContact;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -110,7 +112,15 @@ export class LeaderFetcher {
     this.#parts = parts;
     this.#warnings = new WarningLimiter(parts, { afterMs: NODE_GRACE_MS });
     this.#requests = new FetchRequests(parts.settings.maxBytes);
-    this.#link = new ForwardLink({ ...parts, giveBack: (followed) => this.#resume(followed, 0) });
+    this.#link = new ForwardLink({
+      ...parts,
+      giveBack: (followed) => this.#resume(followed, 0),
+      onSilent: (error, sinceMs) => {
+        const connection = this.#connection;
+        if (connection !== null && connection.receivedMs <= sinceMs) this.#onLost(connection, error);
+        else parts.contact.waitLonger();
+      },
+    });
     this.#repairs = new LogRepairs({
       leaderId: parts.leaderId,
       localId: parts.self().id,
@@ -268,7 +278,8 @@ export class LeaderFetcher {
       isolationLevel: 0,
       ...this.#requests.next(),
     };
-    connection.send(fetch, request, this.#buffer).then(
+    const timeoutMs = request.maxWaitMs + this.#parts.contact.responseWaitMs;
+    connection.send(fetch, request, { allocate: this.#buffer.allocate, timeoutMs }).then(
       (response) => this.#onResponse(connection, response),
       (error) => this.#onLost(connection, error),
     );
@@ -300,25 +311,28 @@ export class LeaderFetcher {
     // The leader's address is unknown. A later metadata update will provide it and trigger another attempt.
     if (address === null) return;
     this.#isConnecting = true;
-    ClientConnection.open(address, this.#parts.connection).then(
-      (connection) => {
-        this.#isConnecting = false;
-        if (this.#closed) return connection.close();
-        this.#connection = connection;
-        this.#requests.restart(this.#ready());
-        this.#pump();
-      },
-      (error) => {
-        this.#isConnecting = false;
-        this.#backOff(error);
-      },
-    );
+    const { contact, connection: options } = this.#parts;
+    contact.connect((connectTimeoutMs) => ClientConnection.open(address, { ...options, connectTimeoutMs }))
+      .then(
+        (connection) => {
+          this.#isConnecting = false;
+          if (this.#closed) return connection.close();
+          this.#connection = connection;
+          this.#requests.restart(this.#ready());
+          this.#pump();
+        },
+        (error) => {
+          this.#isConnecting = false;
+          this.#backOff(error);
+        },
+      );
   }
 
   #onLost(connection: ClientConnection, error: unknown): void {
     if (this.#connection !== connection) return;
     this.#connection = null;
     this.#request = "none";
+    this.#parts.contact.onLost(error);
     connection.close();
     this.#requests.restart(this.#ready());
     this.#backOff(error);

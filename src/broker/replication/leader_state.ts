@@ -221,6 +221,16 @@ export class LeaderState {
     return this.#followers.some(({ id }) => this.mayExpand(id, at));
   }
 
+  /** Whether a member of the ISR has not fetched for `behindMs` although it lacks records, or for `idleMs`. */
+  hasSilentFollower(
+    { endOffset, nowMs }: Pick<LeaderPoint, "endOffset" | "nowMs">,
+    { behindMs, idleMs }: Readonly<Record<"behindMs" | "idleMs", number>>,
+  ): boolean {
+    return this.#followers.some((one) =>
+      one.counts && nowMs - this.#context.heardMs(one.id) > (one.endOffset < endOffset ? behindMs : idleMs)
+    );
+  }
+
   /** Whether a member of the ISR has fallen behind. */
   mayShrink({ endOffset, nowMs }: LeaderPoint): boolean {
     if (this.#proposed !== null) return false;

@@ -3,10 +3,15 @@
  * partitions that it follows.
  */
 
+import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
 import type { BrokerConfig } from "../../config/broker_config.ts";
+import { messageOf } from "../../core/errors.ts";
+import { patienceMsOf } from "../../core/failure_detection.ts";
 import type { NodeId } from "../../core/ids.ts";
+import { isAlive } from "../../metadata/image.ts";
 import type { Network } from "../../platform/network/network.ts";
 import type { Platform } from "../../platform/platform.ts";
+import type { PausedMs } from "../../platform/time/pauses.ts";
 import type { ClientLogin } from "../../security/sasl/client_login.ts";
 import type { Logger } from "../../core/logger.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
@@ -16,8 +21,10 @@ import type { ReplicaManager } from "../replica/replica_manager.ts";
 import type { Partition } from "../replica/partition.ts";
 import { peerAddress } from "../broker_address.ts";
 import { IsrManager } from "./isr_manager.ts";
+import { LeaderContact } from "./leader_contact.ts";
 import { type FetcherSettings, LeaderFetcher } from "./leader_fetcher.ts";
 import { ReplicaFetchers } from "./replica_fetchers.ts";
+import { UnreachableLeaders } from "./unreachable_leaders.ts";
 
 /** The services that replication uses. */
 export interface ReplicationParts extends Pick<Platform, "clock" | "timers" | "random"> {
@@ -37,11 +44,17 @@ export interface ReplicationParts extends Pick<Platform, "clock" | "timers" | "r
   readonly others: OtherReplicas;
   /** The credentials with which this broker logs in to partition leaders. Null if no authentication is required. */
   readonly login: ClientLogin | null;
+  readonly pausedMs: PausedMs;
+  /** Sends the next heartbeat at once. */
+  readonly tellController: () => void;
+  /** Called when a new connection to a broker works, after another one was silent since `sinceMs`. */
+  readonly onReconnected: (id: NodeId, sinceMs: number) => void;
 }
 
 export class Replication {
   readonly isr: IsrManager;
   readonly fetchers: ReplicaFetchers;
+  readonly unreachable: UnreachableLeaders;
   readonly #parts: ReplicationParts;
   readonly #unwatch: () => void;
 
@@ -59,6 +72,13 @@ export class Replication {
       counters: replicas.counters,
       maxLagMs: config.get("replica.lag.time.max.ms"),
     });
+    this.unreachable = new UnreachableLeaders({
+      timers,
+      logger,
+      retryMs: patienceMsOf(config),
+      problemOf: (id) => this.#connectionProblem(id),
+      onChange: parts.tellController,
+    });
     const perLeader = () => fetcherSettings(config).perLeader;
     this.fetchers = new ReplicaFetchers(self().id, (leaderId) => this.#newFetcher(leaderId), perLeader());
     this.#unwatch = config.onChange(() => this.fetchers.resize(perLeader()));
@@ -69,38 +89,88 @@ export class Replication {
   onBrokers(ids: ReadonlySet<NodeId>): void {
     if (ids.size === 0) return;
     for (const id of ids) this.fetchers.onBrokerChanged(id);
+    this.#checkPreferred(ids);
     void this.isr.checkAll();
+  }
+
+  /** Whether an in-sync follower of a local leader has stopped fetching, or a leader is unreachable. */
+  hasLostReplica(): boolean {
+    const { config, clock, replicas } = this.#parts;
+    const behindMs = patienceMsOf(config);
+    const limits = { behindMs, idleMs: idleWaitMsOf(config) + behindMs };
+    const nowMs = clock.monotonicMs();
+    return this.unreachable.ids.length > 0 ||
+      [...replicas.partitions()].some(({ leading, log }) =>
+        leading?.hasSilentFollower({ endOffset: log.logEndOffset, nowMs }, limits)
+      );
   }
 
   stop(): void {
     this.#unwatch();
     this.isr.stop();
     this.fetchers.close();
+    this.unreachable.stop();
+  }
+
+  /** Leadership soon returns to a preferred replica that is back, unless it is known to be unreachable by then. */
+  #checkPreferred(ids: ReadonlySet<NodeId>): void {
+    const { replicas, metadata } = this.#parts;
+    for (const { state, localId } of replicas.partitions()) {
+      const id = state.replicas[0]!;
+      const mayReturn = ids.has(id) && id !== localId && id !== state.leader && isAlive(metadata.image, id);
+      if (mayReturn) this.unreachable.check(id);
+    }
+  }
+
+  async #connectionProblem(id: NodeId): Promise<string | null> {
+    const { metadata, config } = this.#parts;
+    const address = peerAddress(this.#parts, id);
+    if (address === null || !isAlive(metadata.image, id)) return null;
+    const options = { ...this.#connectionTo(id), connectTimeoutMs: patienceMsOf(config) };
+    return await ClientConnection.open(address, options).then((open) => (open.close(), null), messageOf);
+  }
+
+  #connectionTo(leaderId: NodeId): ClientConnectionOptions {
+    const { self, network, clock, timers, softwareVersion, nodeSecret, config, login, pausedMs } =
+      this.#parts;
+    return {
+      network,
+      clock,
+      timers,
+      pausedMs,
+      clientId: `broker-${self().id}-fetcher-${leaderId}`,
+      softwareVersion,
+      nodeSecret,
+      requestTimeoutMs: fetcherSettings(config).requestTimeoutMs,
+      login,
+    };
   }
 
   #newFetcher(leaderId: NodeId): LeaderFetcher {
-    const { self, network, timers, softwareVersion, config, logger, replicas, login, hasRoom } = this.#parts;
+    const { self, clock, random, config, logger, replicas, hasRoom, others, pausedMs } = this.#parts;
     const settings = fetcherSettings(config);
     return new LeaderFetcher({
       leaderId,
       self,
-      clock: this.#parts.clock,
-      random: this.#parts.random,
+      clock,
+      random,
       logger,
       quotas: replicas.quotas,
       hasRoom,
-      others: this.#parts.others,
+      others,
       address: () => peerAddress(this.#parts, leaderId),
-      connection: {
-        network,
-        clock: this.#parts.clock,
-        timers,
-        clientId: `broker-${self().id}-fetcher-${leaderId}`,
-        softwareVersion,
-        nodeSecret: this.#parts.nodeSecret,
-        requestTimeoutMs: settings.requestTimeoutMs,
-        login,
-      },
+      connection: this.#connectionTo(leaderId),
+      contact: new LeaderContact({
+        clock,
+        pausedMs,
+        patienceMs: patienceMsOf(config),
+        maxWaitMs: settings.requestTimeoutMs,
+        onUnreachable: (reason) => this.unreachable.add(leaderId, reason),
+        onReached: (silentSinceMs) => {
+          this.unreachable.remove(leaderId);
+          if (silentSinceMs !== null) this.#parts.onReconnected(leaderId, silentSinceMs);
+        },
+      }),
       settings,
     });
   }

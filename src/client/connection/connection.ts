@@ -126,13 +126,17 @@ interface Attempt {
   readonly abandoned: Promise<void> | undefined;
 }
 
-interface Pending {
-  readonly correlationId: number;
-  readonly response: Promise<ByteReader>;
-  readonly allocate: SendOptions["allocate"];
+/** A wait for a response. */
+interface Wait {
   /** When the request was queued, and then when the system had taken all of it, on the monotonic clock. */
   sentMs: number;
   isWritten: boolean;
+}
+
+interface Pending extends Wait {
+  readonly correlationId: number;
+  readonly response: Promise<ByteReader>;
+  readonly allocate: SendOptions["allocate"];
   resolve(reader: ByteReader): void;
   reject(error: unknown): void;
 }
@@ -174,6 +178,8 @@ export class ClientConnection {
   /** When the system last accepted bytes that had to wait for it. */
   #wroteMs = -Infinity;
   #probe: Promise<void> | null = null;
+  /** The timeout of {@link expectBytes}. */
+  #expectation: Timer | null = null;
   #listener: Listener | null = null;
   /** The buffer of {@link post}. It is reused, because a follower posts an acknowledgement for each batch. */
   #postWriter: ByteWriter | undefined;
@@ -369,12 +375,35 @@ export class ClientConnection {
     if (this.#waiting === 0) this.close(reason);
   }
 
+  /** Closes the connection unless bytes arrive within `timeoutMs`. An earlier call that is still waiting takes precedence. */
+  expectBytes(timeoutMs: number): void {
+    if (this.closed) return;
+    const wait = { sentMs: this.#options.clock.monotonicMs(), isWritten: true };
+    this.#expectation ??= this.#afterTimeout(wait, timeoutMs, () => {
+      this.close(
+        new NetworkError("timeout", `${formatAddress(this.address)}: no response within ${timeoutMs} ms`),
+      );
+    });
+  }
+
+  /**
+   * Called when another connection to the same peer has been dead since `sinceMs`, although a new one works. Retires
+   * this one too, unless it has received something since then. Pending requests get `graceMs`. Returns whether it did so.
+   */
+  retireIfSilent(sinceMs: number, graceMs: number): boolean {
+    if (this.receivedMs > sinceMs) return false;
+    this.retire(new NetworkError("timeout", `${formatAddress(this.address)}: the connection is silent`));
+    this.expectBytes(graceMs);
+    return true;
+  }
+
   /** Closes at once; pending requests reject. `failure` is the reason if the connection was not closed on purpose. */
   close(failure?: unknown): void {
     if (this.closed) return;
     const reason = failure ?? new NetworkError("closed", "the connection was closed");
     this.#closeReason = reason;
     this.#renewal?.cancel();
+    this.#expectation?.cancel();
     this.#stream.close();
     const waiting = this.#pending;
     this.#pending = [];
@@ -494,7 +523,7 @@ export class ClientConnection {
   }
 
   /** Calls `task` after `timeoutMs` of silence. The broker's throttle time and the pauses of this process do not count. */
-  #afterTimeout(pending: Pending, timeoutMs: number, task: () => void): Timer {
+  #afterTimeout(pending: Wait, timeoutMs: number, task: () => void): Timer {
     const { clock, timers, watch, pausedMs } = this.#options;
     const excusedMs = () => this.#throttledMs + (pausedMs?.() ?? 0);
     let grantedMs = excusedMs() - this.#lastThrottleMs;
@@ -517,7 +546,7 @@ export class ClientConnection {
    * Closes the connection if the cluster has fenced its broker. Only the oldest pending request triggers the check. If
    * the broker responds to that request meanwhile, as in a controlled shutdown, the connection stays open.
    */
-  async #onLate(pending: Pending, watch: BrokerWatch): Promise<void> {
+  async #onLate(pending: Wait, watch: BrokerWatch): Promise<void> {
     if (this.#pending[0] !== pending) return;
     const error = await watch.check(this.address);
     if (error !== null && this.#pending[0] === pending) this.close(error);
@@ -603,6 +632,8 @@ export class ClientConnection {
       allocate: (length) =>
         (this.#pending[0] ?? this.#listener?.buffer)?.allocate?.(length) ?? new Uint8Array(length),
       onBytes: (count) => {
+        this.#expectation?.cancel();
+        this.#expectation = null;
         this.receivedBytes += count;
         this.receivedMs = this.#options.clock.monotonicMs();
       },

@@ -196,12 +196,16 @@ export function leaveFullDirectories(view: ClusterView, { id }: BrokerImage): Me
 export function handOverSlow(
   view: ClusterView,
   { id }: BrokerImage,
-  isSlow: (id: NodeId, partition: PartitionImage) => boolean,
+  { isSlow, isOutOfReach }: Record<
+    "isSlow" | "isOutOfReach",
+    (id: NodeId, partition: PartitionImage) => boolean
+  >,
 ): MetadataRecordDraft[] {
   return view.changes((partition, topic, partitionId) => {
     if (partition.leader !== id || !isSlow(id, partition)) return null;
     const mayLead = (other: NodeId) =>
-      view.isOnline(other, partition) && !view.isFull(other, partition) && !isSlow(other, partition);
+      view.isOnline(other, partition) && !view.isFull(other, partition) && !isSlow(other, partition) &&
+      !isOutOfReach(other, partition);
     if (!partition.isr.some(mayLead)) return null;
     return partitionChange(partition, {}, view.partition(topic, partitionId, mayLead));
   });

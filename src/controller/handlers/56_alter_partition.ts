@@ -15,6 +15,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { alterPartition, type AlterPartitionRequest } from "../../protocol/messages/56_alter_partition.ts";
 import { ClusterPermission } from "../../security/acl/permissions.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
+import type { BrokenLinks } from "../brokers/broken_links.ts";
 import type { ClusterView } from "../partitions/cluster_view.ts";
 import type { ControllerContext } from "../context.ts";
 import { isRefusal } from "../outcome.ts";
@@ -39,7 +40,12 @@ export function alterPartitionHandler(controller: ControllerContext): Handler {
       const topics = request.topics.map(({ topicId, partitions }) => ({
         topicId,
         partitions: partitions.map((partition) =>
-          alterOne(view, image.topics.byId.get(topicId), { request, partition, records })
+          alterOne(view, image.topics.byId.get(topicId), {
+            request,
+            partition,
+            records,
+            links: controller.links,
+          })
         ),
       }));
       return { records, result: topics };
@@ -51,10 +57,11 @@ export function alterPartitionHandler(controller: ControllerContext): Handler {
 function alterOne(
   view: ClusterView,
   topic: TopicImage | undefined,
-  { request, partition, records }: {
+  { request, partition, records, links }: {
     readonly request: AlterPartitionRequest;
     readonly partition: PartitionRequest;
     readonly records: MetadataRecordDraft[];
+    readonly links: BrokenLinks;
   },
 ) {
   const { partitionIndex } = partition;
@@ -74,6 +81,9 @@ function alterOne(
   const errorCode = staleProblem(before, request.brokerId, partition) ??
     isrProblem(view, before, members, partition);
   if (errorCode !== null) return refused(errorCode);
+  // The follower of an idle partition looks caught up to its leader, even if it cannot fetch.
+  const joinsCutOff = isr.some((id) => !before.isr.includes(id) && links.isBroken(id, before.leader));
+  if (joinsCutOff) return refused(ErrorCode.INELIGIBLE_REPLICA);
   // A leader in controlled shutdown loses its leadership as soon as another replica can lead.
   const hasSuccessor = isr.some((id) => id !== before.leader && view.isOnline(id, before));
   const mayLead = (id: NodeId) =>

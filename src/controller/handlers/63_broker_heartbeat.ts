@@ -5,16 +5,16 @@
  * - The controller lets a broker stop when it leads no partition, no ISR needs it for min.insync.replicas, and the
  *   other brokers have applied that change. A fenced broker, or the last active one, need not hand over first.
  * - A heartbeat also reports failed directories (KIP-858) and cordoned directories (KIP-1066).
- * - Sluice extensions: it reports nearly full and slow disks, from which the controller moves leadership away. It also
- *   carries the broker's use of tiered storage, its topic config defaults and, if the last response requested them
- *   (`tellLoads`), its partition sizes and traffic.
+ * - Sluice extensions: it reports nearly full and slow disks, from which the controller moves leadership away, and
+ *   leaders that the broker cannot reach. It also carries the broker's use of tiered storage, its topic config defaults
+ *   and, if the last response requested them (`tellLoads`), its partition sizes and traffic.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { NodeId, Uuid } from "../../core/ids.ts";
 import { MetadataVersion } from "../../metadata/features.ts";
 import { directoryOf } from "../../metadata/directories.ts";
-import type { BrokerImage, PartitionImage } from "../../metadata/image.ts";
+import type { BrokerImage } from "../../metadata/image.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import { brokerHeartbeat, type BrokerHeartbeatRequest } from "../../protocol/messages/63_broker_heartbeat.ts";
 import { ClusterPermission } from "../../security/acl/permissions.ts";
@@ -43,6 +43,7 @@ export function brokerHeartbeatHandler(controller: ControllerContext): Handler {
     // Ignores delayed heartbeats from an earlier process of the broker, because they do not show that the current
     // process is alive.
     if (controller.quorum.image.brokers.get(id)?.epoch === request.brokerEpoch) {
+      controller.links.onHeartbeat(id, request.unreachableBrokers, controller.platform.clock.monotonicMs());
       controller.loads.take(id, request);
       controller.topicDefaults.set(id, request.topicDefaults);
     }
@@ -74,7 +75,7 @@ export function brokerHeartbeatHandler(controller: ControllerContext): Handler {
  * without entering the controller's write queue. Returns null if the heartbeat needs the normal path.
  */
 function tryFastPath(
-  { quorum, heartbeats, isActive }: ControllerContext,
+  { quorum, heartbeats, links, isActive }: ControllerContext,
   request: BrokerHeartbeatRequest,
 ) {
   const broker = quorum.image.brokers.get(request.brokerId as NodeId);
@@ -82,7 +83,8 @@ function tryFastPath(
     !broker.fenced &&
     !broker.inControlledShutdown && !request.wantFence && !request.wantShutDown &&
     newlyOffline(broker, request).length === 0 && cordonChange(broker, request) === null &&
-    broker.fullLogDirs.length === 0 && request.fullLogDirs.length === 0 && request.slowLogDirs.length === 0;
+    broker.fullLogDirs.length === 0 && request.fullLogDirs.length === 0 && request.slowLogDirs.length === 0 &&
+    links.cutOffFrom(broker.id).length === 0;
   if (!isSteady) return null;
   const { currentMetadataOffset: metadataOffset, confirmsChanges } = request;
   const state = { fenced: false, metadataOffset, confirmsChanges, shutdownOffset: -1 };
@@ -119,9 +121,13 @@ function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHea
   if (records.length === 0 && after === "unfenced") records.push(...fullDiskChanges(at, broker, request));
   controller.heartbeats.noteSlow(broker.id, request.slowLogDirs);
   if (records.length === 0 && after === "unfenced") {
-    const isSlow = (id: NodeId, partition: PartitionImage) =>
-      controller.heartbeats.isSlow(id, directoryOf(partition, id));
-    records.push(...handOverSlow(view, broker, isSlow));
+    records.push(...handOverSlow(view, broker, {
+      isSlow: (id, partition) => controller.heartbeats.isSlow(id, directoryOf(partition, id)),
+      isOutOfReach: (id, partition) => controller.links.isOutOfReach(view, partition, id),
+    }));
+  }
+  if (records.length === 0 && after === "unfenced") {
+    records.push(...brokenLinkChanges(controller, at, broker));
   }
   const isLeaving = after === "stopping" && records.length > 0;
   records.unshift(...storeUseChanges(controller, view.image, request));
@@ -204,6 +210,26 @@ function fullDiskChanges(
   const brokers = new Map(view.image.brokers).set(broker.id, { ...broker, fullLogDirs });
   const next = view.with({ ...view.image, brokers });
   return [registrationChange(broker, { fullLogDirs }), ...leaveFullDirectories(next, broker)];
+}
+
+function brokenLinkChanges(
+  { links, logger }: ControllerContext,
+  { view }: PlanPoint,
+  { id }: BrokerImage,
+): MetadataRecordDraft[] {
+  const records = links.changes(view, id);
+  if (records.length > 0) {
+    logger.warn(
+      "followers cannot connect to a running leader; its partitions get another leader or a smaller ISR",
+      {
+        leader: id,
+        followers: links.cutOffFrom(id).join(),
+        partitions: records.length,
+        help: 'check the network and the firewall between these brokers with "sluice doctor"',
+      },
+    );
+  }
+  return records;
 }
 
 /** Returns the record that updates a broker's cordoned directories, or null if they are unchanged (KIP-1066). */

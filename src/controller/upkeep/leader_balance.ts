@@ -8,7 +8,6 @@
 
 import { directoryOf } from "../../metadata/directories.ts";
 import type { PartitionImage } from "../../metadata/image.ts";
-import type { BrokerHeartbeats } from "../brokers/broker_heartbeats.ts";
 import { ClusterView } from "../partitions/cluster_view.ts";
 import type { ControllerContext } from "../context.ts";
 import { partitionChange } from "../partitions/partition_change.ts";
@@ -18,7 +17,7 @@ import type { UpkeepTask } from "./task.ts";
 const MAX_ELECTIONS = 1_000;
 
 export function leaderBalance(controller: ControllerContext): UpkeepTask {
-  const { config, heartbeats, logger } = controller;
+  const { config, logger } = controller;
   const isEnabled = () => config.get("auto.leader.rebalance.enable");
   return {
     /**
@@ -33,7 +32,7 @@ export function leaderBalance(controller: ControllerContext): UpkeepTask {
       if (!isEnabled() || change.topics.size === 0) return null;
       const view = new ClusterView(image, config);
       const isWanted = [...change.topics.values()].some(({ after, partitions }) =>
-        partitions.some((index) => canImprove(view, heartbeats, after?.partitions[index]))
+        partitions.some((index) => canImprove(view, controller, after?.partitions[index]))
       );
       return isWanted ? config.get("leader.rebalance.delay.ms") : null;
     },
@@ -42,7 +41,7 @@ export function leaderBalance(controller: ControllerContext): UpkeepTask {
       await controller.write(({ view }) => {
         const records = view.changes(
           (partition, topic, partitionId) =>
-            canImprove(view, heartbeats, partition)
+            canImprove(view, controller, partition)
               ? partitionChange(partition, { election: "preferred" }, view.partition(topic, partitionId))
               : null,
           MAX_ELECTIONS,
@@ -56,14 +55,18 @@ export function leaderBalance(controller: ControllerContext): UpkeepTask {
   };
 }
 
-/** Whether the preferred replica of a partition could lead but does not. A replica on a slow disk does not count. */
+/**
+ * Whether the preferred replica of a partition could lead but does not. A replica does not count if its disk is slow, or
+ * if another replica cannot reach it.
+ */
 function canImprove(
   view: ClusterView,
-  heartbeats: BrokerHeartbeats,
+  { heartbeats, links }: ControllerContext,
   partition: PartitionImage | undefined,
 ): boolean {
   const preferred = partition?.replicas[0];
   return partition !== undefined && preferred !== undefined && partition.leader !== preferred &&
     partition.isr.includes(preferred) && view.isActive(preferred) &&
-    !heartbeats.isSlow(preferred, directoryOf(partition, preferred));
+    !heartbeats.isSlow(preferred, directoryOf(partition, preferred)) &&
+    !links.isOutOfReach(view, partition, preferred);
 }

@@ -60,6 +60,8 @@ export const brokerHeartbeatRequest = message("BrokerHeartbeatRequest", {
       directoryId: uuid("0+"),
       totalBytes: int64("0+"),
     }, { nullable: "0+", default: null, tag: OWN_TAGS + 9 }),
+    /** The brokers that this broker has failed to connect to as a follower, and still cannot reach. */
+    unreachableBrokers: arrayOf(int32, "0+", { optional: true, tag: OWN_TAGS + 10 }),
   },
 });
 

@@ -38,7 +38,7 @@ export interface ClusterPlan {
   readonly minInSync: number;
 }
 
-const BROKER_PORT = 9092;
+export const BROKER_PORT = 9092;
 export const CONTROLLER_PORT = 9093;
 
 /** The fraction of clusters that have an object store. */

@@ -10,6 +10,8 @@ import { SimConnection } from "./sim_connection.ts";
 export class ConnectionPair {
   readonly client: SimConnection;
   readonly server: SimConnection;
+  /** Whether a firewall has lost its state for this connection, and silently drops its packets. */
+  isForgotten = false;
   readonly #fabric: Fabric;
 
   constructor(fabric: Fabric, client: PairEnd, server: PairEnd) {
@@ -33,11 +35,16 @@ export class ConnectionPair {
     const host = hosts.get(to.local.host)!;
     return new Flow(scheduler, this.#fabric.link(from.local.host, host.host), {
       label: `${formatAddress(from.local)} > ${formatAddress(to.local)}`,
-      reachable: () => host.powered,
-      accepts: () => !to.gone && to.life.alive,
+      reachable: () => host.powered && !this.isForgotten && this.#firewallRule !== "drop",
+      accepts: () => !to.gone && to.life.alive && this.#firewallRule !== "reject",
       onRefused: () => this.#resetLater(from),
       onLost: () => from.onBroken("timeout", { keepArrived: true }),
     });
+  }
+
+  get #firewallRule(): "drop" | "reject" | undefined {
+    const { local, remote } = this.client;
+    return this.#fabric.link(local.host, remote.host).blockedPorts.get(remote.port);
   }
 
   /** Closes one end: its peer reads the written data and then the end of the stream, or gets a reset. */

@@ -33,6 +33,9 @@ export class Link {
   conduct: LinkConduct = soundLink;
   /** Nothing arrives while a link is cut; sent data are retransmitted until they arrive. */
   cut = false;
+  /** A firewall's rules for the connections that `from` opens to `to`, by port. They also hit those that are open. */
+  readonly blockedPorts = new Map<number, "drop" | "reject">();
+  blocksDatagrams = false;
   /** What was sent over it: writes and datagrams (`messages`), and packets without data, as for a connect. */
   readonly sent = { messages: 0, signals: 0, bytes: 0 };
   /** The hosts at its two ends. */

@@ -44,7 +44,8 @@ export class SimDatagrams extends Sockets implements Datagrams {
     const copy = copyOf(bytes);
     fabric.scheduler.after(link.latencyUs(copy.length), "datagram", null, () => {
       const target = fabric.datagramTargets.get(formatAddress(to));
-      if (link.cut || target === undefined || fabric.hosts.get(to.host)?.powered !== true) return;
+      if (link.cut || link.blocksDatagrams) return;
+      if (target === undefined || fabric.hosts.get(to.host)?.powered !== true) return;
       // The datagram waits in the socket while the process is paused.
       fabric.scheduler.after(0, "datagram taken", target.life, () => {
         if (fabric.datagramTargets.get(formatAddress(to)) === target) target.onMessage(copy);

@@ -57,12 +57,13 @@ export class SimNetwork extends Sockets implements Network {
     const latencyUs = there.latencyUs(0);
     if (scheduler.nowUs + latencyUs > attempt.deadlineUs) return this.#giveUp(attempt);
     this.#after(latencyUs, "connect", () => {
-      if (this.#isCutOff(attempt.address.host)) return this.#knockAgain(attempt, tries);
+      if (this.#isCutOff(attempt.address)) return this.#knockAgain(attempt, tries);
       this.#arrive(attempt);
     });
   }
 
-  #isCutOff(host: string): boolean {
+  #isCutOff({ host, port }: Address): boolean {
+    if (this.fabric.link(this.self.host, host).blockedPorts.get(port) === "drop") return true;
     const reachable = this.fabric.hosts.get(host)?.powered === true;
     return !reachable || this.fabric.link(this.self.host, host).cut ||
       this.fabric.link(host, this.self.host).cut;
@@ -84,7 +85,8 @@ export class SimNetwork extends Sockets implements Network {
   #arrive({ address, resolve, reject }: Attempt): void {
     const fabric = this.fabric;
     const { host } = this.self;
-    const listener = fabric.listenerAt(address);
+    const isRejected = fabric.link(host, address.host).blockedPorts.has(address.port);
+    const listener = isRejected ? undefined : fabric.listenerAt(address);
     const answerUs = fabric.link(address.host, host).latencyUs(0);
     if (listener === undefined || listener.isFull) {
       const reason = listener === undefined ? "nobody listens" : "too many connections wait";

@@ -20,6 +20,7 @@ import { Server } from "../../../../src/server/server.ts";
 import { batchOf, ManualTime } from "../../../harness/log_world.ts";
 import { NO_JITTER } from "../../../harness/no_jitter.ts";
 import { replicaOn, stateOf, type TestReplica } from "../../../harness/replica.ts";
+import { LeaderContact } from "../../../../src/broker/replication/leader_contact.ts";
 
 type Data = FetchResponse["responses"][number]["partitions"][number];
 
@@ -122,6 +123,14 @@ class World implements AsyncDisposable {
       leaderId: nodeId(1),
       self: () => this.self,
       address: () => address,
+      contact: new LeaderContact({
+        clock: this.time.clock,
+        pausedMs: () => 0,
+        patienceMs: 30_000,
+        maxWaitMs: 30_000,
+        onUnreachable: () => {},
+        onReached: () => {},
+      }),
       clock: this.time.clock,
       logger: silentLogger,
       quotas: { leader: unlimited(), follower: unlimited(), rebalance: unlimited() },
