@@ -5,6 +5,7 @@ import {
   describeOverview,
   type ReassignmentProgress,
 } from "../../client/admin/overview.ts";
+import { withNewestView } from "../../client/admin/newest_view.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { ClusterPermission, TopicPermission } from "../../security/acl/permissions.ts";
 import { partitionIndex } from "../fields.ts";
@@ -105,7 +106,7 @@ export const clusterStatus = operation({
   }),
   async run(cluster) {
     const overview = inProgress.get(cluster) ??
-      describeOverview(cluster).finally(() => inProgress.delete(cluster));
+      withNewestView(cluster, describeOverview).finally(() => inProgress.delete(cluster));
     inProgress.set(cluster, overview);
     return statusOf(await overview);
   },

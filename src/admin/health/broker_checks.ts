@@ -4,6 +4,7 @@ import { isItself } from "../../client/admin/brokers.ts";
 import { clockAheadMs } from "../../client/admin/cluster.ts";
 import type { BrokerOverview, ClusterOverview } from "../../client/admin/overview.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import { ClientConnection } from "../../client/connection/connection.ts";
 import { mustSucceed } from "../../client/errors.ts";
 import { messageOf } from "../../core/errors.ts";
 import { formatAddress } from "../../platform/network/address.ts";
@@ -11,14 +12,20 @@ import { describeLogDirs } from "../../protocol/messages/35_describe_log_dirs.ts
 import { type Finding, shortened } from "./finding.ts";
 
 const MAX_CLOCK_DIFFERENCE_MS = 1_000;
+/** A fenced broker is usually down, so it gets little time for each step of a connection. */
+const FENCED_WAIT_MS = 2_000;
 
 export async function brokerFindings(
   cluster: Cluster,
-  { brokers }: ClusterOverview,
+  { brokers, quorum }: ClusterOverview,
   unreachable: readonly number[] = [],
 ): Promise<Finding[]> {
   const addresses = await Promise.all(
-    brokers.map((broker) => checkAddress(cluster, broker, { brokers, unreachable })),
+    brokers.map(async (broker) =>
+      broker.state === "fenced"
+        ? await fencedFindings(cluster, broker, quorum?.leaderId)
+        : [await checkAddress(cluster, broker, { brokers, unreachable })]
+    ),
   );
   const alive = brokers.filter(({ state }) => state !== "fenced");
   const [clock, own] = await Promise.all([
@@ -26,11 +33,11 @@ export async function brokerFindings(
     // Apache Kafka, and a broker that has not responded, have no build.
     Promise.all(alive.filter(({ build }) => build !== null).map(({ id }) => ownFindings(cluster, id))),
   ]);
-  return [...addresses, clock, builds(alive), ...own.flat()];
+  return [...addresses.flat(), clock, builds(alive), ...own.flat()];
 }
 
 /** Returns the findings that a broker derives from its own health checks and metrics. */
-async function ownFindings(cluster: Cluster, brokerId: number): Promise<Finding[]> {
+async function ownFindings(cluster: Pick<Cluster, "send">, brokerId: number): Promise<Finding[]> {
   try {
     const response = await cluster.send(brokerId, describeLogDirs, { topics: [], wantsFindings: true });
     mustSucceed("cannot query the broker", response);
@@ -51,6 +58,33 @@ async function ownFindings(cluster: Cluster, brokerId: number): Promise<Finding[
   }
 }
 
+/** A fenced broker that still responds is cut off. Its own findings name the links that are broken. */
+async function fencedFindings(
+  cluster: Cluster,
+  { id, host, port }: BrokerOverview,
+  controllerId: number | undefined,
+): Promise<Finding[]> {
+  const wrong = (detail: string): Finding => ({ status: "wrong", check: `broker ${id}`, detail });
+  const down = wrong(
+    "it is registered, but the controller gets no heartbeats from it; is it running? If it is gone for " +
+      `good, run "sluice cluster remove ${id}"`,
+  );
+  const options = { ...cluster.options, connectTimeoutMs: FENCED_WAIT_MS };
+  // Whatever keeps the broker from responding, the finding is that it is down.
+  const connection = await ClientConnection.open({ host, port }, options).catch(() => null);
+  if (connection === null) return [down];
+  try {
+    const direct: Pick<Cluster, "send"> = { send: (_, api, request) => connection.send(api, request) };
+    if (!await isItself(direct, id).catch(() => false)) return [down];
+    const controller = controllerId === undefined ? "the controller" : `controller ${controllerId}`;
+    const detail =
+      `it is running, but ${controller} gets no heartbeats from it; check the network between the two`;
+    return [wrong(detail), ...await ownFindings(direct, id)];
+  } finally {
+    connection.close();
+  }
+}
+
 /** Names the build of each broker. Different builds work together, but should be left only during an upgrade. */
 function builds(brokers: readonly BrokerOverview[]): Finding {
   const groups = Map.groupBy(brokers, ({ build }) => build ?? "unknown");
@@ -66,18 +100,11 @@ function builds(brokers: readonly BrokerOverview[]): Finding {
  */
 async function checkAddress(
   cluster: Cluster,
-  { id, host, port, state }: BrokerOverview,
+  { id, host, port }: BrokerOverview,
   { brokers, unreachable }: { brokers: readonly BrokerOverview[]; unreachable: readonly number[] },
 ): Promise<Finding> {
   const address = formatAddress({ host, port });
   const finding = (status: Finding["status"], detail: string) => ({ status, check: `broker ${id}`, detail });
-  if (state === "fenced") {
-    return finding(
-      "wrong",
-      "it is registered, but the controller gets no heartbeats from it; is it running? If it is gone for " +
-        `good, run "sluice cluster remove ${id}"`,
-    );
-  }
   try {
     const isThere = await isItself(cluster, id);
     if (isThere && unreachable.includes(id)) {

@@ -1,21 +1,27 @@
 /** Finds the brokers that do not respond before the checks of `sluice doctor` begin, so that it waits for them once. */
 
+import { metadataOffsetOf, withNewestView } from "../../client/admin/newest_view.ts";
 import { Cluster } from "../../client/cluster.ts";
 import { isConnectionError } from "../../client/errors.ts";
 import { messageOf } from "../../core/errors.ts";
 import { formatAddress } from "../../platform/network/address.ts";
 import { type Network, NetworkError } from "../../platform/network/network.ts";
 import { within } from "../../platform/time/within.ts";
-import { metadata } from "../../protocol/messages/03_metadata.ts";
 
 /** A busy broker must not count as unreachable, even if the client's connect timeout is short. */
 const MIN_WAIT_MS = 5_000;
 
-/** Calls `check` with the ids of the unreachable brokers, and a client whose requests to them fail at once. */
-export async function withReachableBrokers<T>(
-  cluster: Cluster,
-  check: (cluster: Cluster, unreachable: readonly number[]) => Promise<T>,
-): Promise<T> {
+type Check<T> = (cluster: Cluster, unreachable: readonly number[]) => Promise<T>;
+
+/**
+ * Calls `check` with the ids of the unreachable brokers, and a client whose requests to them fail at once. The client
+ * has the newest view of the cluster.
+ */
+export function withReachableBrokers<T>(cluster: Cluster, check: Check<T>): Promise<T> {
+  return withNewestView(cluster, (informed) => withoutUnreachable(informed, check));
+}
+
+async function withoutUnreachable<T>(cluster: Cluster, check: Check<T>): Promise<T> {
   await cluster.refresh([]);
   const probes = await Promise.all(
     [...cluster.brokers].map(async ([id, address]) => ({
@@ -48,8 +54,7 @@ export async function withReachableBrokers<T>(
 async function problemOf(cluster: Cluster, brokerId: number): Promise<string | null> {
   const waitMs = Math.max(MIN_WAIT_MS, cluster.options.connectTimeoutMs);
   try {
-    const response = cluster.send(brokerId, metadata, { topics: [], allowAutoTopicCreation: false });
-    return await within(cluster.options.timers, waitMs, response) === null
+    return await within(cluster.options.timers, waitMs, metadataOffsetOf(cluster, brokerId)) === null
       ? `no response within ${waitMs} ms`
       : null;
   } catch (error) {

@@ -29,7 +29,7 @@ export function cordonBroker(cluster: Cluster, brokerId: number, isCordoned: boo
  *
  * Returns null if the result is unknown, for example because the client may not read configs.
  */
-export async function isItself(cluster: Cluster, brokerId: number): Promise<boolean | null> {
+export async function isItself(cluster: Pick<Cluster, "send">, brokerId: number): Promise<boolean | null> {
   const resource = { resourceType: ResourceType.BROKER, resourceName: String(brokerId) };
   const { results } = await cluster.send(brokerId, describeConfigsApi, {
     resources: [{ ...resource, configurationKeys: ["node.id"] }],
