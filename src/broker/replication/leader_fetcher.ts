@@ -147,6 +147,10 @@ export class LeaderFetcher {
     return this.#size;
   }
 
+  get isConnected(): boolean {
+    return this.#connection?.closed === false;
+  }
+
   /** Null unless fetching has failed for longer than a failover takes. */
   get stall(): FetchStall | null {
     const { leaderId, clock } = this.#parts;

@@ -33,6 +33,10 @@ export class ReplicaFetchers {
     return [...this.#fetchers.values()].flat().flatMap((fetcher) => fetcher?.stall ?? []);
   }
 
+  isConnectedTo(leaderId: NodeId): boolean {
+    return this.#fetchers.get(leaderId)?.some((fetcher) => fetcher?.isConnected) === true;
+  }
+
   /** Starts, moves or stops the fetching of a partition, according to its current leader. */
   onRole(partition: Partition): void {
     if (this.#closed) return;

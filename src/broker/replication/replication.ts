@@ -125,7 +125,7 @@ export class Replication {
   async #connectionProblem(id: NodeId): Promise<string | null> {
     const { metadata, config } = this.#parts;
     const address = peerAddress(this.#parts, id);
-    if (address === null || !isAlive(metadata.image, id)) return null;
+    if (address === null || !isAlive(metadata.image, id) || this.fetchers.isConnectedTo(id)) return null;
     const options = { ...this.#connectionTo(id), connectTimeoutMs: patienceMsOf(config) };
     return await ClientConnection.open(address, options).then((open) => (open.close(), null), messageOf);
   }
