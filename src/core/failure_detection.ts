@@ -36,7 +36,9 @@ export const DETECTION = {
   slowingPauseMs: 20,
   /** The limit of that effect: the timeouts are at most five times as long. */
   maxSlowness: 8,
-  /** These many signs of life cover a blocked event loop for about three seconds. A longer stall is a failure. */
+  /** While the event loop is blocked, another thread sends a sign of life this often, well within `suspicionMs`. */
+  stallRoundMs: 150,
+  /** This many signs of life cover a blocked event loop for about three seconds. A longer stall is a failure. */
   signsOfLife: 15,
   /** Gossip can be wrong, for example if a firewall blocks UDP to one node. Its verdict therefore expires. */
   deathValidMs: 10_000,
@@ -48,6 +50,22 @@ export const DETECTION = {
   maxProbes: 16,
   /** With this many pings in flight, a node ignores requests to ping for others. */
   maxPings: 64,
+
+  // The quorum.
+
+  /** The leader holds a metadata fetch at most this long, so the fetches of a healthy node are signs of life. */
+  maxFetchWaitMs: 500,
+  /** A node has contact with the quorum for this multiple of that wait. It protects data, so it counts real time. */
+  contactFactor: 1.2,
+  /** The pause between pre-votes while the leader is silent and gossip reports it as dead. */
+  preVoteRetryMs: 100,
+  /** A timeout closes the connection, and a hundred new connections would overload a leader that is already slow. */
+  maxObserverTimeoutMs: 8_000,
+  /**
+   * A handshake may take this multiple of the request timeout. An overloaded controller accepts connections late, and
+   * would otherwise spend its time on abandoned ones, so that the votes of an election never reach it.
+   */
+  handshakeFactor: 4,
 
   // The active controller.
 

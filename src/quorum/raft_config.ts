@@ -5,6 +5,7 @@
 
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { UsageError } from "../core/errors.ts";
+import { DETECTION } from "../core/failure_detection.ts";
 import type { NodeId } from "../core/ids.ts";
 import { ZERO_UUID } from "../core/bytes/uuid.ts";
 import { observerWaitMs, silenceMs } from "../raft/rules/follower.ts";
@@ -12,10 +13,6 @@ import { type Endpoint, type RaftConfig, SUPPORTED_KRAFT_VERSIONS, type Voter } 
 import type { MetadataImage } from "../metadata/image.ts";
 import { isRemoved } from "../metadata/removed_nodes.ts";
 import type { QuorumOptions } from "./options.ts";
-
-const MAX_FETCH_WAIT_MS = 500;
-/** A timeout closes the connection, and a hundred new connections would overload a leader that is already slow. */
-const MAX_OBSERVER_TIMEOUT_MS = 8_000;
 
 /** The id of the first bootstrap server in raft. Further ids count down from here; -1 is reserved for "no node". */
 const FIRST_BOOTSTRAP_ID = -2;
@@ -63,7 +60,7 @@ export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage)
     requestTimeoutMs,
     maxObserverTimeoutMs: config.statics.has("controller.quorum.request.timeout.ms")
       ? requestTimeoutMs
-      : MAX_OBSERVER_TIMEOUT_MS,
+      : DETECTION.maxObserverTimeoutMs,
     retryBackoffMs: config.get("controller.quorum.retry.backoff.ms"),
     fetchMaxWaitMs: fetchMaxWaitMs(config),
     random: (bound) => platform.random.below(bound),
@@ -73,7 +70,7 @@ export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage)
 /** How long a leader may hold a fetch that has nothing to return. */
 function fetchMaxWaitMs(config: BrokerConfig): number {
   const fetchTimeoutMs = config.get("controller.quorum.fetch.timeout.ms");
-  return Math.min(MAX_FETCH_WAIT_MS, Math.floor(fetchTimeoutMs / 4));
+  return Math.min(DETECTION.maxFetchWaitMs, Math.floor(fetchTimeoutMs / 4));
 }
 
 /**

@@ -40,6 +40,7 @@
  */
 
 import { assert, unreachable } from "../core/assert.ts";
+import { DETECTION } from "../core/failure_detection.ts";
 import { type LeaderEpoch, NO_NODE, type NodeId, type Offset } from "../core/ids.ts";
 import type { Effects } from "./effects.ts";
 import { electionDeadlineMs, handleVoteRequest, handleVoteResponse, pollElection } from "./rules/election.ts";
@@ -76,10 +77,6 @@ import type { RaftConfig, Role, Voter } from "./types.ts";
 
 /** The maximum number of role changes in one step. Exceeding it indicates a bug. */
 const MAX_TRANSITIONS = 8;
-/**
- * A replica counts as disconnected from the quorum if it receives no message for `fetchMaxWaitMs * MAX_SILENCE_FACTOR`.
- */
-const MAX_SILENCE_FACTOR = 1.2;
 
 export class Raft {
   readonly #replica: Replica;
@@ -209,7 +206,7 @@ export class Raft {
   }
 
   get #maxSilenceMs(): number {
-    return this.#replica.config.fetchMaxWaitMs * MAX_SILENCE_FACTOR;
+    return this.#replica.config.fetchMaxWaitMs * DETECTION.contactFactor;
   }
 
   /** Describes the quorum for DescribeQuorum and metrics. Times are those given to {@link step}. */

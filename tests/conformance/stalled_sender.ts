@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import process from "node:process";
 import { currentPlatform } from "../../src/platform/adapters/current.ts";
-import { STALL_ROUND_MS } from "../../src/platform/network/datagrams.ts";
+import { DETECTION } from "../../src/core/failure_detection.ts";
 
 const { datagrams, timers } = await currentPlatform();
 const heard: number[] = [];
@@ -18,8 +18,8 @@ sender.sendInStalls!(
 // The thread starts after a delay.
 for (let tries = 0; !heard.includes(2) || stalls === 0; tries++) {
   assert(tries < 40, "nothing was sent");
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5 * STALL_ROUND_MS);
-  await timers.sleep(6 * STALL_ROUND_MS);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5 * DETECTION.stallRoundMs);
+  await timers.sleep(6 * DETECTION.stallRoundMs);
 }
 for (const socket of [sender, receiver]) socket.close();
 process.stdout.write(heard.join());

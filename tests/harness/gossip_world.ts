@@ -7,7 +7,6 @@ import { Prng } from "../../src/core/prng.ts";
 import { Gossip } from "../../src/gossip/gossip.ts";
 import { decodeMessage, encodeMessage } from "../../src/gossip/messages.ts";
 import type { GossipEvent, Standing } from "../../src/gossip/types.ts";
-import { STALL_ROUND_MS } from "../../src/platform/network/datagrams.ts";
 
 const FETCH_INTERVAL_MS = 350;
 
@@ -117,7 +116,7 @@ export class GossipWorld {
     this.pause(id, durationMs);
     for (const to of this.ids.slice(0, this.#options.voters).filter((one) => one !== id)) {
       for (const [round, message] of node.gossip.signsOfLife(to).entries()) {
-        const afterMs = (round + 3) * STALL_ROUND_MS;
+        const afterMs = (round + 3) * DETECTION.stallRoundMs;
         if (afterMs < durationMs) {
           this.at(this.nowMs + afterMs, () => this.#send(node, encodeMessage(message), to));
         }

@@ -2,9 +2,6 @@
 
 import type { Address } from "./network.ts";
 
-/** The interval of the datagrams that are sent during a stall, which is a period in which the event loop is blocked. */
-export const STALL_ROUND_MS = 150;
-
 /** The datagrams for one recipient, one for each round of a stall. */
 export interface StallSeries {
   readonly to: Address;

@@ -7,6 +7,7 @@
 import type { ClientConnectionOptions } from "../../client/connection/connection.ts";
 import { Connections } from "../../client/connection/connections.ts";
 import { messageOf } from "../../core/errors.ts";
+import { DETECTION } from "../../core/failure_detection.ts";
 import { NetworkError } from "../../platform/network/network.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { fetch } from "../../protocol/messages/01_fetch.ts";
@@ -21,12 +22,6 @@ const REFUSALS: Readonly<Record<number, string>> = {
   [ErrorCode.CLUSTER_AUTHORIZATION_FAILED]:
     "it denies this node CLUSTER_ACTION (CLUSTER_AUTHORIZATION_FAILED)",
 };
-
-/**
- * An overloaded controller accepts connections late. If nodes gave up as soon as on a request, it would spend its time
- * on abandoned connections, and the votes of an election would never reach it.
- */
-const HANDSHAKE_TIMEOUT_FACTOR = 4;
 
 export class PeerTransport implements QuorumTransport {
   readonly #connections: Connections;
@@ -47,7 +42,7 @@ export class PeerTransport implements QuorumTransport {
       minBytes: 16_384,
       targetMs: options.requestTimeoutMs / 2,
     });
-    const handshakeTimeoutMs = HANDSHAKE_TIMEOUT_FACTOR * options.requestTimeoutMs;
+    const handshakeTimeoutMs = DETECTION.handshakeFactor * options.requestTimeoutMs;
     this.#connections = new Connections({ ...options, handshakeTimeoutMs });
   }
 

@@ -230,12 +230,6 @@ export function followHighWatermark(replica: Replica, leaderHighWatermark: Offse
 }
 
 /**
- * The minimum interval between pre-vote attempts, in milliseconds. It applies while the leader does not respond and
- * gossip reports it as dead.
- */
-const PREVOTE_RETRY_MS = 100;
-
-/**
  * Returns the longest expected gap between two messages from a healthy leader or follower. The result includes no
  * margin for short pauses of the process.
  */
@@ -270,7 +264,7 @@ export function pollFollower(replica: Replica, state: FollowerState): boolean {
     return true;
   }
   if (replica.nowMs >= silentLeaderMs(replica)) {
-    replica.nextSuspicionMs = replica.nowMs + PREVOTE_RETRY_MS;
+    replica.nextSuspicionMs = replica.nowMs + DETECTION.preVoteRetryMs;
     const { leaderId } = replica;
     suspectLeader(replica, state);
     replica.peers.slow.add(leaderId);

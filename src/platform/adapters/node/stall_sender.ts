@@ -5,7 +5,7 @@
  * round until they run out. A process that is suspended or has exited sends nothing.
  */
 
-import { STALL_ROUND_MS } from "../../network/datagrams.ts";
+import { DETECTION } from "../../../core/failure_detection.ts";
 import type { Address } from "../../network/network.ts";
 import { every } from "../../time/repeater.ts";
 import { systemClock, systemTimers } from "../system_time.ts";
@@ -58,7 +58,7 @@ function sendRound() {
 }
 function watch() {
   while (received === Atomics.load(counters, ${POSTED})) {
-    const waitMs = round === 0 ? ${3 * STALL_ROUND_MS} : ${STALL_ROUND_MS - EVENT_LOOP_MS};
+    const waitMs = round === 0 ? ${3 * DETECTION.stallRoundMs} : ${DETECTION.stallRoundMs - EVENT_LOOP_MS};
     if (Atomics.wait(counters, ${BEATS}, lastBeat, waitMs) === "timed-out") {
       sendRound();
       break;
