@@ -63,7 +63,11 @@ export const replicationConfigs = {
     "The operating system's receive buffer of a replication connection.",
     65_536,
   ),
-  "replica.socket.timeout.ms": int("The timeout of replication requests.", 30_000, { acts: true }),
+  "replica.socket.timeout.ms": int("The longest time that a replication connection may be silent.", 30_000, {
+    acts: true,
+    differs:
+      "Sluice first replaces a silent connection after a third of broker.session.timeout.ms, and then doubles that time.",
+  }),
   "auto.leader.rebalance.enable": boolean(
     "Whether preferred replicas become leaders again automatically.",
     true,
