@@ -14,7 +14,6 @@ import { within } from "../platform/time/within.ts";
 import type { Platform } from "../platform/platform.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import type { BrokerHeartbeatRequest } from "../protocol/messages/63_broker_heartbeat.ts";
-import type { Network } from "../platform/network/network.ts";
 import { Access } from "../server/access/access.ts";
 import { untilBrokersKnow } from "./brokers/broker_awareness.ts";
 import { BrokenLinks } from "./brokers/broken_links.ts";
@@ -72,8 +71,6 @@ export class ControllerContext {
   readonly meta: MetaProperties;
   readonly quorum: MetadataQuorum;
   readonly heartbeats: BrokerHeartbeats;
-  /** Used to probe silent brokers, to find out whether their process has ended. */
-  readonly network: Network | undefined;
   /** The keys that sign gossip messages. The active controller distributes them in its metadata Fetch responses. */
   readonly gossipKeys: GossipKeys | undefined;
   /** Authorizes the requests of this controller's clients. */
@@ -98,11 +95,14 @@ export class ControllerContext {
     this.ignoresCase = parts.ignoresCase ?? false;
     this.quorum = parts.quorum;
     this.heartbeats = new BrokerHeartbeats();
-    this.network = parts.network;
     this.gossipKeys = parts.gossipKeys;
     this.access = new Access(parts.config, { logger: parts.logger, clock: parts.platform.clock });
     this.mutations = new MutationQuota(parts.config, parts.platform.clock);
-    this.detector = new FailureDetector(this);
+    this.detector = new FailureDetector({
+      ...parts,
+      heartbeats: this.heartbeats,
+      write: (plan) => this.write(({ view }) => ({ records: plan(view), result: null })),
+    });
     this.links = new BrokenLinks(parts.config);
   }
 

@@ -10,12 +10,16 @@ import { lazily } from "../../core/work/lazily.ts";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import type { BrokerImage } from "../../metadata/image.ts";
 import { peerEndpoint } from "../../metadata/machines.ts";
+import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import { NetworkError } from "../../platform/network/network.ts";
 import { Alarm } from "../../platform/time/alarm.ts";
+import type { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
+import type { QuorumOptions } from "../../quorum/options.ts";
 import { livingSilenceMs, observerFetchWaitMs } from "../../quorum/raft_config.ts";
 import type { ConnectionInfo } from "../../server/handlers.ts";
-import { type ControllerContext, NOTHING } from "../context.ts";
+import type { ClusterView } from "../partitions/cluster_view.ts";
 import { fenceBroker } from "./broker_changes.ts";
+import type { BrokerHeartbeats } from "./broker_heartbeats.ts";
 import {
   type Failure,
   failureOf,
@@ -28,6 +32,13 @@ import {
   type LivenessTimes,
   stepLiveness,
 } from "./liveness.ts";
+
+interface DetectorParts extends Pick<QuorumOptions, "logger" | "config" | "meta" | "network"> {
+  readonly quorum: MetadataQuorum;
+  readonly heartbeats: BrokerHeartbeats;
+  /** Queues a change of the metadata, and resolves when it has succeeded or failed. */
+  readonly write: (plan: (view: ClusterView) => readonly MetadataRecordDraft[]) => Promise<unknown>;
+}
 
 /** What the detector needs from gossip, besides {@link FailureDetector.setUnreachable}. */
 export interface GossipEvidence {
@@ -57,15 +68,15 @@ const TICK: LivenessEvent = { type: "tick" };
 export class FailureDetector {
   /** Null without gossip. */
   gossip: GossipEvidence | null = null;
-  readonly #controller: ControllerContext;
+  readonly #parts: DetectorParts;
   readonly #times: LivenessTimes;
   readonly #watched = new Map<NodeId, Watched>();
   readonly #alarm: Alarm;
   readonly #probes = new LimitedRuns(DETECTION.maxProbes);
   #unreachable: ReadonlySet<NodeId> = new Set();
 
-  constructor(controller: ControllerContext) {
-    const { config, quorum } = this.#controller = controller;
+  constructor(parts: DetectorParts) {
+    const { config, quorum } = this.#parts = parts;
     this.#times = {
       sessionMs: config.get("broker.session.timeout.ms"),
       silenceMs: livingSilenceMs(config),
@@ -76,7 +87,7 @@ export class FailureDetector {
 
   /** Gives every registered broker a new session. `formerLeader` led the quorum before this controller. */
   start(formerLeader: NodeId | null): void {
-    for (const broker of this.#controller.quorum.image.brokers.values()) {
+    for (const broker of this.#parts.quorum.image.brokers.values()) {
       this.#watch(broker, { isFormerLeader: broker.id === formerLeader });
     }
     this.#step([...this.#watched.values()], TICK);
@@ -108,7 +119,7 @@ export class FailureDetector {
 
   /** Called when the committed registrations of these brokers have changed. */
   onBrokers(ids: Iterable<NodeId>): void {
-    const { image } = this.#controller.quorum;
+    const { image } = this.#parts.quorum;
     for (const id of ids) {
       const isUnregistered = !image.brokers.has(id) && (this.#watched.get(id)?.epoch ?? -1) <= image.offset;
       if (isUnregistered) this.#forget(id);
@@ -157,7 +168,7 @@ export class FailureDetector {
   }
 
   get #nowMs(): number {
-    return this.#controller.quorum.pauses.clock.monotonicMs();
+    return this.#parts.quorum.pauses.clock.monotonicMs();
   }
 
   #tick(ids: Iterable<NodeId>): void {
@@ -195,7 +206,7 @@ export class FailureDetector {
   }
 
   #factsOf({ id, epoch }: Process, isOverloaded = () => this.#isOverloaded()): LivenessFacts {
-    const { quorum, network, meta } = this.#controller;
+    const { quorum, network, meta } = this.#parts;
     const broker = quorum.image.brokers.get(id);
     const isOther = id !== meta.nodeId;
     return {
@@ -212,7 +223,7 @@ export class FailureDetector {
   /** Leaves out this node's own broker, which does not fetch the metadata log. */
   #isOverloaded(): boolean {
     const late = [...this.#watched.values()].filter((watched) =>
-      watched.id !== this.#controller.meta.nodeId && isOnlyLate(watched.liveness, this.#factsOf(watched))
+      watched.id !== this.#parts.meta.nodeId && isOnlyLate(watched.liveness, this.#factsOf(watched))
     );
     return late.length >= DETECTION.overloadBrokers;
   }
@@ -224,7 +235,7 @@ export class FailureDetector {
       case "fence":
         return void this.#fence(watched);
       case "warn":
-        return this.#controller.logger.warn("a broker is gone: it was fenced, and has not returned", {
+        return this.#parts.logger.warn("a broker is gone: it was fenced, and has not returned", {
           broker: watched.id,
         });
       default:
@@ -233,7 +244,7 @@ export class FailureDetector {
   }
 
   async #probe(watched: Watched): Promise<void> {
-    const { quorum, network, config } = this.#controller;
+    const { quorum, network, config } = this.#parts;
     const broker = quorum.image.brokers.get(watched.id)!;
     const endpoint = peerEndpoint(broker, config.get("inter.broker.listener.name"));
     const result = await this.#probes.run(async () => {
@@ -251,18 +262,18 @@ export class FailureDetector {
   /** The write may wait behind others, so the evidence is judged again when its turn comes. */
   async #fence(watched: Watched): Promise<void> {
     if (watched.isFencing) return;
-    const { heartbeats, logger } = this.#controller;
+    const { heartbeats, logger } = this.#parts;
     const { id } = watched;
     watched.isFencing = true;
-    await this.#controller.write(({ image, view }) => {
-      const broker = image.brokers.get(id);
-      if (broker === undefined || broker.fenced || this.#watched.get(id) !== watched) return NOTHING;
+    await this.#parts.write((view) => {
+      const broker = view.image.brokers.get(id);
+      if (broker === undefined || broker.fenced || this.#watched.get(id) !== watched) return [];
       const failure = failureOf(watched.liveness, this.#factsOf(watched));
-      if (failure === null) return NOTHING;
+      if (failure === null) return [];
       heartbeats.fence(id);
       logger.info(FENCING_MESSAGES[failure], { broker: id });
       this.#step([watched], { type: "fenced" });
-      return { records: fenceBroker(view, broker), result: null };
+      return fenceBroker(view, broker);
     });
     watched.isFencing = false;
   }
