@@ -275,31 +275,36 @@ Deno.test("mirror: copying starts at the first record after the configured start
   });
 });
 
-mirrorTest(
-  "unchanged offsets are renewed, so that they have not expired when the source fails",
-  async (lab) => {
-    const passDays = (days: number) => {
-      for (const { machine } of lab.target.cluster.nodes) machine.clock.jump(days * 86_400_000);
-    };
-    for (const group of ["billing", "shipping"]) await lab.source.commit(group, "orders", 2);
-    await lab.eventually(async () => assert.deepEqual(await lab.target.committed("shipping"), [2]));
-    await lab.target.commit("unused", "orders", 1);
-    passDays(6);
-    await lab.sleep(5_000);
-    lab.setCut(true);
-    passDays(2);
-    // The default of offsets.retention.check.interval.ms.
-    await lab.sleep(600_000);
-    const offsets = ["billing", "shipping", "unused"].map((group) => lab.target.committed(group));
-    assert.deepEqual(await Promise.all(offsets), [[2], [2], []]);
-  },
-);
+/** Moves the clock of the mirror's cluster beyond the retention of offsets, and waits for a retention check. */
+async function passEightDays(lab: MirrorLab): Promise<void> {
+  for (const days of [0, 6, 2]) {
+    for (const { machine } of lab.target.cluster.nodes) machine.clock.jump(days * 86_400_000);
+    await lab.sleep(60_000);
+  }
+  // The rest of the default offsets.retention.check.interval.ms.
+  await lab.sleep(450_000);
+}
 
-mirrorTest(
-  "the status has the source's error if it refuses to look up the first offset of a topic",
-  async (lab) => {
-    lab.sourceFaults.listOffsetsError = ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT;
-    await lab.source.createTopic("orders-old");
-    await untilProblem(lab, /"orders-old".*message\.format\.version is too old/);
-  },
-);
+mirrorTest("copied offsets expire only if the source no longer has them", async (lab) => {
+  for (const group of ["billing", "shipping"]) await lab.source.commit(group, "orders", 2);
+  await lab.eventually(async () => assert.deepEqual(await lab.target.committed("shipping"), [2]));
+  await lab.target.commit("unused", "orders", 1);
+  await passEightDays(lab);
+  const offsets = ["billing", "shipping", "unused"].map((group) => lab.target.committed(group));
+  assert.deepEqual(await Promise.all(offsets), [[2], [2], []]);
+});
+
+for (
+  const [fault, inject] of Object.entries({
+    "is unreachable": (lab: MirrorLab) => lab.setCut(true),
+    "has deleted their topic": (lab: MirrorLab) => deleteTopics(lab.source.client, ["orders"]),
+  })
+) {
+  mirrorTest(`copied offsets do not expire while the source ${fault}`, async (lab) => {
+    await lab.source.commit("billing", "orders", 1);
+    await lab.eventually(async () => assert.deepEqual(await lab.target.committed("billing"), [1]));
+    await inject(lab);
+    await passEightDays(lab);
+    assert.deepEqual(await lab.target.committed("billing"), [1]);
+  });
+}

@@ -15,6 +15,7 @@ import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { EARLIEST, LATEST, reachableOffsets } from "../../client/offsets.ts";
+import { sum } from "../../core/collections/lists.ts";
 import { matchesWildcard } from "../../core/text/wildcards.ts";
 import { OFFSETS_TOPIC } from "../../core/topic_names.ts";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
@@ -24,7 +25,7 @@ import { isFailure, type MirrorNotice, type SyncPurpose, withCause } from "../..
 import { isRecreated, type MirrorContext } from "../context.ts";
 import { lazily } from "../../core/work/lazily.ts";
 import { noticeOf, type Severity, type SyncResult } from "./notices.ts";
-import { OffsetRenewals } from "./offset_renewals.ts";
+import { type IsUncompared, OffsetRenewals } from "./offset_renewals.ts";
 import { StartOffsetSync } from "./start_offsets.ts";
 import { unchangedGroups } from "./unchanged_groups.ts";
 
@@ -71,15 +72,46 @@ export class OffsetSync {
   constructor(mirror: MirrorContext, local: Cluster) {
     this.#mirror = mirror;
     this.#local = local;
-    this.#renewals = new OffsetRenewals(mirror);
+    this.#renewals = new OffsetRenewals(mirror, local);
     this.starts = new StartOffsetSync(mirror, local);
   }
 
   /** `purposes` are the commands that wait for this pass. */
   async run(purposes: readonly SyncPurpose[]): Promise<SyncResult> {
-    const isFinal = purposes.includes("promote");
     const topics = [...this.#mirror.mirroringTopics().keys()];
     if (topics.length === 0) return { notices: [], compared: 0 };
+    let isUncompared: IsUncompared | null = () => true;
+    try {
+      const { places, ...result } = await this.#copyAll(topics, purposes);
+      isUncompared = this.#uncompared(places, result.notices);
+      return result;
+    } finally {
+      if (isUncompared === null) this.#renewals.onAllCompared();
+      // The next pass repeats a failed renewal, whose error must not hide that of the source.
+      else await this.#renewals.renewUncompared(isUncompared).catch(() => {});
+    }
+  }
+
+  /** Returns null if a pass over `places` has compared all offsets in the mirrored topics. */
+  #uncompared(places: readonly TopicPartition[], notices: readonly MirrorNotice[]): IsUncompared | null {
+    // An empty name stands for groups that the source has not listed.
+    const failed = new Set(
+      notices.filter(({ kind, topic }) => kind === "group" && topic === null).map(({ name }) => name),
+    );
+    const { byName } = this.#mirror.image.topics;
+    const counts = [...this.#mirror.mirroringTopics().keys()].map((one) =>
+      byName.get(one)!.partitions.length
+    );
+    if (failed.size === 0 && places.length === sum(counts)) return null;
+    const copied = new Set(places.map(keyOf));
+    return (groupId, place) => failed.has("") || failed.has(groupId) || !copied.has(keyOf(place));
+  }
+
+  async #copyAll(
+    topics: readonly string[],
+    purposes: readonly SyncPurpose[],
+  ): Promise<SyncResult & { readonly places: readonly TopicPartition[] }> {
+    const isFinal = purposes.includes("promote");
     const { source } = await this.#mirror.refreshedSource("metadata", topics);
     const notices = new Map<string, MirrorNotice>();
     const notify: Pass["notify"] = (severity, notice) =>
@@ -122,6 +154,7 @@ export class OffsetSync {
     return {
       notices: [...notices.values(), ...startNotices],
       compared: haveOffsets.filter(Boolean).length,
+      places,
     };
   }
 
