@@ -6,6 +6,7 @@ import { Fetcher } from "../../src/client/consumer/fetcher.ts";
 import type { Connection, Network } from "../../src/platform/network/network.ts";
 import { listGroups } from "../../src/protocol/messages/16_list_groups.ts";
 import { rackOf } from "../simulator/cluster/cluster_plan.ts";
+import { simulateCommand } from "./simulated_command.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";
 
 /** A client whose connections lose all that is written, if `isDead` says so for their number. */
@@ -89,4 +90,17 @@ Deno.test("a follower that cannot reach its leader counts as stalled until the l
     for (const link of staged.world.fabric.linksBetween("10.0.0.1", "10.0.0.2")) link.cut = isCut;
     await staged.reach(() => stalls() === (isCut ? "1 of 1" : ""));
   }
+});
+
+Deno.test("produce calls a transaction unconfirmed if its commit gets no response", async () => {
+  const staged = new StagedCluster([BOTH], { "test.controls.enable": true });
+  await staged.start(1);
+  await staged.createTopic("t", [1]);
+  const { platform } = staged.world.addMachine("10.0.9.1").boot();
+  const run = (command: string) => simulateCommand(staged, command.split(" "), { platform });
+  await run("fault add end-txn --lose-response");
+  const { code, output } = await run("produce t --transaction --value tea");
+  assert.match(output, /the transaction is unconfirmed: it may be committed/);
+  assert.equal(code, 1);
+  assert.deepEqual(await run("consume t --committed --exit"), { code: 0, output: "tea\n" });
 });

@@ -1,10 +1,9 @@
 /** The sequential round trips of a command do not grow with the number of resources that it reads or changes. */
 
 import assert from "node:assert/strict";
-import { main } from "../../src/cli/main.ts";
 import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
-import { FakeProcess } from "../unit/cli/fake_process.ts";
 import { soundLink } from "../simulator/network/link.ts";
+import { simulateCommand } from "./simulated_command.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";
 import { abortTransaction } from "../../src/client/admin/transactions.ts";
 
@@ -24,24 +23,13 @@ async function roundTrips(count: number): Promise<[command: string, trips: numbe
   const counted: [string, number][] = [];
   const run = async (command: string, file = "") => {
     await staged.withClient(() => platform.disk.writeFileAtomic("/file", encodeUtf8(file)));
-    const { host, port } = staged.cluster.addresses[0]!;
     const words = command.replace("COUNT", `${count}`).split(" ").flatMap((word) =>
       word.includes("NAME") ? names.map((name) => word.replace("NAME", name)) : word
     );
-    const process = new FakeProcess({
-      args: [...words, "-b", `${host}:${port}`],
-      environment: { PASSWORD: "a long secret" },
-      input: file,
-    });
+    const environment = { PASSWORD: "a long secret" };
     const startUs = world.scheduler.nowUs;
-    let code: number | undefined;
-    void main(process, () => Promise.resolve(platform)).then((result) => code = result);
-    // Commands import modules, which takes iterations of the real event loop.
-    while (!await world.runFor(ROUND_TRIP_US / 60, () => code !== undefined)) {
-      assert.equal(world.findings.first, null);
-      await new Promise(setImmediate);
-    }
-    assert.equal(code, 0, `${command}: ${process.stderr.text}${process.stdout.text}`);
+    const { code, output } = await simulateCommand(staged, words, { platform, environment, input: file });
+    assert.equal(code, 0, `${command}: ${output}`);
     counted.push([command, Math.floor((world.scheduler.nowUs - startUs) / ROUND_TRIP_US)]);
   };
   const each = (value: object) => Object.fromEntries(names.map((name) => [name, value]));

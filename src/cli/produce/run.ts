@@ -8,12 +8,14 @@ import { readableTopicConfigs } from "../../admin/configs/operations.ts";
 import { expiryOf } from "../../admin/records/expiry.ts";
 import { isCompacted } from "../../admin/records/input/target.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import { isRetriable } from "../../client/errors.ts";
 import { GROWN_BATCH_BYTES, type ProducerOptions } from "../../client/producer/options.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { Delays } from "../../client/share/due_time.ts";
 import { Transaction } from "../../client/transactions/transaction.ts";
 import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import { CommandError } from "../../core/command_error.ts";
+import { messageOf } from "../../core/errors.ts";
 import { counted, humanBytes, withCommas } from "../../core/text/amounts.ts";
 import { withCluster } from "../../access/connect.ts";
 import type { Random } from "../../platform/platform.ts";
@@ -266,9 +268,22 @@ async function beginTransaction(cluster: Cluster, random: Random): Promise<Trans
 
 /** Commits the transaction if `shouldCommit` is true, and aborts it otherwise. */
 async function endTransaction(transaction: Transaction, shouldCommit: boolean): Promise<void> {
-  if (shouldCommit) return await transaction.commit();
+  if (shouldCommit) return await commit(transaction);
   // A failed abort is ignored: the coordinator aborts the transaction after the timeout, or has already done so.
   await transaction.abort().catch(() => {});
+}
+
+async function commit(transaction: Transaction): Promise<void> {
+  try {
+    await transaction.commit();
+  } catch (error) {
+    // The coordinator may have executed an attempt whose response was lost.
+    if (!isRetriable(error) || transaction.failure !== null) throw error;
+    throw new CommandError([
+      `cannot confirm the commit: ${messageOf(error)}`,
+      "the transaction is unconfirmed: it may be committed, so sending its records again may duplicate them",
+    ]);
+  }
 }
 
 /** Waits for `work`. If it fails, aborts the transaction and rethrows the error. */
