@@ -130,8 +130,9 @@ export const CHANGED_RESOURCES: Readonly<Record<number, Changed>> = {
   1032: (_, response) =>
     response.errorCode !== ErrorCode.NONE ? [] : [
       "reset",
-      ...["faults", "topics", "groups", "subjects", "transactions"].flatMap((kind) =>
-        response[kind].map((name: string) => `${kind.slice(0, -1)} ${name}`)
+      // A response has only the lists of its scope.
+      ...["faults", "topics", "partitions", "groups", "subjects", "transactions"].flatMap((kind) =>
+        (response[kind] ?? []).map((name: string) => `${kind.slice(0, -1)} ${name}`)
       ),
     ],
   1033: ({ topic }, response) => done([response], () => topic),

@@ -8,6 +8,7 @@ import { createDelegationToken } from "../../../../src/protocol/messages/38_crea
 import { renewDelegationToken } from "../../../../src/protocol/messages/39_renew_delegation_token.ts";
 import { deleteGroups } from "../../../../src/protocol/messages/42_delete_groups.ts";
 import { offsetDelete } from "../../../../src/protocol/messages/47_offset_delete.ts";
+import { resetBroker } from "../../../../src/protocol/own/test_controls.ts";
 import type { Api } from "../../../../src/protocol/schema.ts";
 import { Access } from "../../../../src/server/access/access.ts";
 import { AuditLog } from "../../../../src/server/access/audit_log.ts";
@@ -42,11 +43,14 @@ Deno.test("the audit log has entries for requests that change records, groups, o
   await ask(createDelegationToken, {}, token);
   await ask(renewDelegationToken, { hmac: "secret" }, { errorCode: 0 });
   await ask(renewDelegationToken, { hmac: "secret" }, { errorCode: 62 });
+  // Each step of a reset returns only the lists of its scope.
+  await ask(resetBroker, {}, { errorCode: 0, partitions: ["t-0"] });
   assert.deepEqual(lines, [
     ["User:alice", "DeleteRecords", "t-0"],
     ["User:alice", "DeleteGroups", "g"],
     ["User:alice", "OffsetDelete", "t-0 of g"],
     ["User:alice", "CreateDelegationToken", "id of User:bob"],
     ["User:alice", "RenewDelegationToken", "a token"],
+    ["User:alice", "ResetBroker", "reset, partition t-0"],
   ]);
 });
