@@ -12,7 +12,14 @@ const ROUND_TRIP_US = 600_000;
 
 /** Runs the commands on `count` resources of each kind, and returns the round trips of each. */
 async function roundTrips(count: number): Promise<[command: string, trips: number][]> {
-  const staged = new StagedCluster([BOTH], { "offsets.topic.num.partitions": 1 });
+  const staged = new StagedCluster([BOTH], {
+    "offsets.topic.num.partitions": 1,
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "test.controls.enable": true,
+    "super.users": "User:ANONYMOUS",
+    // With an authorizer, the default is loopback, which simulated machines lack.
+    "controller.listen": "10.0.0.1:9093",
+  });
   await staged.start(1);
   const { world } = staged;
   const { platform } = world.addMachine(CLIENT).boot();
@@ -69,6 +76,10 @@ async function roundTrips(count: number): Promise<[command: string, trips: numbe
       "transaction list",
       "transaction abort NAME",
       "topic analyze wide",
+      "topic analyze NAME --last 1h",
+      "acl add alice read topic:NAME",
+      "acl list topic:NAME",
+      "acl remove alice read topic:NAME",
       "topic trim wide --before end",
       "cluster reassign --wait",
       "cluster status",
@@ -76,6 +87,7 @@ async function roundTrips(count: number): Promise<[command: string, trips: numbe
       "group delete NAME",
       "topic create other-NAME",
       "topic delete other-NAME --yes",
+      "cluster reset --keep-topics --yes",
     ]
   ) await run(command);
   await run("apply /file --prune --yes", JSON.stringify({ topics: {}, groups: {}, users: {}, quotas: [] }));

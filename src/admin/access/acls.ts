@@ -8,6 +8,7 @@ import { anyBrokerConfigValue } from "../../client/admin/configs.ts";
 import { UsageError } from "../../core/errors.ts";
 import { parseIp } from "../../core/text/ip.ts";
 import { compareTexts } from "../../core/collections/lists.ts";
+import { mapConcurrently } from "../../core/work/concurrently.ts";
 import { type Acl, aclKey } from "../../security/acl/acl.ts";
 import { AclOperation, nameOf, PatternType, PermissionType, WILDCARD } from "../../security/acl/names.ts";
 import { ClusterPermission } from "../../security/acl/permissions.ts";
@@ -194,19 +195,16 @@ export const listAcls = operation({
   output: struct({ acls: list(aclRule) }),
   async run(cluster, { user, resources = [] }) {
     const principals = user === undefined ? [null] : storedNames(user);
+    const filters = (resources.length === 0 ? [parseResource("any")] : resources).flatMap(storedResources)
+      .flatMap((resource) => {
+        const patternType = resource.patternType === PatternType.LITERAL
+          ? PatternType.MATCH
+          : resource.patternType;
+        return principals.map((principal) => ({ ...ANY_ACL, ...resource, patternType, principal }));
+      });
+    const matches = await mapConcurrently(filters, (filter) => client.listAcls(cluster, filter));
     // Removes duplicates, because one ACL may match several of the resources.
-    const found = new Map<string, Acl>();
-    for (
-      const resource of (resources.length === 0 ? [parseResource("any")] : resources).flatMap(storedResources)
-    ) {
-      const patternType = resource.patternType === PatternType.LITERAL
-        ? PatternType.MATCH
-        : resource.patternType;
-      for (const principal of principals) {
-        const filter = { ...ANY_ACL, ...resource, patternType, principal };
-        for (const acl of await client.listAcls(cluster, filter)) found.set(aclKey(acl), acl);
-      }
-    }
+    const found = new Map(matches.flat().map((acl) => [aclKey(acl), acl]));
     return sortedRules(found.values());
   },
 });

@@ -42,13 +42,8 @@ export const analyzeCommand = defineCommand({
     const from = { at: "time", timestampMs: Math.floor(context.platform.clock.wallMs()) - lastMs } as const;
     const found = await withCluster(options, context, async (cluster) => {
       const places = await chosenPartitions(cluster, await matchingTopics(cluster, options.names), []);
-      const results = [];
-      for (
-        const [topic, points] of Map.groupBy(await checkedPoints(cluster, places, from), (one) => one.topic)
-      ) {
-        results.push({ topic, ...summaryOf(await countBatches(cluster, points), lastMs / 1000) });
-      }
-      return results;
+      const counts = await countBatches(cluster, await checkedPoints(cluster, places, from));
+      return [...counts].map(([topic, count]) => ({ topic, ...summaryOf(count, lastMs / 1000) }));
     });
     await printResult(context, found, {
       TOPIC: (one) => one.topic,
@@ -63,24 +58,32 @@ export const analyzeCommand = defineCommand({
   },
 });
 
-/**
- * Reads the offset range of each partition in `points`. Returns the number of records, and a map from batch size to the
- * number of batches with that size.
- */
-async function countBatches(cluster: Cluster, points: readonly StartingPoint[]) {
-  const sizes = new Map<number, number>();
-  let records = 0;
+interface BatchCounts {
+  records: number;
+  /** The number of batches of each size. */
+  readonly sizes: Map<number, number>;
+}
+
+/** Reads the offset range of each partition in `points`, and returns the counts by topic. */
+async function countBatches(
+  cluster: Cluster,
+  points: readonly StartingPoint[],
+): Promise<Map<string, BatchCounts>> {
+  const byTopic = new Map<string, BatchCounts>(
+    points.map(({ topic }) => [topic, { records: 0, sizes: new Map() }]),
+  );
   await mapConcurrently(points, async (point) => {
+    const counts = byTopic.get(point.topic)!;
     const range = { from: point.offset, to: point.endOffset, maxBytes: FETCH_BYTES };
     for await (const piece of new RangeReader(cluster, point, { ...range, isolation: "read_uncommitted" })) {
       for (const batch of piece.batches) {
         const { sizeBytes } = batch;
-        records += recordCountOf(batch);
-        sizes.set(sizeBytes, (sizes.get(sizeBytes) ?? 0) + 1);
+        counts.records += recordCountOf(batch);
+        counts.sizes.set(sizeBytes, (counts.sizes.get(sizeBytes) ?? 0) + 1);
       }
     }
   }, FETCHES);
-  return { records, sizes: [...sizes].sort(([a], [b]) => a - b) };
+  return byTopic;
 }
 
 /** A compressed message from before Kafka 0.11 does not state how many records it has. */
@@ -91,7 +94,9 @@ function recordCountOf(batch: BatchView): number {
   return count;
 }
 
-function summaryOf({ records, sizes }: Awaited<ReturnType<typeof countBatches>>, seconds: number) {
+function summaryOf(counts: BatchCounts, seconds: number) {
+  const { records } = counts;
+  const sizes = [...counts.sizes].sort(([a], [b]) => a - b);
   const batches = sum(sizes.map(([, count]) => count));
   const bytes = sum(sizes.map(([size, count]) => size * count));
   const rate = (count: number) => Math.round(count / seconds * 100) / 100;
