@@ -23,6 +23,7 @@ import { otherBrokers } from "../cluster/brokers.ts";
 import { knownConfigs } from "../configs/known_configs.ts";
 import { configStep, ownSource, type WantedConfig } from "../configs/step.ts";
 import { isSameValue } from "../configs/values.ts";
+import { PARTITIONER_CONFIG } from "../topics/kept_partitioner.ts";
 import { mapConcurrently } from "../../core/work/concurrently.ts";
 
 /** Matches the replication throttle configs, which the tools set and remove during a partition reassignment. */
@@ -76,16 +77,24 @@ export class WantedConfigs {
     }
   }
 
-  /** The configs among `own` that the file does not name, and that pruning resets. */
+  get names(): string[] {
+    return [...this.#values.keys()];
+  }
+
+  /**
+   * The configs among `own` that the file does not name, and that pruning resets. A stored partitioner stays, because
+   * the keys of a topic that has gained partitions no longer show it.
+   */
   unnamed(own: readonly ConfigEntry[]): string[] {
     return own.filter(({ name, source }) =>
-      !this.#values.has(name) && !THROTTLE.test(name) && !(source === "cluster" && name === ALWAYS_SET)
+      !this.#values.has(name) && !THROTTLE.test(name) && name !== PARTITIONER_CONFIG &&
+      !(source === "cluster" && name === ALWAYS_SET)
     ).map(({ name }) => name);
   }
 
   /** Computes the changes for a resource. `own` lists the configs that are currently set on the resource itself. */
   changesOf(own: readonly ConfigEntry[], options: PlanOptions): WantedConfig[] {
-    return [...this.#values.keys(), ...options.prune ? this.unnamed(own) : []].flatMap((name) =>
+    return [...this.names, ...options.prune ? this.unnamed(own) : []].flatMap((name) =>
       this.#changeOf(name, own.find((one) => one.name === name), options) ?? []
     );
   }
@@ -163,11 +172,12 @@ export interface ConfigsStep extends Step {
 /**
  * Plans the step that gives a resource the wanted configs; no step if nothing differs. The brokers validate the changes
  * first. Configs that the file omits are reset only with `--prune`, and only if the resource is within `--scope`.
+ * `implied` are further changes of configs that the file omits.
  */
 export async function planConfigs(
   wanted: WantedConfigs,
   resource: ConfigResource,
-  options: PlanOptions,
+  { implied = [], ...options }: PlanOptions & { readonly implied?: readonly WantedConfig[] },
 ): Promise<ConfigsStep[]> {
   const { cluster, force, defaults } = options;
   const prune = isPruned(options, resource.name === "" ? null : resource.name);
@@ -177,7 +187,7 @@ export async function planConfigs(
     "config",
     wanted.unnamed(own).map((name) => `${name} of ${resource.name || "all brokers"}`),
   );
-  const configs = wanted.changesOf(own, { ...options, prune });
+  const configs = [...wanted.changesOf(own, { ...options, prune }), ...implied];
   if (configs.length === 0) return [];
   const step = await configStep(cluster, { resource, configs }, {
     force,

@@ -20,6 +20,7 @@ import type { Sources } from "./secrets.ts";
 import { isPruned, type PlanOptions, type Section, type Target, tellBeyond } from "./section.ts";
 import { concurrent, mustBeAccepted, type Step } from "../plan.ts";
 import { planDeletion } from "../topics/delete.ts";
+import { keptPartitioner } from "../topics/kept_partitioner.ts";
 import { holdsOwnState } from "../topics/own_state.ts";
 import { usesOf } from "../topics/readers.ts";
 import { mapConcurrently } from "../../core/work/concurrently.ts";
@@ -85,11 +86,15 @@ function refuseImpossible(
 async function planChange(wanted: WantedTopic, now: TopicMetadata, options: PlanOptions): Promise<Step[]> {
   const { cluster, force } = options;
   const { name, partitions: count } = wanted;
-  const steps = await planConfigs(wanted.configs, { type: ResourceType.TOPIC, name }, options);
-  if (count === undefined || count === now.partitions.length) return steps;
-  const growth = await growStep(cluster, { topic: name, count, force });
+  const resource = { type: ResourceType.TOPIC, name };
+  if (count === undefined || count === now.partitions.length) {
+    return await planConfigs(wanted.configs, resource, options);
+  }
+  const kept = await keptPartitioner(cluster, name, wanted.configs.names.map((name) => ({ name })));
+  const steps = await planConfigs(wanted.configs, resource, { ...options, implied: kept.configs });
+  const growth = await growStep(cluster, { topic: name, count, force, warning: kept.warning });
   await mustBeAccepted(cluster, [growth]);
-  return [growth, ...steps];
+  return kept.configs.length > 0 ? [...steps, growth] : [growth, ...steps];
 }
 
 /** Throws if two topic names differ only in `.` versus `_`, because the brokers reject such names. */

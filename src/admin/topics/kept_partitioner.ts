@@ -6,7 +6,7 @@ import { partitioningOf } from "../../client/key_placement.ts";
 import { AclOperation } from "../../security/acl/names.ts";
 import type { WantedConfig } from "../configs/step.ts";
 
-const CONFIG = "key.partitioner";
+export const PARTITIONER_CONFIG = "key.partitioner";
 
 /**
  * Returns the config that stores the topic's partitioner, if exactly one matches its keys, and the config is neither set
@@ -16,20 +16,20 @@ const CONFIG = "key.partitioner";
 export async function keptPartitioner(
   cluster: Cluster,
   topic: string,
-  changes: readonly WantedConfig[],
+  changes: readonly Pick<WantedConfig, "name">[],
 ): Promise<{ readonly configs: WantedConfig[]; readonly warning?: string }> {
-  if (changes.some(({ name }) => name === CONFIG)) return { configs: [] };
+  if (changes.some(({ name }) => name === PARTITIONER_CONFIG)) return { configs: [] };
   await cluster.refresh([topic]);
   const { hashes, config, isConfigured } = await partitioningOf(cluster, topic);
   if (isConfigured || hashes.length !== 1) return { configs: [] };
   const allows = (await topicPermissions(cluster, [topic])).get(topic);
   const value = hashes[0]!;
   if (config === "auto" && allows?.(AclOperation.ALTER_CONFIGS) !== false) {
-    return { configs: [{ name: CONFIG, value }] };
+    return { configs: [{ name: PARTITIONER_CONFIG, value }] };
   }
   return {
     configs: [],
     warning:
-      `the partitioner of "${topic}" cannot be stored in ${CONFIG}; from now on, pass --partitioner ${value} to "sluice produce"`,
+      `the partitioner of "${topic}" cannot be stored in ${PARTITIONER_CONFIG}; from now on, pass --partitioner ${value} to "sluice produce"`,
   };
 }

@@ -612,6 +612,16 @@ Deno.test("topic alter saves the detected partitioner as key.partitioner when ad
   await assertPlaced("pinned", (key) => home("librdkafka", key, 6), KEYS.length);
 });
 
+Deno.test("apply saves the detected partitioner when adding partitions, and pruning keeps it", async () => {
+  await fill("declared", (key) => home("librdkafka", key, 3));
+  const file = "topics: { declared: { partitions: 6 } }";
+  await sluice("apply -", file);
+  await sluice("apply - --prune --scope declared --yes", file);
+  await sluice("topic trim declared --before end");
+  await sluice("produce declared -k:", KEYS.map((key) => `${key}:new`).join("\n"));
+  await assertPlaced("declared", (key) => home("librdkafka", key, 6), KEYS.length);
+});
+
 Deno.test("adding partitions on a cluster without the key.partitioner config warns to pass --partitioner to produce", async () => {
   await fill("on-kafka", (key) => home("librdkafka", key, 3));
   using cluster = clientOf([shared.address]);
