@@ -3,8 +3,9 @@
  * client's topics. There is no periodic refresh: callers use `refresh` or `expire` when a response shows that the
  * metadata is out of date, and {@link MetadataCache} decides which entries are current.
  *
- * `send` makes one attempt at one broker. `sendToAny` and `sendToController` resend a request to other brokers after a
- * connection error, even a request that is not idempotent. None of them checks error codes.
+ * `send` uses one broker, and repeats only a read whose connection was silent. `sendToAny` and `sendToController` resend
+ * a request to other brokers after a connection error, even a request that is not idempotent. None of them checks error
+ * codes.
  */
 
 import { messageOf } from "../core/errors.ts";
@@ -28,7 +29,7 @@ import {
   type SendOptions,
 } from "./connection/connection.ts";
 import { Connections } from "./connection/connections.ts";
-import { BrokerError, isConnectionError, UnreachableError } from "./errors.ts";
+import { BrokerError, isConnectionError, isSilence, UnreachableError } from "./errors.ts";
 import { firstOpen } from "./connection/first_open.ts";
 import { MetadataCache, type MetadataCacheOptions } from "./metadata_cache.ts";
 
@@ -336,7 +337,21 @@ export class Cluster {
     options: SendOptions = {},
   ): Promise<Decoded<A["response"]>> {
     const connection = await this.connectionTo(brokerId);
-    return await connection.send(api, request, options);
+    try {
+      return await connection.send(api, request, options);
+    } catch (error) {
+      if (!isRepeatable(api) || !this.mayReplaceConnection(error, options.timeoutMs)) throw error;
+      const replacement = await this.connectionTo(brokerId).catch(() => Promise.reject(error));
+      return await replacement.send(api, request, options);
+    }
+  }
+
+  /**
+   * Whether a failed request gets one more attempt on a new connection, because a NAT may have forgotten the old one,
+   * whose silence uses up all the time for retries. A caller with a shorter `timeoutMs` than usual cannot wait for that.
+   */
+  mayReplaceConnection(error: unknown, timeoutMs = Infinity): boolean {
+    return isSilence(error) && timeoutMs >= this.options.requestTimeoutMs;
   }
 
   /** Returns the connection to a broker. Opens it on first use, and reopens it after it was lost. */
@@ -505,7 +520,7 @@ export class Cluster {
 }
 
 function isRepeatable(api: Api): boolean {
-  return LOOKUPS.has(api) || /^(Describe|List)/.test(api.name);
+  return LOOKUPS.has(api) || /Describe|^List|^(Offset)?Fetch$/.test(api.name);
 }
 
 /** Converts a topic of a Metadata response. */

@@ -96,6 +96,18 @@ export class NotServedError extends NetworkError {
   }
 }
 
+/** Ends the wait for a broker that the cluster has fenced, before the timeout. */
+export class FencedBrokerError extends NetworkError {
+  constructor(brokerId: number) {
+    super("timeout", `broker ${brokerId} does not respond, and the cluster has fenced it`);
+  }
+}
+
+/** Whether a connection has timed out although its broker may be running, so that a new connection may work. */
+export function isSilence(error: unknown): boolean {
+  return error instanceof NetworkError && error.code === "timeout" && !(error instanceof FencedBrokerError);
+}
+
 /** Whether a retry may succeed: no broker responded, or a broker returned a retriable error. */
 export function isRetriable(error: unknown): boolean {
   return error instanceof UnreachableError || (error instanceof BrokerError && error.retriable);

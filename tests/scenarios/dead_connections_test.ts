@@ -1,8 +1,12 @@
 /** A client replaces a silent connection, and a follower that it cannot read from. */
 
 import assert from "node:assert/strict";
+import { anyBrokerConfigValue } from "../../src/client/admin/configs.ts";
 import { Cluster } from "../../src/client/cluster.ts";
 import { Fetcher } from "../../src/client/consumer/fetcher.ts";
+import { RangeReader } from "../../src/client/consumer/range_reader.ts";
+import { GroupAdmin } from "../../src/client/group/group_admin.ts";
+import { findOffsets, LATEST } from "../../src/client/offsets.ts";
 import type { Connection, Network } from "../../src/platform/network/network.ts";
 import { listGroups } from "../../src/protocol/messages/16_list_groups.ts";
 import { rackOf } from "../simulator/cluster/cluster_plan.ts";
@@ -50,6 +54,34 @@ Deno.test("requests succeed after a NAT has forgotten their connection", async (
   forgotten++;
   assert.deepEqual((await staged.withClient(() => client.send(1, listGroups, {}))).groups, []);
 });
+
+const PLACE = { topic: "t", partition: 0 };
+const REPEATABLE: Readonly<Record<string, (client: Cluster, group: GroupAdmin) => Promise<unknown>>> = {
+  "a request to one broker": (client) => anyBrokerConfigValue(client, "log.retention.hours"),
+  "a request to a coordinator": (_, group) => group.committed(),
+  "an offset lookup": (client) => findOffsets(client, [PLACE], { timestamp: LATEST }),
+  "a read of a range": (client) =>
+    Array.fromAsync(
+      new RangeReader(client, PLACE, { from: 0, to: 1, maxBytes: 1000, isolation: "read_uncommitted" }),
+    ),
+};
+
+for (const [name, request] of Object.entries(REPEATABLE)) {
+  Deno.test(`${name} succeeds after a NAT has forgotten a connection that was just used`, async () => {
+    const staged = new StagedCluster([BOTH]);
+    await staged.start(1);
+    await staged.createTopic("t", [1]);
+    await staged.write("t", [{ value: "v" }]);
+    let forgotten = 0;
+    const client = await staged.withClient((direct) =>
+      Promise.resolve(behindMiddlebox(direct, (index) => index < forgotten))
+    );
+    const group = new GroupAdmin(client, "g");
+    await staged.withClient(() => client.topic("t").then(() => request(client, group)));
+    forgotten++;
+    await staged.withClient(() => request(client, group));
+  });
+}
 
 for (const cutFrom of ["client", "leader"]) {
   Deno.test(`a consumer reads from the follower in its rack, until that is cut off from the ${cutFrom}`, async () => {

@@ -4,9 +4,10 @@
  * and gives the connection up if its broker is fenced. Brokers do the same by their own metadata (broker/peers.ts).
  */
 
-import { type Address, NetworkError } from "../../platform/network/network.ts";
+import type { Address, NetworkError } from "../../platform/network/network.ts";
 import type { Timer, Timers } from "../../platform/platform.ts";
 import { metadata, type MetadataResponse } from "../../protocol/messages/03_metadata.ts";
+import { FencedBrokerError } from "../errors.ts";
 import type { ClientConnectionOptions } from "./connection.ts";
 import type { Connections } from "./connections.ts";
 
@@ -55,7 +56,7 @@ export class BrokerWatch {
     // A broker that has just started may list nobody.
     if (response === null || response.brokers.length === 0) return null;
     if (response.brokers.some(({ nodeId }) => nodeId === id) || !onMetadata(response)) return null;
-    return new NetworkError("timeout", `broker ${id} does not respond, and the cluster has fenced it`);
+    return new FencedBrokerError(id);
   }
 
   close(): void {

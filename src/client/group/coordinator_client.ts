@@ -109,6 +109,7 @@ export class CoordinatorClient {
       options;
     const retries = new Retries(this.#cluster.options, { timeoutMs });
     const abandoned = this.#abandoned[channel];
+    let hasReplacedConnection = false;
     while (true) {
       let problem: Error;
       try {
@@ -131,6 +132,10 @@ export class CoordinatorClient {
         if (brokerId !== null) this.#cluster.lostResponses++;
         problem = error instanceof BrokerError ? error : new UnreachableError(messageOf(error), brokerId);
         this.forget();
+        if (!hasReplacedConnection && this.#cluster.mayReplaceConnection(error, timeoutMs)) {
+          hasReplacedConnection = true;
+          continue;
+        }
       }
       if (problem instanceof BrokerError && options.passing?.has(problem.code)) await options.onPassing?.();
       if (!await retries.next() || abandoned !== this.#abandoned[channel]) throw problem;
