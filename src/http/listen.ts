@@ -28,7 +28,7 @@ export function httpAddress(config: BrokerConfig): Address | null {
       listenerSetting(config, "ssl.client.auth", { listener: "HTTP" }) === "required");
   if (!isLoopback(address.host) && !hasTlsAndAuthentication && !config.get("http.allow.remote")) {
     throw new UsageError(
-      `http.listen: "${text}" is reachable from other machines, but HTTP has no authentication. Do one ` +
+      `http.listen: "${text}" is reachable from other machines, but HTTP lacks TLS or authentication. Do one ` +
         "of these: (1) use a loopback address such as 127.0.0.1:8080; (2) set http.tls=true and " +
         "http.login=true; (3) set http.tls=true and ssl.client.auth=required; (4) set " +
         "http.allow.remote=true to accept the risk",

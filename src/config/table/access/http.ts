@@ -4,8 +4,8 @@ import { boolean, int, list, long } from "../../definition.ts";
 
 export const httpConfigs = {
   "http.allow.remote": boolean(
-    "Whether the HTTP server may listen on a non-loopback address without requiring a client certificate " +
-      "or a login.",
+    "Whether the HTTP server may listen on a non-loopback address without both TLS and " +
+      "authentication.",
     false,
     { acts: true, own: true },
   ),
