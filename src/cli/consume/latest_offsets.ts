@@ -40,6 +40,8 @@ export class LatestOffsetFinder {
   isFull = false;
   /** The number of records without a key. They are not part of the state. */
   keyless = 0;
+  /** Set when compaction has removed records from the offsets that were taken. */
+  hasGaps = false;
   /** By topic; complete after {@link find}. */
   readonly doubts = new Map<string, Doubts>();
   readonly #topics = new Map<string, KeyTable>();
@@ -58,6 +60,7 @@ export class LatestOffsetFinder {
     const { topic, partition } = fetched;
     const table = this.#topics.get(topic) ?? new KeyTable(await ownPartitionIn(this.#cluster, topic));
     this.#topics.set(topic, table);
+    this.hasGaps ||= fetched.hasGaps;
     const bytesBefore = table.memoryBytes;
     fetched.forEach((record) => {
       if (!isWanted(record)) return false;

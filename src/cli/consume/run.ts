@@ -24,6 +24,7 @@ import type { ConsumeOptions } from "./command.ts";
 import { recordPrinter } from "../shared/records/format.ts";
 import { unlessIdle } from "./idle_timeout.ts";
 import { LatestOffsetFinder, LatestSelection } from "./latest_offsets.ts";
+import { LatestRanges, type RangeOutcome } from "./latest_ranges.ts";
 import { pollPeriodically } from "./later_topics.ts";
 import { RecordOutput, tellReset } from "./output.ts";
 import { defaultPosition, futureUntilMs, hasStopOffsets, isolationOf } from "./start.ts";
@@ -33,6 +34,9 @@ import { sum } from "../../core/collections/lists.ts";
 /** Leaves the memory to the keys of --latest-per-key. The garbage collector frees large responses late. */
 const SMALL_FETCHES = { maxBytes: 524_288, partitionMaxBytes: 524_288, maxBufferedBytes: 524_288 };
 
+const OVERTAKEN =
+  "the output may lack keys, because the topic was written and compacted faster than it was read";
+
 export async function runConsume(options: ConsumeOptions, context: CliContext): Promise<number> {
   // Creates the printer first, so that an invalid format throws before any connection is opened.
   const print = recordPrinter({ ...options, isTerminal: context.process.stdout.isTerminal });
@@ -41,21 +45,29 @@ export async function runConsume(options: ConsumeOptions, context: CliContext): 
       const points = await interrupts.unlessInterrupted(offsetRangesOf(cluster, options, context));
       if (points === undefined) return ExitCode.INTERRUPTED;
       await explainWaiting(options, context);
-      const read = (sink: Sink) => new Reader(cluster, sink, options, context).run(points, interrupts);
+      const ranges = new LatestRanges(cluster, points);
+      const read = (sink: Sink, part: readonly StartingPoint[]) =>
+        new Reader(cluster, sink, options, context).run(part, interrupts);
       const output = new RecordOutput(cluster, print, options, context);
       const finder = new LatestOffsetFinder(cluster);
+      const findIn = async (part: readonly StartingPoint[]): Promise<RangeOutcome> => {
+        finder.hasGaps = false;
+        if (!await read(finder, part)) return "stopped";
+        return finder.hasGaps && !finder.isFull && options.until === undefined ? "gaps" : "complete";
+      };
       try {
         await output.open();
         if (options.latestPerKey) {
-          const latest = await finder.find(() => read(finder));
+          const latest = await finder.find(() => ranges.readAll(findIn));
           if (latest === null) return ExitCode.INTERRUPTED;
           if (finder.keyless > 0) {
             await warn(context, [`left out ${counted(finder.keyless, "record")} without a key`]);
           }
           output.selection = new LatestSelection(latest);
         }
-        if (!await read(output)) return ExitCode.INTERRUPTED;
-        return Math.max(await output.finish(), await reportDoubts(finder, context));
+        if (!await read(output, ranges.points)) return ExitCode.INTERRUPTED;
+        const code = Math.max(await output.finish(), await reportDoubts(finder, context));
+        return ranges.isOvertaken ? await complain(context, OVERTAKEN) : code;
       } finally {
         output.close();
       }

@@ -136,8 +136,12 @@ export class FetchedRecords implements TopicPartition {
 
   /** Whether the fetched offsets have no gaps, and none of the records is transactional. */
   get isDense(): boolean {
-    return !this.isEmpty && !this.#hasGapsFrom(this.fromOffset) &&
-      !this.#batches.some((batch) => batch.isTransactional);
+    return !this.isEmpty && !this.hasGaps && !this.#batches.some((batch) => batch.isTransactional);
+  }
+
+  /** Whether compaction has removed records from the fetched offsets. */
+  get hasGaps(): boolean {
+    return this.#hasGapsFrom(this.fromOffset);
   }
 
   /** Whether compaction has removed records between `offset` and {@link nextOffset}, or from a batch in that range. */

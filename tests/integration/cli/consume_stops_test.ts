@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { LatestSelection } from "../../../src/cli/consume/latest_offsets.ts";
+import { LatestRanges } from "../../../src/cli/consume/latest_ranges.ts";
 import { TransactionalProducer } from "../../../src/client/transactions/transactional_producer.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
@@ -178,4 +179,46 @@ Deno.test("consume --latest-per-key waits for an open transaction to end, and pr
   await producer.abort();
   const { code, stdout } = await ended;
   assert.deepEqual([code, stdout], [0, "ann=new\n"]);
+});
+
+Deno.test("consume --latest-per-key prints a key that compaction replaces before the command has read it", async () => {
+  await sluice("topic create live -p1 -c cleanup.policy=compact");
+  await sluice("produce live -k:", "ann:old\nbob:old\neve:old\n");
+  using cluster = clientOf([shared.address]);
+  const producer = await TransactionalProducer.init(cluster, { transactionalId: "live", timeoutMs: 60_000 });
+  producer.begin();
+  const record = { key: encodeUtf8("tom"), value: encodeUtf8("aborted") };
+  await new Promise((resolve) => void producer.send("live", record, resolve));
+  const words = ["consume", "live", "--latest-per-key", "--format", "%k=%v"];
+  const { process, ended } = launchCommand([...words, "-b", bootstrapOf(shared.address)]);
+  // The command reports the open transaction after it has looked up the end offsets, and before it reads.
+  process.stderr.write = async () => {
+    await producer.abort();
+    await sluice("produce live -k:", "ann:new\n");
+    await sluice("produce live --tombstone", "eve\n");
+    await commands(shared).succeed("topic clean live");
+  };
+  const { code, stdout } = await ended;
+  assert.deepEqual([code, stdout], [0, "bob=old\nann=new\n"]);
+});
+
+Deno.test("--latest-per-key extends its ranges until one has no gaps, and gives up if compaction stays ahead", async () => {
+  using cluster = clientOf([shared.address]);
+  for (const [topic, readsWithGaps, lastEnd] of [["caught-up", 2, 3], ["overtaken", Infinity, 11]] as const) {
+    await sluice(`produce ${topic}`, "first\n");
+    const ranges = new LatestRanges(cluster, [{
+      topic,
+      partition: 0,
+      startOffset: 0,
+      offset: 0,
+      endOffset: 1,
+    }]);
+    let reads = 0;
+    await ranges.readAll(async ([point]) => {
+      assert.deepEqual([point!.offset, point!.endOffset], [reads, reads + 1]);
+      await sluice(`produce ${topic}`, "next\n");
+      return reads++ < readsWithGaps ? "gaps" : "complete";
+    });
+    assert.deepEqual([ranges.points[0]!.endOffset, ranges.isOvertaken], [lastEnd, topic === "overtaken"]);
+  }
 });
