@@ -25,7 +25,7 @@ export interface InputStream {
 /** An output stream. */
 export interface OutputStream {
   readonly isTerminal: boolean;
-  /** Returns the current width of the terminal in characters; null if the stream is not a terminal. */
+  /** Returns the current width of the terminal in characters; null if the stream is not a terminal or has no size. */
   columns(): number | null;
   /**
    * Writes all of `bytes`, in call order. Rejects with {@link BrokenPipeError} if the reader has closed the pipe.

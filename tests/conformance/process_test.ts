@@ -1,6 +1,8 @@
 /** What the process adapters of Deno and Bun must do, seen from outside. */
 
 import assert from "node:assert/strict";
+import { debianPackage } from "../harness/requirements.ts";
+import { requires } from "../harness/requires.ts";
 import { textOf } from "./case.ts";
 import { bun, type Runtime, runtimes, startChild } from "./surroundings.ts";
 
@@ -52,6 +54,19 @@ eachRuntime(
     assert(cpu.userMs > 0 && cpu.userMs < 60_000 && cpu.systemMs >= 0);
   },
 );
+
+for (const { name, command } of runtimes) {
+  requires(debianPackage("python3")).test(
+    `process on ${name}: a terminal without a size has an unknown width`,
+    async () => {
+      const inTerminal = ["python3", "-c", "import pty, sys; pty.spawn(sys.argv[1:])"];
+      const child = startChild({ name, command: [...inTerminal, ...command] }, ["describe"]);
+      await child.stdin.close();
+      const { terminals, columns } = JSON.parse(/\{.*\}/.exec((await decodeOutput(child)).stdout)![0]);
+      assert.deepEqual([terminals[1], columns], [true, null]);
+    },
+  );
+}
 
 Deno.test("process on bun: with nohup, the process outlives its terminal", async () => {
   const child = startChild({ name: "nohup", command: ["nohup", ...bun.command] }, ["describe"]);

@@ -43,7 +43,7 @@ class DenoOutput implements OutputStream {
 
   columns(): number | null {
     try {
-      return this.isTerminal ? Deno.consoleSize().columns : null;
+      return this.isTerminal ? Deno.consoleSize().columns || null : null;
     } catch {
       return null;
     }

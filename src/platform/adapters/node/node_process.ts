@@ -70,7 +70,7 @@ class NodeOutput implements OutputStream {
   }
 
   columns(): number | null {
-    return this.isTerminal ? this.#stream.columns ?? null : null;
+    return this.isTerminal ? this.#stream.columns || null : null;
   }
 
   write(bytes: Uint8Array): Promise<void> {
