@@ -239,13 +239,15 @@ class Reader {
   /** Shows how far a search or an export has come. Records that fill a terminal show that by themselves. */
   #showProgress(points: readonly StartingPoint[]): Progress | null {
     const options = this.#options;
-    const isQuiet = !this.#context.process.stdout.isTerminal || options.filter !== undefined ||
-      this.#output instanceof LatestOffsetFinder;
+    const isFinding = this.#output instanceof LatestOffsetFinder;
+    const isQuiet = !this.#context.process.stdout.isTerminal || options.filter !== undefined || isFinding;
     const total = sum(points.map(({ offset, endOffset }) => Math.max(0, endOffset - offset)));
     if (!isQuiet || !hasStopOffsets(options) || !Number.isFinite(total)) return null;
     return showProgress(this.#context, () => {
       const read = total - sum(Array.from(this.#ends, ([key, end]) => end - this.#positions.get(key)!));
-      return `${withCommas(read)} of ${withCommas(total)} offsets read (${Math.floor(100 * read / total)}%)`;
+      const percent = Math.floor(100 * read / total);
+      const text = `${withCommas(read)} of ${withCommas(total)} offsets read (${percent}%)`;
+      return isFinding ? `finding the newest records: ${text}` : text;
     });
   }
 

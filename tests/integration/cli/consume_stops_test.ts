@@ -222,3 +222,22 @@ Deno.test("--latest-per-key extends its ranges until one has no gaps, and gives 
     assert.deepEqual([ranges.points[0]!.endOffset, ranges.isOvertaken], [lastEnd, topic === "overtaken"]);
   }
 });
+
+Deno.test("consume --latest-per-key shows on a terminal how far its search for the newest records has come", async () => {
+  await sluice("produce watched -k:", "ann:1\n");
+  using cluster = clientOf([shared.address]);
+  const producer = await TransactionalProducer.init(cluster, {
+    transactionalId: "watched",
+    timeoutMs: 60_000,
+  });
+  producer.begin();
+  const record = { key: encodeUtf8("bob"), value: encodeUtf8("2") };
+  await new Promise((resolve) => void producer.send("watched", record, resolve));
+  const words = ["consume", "watched", "--latest-per-key", "-b", bootstrapOf(shared.address)];
+  const { process, ended } = launchCommand(words, { isTerminal: true });
+  await until(() => process.stderr.text.includes("1 of 2 offsets read (50%)"), "the progress line");
+  await producer.abort();
+  const { stdout, stderr } = await ended;
+  assert.equal(stdout, "1\n");
+  assert.match(stderr, /finding the newest records: 1 of 2 offsets read/);
+});
