@@ -6,25 +6,19 @@
  * transaction could then end with a different outcome.
  */
 
-import { addTo, partitionPoint } from "../../core/collections/lists.ts";
 import type { ByteQuota } from "../../core/work/byte_quota.ts";
-import type { Long } from "../../core/bytes/long.ts";
 import { type Steps, waitFor } from "../../core/work/steps.ts";
 import type { BatchView } from "../../records/batch.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { endTxnMarkerOf } from "../producers/producer_state.ts";
+import { MarkerRuns } from "./marker_runs.ts";
 import { OrderedBatches } from "./ordered_batches.ts";
 import type { Segment } from "../segments/segment.ts";
-
-interface Marker {
-  readonly offset: number;
-  readonly aborted: boolean;
-}
 
 const WINDOW_BYTES = 256 * 1024;
 
 export class TxnOutcomes {
-  readonly #markers = new Map<Long, Marker[]>();
+  readonly #markers = new MarkerRuns();
   readonly #from: number;
   readonly #log: PartitionLog;
   readonly #quota: ByteQuota | undefined;
@@ -47,7 +41,7 @@ export class TxnOutcomes {
    * false if the outcome is not certain yet. Throws DiskError.
    */
   *findMarker(batch: BatchView): Steps<boolean> {
-    while (this.#markerOf(batch) === undefined) {
+    while (this.#endsInAbort(batch) === undefined) {
       const reader = this.#reader ??= yield* this.#openNext();
       if (reader === null) return false;
       const before = reader.bytesRead;
@@ -88,12 +82,12 @@ export class TxnOutcomes {
     if (batch.producerId < 0) return;
     const marker = endTxnMarkerOf(batch);
     if (marker === null) return;
-    addTo(this.#markers, batch.producerId, { offset: batch.baseOffset, aborted: marker.aborted });
+    this.#markers.add(batch.producerId, { offset: batch.baseOffset, aborted: marker.aborted });
   }
 
   /** True when `batch` belongs to an aborted transaction whose abort marker is durable and has been read. */
   isAborted(batch: BatchView): boolean {
-    return this.#markerOf(batch)?.aborted === true;
+    return this.#endsInAbort(batch) === true;
   }
 
   /**
@@ -104,10 +98,8 @@ export class TxnOutcomes {
     return batch.isTransactional && !batch.isControl && batch.lastOffset >= this.#from;
   }
 
-  /** Returns the marker that ends the transaction of `batch`: the producer's first marker after the batch. */
-  #markerOf(batch: BatchView): Marker | undefined {
-    const markers = this.#isOfTxn(batch) ? this.#markers.get(batch.producerId) : undefined;
-    if (markers === undefined) return undefined;
-    return markers[partitionPoint(markers.length, (index) => markers[index]!.offset < batch.baseOffset)];
+  /** Whether the marker that ends the transaction of `batch` is an abort marker; undefined until it has been read. */
+  #endsInAbort(batch: BatchView): boolean | undefined {
+    return this.#isOfTxn(batch) ? this.#markers.isAbortedAt(batch.producerId, batch.baseOffset) : undefined;
   }
 }
