@@ -6,6 +6,8 @@ import { soundLink } from "../simulator/network/link.ts";
 import { simulateCommand } from "./simulated_command.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";
 import { abortTransaction } from "../../src/client/admin/transactions.ts";
+import { alterConfigs, ResourceType } from "../../src/client/admin/configs.ts";
+import { ShareWorker } from "../../src/client/share/worker.ts";
 
 const CLIENT = "10.0.9.1";
 const ROUND_TRIP_US = 600_000;
@@ -14,6 +16,7 @@ const ROUND_TRIP_US = 600_000;
 async function roundTrips(count: number): Promise<[command: string, trips: number][]> {
   const staged = new StagedCluster([BOTH], {
     "offsets.topic.num.partitions": 1,
+    "share.coordinator.state.topic.num.partitions": 1,
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "test.controls.enable": true,
     "super.users": "User:ANONYMOUS",
@@ -57,6 +60,18 @@ async function roundTrips(count: number): Promise<[command: string, trips: numbe
   }
   await run("topic create wide -p COUNT");
   await run("produce wide -k :", Array.from({ length: 200 }, (_, key) => `${key}:v\n`).join(""));
+  await staged.withClient(async (cluster) => {
+    const fromStart = [{ name: "share.auto.offset.reset", value: "earliest" }];
+    await alterConfigs(cluster, { type: ResourceType.GROUP, name: "jobs" }, fromStart);
+    const handle = () => Promise.resolve({ type: "accept" } as const);
+    await new ShareWorker(cluster, {
+      topic: "wide",
+      groupId: "jobs",
+      parallel: 200,
+      stopsWhenEmpty: true,
+      handle,
+    }).run();
+  });
   await run(
     "group import",
     names.map((name) => JSON.stringify({ group: name, topic: name, partition: 0, offset: 0 })).join("\n"),
@@ -70,6 +85,7 @@ async function roundTrips(count: number): Promise<[command: string, trips: numbe
       "group list",
       "group describe NAME",
       "group export NAME",
+      "group jobs jobs",
       "group reset n0 --topic=NAME --to end",
       "user list",
       "quota list",

@@ -10,6 +10,7 @@ import { GroupAdmin } from "../../client/group/group_admin.ts";
 import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { comparePlaces, type TopicPartition } from "../../client/leaders.ts";
+import { FETCHES, mapConcurrently } from "../../core/work/concurrently.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { DELIVERED_STATES, JOB_STATES } from "../../protocol/own/share_jobs.ts";
 import { GroupPermission } from "../../security/acl/permissions.ts";
@@ -222,11 +223,14 @@ async function jobsOf(
   const found = new Map<string, Job>();
   for (const states of delivered.length < open.length ? [delivered, open] : [delivered]) {
     let left = states.length > 0 && found.size < limit ? limit : 0;
-    for (const where of places) {
-      for (const one of await openJobs(cluster, where, { ...wanted, states, limit: left })) {
-        found.set(nameOf(one), one);
-        left--;
-      }
+    for (let from = 0; from < places.length && left > 0; from += FETCHES.atOnce) {
+      const lists = await mapConcurrently(
+        places.slice(from, from + FETCHES.atOnce),
+        (where) => openJobs(cluster, where, { ...wanted, states, limit: left }),
+      );
+      const jobs = lists.flat().slice(0, left);
+      for (const one of jobs) found.set(nameOf(one), one);
+      left -= jobs.length;
     }
   }
   const isDelivered = ({ state }: Job) => DELIVERED_STATES.includes(state);
