@@ -5,7 +5,7 @@ import type { NodeId } from "../core/ids.ts";
 import { peerEndpoint } from "../metadata/machines.ts";
 import type { NodeFinding } from "../metrics/samples.ts";
 import { formatAddress, isSameAddress } from "../platform/network/address.ts";
-import type { Address } from "../platform/network/network.ts";
+import { type Address, NetworkError } from "../platform/network/network.ts";
 import type { MetadataQuorum } from "../quorum/metadata_quorum.ts";
 import type { GossipPart } from "./gossip_part.ts";
 import { interBrokerListener } from "./login/peer_login.ts";
@@ -69,15 +69,20 @@ async function connectionFindings(
   { id, role, address }: PeerListenerAddress,
   { own }: { readonly own: readonly PeerListenerAddress[] },
 ): Promise<NodeFinding[]> {
-  const reason = own.some((one) => isSameAddress(one.address, address))
-    ? "both nodes advertise that address"
+  const problem = own.some((one) => isSameAddress(one.address, address))
+    ? { reason: "both nodes advertise that address", advice: "give each node its own --advertise" }
     : await towards[`${role}s`].connect(address, { timeoutMs: PROBE_TIMEOUT_MS }).then(
       (one) => void one.close(),
-      messageOf,
+      (error) => ({ reason: messageOf(error), advice: adviceFor(error, role) }),
     );
-  if (reason === undefined) return [];
-  const detail =
-    `it cannot reach ${role} ${id} at its advertised address ${formatAddress(address)} (${reason}); check ` +
-    `the firewall, and that node's ${role === "broker" ? "--listen" : "--controller-listen"} and --advertise`;
+  if (problem === undefined) return [];
+  const detail = `it cannot reach ${role} ${id} at its advertised address ${formatAddress(address)} ` +
+    `(${problem.reason}); ${problem.advice}`;
   return [{ status: "wrong", check: "network", detail }];
+}
+
+function adviceFor(error: unknown, role: PeerListenerAddress["role"]): string {
+  if (error instanceof NetworkError && error.code === "tls") return "check the certificates of both nodes";
+  const flag = role === "broker" ? "--listen" : "--controller-listen";
+  return `check the firewall, and that node's ${flag} and --advertise`;
 }
