@@ -167,14 +167,12 @@ function withEvidence(before: Liveness, event: LivenessEvent, facts: LivenessFac
   switch (event.type) {
     case "tick":
       return before;
-    case "heartbeat":
-      return {
-        ...before,
-        heartbeatMs: nowMs,
-        requestMs: nowMs,
-        closedMs: null,
-        probeMs: before.hasAccepted ? Infinity : before.probeMs,
-      };
+    case "heartbeat": {
+      // If the address has refused although the broker is alive, a firewall has begun to refuse for it.
+      const hasAccepted = before.hasAccepted && !before.isRefused;
+      const probeMs = hasAccepted ? Infinity : Math.min(before.probeMs, nowMs + facts.times.sessionMs);
+      return { ...before, heartbeatMs: nowMs, requestMs: nowMs, closedMs: null, hasAccepted, probeMs };
+    }
     case "fetch":
       return { ...before, requestMs: nowMs };
     case "closed":

@@ -100,3 +100,16 @@ Deno.test("liveness: a broker behind a rejecting firewall is not fenced while it
   }
   assert.deepEqual(seen.filter((one) => !one.startsWith("probe")), []);
 });
+
+Deno.test("liveness: a refusal no longer shows an exit once a heartbeat has contradicted one", () => {
+  const { facts, address, seen, step, runTo } = watch({ canProbe: true });
+  step({ type: "heartbeat" });
+  address.result = "refused";
+  for (const ms of [1_000, 2_000, 3_000]) {
+    runTo(ms);
+    step({ type: "closed" });
+    step({ type: "heartbeat" });
+    facts.isFenced = false;
+  }
+  assert.deepEqual(seen.filter((one) => !one.startsWith("probe")), ["exited at 1000"]);
+});
