@@ -4,12 +4,16 @@
  */
 
 import assert from "node:assert/strict";
+import { abortTransaction } from "../../src/client/admin/transactions.ts";
 import { Prng } from "../../src/core/prng.ts";
+import { TRANSACTIONS_TOPIC } from "../../src/core/topic_names.ts";
 import { isSampled, seeds, TEST_SEED } from "../harness/sample.ts";
 import { BROKER_PORT, CONTROLLER_PORT, type NodeRole } from "../simulator/cluster/cluster_plan.ts";
 import { CUT_KINDS, CutCluster, type CutKind, type DirectedLink } from "./cut_cluster.ts";
 import { BOTH } from "./staged_cluster.ts";
 
+const BROKER: readonly NodeRole[] = ["broker"];
+const CONTROLLER: readonly NodeRole[] = ["controller"];
 const THREE = [BOTH, BOTH, BOTH];
 const EACH_LEADS = [[1, 2, 3], [2, 3, 1], [3, 1, 2]];
 /** Followers contact their leader least often after this long without records. */
@@ -72,9 +76,7 @@ for (const [kindIndex, kind] of CUT_KINDS.entries()) {
 
 const LAYOUTS: Readonly<Record<string, readonly (readonly NodeRole[])[]>> = {
   "five combined nodes": [BOTH, BOTH, BOTH, BOTH, BOTH],
-  "dedicated controllers": [["broker"], ["broker"], ["broker"], ["controller"], ["controller"], [
-    "controller",
-  ]],
+  "dedicated controllers": [BROKER, BROKER, BROKER, CONTROLLER, CONTROLLER, CONTROLLER],
 };
 
 for (const [name, roles] of Object.entries(LAYOUTS)) {
@@ -101,8 +103,25 @@ for (const [name, roles] of Object.entries(LAYOUTS)) {
   });
 }
 
+Deno.test("transaction coordinators leave both ends of a broken link, and stay away", async () => {
+  const cluster = new CutCluster(THREE, { "transaction.state.log.num.partitions": 6 });
+  await cluster.start(EACH_LEADS);
+  const { staged } = cluster;
+  // This creates the topic of the coordinators.
+  await staged.withClient((client) => abortTransaction(client, { transactionalId: "a", timeoutMs: 60_000 }));
+  const partitions = () => staged.cluster.newestImage!.topics.byName.get(TRANSACTIONS_TOPIC)!.partitions;
+  cluster.cut([[2, 3]], { action: "drop", ports: [BROKER_PORT], udp: "open" });
+  await cluster.write(15_000);
+  const epochs = partitions().map(({ leaderEpoch }) => leaderEpoch);
+  await cluster.write(45_000);
+  assert.deepEqual(
+    partitions().map(({ leader, leaderEpoch, isr }) => [leader, leaderEpoch, isr.length]),
+    epochs.map((epoch) => [1, epoch, 3]),
+  );
+});
+
 Deno.test("writes resume, and no leader changes, after a firewall has forgotten the connections between nodes", async () => {
-  const cluster = new CutCluster([["broker"], ["broker"], ["broker"], ["controller"]]);
+  const cluster = new CutCluster([BROKER, BROKER, BROKER, CONTROLLER]);
   await cluster.start(EACH_LEADS);
   const hosts = cluster.staged.cluster.nodes.map(({ plan }) => plan.host);
   for (const pair of cluster.staged.world.fabric.pairs) {
@@ -124,7 +143,7 @@ Deno.test("writes resume, and no leader changes, after a firewall has forgotten 
 });
 
 Deno.test("a request to the controller does not wait for its timeout on a forgotten connection", async () => {
-  const cluster = new CutCluster([["broker"], ["controller"]], { "min.insync.replicas": 1 });
+  const cluster = new CutCluster([BROKER, CONTROLLER], { "min.insync.replicas": 1 });
   await cluster.start([[1]]);
   const { scheduler, fabric } = cluster.staged.world;
   for (const pair of fabric.pairs) pair.isForgotten = pair.client.remote.port === CONTROLLER_PORT;
@@ -134,7 +153,7 @@ Deno.test("a request to the controller does not wait for its timeout on a forgot
 });
 
 Deno.test("a leader keeps its partition and its ISR while its followers are slow, or it pauses without gossip", async () => {
-  const cluster = new CutCluster([["broker"], ["broker"], ["broker"], ["controller"]]);
+  const cluster = new CutCluster([BROKER, BROKER, BROKER, CONTROLLER]);
   await cluster.start([[1, 2, 3]]);
   const { staged } = cluster;
   for (const link of staged.world.fabric.links) link.blocksDatagrams = true;

@@ -10,10 +10,16 @@
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import { DETECTION, patienceMsOf } from "../../core/failure_detection.ts";
 import type { NodeId } from "../../core/ids.ts";
-import type { PartitionImage } from "../../metadata/image.ts";
+import { isInternalTopic } from "../../core/topic_names.ts";
+import type { PartitionImage, TopicImage } from "../../metadata/image.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import type { ClusterView } from "../partitions/cluster_view.ts";
 import { partitionChange } from "../partitions/partition_change.ts";
+
+export interface PartitionOfTopic {
+  readonly topic: TopicImage;
+  readonly partition: PartitionImage;
+}
 
 export class BrokenLinks {
   readonly #config: BrokerConfig;
@@ -45,51 +51,80 @@ export class BrokenLinks {
     return this.#reports.get(follower)?.includes(leader) === true;
   }
 
-  /** Whether a running replica of the partition could not follow the broker `id`. */
-  isOutOfReach(view: ClusterView, partition: PartitionImage, id: NodeId): boolean {
-    return partition.replicas.some((other) => this.isBroken(other, id) && view.isActive(other));
+  /**
+   * Whether a broken link would hinder the broker `id` as the leader of a partition. A coordinator also sends requests to
+   * the leaders of other partitions, and gets theirs, so for an internal topic any broken link of the broker counts.
+   */
+  hinders(view: ClusterView, id: NodeId, { topic, partition }: PartitionOfTopic): boolean {
+    if (this.#reports.size === 0) return false;
+    const isCoordinator = isInternalTopic(topic.name);
+    const peers = isCoordinator ? [...view.image.brokers.keys()] : partition.replicas;
+    return peers.some((other) =>
+      (this.isBroken(other, id) || isCoordinator && this.isBroken(id, other)) && view.isActive(other)
+    );
   }
 
-  /**
-   * Returns the followers that cannot reach a broker although it is responsive. A broker that has just started or paused
-   * has not had the time to accept their connections.
-   */
-  cutOffFrom(id: NodeId): NodeId[] {
-    const heard = this.#heartbeats.get(id);
-    if (heard === undefined || heard.lastMs - heard.steadySinceMs < patienceMsOf(this.#config)) return [];
+  /** Whether a broker is at either end of a link that is broken although both ends are responsive. */
+  involves(id: NodeId): boolean {
+    return this.#cutOffFrom(id).length > 0 ||
+      this.#reports.get(id)?.some((other) => this.#isResponsive(other as NodeId)) === true;
+  }
+
+  /** The reports that name a broker, or that it has made, as text. */
+  describe(id: NodeId): string {
+    const outgoing = (this.#reports.get(id) ?? []).map((other) => `${id} to ${other}`);
+    return [...this.#cutOffFrom(id).map((other) => `${other} to ${id}`), ...outgoing].join(", ");
+  }
+
+  /** Returns the followers that cannot reach a broker although it is responsive. */
+  #cutOffFrom(id: NodeId): NodeId[] {
+    if (!this.#isResponsive(id)) return [];
     return [...this.#reports.keys()].filter((follower) => this.isBroken(follower, id));
   }
 
   /**
    * Returns the records that remove the followers that cannot reach `leader` from its ISRs. Where that would leave fewer
-   * than min.insync.replicas, a replica that more of them can reach becomes the leader instead.
+   * than min.insync.replicas, a replica that more of them can reach becomes the leader instead. Coordinators move to a
+   * broker whose links all work, if there is one.
    *
    * Call it only for a heartbeat of `leader`. The followers of a dead leader must stay in the ISR, to replace it.
    */
   changes(view: ClusterView, leader: NodeId): MetadataRecordDraft[] {
-    const cutOff = this.cutOffFrom(leader);
-    if (cutOff.length === 0) return [];
+    if (!this.involves(leader)) return [];
+    const cutOff = this.#cutOffFrom(leader);
     return view.changes((partition, topic, partitionId) => {
-      if (partition.leader !== leader || !partition.isr.some((id) => cutOff.includes(id))) return null;
-      const isrUnder = (id: NodeId) => partition.isr.filter((other) => !this.isBroken(other, id));
+      if (partition.leader !== leader) return null;
       const change = (successor: NodeId, isr: readonly NodeId[]) =>
         partitionChange(partition, { isr }, view.partition(topic, partitionId, (id) => id === successor));
-      const remaining = isrUnder(leader);
-      if (remaining.length >= Math.min(view.minIsr(topic.name), partition.replicas.length)) {
-        return change(leader, remaining);
+      const remaining = partition.isr.filter((id) => !cutOff.includes(id));
+      const isShrunk = remaining.length < partition.isr.length;
+      if (!isShrunk || remaining.length >= Math.min(view.minIsr(topic.name), partition.replicas.length)) {
+        const isFree = (id: NodeId) =>
+          view.isOnline(id, partition) && !this.hinders(view, id, { topic, partition });
+        const successor = isInternalTopic(topic.name) && !isFree(leader) ? remaining.find(isFree) : undefined;
+        return isShrunk || successor !== undefined ? change(successor ?? leader, remaining) : null;
       }
-      // Replicas outside the ISR count too, because they can catch up with a leader that they reach.
-      const reachOf = (id: NodeId) =>
-        partition.replicas.filter((other) => view.isOnline(other, partition) && !this.isBroken(other, id))
-          .length;
-      const [successor] = partition.isr
-        .filter((id) => view.isOnline(id, partition) && reachOf(id) > reachOf(leader))
-        .sort((one, other) => reachOf(other) - reachOf(one));
-      if (successor === undefined) return null;
+      const successor = this.#mostReachable(view, partition);
+      if (successor === leader) return null;
       // A successor waits to copy the last records of a leader that stays in the ISR. Without a link, it would wait in
       // vain. The old leader then joins the ISR again as any follower does.
-      const isWaitedFor = (id: NodeId) => id !== leader || !cutOff.includes(successor);
-      return change(successor, isrUnder(successor).filter(isWaitedFor));
+      const stays = (id: NodeId) =>
+        !this.isBroken(id, successor) && (id !== leader || !cutOff.includes(successor));
+      return change(successor, partition.isr.filter(stays));
     });
+  }
+
+  /** A broker that has just started or paused has not had the time to accept connections. */
+  #isResponsive(id: NodeId): boolean {
+    const heard = this.#heartbeats.get(id);
+    return heard !== undefined && heard.lastMs - heard.steadySinceMs >= patienceMsOf(this.#config);
+  }
+
+  /** Replicas outside the ISR count too, because they can catch up with a leader that they reach. A tie keeps the leader. */
+  #mostReachable(view: ClusterView, partition: PartitionImage): NodeId {
+    const online = partition.replicas.filter((id) => view.isOnline(id, partition));
+    const reachOf = (id: NodeId) => online.filter((other) => !this.isBroken(other, id)).length;
+    return online.filter((id) => partition.isr.includes(id))
+      .reduce((best, id) => reachOf(id) > reachOf(best) ? id : best, partition.leader);
   }
 }

@@ -11,6 +11,7 @@ import type { ClusterView } from "../partitions/cluster_view.ts";
 import { directoryOf, isDirectoryIn } from "../../metadata/directories.ts";
 import { partitionChange } from "../partitions/partition_change.ts";
 import { cancelReassignment } from "../partitions/reassignment.ts";
+import type { PartitionOfTopic } from "./broken_links.ts";
 
 /** Describes a change in a broker's state that affects the leaders and ISRs of partitions. */
 interface BrokerEvent {
@@ -196,16 +197,16 @@ export function leaveFullDirectories(view: ClusterView, { id }: BrokerImage): Me
 export function handOverSlow(
   view: ClusterView,
   { id }: BrokerImage,
-  { isSlow, isOutOfReach }: Record<
-    "isSlow" | "isOutOfReach",
-    (id: NodeId, partition: PartitionImage) => boolean
-  >,
+  { isSlow, isHindered }: {
+    readonly isSlow: (id: NodeId, partition: PartitionImage) => boolean;
+    readonly isHindered: (id: NodeId, place: PartitionOfTopic) => boolean;
+  },
 ): MetadataRecordDraft[] {
   return view.changes((partition, topic, partitionId) => {
     if (partition.leader !== id || !isSlow(id, partition)) return null;
     const mayLead = (other: NodeId) =>
       view.isOnline(other, partition) && !view.isFull(other, partition) && !isSlow(other, partition) &&
-      !isOutOfReach(other, partition);
+      !isHindered(other, { topic, partition });
     if (!partition.isr.some(mayLead)) return null;
     return partitionChange(partition, {}, view.partition(topic, partitionId, mayLead));
   });

@@ -84,7 +84,7 @@ function tryFastPath(
     !broker.inControlledShutdown && !request.wantFence && !request.wantShutDown &&
     newlyOffline(broker, request).length === 0 && cordonChange(broker, request) === null &&
     broker.fullLogDirs.length === 0 && request.fullLogDirs.length === 0 && request.slowLogDirs.length === 0 &&
-    links.cutOffFrom(broker.id).length === 0;
+    !links.involves(broker.id);
   if (!isSteady) return null;
   const { currentMetadataOffset: metadataOffset, confirmsChanges } = request;
   const state = { fenced: false, metadataOffset, confirmsChanges, shutdownOffset: -1 };
@@ -123,7 +123,7 @@ function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHea
   if (records.length === 0 && after === "unfenced") {
     records.push(...handOverSlow(view, broker, {
       isSlow: (id, partition) => controller.heartbeats.isSlow(id, directoryOf(partition, id)),
-      isOutOfReach: (id, partition) => controller.links.isOutOfReach(view, partition, id),
+      isHindered: (id, place) => controller.links.hinders(view, id, place),
     }));
   }
   if (records.length === 0 && after === "unfenced") {
@@ -220,10 +220,9 @@ function brokenLinkChanges(
   const records = links.changes(view, id);
   if (records.length > 0) {
     logger.warn(
-      "followers cannot connect to a running leader; its partitions get another leader or a smaller ISR",
+      "running brokers cannot connect to each other; changing leaders and ISRs to avoid these links",
       {
-        leader: id,
-        followers: links.cutOffFrom(id).join(),
+        links: links.describe(id),
         partitions: records.length,
         help: 'check the network and the firewall between these brokers with "sluice doctor"',
       },

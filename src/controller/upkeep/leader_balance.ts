@@ -7,7 +7,7 @@
  */
 
 import { directoryOf } from "../../metadata/directories.ts";
-import type { PartitionImage } from "../../metadata/image.ts";
+import type { PartitionImage, TopicImage } from "../../metadata/image.ts";
 import { ClusterView } from "../partitions/cluster_view.ts";
 import type { ControllerContext } from "../context.ts";
 import { partitionChange } from "../partitions/partition_change.ts";
@@ -32,7 +32,9 @@ export function leaderBalance(controller: ControllerContext): UpkeepTask {
       if (!isEnabled() || change.topics.size === 0) return null;
       const view = new ClusterView(image, config);
       const isWanted = [...change.topics.values()].some(({ after, partitions }) =>
-        partitions.some((index) => canImprove(view, controller, after?.partitions[index]))
+        partitions.some((index) =>
+          after !== null && canImprove(view, controller, { topic: after, partition: after.partitions[index] })
+        )
       );
       return isWanted ? config.get("leader.rebalance.delay.ms") : null;
     },
@@ -41,7 +43,7 @@ export function leaderBalance(controller: ControllerContext): UpkeepTask {
       await controller.write(({ view }) => {
         const records = view.changes(
           (partition, topic, partitionId) =>
-            canImprove(view, controller, partition)
+            canImprove(view, controller, { topic, partition })
               ? partitionChange(partition, { election: "preferred" }, view.partition(topic, partitionId))
               : null,
           MAX_ELECTIONS,
@@ -57,16 +59,16 @@ export function leaderBalance(controller: ControllerContext): UpkeepTask {
 
 /**
  * Whether the preferred replica of a partition could lead but does not. A replica does not count if its disk is slow, or
- * if another replica cannot reach it.
+ * if a broken link would hinder it.
  */
 function canImprove(
   view: ClusterView,
   { heartbeats, links }: ControllerContext,
-  partition: PartitionImage | undefined,
+  { topic, partition }: { readonly topic: TopicImage; readonly partition: PartitionImage | undefined },
 ): boolean {
   const preferred = partition?.replicas[0];
   return partition !== undefined && preferred !== undefined && partition.leader !== preferred &&
     partition.isr.includes(preferred) && view.isActive(preferred) &&
     !heartbeats.isSlow(preferred, directoryOf(partition, preferred)) &&
-    !links.isOutOfReach(view, partition, preferred);
+    !links.hinders(view, preferred, { topic, partition });
 }
