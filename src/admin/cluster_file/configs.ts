@@ -77,8 +77,8 @@ export class WantedConfigs {
     }
   }
 
-  get names(): string[] {
-    return [...this.#values.keys()];
+  get entries(): { readonly name: string; readonly value: string | Secret | null }[] {
+    return [...this.#values].map(([name, { value }]) => ({ name, value }));
   }
 
   /**
@@ -94,7 +94,7 @@ export class WantedConfigs {
 
   /** Computes the changes for a resource. `own` lists the configs that are currently set on the resource itself. */
   changesOf(own: readonly ConfigEntry[], options: PlanOptions): WantedConfig[] {
-    return [...this.names, ...options.prune ? this.unnamed(own) : []].flatMap((name) =>
+    return [...this.#values.keys(), ...options.prune ? this.unnamed(own) : []].flatMap((name) =>
       this.#changeOf(name, own.find((one) => one.name === name), options) ?? []
     );
   }

@@ -90,7 +90,7 @@ async function planChange(wanted: WantedTopic, now: TopicMetadata, options: Plan
   if (count === undefined || count === now.partitions.length) {
     return await planConfigs(wanted.configs, resource, options);
   }
-  const kept = await keptPartitioner(cluster, name, wanted.configs.names.map((name) => ({ name })));
+  const kept = await keptPartitioner(cluster, name, wanted.configs.entries);
   const steps = await planConfigs(wanted.configs, resource, { ...options, implied: kept.configs });
   const growth = await growStep(cluster, { topic: name, count, force, warning: kept.warning });
   await mustBeAccepted(cluster, [growth]);

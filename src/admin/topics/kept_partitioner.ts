@@ -10,26 +10,42 @@ export const PARTITIONER_CONFIG = "key.partitioner";
 
 /**
  * Returns the config that stores the topic's partitioner, if exactly one matches its keys, and the config is neither set
- * nor among `changes`. Returns a warning instead if it cannot be set: Apache Kafka lacks it, and the user may lack the
- * permission.
+ * nor among `changes`. Returns a warning if a topic with records would be left without a stated partitioner, unless none
+ * of them matches its keys.
  */
 export async function keptPartitioner(
   cluster: Cluster,
   topic: string,
-  changes: readonly Pick<WantedConfig, "name">[],
+  changes: readonly { readonly name: string; readonly value: unknown }[],
 ): Promise<{ readonly configs: WantedConfig[]; readonly warning?: string }> {
-  if (changes.some(({ name }) => name === PARTITIONER_CONFIG)) return { configs: [] };
+  const change = changes.find(({ name }) => name === PARTITIONER_CONFIG);
+  if (change !== undefined && change.value !== null && change.value !== "auto") return { configs: [] };
   await cluster.refresh([topic]);
-  const { hashes, config, isConfigured } = await partitioningOf(cluster, topic);
-  if (isConfigured || hashes.length !== 1) return { configs: [] };
+  let hasRecords = false;
+  const { hashes, config, isConfigured } = await partitioningOf(cluster, topic, {
+    needsSample: true,
+    onRecord: () => hasRecords = true,
+  });
+  if (isConfigured && change === undefined || hashes.length === 0) return { configs: [] };
+  const warn = (warning: string) => ({ configs: [], warning });
+  if (hashes.length > 1) {
+    // A single partition has no placement of keys to keep.
+    if (!hasRecords || cluster.known(topic)?.partitions.length === 1) return { configs: [] };
+    const remedy = config === undefined
+      ? 'pass --partitioner to "sluice produce"'
+      : `set ${PARTITIONER_CONFIG}`;
+    return warn(
+      `the newest records of "${topic}" do not show its partitioner; if producers use keys and librdkafka or Sarama, ${remedy}`,
+    );
+  }
   const allows = (await topicPermissions(cluster, [topic])).get(topic);
   const value = hashes[0]!;
-  if (config === "auto" && allows?.(AclOperation.ALTER_CONFIGS) !== false) {
+  if (change === undefined && config === "auto" && allows?.(AclOperation.ALTER_CONFIGS) !== false) {
     return { configs: [{ name: PARTITIONER_CONFIG, value }] };
   }
-  return {
-    configs: [],
-    warning:
-      `the partitioner of "${topic}" cannot be stored in ${PARTITIONER_CONFIG}; from now on, pass --partitioner ${value} to "sluice produce"`,
-  };
+  return warn(
+    `the partitioner of "${topic}" ${
+      change ? "is not" : "cannot be"
+    } stored in ${PARTITIONER_CONFIG}; from now on, pass --partitioner ${value} to "sluice produce"`,
+  );
 }

@@ -655,6 +655,19 @@ Deno.test("adding partitions leaves key.partitioner at auto if no partitioner is
   }
 });
 
+Deno.test("adding partitions warns if a topic with records is left without a stated partitioner", async () => {
+  const warningOf = async (flags: string) => (await sluice(`topic alter ${flags} -p 6 --dry-run`)).stderr;
+  await fill("buried", (key) => home("librdkafka", key, 3));
+  assert.match(await warningOf("buried -d key.partitioner"), /pass --partitioner librdkafka/);
+  assert.equal(await warningOf("buried"), "");
+  for (const partition of [0, 1, 2]) {
+    await sluice(`produce buried --partition ${partition}`, "x\n".repeat(300));
+  }
+  assert.match(await warningOf("buried"), /do not show .* set key\.partitioner/);
+  await sluice("topic create unused -p 3");
+  assert.equal(await warningOf("unused"), "");
+});
+
 Deno.test("produce and REST warn if no partitioner fits the keys of a topic that is not compacted", async () => {
   await fill("unfitting", (key) => key.length % 3);
   const warning = /no partitioner fits the keys of "unfitting"/;
