@@ -59,7 +59,7 @@ for (const { name, command } of runtimes) {
   requires(debianPackage("python3")).test(
     `process on ${name}: a terminal without a size has an unknown width`,
     async () => {
-      const inTerminal = ["python3", "-c", "import pty, sys; pty.spawn(sys.argv[1:])"];
+      const inTerminal = ["python3", "-c", "import pty, sys; pty.spawn(sys.argv[1:])"] as const;
       const child = startChild({ name, command: [...inTerminal, ...command] }, ["describe"]);
       await child.stdin.close();
       const { terminals, columns } = JSON.parse(/\{.*\}/.exec((await decodeOutput(child)).stdout)![0]);
