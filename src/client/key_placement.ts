@@ -72,6 +72,8 @@ export interface Partitioning {
   readonly isConclusive: boolean;
   /** Set if the client sees no configured partitioner, and may not read the keys. */
   readonly isHidden?: true;
+  /** Set if a sampled partition has records that the sample lacks. */
+  readonly isPartial?: true;
 }
 
 export const NO_KEYS: Partitioning = {
@@ -99,8 +101,9 @@ export async function partitioningOf(
   const isSampled = sampling.needsSample || (count > 1 && !isConfigured);
   const mayRead = allows?.(AclOperation.READ) !== false;
   if (!mayRead && !isConfigured) return { ...NO_KEYS, isHidden: true };
-  const keys = isSampled && mayRead ? keysOf(await samplePartitions(cluster, topic, sampling)) : [];
-  return fitted(keys, count, { config, isConfigured });
+  const samples = isSampled && mayRead ? await samplePartitions(cluster, topic, sampling) : [];
+  const partitioning = fitted(keysOf(samples), count, { config, isConfigured });
+  return samples.every(({ isWhole }) => isWhole) ? partitioning : { ...partitioning, isPartial: true };
 }
 
 function fitted(
@@ -163,6 +166,7 @@ export async function keyPlacementOf(cluster: Cluster, topic: string): Promise<K
 interface Sample {
   readonly rows: readonly PlacedKey[];
   readonly tombstones: readonly PlacedKey[];
+  readonly isWhole: boolean;
 }
 
 function keysOf(samples: readonly Sample[]): PlacedKey[] {
@@ -191,7 +195,9 @@ async function samplePartitions(
       const rows: PlacedKey[] = [];
       const tombstones: PlacedKey[] = [];
       const end = ends.get(keyOf(place))!;
-      const offset = Math.max(starts.get(keyOf(place))!, part === "oldest" ? 0 : end - MAX_RECORDS);
+      const start = starts.get(keyOf(place))!;
+      const offset = Math.max(start, part === "oldest" ? 0 : end - MAX_RECORDS);
+      let isWhole = false;
       try {
         const options = {
           from: offset,
@@ -202,6 +208,7 @@ async function samplePartitions(
         } as const;
         let count = 0;
         const piece = await new RangeReader(cluster, place, options).next();
+        isWhole = end - start <= MAX_RECORDS && (piece === null || piece.nextOffset >= end);
         for (const record of piece?.records() ?? []) {
           if (++count > MAX_RECORDS || (read && record.offset >= end)) break;
           onRecord?.(record, place.partition);
@@ -218,7 +225,7 @@ async function samplePartitions(
         const isExpected = [BrokerError, UnreachableError, DecodeError].some((kind) => error instanceof kind);
         if (!isExpected) throw error;
       }
-      return { rows, tombstones };
+      return { rows, tombstones, isWhole };
     }),
   );
 }

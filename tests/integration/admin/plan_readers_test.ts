@@ -79,7 +79,7 @@ Deno.test("apply --prune keeps a stream application's topics, and adding partiti
     (await sluice("topic delete shop-count-*-changelog --dry-run")).stdout,
     /with all its records, part of the state of stream application "shop-count"\n/,
   );
-  assert.equal((await sluice("topic alter shop-out -p 4 -c key.partitioner=java --dry-run")).stderr, "");
+  assert.equal((await sluice("topic alter shop-out -p 4 --dry-run")).stderr, "");
   assert.equal(await warningForStranger({ topic: "shop-in", partitions: 4 }), undefined);
 });
 

@@ -655,7 +655,7 @@ Deno.test("adding partitions leaves key.partitioner at auto if no partitioner is
   }
 });
 
-Deno.test("adding partitions warns if a topic with records is left without a stated partitioner", async () => {
+Deno.test("adding partitions stores a partitioner that only old records show, and warns if it is left unstated", async () => {
   const warningOf = async (flags: string) => (await sluice(`topic alter ${flags} -p 6 --dry-run`)).stderr;
   await fill("buried", (key) => home("librdkafka", key, 3));
   assert.match(await warningOf("buried -d key.partitioner"), /pass --partitioner librdkafka/);
@@ -663,9 +663,15 @@ Deno.test("adding partitions warns if a topic with records is left without a sta
   for (const partition of [0, 1, 2]) {
     await sluice(`produce buried --partition ${partition}`, "x\n".repeat(300));
   }
-  assert.match(await warningOf("buried"), /do not show .* set key\.partitioner/);
-  await sluice("topic create unused -p 3");
-  assert.equal(await warningOf("unused"), "");
+  assert.match((await sluice("topic alter buried -p 6 --dry-run")).stdout, /key\.partitioner.*librdkafka/);
+
+  await sluice("topic create sparse -p 3");
+  await sluice("produce sparse", "x\n".repeat(900));
+  assert.equal(await warningOf("sparse"), "");
+  const key = Array.from({ length: 20 }, (_, index) => `key-${index}`)
+    .find((key) => home("librdkafka", key, 3) === home("java", key, 3))!;
+  await sluice("produce sparse --format json", JSON.stringify({ key, value: "x" }));
+  assert.match(await warningOf("sparse"), /do not show .* set key\.partitioner/);
 });
 
 Deno.test("produce and REST warn if no partitioner fits the keys of a topic that is not compacted", async () => {
