@@ -9,6 +9,7 @@ import { ClientConnection } from "../../src/client/connection/connection.ts";
 import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
 import { Prng } from "../../src/core/prng.ts";
 import { type MetadataImage, topicConfigs } from "../../src/metadata/image.ts";
+import { NetworkError } from "../../src/platform/network/network.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
 import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";
@@ -46,6 +47,11 @@ const remove: Change = async (connection) => {
   return (image) => !image.topics.byName.has("u");
 };
 
+function unlessDisconnected(error: unknown): null {
+  if (error instanceof NetworkError && error.code === "reset") return null;
+  throw error;
+}
+
 const CHANGES = Object.entries({
   short: setRetention("60000"),
   long: setRetention("600000"),
@@ -70,7 +76,8 @@ for (const seed of seeds({ gate: 3, long: 40 })) {
     const send = async (id: number, [name, change]: typeof CHANGES[number]) => {
       const from = committed.length - 1;
       const connection = await ClientConnection.open(staged.node(id).address, options);
-      const claim = await change(connection).finally(() => connection.close());
+      // A broker that is cut off closes the connections of its clients.
+      const claim = await change(connection).finally(() => connection.close()).catch(unlessDisconnected);
       if (claim === null) return;
       checked++;
       if (!committed.slice(from).some(claim)) wrong.push(`${name} at node ${id}`);

@@ -24,6 +24,7 @@ Deno.test("gossip starts contacting a newly added quorum voter even though no br
   const quorum = {
     image,
     voters: [{ id: 1 }],
+    pauses: { clock: time.clock, timers: time, pausedMs: () => 0 },
     onLeadership: () => () => {},
     onImage(listener: typeof publish) {
       publish = listener;
