@@ -7,6 +7,8 @@ import assert from "node:assert/strict";
 import { abortTransaction } from "../../src/client/admin/transactions.ts";
 import { Prng } from "../../src/core/prng.ts";
 import { TRANSACTIONS_TOPIC } from "../../src/core/topic_names.ts";
+import { ErrorCode } from "../../src/protocol/error_codes.ts";
+import { addPartitionsToTxn } from "../../src/protocol/messages/24_add_partitions_to_txn.ts";
 import { isSampled, seeds, TEST_SEED } from "../harness/sample.ts";
 import { BROKER_PORT, CONTROLLER_PORT, type NodeRole } from "../simulator/cluster/cluster_plan.ts";
 import { CUT_KINDS, CutCluster, type CutKind, type DirectedLink } from "./cut_cluster.ts";
@@ -118,6 +120,25 @@ Deno.test("transaction coordinators leave both ends of a broken link, and stay a
     partitions().map(({ leader, leaderEpoch, isr }) => [leader, leaderEpoch, isr.length]),
     epochs.map((epoch) => [1, epoch, 3]),
   );
+});
+
+Deno.test("a transaction coordinator that may have been replaced does not declare a write invalid", async () => {
+  const cluster = new CutCluster(THREE, { "transaction.state.log.num.partitions": 1 });
+  await cluster.start(EACH_LEADS);
+  const { staged } = cluster;
+  await staged.withClient((client) => abortTransaction(client, { transactionalId: "a", timeoutMs: 60_000 }));
+  const { leader } = staged.cluster.newestImage!.topics.byName.get(TRANSACTIONS_TOPIC)!.partitions[0]!;
+  const verify = async () => {
+    const topics = [{ name: "t123", partitions: [0] }];
+    const transaction = { transactionalId: "new", producerId: 1, producerEpoch: 0, verifyOnly: true, topics };
+    const response = await staged.send(leader, addPartitionsToTxn, { transactions: [transaction] });
+    return response.resultsByTransaction![0]!.topicResults[0]!.resultsByPartition[0]!.partitionErrorCode;
+  };
+  await staged.wait(1_000);
+  assert.equal(await verify(), ErrorCode.INVALID_PRODUCER_ID_MAPPING);
+  cluster.cut(linksOf([1, 2, 3]).filter((link) => link.includes(leader)), "packets");
+  await staged.wait(3_000);
+  assert.equal(await verify(), ErrorCode.COORDINATOR_NOT_AVAILABLE);
 });
 
 Deno.test("writes resume, and no leader changes, after a firewall has forgotten the connections between nodes", async () => {

@@ -3,7 +3,7 @@
  * transaction's records.
  */
 
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import type {
   AddPartitionsToTxnRequest,
   AddPartitionsToTxnResponse,
@@ -14,6 +14,7 @@ import type { TransactionCoordinator } from "./transaction_coordinator.ts";
 interface AddPartitionsParts {
   readonly metadata: MetadataCache;
   readonly transactions: TransactionCoordinator;
+  readonly hasLease: () => boolean;
 }
 
 type Transaction = NonNullable<AddPartitionsToTxnRequest["transactions"]>[number];
@@ -50,7 +51,7 @@ export async function addPartitions(
   if (verifyOnly) {
     const codes = broker.transactions.look(transactionalId, { producerId, producerEpoch }, partitions);
     let next = 0;
-    return resultOf(transaction, () => codes[next++]!);
+    return resultOf(transaction, () => unlessStale(broker, codes[next++]!));
   }
   const { errorCode } = await broker.transactions.ask({
     type: "addPartitions",
@@ -61,6 +62,15 @@ export async function addPartitions(
     transactionVersion,
   });
   return resultOf(transaction, () => errorCode);
+}
+
+/**
+ * A coordinator that has been replaced does not know what the producer has told its successor. Its refusal would be
+ * fatal for the producer, so without a lease it gives a retriable error instead.
+ */
+function unlessStale({ hasLease }: AddPartitionsParts, errorCode: number): number {
+  const isFinal = errorCode !== ErrorCode.NONE && !errorInfo(errorCode).retriable;
+  return isFinal && !hasLease() ? ErrorCode.COORDINATOR_NOT_AVAILABLE : errorCode;
 }
 
 /** Builds the result for one transaction: an error code for each partition, in the order of the request. */
