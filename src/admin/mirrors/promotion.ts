@@ -110,7 +110,7 @@ export class Promotion {
     if (!force) this.warnings.push(...scopeTexts(before));
     if (!before.isSynchronized && before.topics.some(({ state }) => state === "mirroring")) {
       this.warnings.push(
-        "the last committed offsets were not copied, so consumers may read some records again",
+        "the last committed offsets were not copied, so consumers may read some records again, and a recent offset reset at the source is lost",
       );
     }
     await this.#untilAll(({ state }) => state === "sealed");
