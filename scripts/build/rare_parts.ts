@@ -12,6 +12,8 @@ const RARE_PARTS = [
     name: "AWS credentials of a profile, a role, a container or an instance",
     instead: "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
   },
+  // Every platform refers to it, but only stream applications use it.
+  { module: /[/\\]sqlite\.ts$/, name: "the state of a stream application", instead: "use sluice/stream" },
 ];
 
 function hiddenImport(fileName: string, { name, instead }: typeof RARE_PARTS[number]): string {
