@@ -187,7 +187,13 @@ for (const runtime of RUNTIMES) {
         [{ url: `${plain.url}/stall`, via: "receive" }, silence],
       ];
       await Promise.all(
-        calls.map(([call, expected]) => check({}, [[{ ...call, timeoutMs: TIMEOUT_MS }, expected]])),
+        calls.map(([call, expected]) =>
+          check({}, [
+            // The first request loads the client's modules, which can outlast the timeout on a busy machine.
+            [{ url: new URL("/port", call.url).href, via: call.via ?? "fetch" }, /^\d+$/],
+            [{ ...call, timeoutMs: TIMEOUT_MS }, expected],
+          ])
+        ),
       );
     });
   });
