@@ -189,8 +189,8 @@ export class Raft {
     const heardMs = this.lastContactMs;
     if (heardMs === Infinity) return true;
     // After this process was paused, the first messages that it reads may be old and do not prove a live connection. So
-    // the replica counts as disconnected for `#maxSilenceMs` after a pause.
-    return nowMs < heardMs + this.#maxSilenceMs && nowMs >= replica.resumedMs + this.#maxSilenceMs;
+    // only a message counts that was read at least `#maxSilenceMs` after the pause.
+    return nowMs < heardMs + this.#maxSilenceMs && heardMs >= replica.resumedMs + this.#maxSilenceMs;
   }
 
   /**

@@ -46,3 +46,15 @@ Deno.test("raft: a leader that keeps its role after a pause is still out of touc
   replica.pause(60_000);
   assert.deepEqual([replica.raft.role, replica.raft.hasQuorumContact(replica.nowMs)], ["leader", false]);
 });
+
+Deno.test("raft: a message that is read shortly after a pause never shows contact with the quorum", () => {
+  const replica = new TestReplica();
+  roles.follower(replica);
+  replica.pause(1_500);
+  replica.advance(400);
+  replica.answerFetch();
+  replica.advance(300);
+  assert.equal(replica.raft.hasQuorumContact(replica.nowMs), false);
+  replica.answerFetch();
+  assert.equal(replica.raft.hasQuorumContact(replica.nowMs), true);
+});
