@@ -149,10 +149,12 @@ http(
     // Its own metadata may tell it a little later than the controller's answer that it is not fenced any more.
     await becomes(ready, 200);
     nodes.pause(1);
-    await becomes(ready, 503);
-    const health = await (await fetch(`${nodes.node(2).httpUrl}/health`)).json();
-    const down = health.checks.filter((one: { status: string }) => one.status === "down");
-    assert(down.some((one: { name: string }) => one.name === "registration"), JSON.stringify(health));
+    // On a busy machine, another check can fail first.
+    await becomes(async () => {
+      const { checks } = await (await fetch(`${nodes.node(2).httpUrl}/health`)).json();
+      return checks.find((one: { name: string }) => one.name === "registration")?.status;
+    }, "down");
+    assert.equal(await ready(), 503);
     nodes.resume(1);
     await becomes(ready, 200);
   },
