@@ -10,7 +10,7 @@
 
 import { messageOf } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
-import { type Address, type Network, NetworkError } from "../platform/network/network.ts";
+import { type Address, isTimeout, type Network, NetworkError } from "../platform/network/network.ts";
 import type { Clock, Random, Timers } from "../platform/platform.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { metadata, type MetadataResponse } from "../protocol/messages/03_metadata.ts";
@@ -412,7 +412,7 @@ export class Cluster {
       };
       const ask = (connection: ClientConnection) =>
         connection.send(api, request).catch((error) => {
-          wasSilent ||= error instanceof NetworkError && error.code === "timeout";
+          wasSilent ||= isTimeout(error);
           throw error;
         });
       const response = await this.#askInTurn(candidates(), ask, { isLookup: LOOKUPS.has(api), onFailure });

@@ -1,7 +1,7 @@
 /** The errors that a client throws. */
 
 import { DecodeError } from "../core/errors.ts";
-import { type Address, NetworkError } from "../platform/network/network.ts";
+import { type Address, isTimeout, NetworkError } from "../platform/network/network.ts";
 import { ErrorCode, errorInfo } from "../protocol/error_codes.ts";
 import { meaningOf } from "./refusals.ts";
 
@@ -105,7 +105,7 @@ export class FencedBrokerError extends NetworkError {
 
 /** Whether a connection has timed out although its broker may be running, so that a new connection may work. */
 export function isSilence(error: unknown): boolean {
-  return error instanceof NetworkError && error.code === "timeout" && !(error instanceof FencedBrokerError);
+  return isTimeout(error) && !(error instanceof FencedBrokerError);
 }
 
 /** Whether a retry may succeed: no broker responded, or a broker returned a retriable error. */

@@ -12,7 +12,7 @@ import { assert, InvariantError } from "../../core/assert.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { Logger } from "../../core/logger.ts";
-import type { Address } from "../../platform/network/network.ts";
+import { type Address, isTimeout } from "../../platform/network/network.ts";
 import { Repeater } from "../../platform/time/repeater.ts";
 import { forward } from "../../protocol/own/forward.ts";
 import type { Encodable } from "../../protocol/schema.ts";
@@ -21,7 +21,7 @@ import { joinBatches } from "../../records/join_batches.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { FollowedPartition } from "./followed_partition.ts";
 import { type ForwardedRun, forwardedRuns, type ForwardResponse } from "./forwarded_runs.ts";
-import { isTimeout, type LeaderContact } from "./leader_contact.ts";
+import type { LeaderContact } from "./leader_contact.ts";
 import { waitAfter, type WaitSettings } from "./idle_wait.ts";
 
 export interface ForwardLinkParts {

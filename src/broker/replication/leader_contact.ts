@@ -5,7 +5,7 @@
  */
 
 import { messageOf } from "../../core/errors.ts";
-import { NetworkError } from "../../platform/network/network.ts";
+import { isTimeout } from "../../platform/network/network.ts";
 import type { Clock } from "../../platform/platform.ts";
 import type { PausedMs } from "../../platform/time/pauses.ts";
 
@@ -81,8 +81,4 @@ export class LeaderContact {
   get #runningMs(): number {
     return this.#parts.clock.monotonicMs() - this.#parts.pausedMs();
   }
-}
-
-export function isTimeout(error: unknown): boolean {
-  return error instanceof NetworkError && error.code === "timeout";
 }

@@ -27,6 +27,10 @@ export class NetworkError extends Error {
   }
 }
 
+export function isTimeout(error: unknown): boolean {
+  return error instanceof NetworkError && error.code === "timeout";
+}
+
 export interface Address {
   readonly host: string;
   readonly port: number;
