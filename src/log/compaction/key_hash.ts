@@ -2,14 +2,14 @@
  * A 128-bit hash of record keys, computed with a secret: Chaskey (Mouha et al., SAC 2014; ISO/IEC 29192-6).
  *
  * Compaction treats two keys with the same hash as one key, so collisions must not happen. The secret prevents
- * deliberate collisions, and the 128 bits prevent accidental collisions.
+ * deliberate collisions, and the length of the hash prevents accidental ones.
  *
  * Chaskey suits JavaScript, because it uses 32-bit operations. A key of 15 bytes takes 33 ns. MD5, which Kafka uses,
  * takes 2,100 ns with node:crypto.
  */
 
 /** The number of 32-bit words in a hash. */
-export const HASH_WORDS = 4;
+const HASH_WORDS = 4;
 
 export class KeyHash {
   /** `h0` to `h3` hold the most recently computed hash, as four 32-bit words. */

@@ -1,21 +1,30 @@
 /**
- * Maps each key in a part of a log to its last offset, in bounded memory. It is a hash table with open addressing. Each
- * slot holds a 128-bit hash of the key and the offset: 24 bytes, as in Kafka.
+ * Maps each key in a part of a log to its last offset, in bounded memory. It is a hash table with open addressing. Three
+ * words of the key's keyed hash identify it, and the fourth selects its slot.
  *
- * Most lookups miss the CPU cache. So a bitmap marks the added records that a later one has replaced, and those records
- * need no second lookup.
+ * A read of a slot usually misses the CPU cache, so two small arrays spare most of them:
+ * - A tag of one byte for each slot shows whether the slot is free, and whether it can hold the key.
+ * - A bitmap marks the added records that a later one has replaced, so those records need no second lookup.
  */
 
-import { HASH_WORDS, type KeyHash } from "./key_hash.ts";
+import type { KeyHash } from "./key_hash.ts";
 
-/** The number of 32-bit words in a slot: the hash, then two words for the offset. */
-const SLOT_WORDS = HASH_WORDS + 2;
-export const SLOT_BYTES = SLOT_WORDS * 4;
+/** The number of 32-bit words in a slot: three of the hash, then the offset, relative to the first one in the map. */
+const SLOT_WORDS = 4;
+const OFFSET_WORD = 3;
+/** The memory for a key: its slot and its tag. */
+export const SLOT_BYTES = SLOT_WORDS * 4 + 1;
+const FREE = 0;
 /** The load factor that is used when the memory budget allows it. A fuller table is slower. */
 const PREFERRED_LOAD_FACTOR = 0.6;
 const MIN_SLOTS = 16;
 /** The maximum number of slots in the hash table. It limits the table to 2 GiB, as in Kafka. */
 const MAX_SLOTS = Math.floor(0x7fffffff / SLOT_BYTES);
+/**
+ * A search takes growing steps up to this size, because equal steps form long runs of used slots in a full table. It
+ * then continues slot by slot, so that it cannot miss the free slots.
+ */
+const LONGEST_STEP = 32;
 const TWO_TO_32 = 4294967296;
 /** The fraction of the memory that the bitmap may take. Offsets beyond it are looked up. */
 const BITMAP_SHARE = 1 / 32;
@@ -37,11 +46,12 @@ export class OffsetMap {
   /** The maximum number of keys in the map. */
   readonly capacity: number;
   readonly #hash: KeyHash;
-  readonly #slots: number;
-  /** The slots are stored contiguously, so that a lookup rarely touches more than one cache line. */
+  readonly #tags: Uint8Array<ArrayBuffer>;
   readonly #words: Int32Array<ArrayBuffer>;
   readonly #firstOffset: number;
   readonly #replaced: Uint8Array;
+  /** The offset of the first record that was added. */
+  #baseOffset = 0;
   #count = 0;
 
   /** Creates a map for `records` keys, or for fewer if that would need more than `budgetBytes`. */
@@ -53,11 +63,12 @@ export class OffsetMap {
     const tableBytes = budgetBytes - this.#replaced.length;
     const affordable = Math.min(MAX_SLOTS, Math.max(MIN_SLOTS, Math.floor(tableBytes / SLOT_BYTES)));
     const wanted = Math.max(MIN_SLOTS, Math.ceil(records / PREFERRED_LOAD_FACTOR));
-    this.#slots = Math.min(affordable, wanted);
+    const slots = Math.min(affordable, wanted);
     this.#hash = hash;
-    this.#words = new Int32Array(this.#slots * SLOT_WORDS);
+    this.#tags = new Uint8Array(slots);
+    this.#words = new Int32Array(slots * SLOT_WORDS);
     const load = Math.min(Math.max(maxLoad, 0.1), 0.95);
-    this.capacity = Math.max(1, Math.floor(this.#slots * load));
+    this.capacity = Math.max(1, Math.floor(slots * load));
   }
 
   /** The number of keys in the map. */
@@ -67,43 +78,47 @@ export class OffsetMap {
 
   /** The size of the table and the bitmap in memory. */
   get memoryBytes(): number {
-    return this.#words.byteLength + this.#replaced.length;
+    return this.#words.byteLength + this.#tags.length + this.#replaced.length;
   }
 
   /** Frees the table. The garbage collector would keep the tables of several passes at once. */
   release(): void {
     this.#words.buffer.transfer(0);
+    this.#tags.buffer.transfer(0);
   }
 
   /**
    * Stores `offset` as the latest offset of a key. The key is the bytes from `from` up to `to`. Returns false if there
-   * is no room for another key.
+   * is no room for another key, or if the offset is too far from the first one to fit into a slot.
    */
   put(bytes: Uint8Array, from: number, to: number, offset: number): boolean {
-    const at = this.#find(bytes, from, to);
+    if (this.#count === 0) this.#baseOffset = offset;
+    const relativeOffset = offset - this.#baseOffset;
+    if (relativeOffset !== (relativeOffset | 0)) return false;
+    const slot = this.#find(bytes, from, to);
     const words = this.#words;
-    if (isFree(words, at)) {
+    const at = slot * SLOT_WORDS;
+    if (this.#tags[slot] === FREE) {
       if (this.#count === this.capacity) return false;
       this.#count++;
-      const { h0, h1, h2, h3 } = this.#hash;
+      const { h0, h1, h2 } = this.#hash;
+      this.#tags[slot] = tagOf(h0);
       words[at] = h0;
       words[at + 1] = h1;
       words[at + 2] = h2;
-      words[at + 3] = h3;
     } else {
-      const bit = offsetAt(words, at) - this.#firstOffset;
+      const bit = this.#offsetIn(slot) - this.#firstOffset;
       if (this.#hasBit(bit) && bit < offset - this.#firstOffset) this.#replaced[bit >>> 3]! |= 1 << (bit & 7);
     }
-    // Stores offset + 1, so that zeros mean a free slot.
-    words[at + 4] = offset + 1;
-    words[at + 5] = (offset + 1) / TWO_TO_32;
+    words[at + OFFSET_WORD] = relativeOffset;
     this.latestOffset = offset;
     return true;
   }
 
   /** The last offset of a key; -1 if the key is not in the map. */
   get(bytes: Uint8Array, from: number, to: number): number {
-    return offsetAt(this.#words, this.#find(bytes, from, to));
+    const slot = this.#find(bytes, from, to);
+    return this.#tags[slot] === FREE ? -1 : this.#offsetIn(slot);
   }
 
   /** Whether the map has a later record with the key of the record at `offset`. */
@@ -118,30 +133,31 @@ export class OffsetMap {
     return bit >= 0 && bit < this.#replaced.length * 8;
   }
 
-  /**
-   * Returns the index in `#words` of the key's slot. If the key is not in the map, returns the index of the free slot
-   * for it.
-   */
+  #offsetIn(slot: number): number {
+    return this.#baseOffset + this.#words[slot * SLOT_WORDS + OFFSET_WORD]!;
+  }
+
+  /** Returns the slot of the key. If the key is not in the map, returns the free slot for it. */
   #find(bytes: Uint8Array, from: number, to: number): number {
     const hash = this.#hash;
     hash.update(bytes, from, to);
     const { h0, h1, h2, h3 } = hash;
+    const tags = this.#tags;
     const words = this.#words;
+    const wanted = tagOf(h0);
     // Treats the hash as a fraction of 2^32, and scales it to the number of slots.
-    let at = Math.floor((h0 >>> 0) / TWO_TO_32 * this.#slots) * SLOT_WORDS;
-    while (!isFree(words, at)) {
-      if (words[at] === h0 && words[at + 1] === h1 && words[at + 2] === h2 && words[at + 3] === h3) break;
-      at += SLOT_WORDS;
-      if (at === words.length) at = 0;
+    let slot = (h3 >>> 0) / TWO_TO_32 * tags.length | 0;
+    for (let step = 1;; step++) {
+      const tag = tags[slot];
+      if (tag === FREE) return slot;
+      const at = slot * SLOT_WORDS;
+      if (tag === wanted && words[at] === h0 && words[at + 1] === h1 && words[at + 2] === h2) return slot;
+      slot += step <= LONGEST_STEP ? step : 1;
+      while (slot >= tags.length) slot -= tags.length;
     }
-    return at;
   }
 }
 
-function offsetAt(words: Int32Array, at: number): number {
-  return (words[at + 4]! >>> 0) + words[at + 5]! * TWO_TO_32 - 1;
-}
-
-function isFree(words: Int32Array, at: number): boolean {
-  return words[at + 4] === 0 && words[at + 5] === 0;
+function tagOf(hashWord: number): number {
+  return hashWord & 0xff || 1;
 }

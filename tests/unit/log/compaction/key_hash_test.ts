@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
 import { Prng } from "../../../../src/core/prng.ts";
 import { KeyHash } from "../../../../src/log/compaction/key_hash.ts";
-import { OffsetMap } from "../../../../src/log/compaction/offset_map.ts";
+import { OffsetMap, SLOT_BYTES } from "../../../../src/log/compaction/offset_map.ts";
 
 function hashOf(hash: KeyHash, bytes: Uint8Array, from = 0, to = bytes.length): number[] {
   hash.update(bytes, from, to);
@@ -53,7 +53,7 @@ Deno.test("the compaction key hash changes with any key byte, the key length or 
 
 Deno.test("the cleaner's offset map returns the latest offset of each key, and accepts updates but no new keys when full", () => {
   const prng = new Prng(2);
-  const size = { records: 10_000, budgetBytes: 24 * 1024, maxLoad: 0.75 };
+  const size = { records: 10_000, budgetBytes: 17 * 1024, maxLoad: 0.75 };
   const map = new OffsetMap(new KeyHash(prng.bytes(16)), size);
   assert.equal(map.capacity, 744);
   const model = new Map<string, number>();
@@ -75,8 +75,33 @@ Deno.test("the cleaner's offset map returns the latest offset of each key, and a
     assert.equal(get(`key ${index}`), model.get(`key ${index}`) ?? -1);
   }
   const [known] = model.keys();
-  assert.equal(put(known!, Number.MAX_SAFE_INTEGER - 1), true, "a key that it knows needs no room");
-  assert.equal(get(known!), Number.MAX_SAFE_INTEGER - 1);
+  assert.equal(put(known!, offset), true, "a key that it knows needs no room");
+  assert.equal(get(known!), offset);
+});
+
+Deno.test("the offset map is exact at any offset, and counts as full when an offset is 2^31 beyond its first", () => {
+  const key = encodeUtf8("key");
+  for (const first of [0, 2 ** 40, Number.MAX_SAFE_INTEGER - 2 ** 31]) {
+    const map = new OffsetMap(new KeyHash(new Uint8Array(16)), { records: 10, budgetBytes: 1024 });
+    const last = first + 2 ** 31 - 1;
+    const results = [first, last, last + 1].map((offset) => map.put(key, 0, key.length, offset));
+    assert.deepEqual(results, [true, true, false]);
+    assert.deepEqual([map.get(key, 0, key.length), map.latestOffset], [last, last]);
+  }
+});
+
+Deno.test("a lookup ends in the fullest table of every small size", () => {
+  const prng = new Prng(3);
+  for (let slots = 16; slots < 100; slots++) {
+    const size = { records: 1000, budgetBytes: slots * SLOT_BYTES, maxLoad: 1 };
+    const map = new OffsetMap(new KeyHash(prng.bytes(16)), size);
+    const keys = Array.from({ length: 200 }, (_, index) => encodeUtf8(`key ${index}`));
+    keys.forEach((key, offset) => map.put(key, 0, key.length, offset));
+    assert.deepEqual(
+      keys.map((key) => map.get(key, 0, key.length)),
+      keys.map((_, offset) => offset < map.capacity ? offset : -1),
+    );
+  }
 });
 
 Deno.test("an offset map for 100 records allocates memory for only those records, not its whole budget", () => {
