@@ -25,10 +25,11 @@ import type { PartitionLog } from "../partition_log.ts";
 import { type Segment, totalBytes } from "../segments/segment.ts";
 import { OrderedBatches } from "./ordered_batches.ts";
 import { isPlaceholder, placeholderFor } from "../corruption/placeholder.ts";
-import { type CompactionPlan, groupSegments } from "./compaction_plan.ts";
+import type { CompactionPlan } from "./compaction_plan.ts";
 import { KeyHash } from "./key_hash.ts";
 import { OffsetMap, SLOT_BYTES } from "./offset_map.ts";
 import { BatchFilter, COMPACTION } from "./retained_batch.ts";
+import { groupSegments, joinsOutput } from "./segment_groups.ts";
 import { swapSegments } from "./segment_swap.ts";
 import { SegmentWriter } from "./segment_writer.ts";
 import { TxnOutcomes } from "./txn_outcomes.ts";
@@ -108,6 +109,8 @@ class Compaction {
   readonly #options: CompactionOptions;
   readonly #bufferBytes: number;
   readonly #map: OffsetMap;
+  /** How often the log had been truncated when the pass began. */
+  readonly #truncations: number;
   /** Null until a transactional batch is found. */
   #outcomes: TxnOutcomes | null = null;
   #filter: BatchFilter | null = null;
@@ -122,6 +125,7 @@ class Compaction {
     this.#log = log;
     this.#plan = plan;
     this.#options = options;
+    this.#truncations = log.truncations;
     const bufferBytes = Math.floor((options.ioBufferBytes ?? IO_BUFFER_BYTES) / 2);
     this.#bufferBytes = Math.max(MIN_IO_BUFFER_BYTES, bufferBytes);
     const { random } = log.context;
@@ -170,9 +174,13 @@ class Compaction {
     return Math.min(Math.max(behindBytes / FAR_BEHIND_BYTES, 0), 1);
   }
 
+  /** After a truncation, the key map may refer to records that no longer exist. */
+  get #isOutdated(): boolean {
+    return this.#log.isBusy || this.#log.truncations !== this.#truncations;
+  }
+
   *#attempt(): Steps<CompactionOutcome> {
     const log = this.#log;
-    const { truncations } = log;
     try {
       yield* this.#mapDirtyKeys();
       const { firstDirtyOffset, firstUncleanableOffset } = this.#plan;
@@ -189,10 +197,10 @@ class Compaction {
         deleteRetentionMs: log.config.deleteRetentionMs,
         releaseDeletions: (batch, overdueMs) => this.#releaseDeletions(batch, { overdueMs, elsewhere }),
       });
-      for (const group of groupSegments(log, this.#map.latestOffset + 1)) {
-        // Stops if the log was truncated, because the key map may then refer to records that no longer exist.
-        if (log.isBusy || truncations !== log.truncations) return "interrupted";
-        if (!(yield* this.#compactGroup(group, this.#filter))) return "interrupted";
+      // Reversed, because the groups are taken from the end.
+      const groups = groupSegments(log, this.#map.latestOffset + 1).reverse();
+      while (groups.length > 0) {
+        if (this.#isOutdated || !(yield* this.#compactNext(groups, this.#filter))) return "interrupted";
       }
       return "done";
     } catch (error) {
@@ -312,29 +320,34 @@ class Compaction {
   }
 
   /**
-   * Copies the retained records of `group` into new segments, usually one, which replace the group. Returns false if the
-   * log was truncated or closed meanwhile.
+   * Takes the next group, and further ones while little remains of them. Copies their retained records into new
+   * segments, usually one, which replace them. Returns false if the log was truncated or closed meanwhile.
    */
-  *#compactGroup(group: readonly Segment[], filter: BatchFilter): Steps<boolean> {
+  *#compactNext(groups: Segment[][], filter: BatchFilter): Steps<boolean> {
     const { quota, maxSegmentBytes = MAX_SEGMENT_BYTES } = this.#options;
-    const { baseOffset } = group[0]!;
+    const copied = groups.pop()!;
+    const { baseOffset } = copied[0]!;
     const writer = new SegmentWriter(this.#log, {
       baseOffset,
       maxSegmentBytes,
       bufferBytes: this.#bufferBytes,
       quota,
     });
-    const bytesBefore = totalBytes(group);
     try {
-      if (group.length > 1) yield* writer.begin(null);
-      for (const segment of group) {
-        yield* this.#copySegment(segment, writer, { filter, isLast: segment === group.at(-1) });
+      if (copied.length > 1) yield* writer.begin(null);
+      yield* this.#copyGroup(copied, writer, filter);
+      while (!writer.isUnchanged && groups.length > 0) {
+        if (this.#isOutdated) return false;
+        if (!joinsOutput(this.#log, groups.at(-1)!, { copied, outputBytes: writer.sizeBytes })) break;
+        copied.push(...groups.at(-1)!);
+        yield* this.#copyGroup(groups.pop()!, writer, filter);
       }
+      const bytesBefore = totalBytes(copied);
       this.#bytesWritten += writer.bytesWritten;
       if (!writer.isUnchanged) {
         writer.finish();
         yield this.#log.cleaning.beforeCompacting(this.#map.latestOffset + 1);
-        if (!(yield* waitFor(swapSegments(this.#log, group, writer.segments)))) return false;
+        if (!(yield* waitFor(swapSegments(this.#log, copied, writer.segments)))) return false;
       }
       this.#bytesBefore += bytesBefore;
       this.#bytesAfter += writer.isUnchanged ? bytesBefore : totalBytes(writer.segments);
@@ -365,6 +378,12 @@ class Compaction {
     if (!this.#log.integrity.hasGivenUp(range)) return null;
     if (isPlaceholder(batch, { needsMark: true })) return batch;
     return new BatchView(placeholderFor(range, batch.partitionLeaderEpoch));
+  }
+
+  *#copyGroup(group: readonly Segment[], writer: SegmentWriter, filter: BatchFilter): Steps<void> {
+    for (const segment of group) {
+      yield* this.#copySegment(segment, writer, { filter, isLast: segment === group.at(-1) });
+    }
   }
 
   *#copySegment(

@@ -1,15 +1,10 @@
-/**
- * Plans the compaction of a log: which offsets may be compacted, whether a pass is worth running, and which segments to
- * merge.
- */
+/** Plans the compaction of a log: which offsets may be compacted, and whether a pass is worth running. */
 
 import type { LogConfig } from "../log_config.ts";
-import { MAX_RELATIVE_OFFSET } from "../segments/offset_index.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { newestMs } from "../retention/retention.ts";
 import { firstTimestampOf } from "../append/roll_policy.ts";
 import type { Segment } from "../segments/segment.ts";
-import { TIME_INDEX_ENTRY_BYTES } from "../segments/time_index.ts";
 
 export interface CompactionPlan {
   /** All records below this offset were compacted by an earlier pass. */
@@ -70,32 +65,4 @@ function msBefore(segment: Segment, limitMs: number): number {
   if (limitMs <= 0 || segment.sizeBytes === 0) return 0;
   const firstMs = firstTimestampOf(segment);
   return firstMs > 0 ? limitMs - Number(firstMs) : 0;
-}
-
-/**
- * Splits the closed segments that begin below `endOffset` into groups of consecutive segments. Each group is small
- * enough to merge into one segment.
- */
-export function groupSegments(log: PartitionLog, endOffset: number): Segment[][] {
-  const { segmentBytes, segmentIndexBytes, indexIntervalBytes } = log.config;
-  // Estimates the segment size at which an index becomes full. The distance between two index entries is at least
-  // `index.interval.bytes`, and at least the size of the smallest batch (61 bytes).
-  const bytesOfFullIndex = segmentIndexBytes / TIME_INDEX_ENTRY_BYTES * Math.max(indexIntervalBytes, 61);
-  const maxBytes = Math.min(segmentBytes, log.segmentBytesLimit, bytesOfFullIndex);
-  const groups: Segment[][] = [];
-  let bytes = 0;
-  for (const segment of log.segments.list) {
-    if (segment.baseOffset >= endOffset || segment === log.active) break;
-    const lastOffset = log.endOf(segment) - 1;
-    const group = groups.at(-1);
-    // A segment with a reported loss keeps its name and its range, so that an operator can put it back.
-    const fits = group !== undefined &&
-      log.integrity.within({ from: group[0]!.baseOffset, to: lastOffset + 1 }, "lost").length === 0 &&
-      bytes + segment.sizeBytes <= maxBytes &&
-      lastOffset - group[0]!.baseOffset <= MAX_RELATIVE_OFFSET;
-    if (fits) group.push(segment);
-    else groups.push([segment]);
-    bytes = fits ? bytes + segment.sizeBytes : segment.sizeBytes;
-  }
-  return groups;
 }

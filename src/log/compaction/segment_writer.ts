@@ -74,6 +74,11 @@ export class SegmentWriter {
     return !this.#hasBegun;
   }
 
+  /** The size of the batches that were added to the current segment. */
+  get sizeBytes(): number {
+    return this.#position;
+  }
+
   /**
    * Creates the output file. The unchanged batches that were added so far are copied from `source` into that file.
    * Throws DiskError.

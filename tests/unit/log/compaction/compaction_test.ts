@@ -611,3 +611,20 @@ Deno.test("a transaction is compacted although nobody flushes its marker in the 
   });
   assert.deepEqual([outcome, recordsKept, log.flushedOffset], ["done", 1, 6]);
 });
+
+Deno.test("full segments of which little remains share one swap, and full outputs do not", async () => {
+  for (const [keys, mostSegments] of [[1, 1], [Infinity, Infinity]] as const) {
+    const disk = new CrashDisk();
+    const { log } = await open(disk, new ManualTime(), { segmentBytes: 10_000 });
+    for (let count = 0; log.segments.count < 11; count++) {
+      appended(log.append(batchOf(["v".repeat(100)], { key: `${count % keys}` }), { leaderEpoch: 0 }));
+    }
+    const written = await recordsIn(log);
+    const firstActive = written.findIndex(({ offset }) => offset === log.active.baseOffset);
+    await compact(log);
+    assert.equal(log.segments.count - 1, Math.min(10, mostSegments));
+    const expected = keys === 1 ? written.slice(firstActive - 1) : written;
+    assert.deepEqual(await recordsIn(log), expected);
+    assert.deepEqual(await recordsIn((await open(disk.afterKill())).log), expected);
+  }
+});
