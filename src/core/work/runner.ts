@@ -23,8 +23,11 @@ const BACKGROUND_TURN_MS = 0.25;
  * about ten times as much as appending them.
  */
 const BEHIND_SHARE = 24;
-/** The time limit in milliseconds for such work in one event loop iteration. */
-const MAX_SHARED_TURN_MS = 40;
+/**
+ * The time limit in milliseconds for such work in one event loop iteration. If its share needs more, the iteration
+ * serves fewer large requests instead.
+ */
+const MAX_SHARED_TURN_MS = 20;
 /** How many short steps run between two checks of the clock. */
 const QUICK_STEPS = 8;
 /** If steps take longer than this on average, in milliseconds, the clock is checked after every step. */
@@ -187,11 +190,14 @@ class Run<R> {
 
   async #yieldToLoop(): Promise<void> {
     const { clock, timers } = this.#loop;
+    const share = (this.#work.urgency?.() ?? 0) * BEHIND_SHARE;
+    const turns = share > 0 ? timers.turns : undefined;
     const fromMs = clock.monotonicMs();
+    if (turns !== undefined) turns.bulkLimitMs = MAX_SHARED_TURN_MS / share;
     await timers.yield();
+    if (turns !== undefined) turns.bulkLimitMs = Infinity;
     const nowMs = clock.monotonicMs();
-    const sharedMs = (this.#work.urgency?.() ?? 0) *
-      Math.min((nowMs - fromMs) * BEHIND_SHARE, MAX_SHARED_TURN_MS);
+    const sharedMs = Math.min((nowMs - fromMs) * share, MAX_SHARED_TURN_MS);
     this.#untilMs = nowMs + (this.#isShort ? Math.max(BACKGROUND_TURN_MS, sharedMs) : TURN_MS);
     this.#mayTake = 1;
   }

@@ -25,6 +25,8 @@ interface Turn {
  * an API name, an HTTP path, or a background task.
  */
 export class Turns {
+  /** How long an iteration may serve large requests, so that background work that is behind gets its share. */
+  bulkLimitMs = Infinity;
   #periodStartMs = 0;
   #before = new Map<string, number>();
   #now = new Map<string, number>();

@@ -5,7 +5,8 @@
  * - High priority: small requests from clients that have read all their responses.
  * - Low priority: large requests, new clients and slow readers.
  *
- * Each turn serves at least one low-priority connection, to prevent starvation.
+ * Each turn serves at least one low-priority connection, to prevent starvation. While background work is behind, bulk
+ * requests get only a part of the turn, because they create that work.
  */
 
 import { Deque } from "../../core/collections/deque.ts";
@@ -27,8 +28,22 @@ const MIN_CONNECTIONS_PER_TURN = 8;
  */
 const TURN_FRACTION = 4;
 
+/** A request of this size costs little for each byte. A smaller one costs more than the background work that it creates. */
+const BULK_BYTES = 4096;
+
+interface Parts {
+  readonly clock: Clock;
+  readonly timers: Pick<Timers, "yield" | "turns">;
+}
+
+export interface WaitingRequest {
+  readonly bytes: number;
+  /** Set for a small request from an established client that has read all its responses. */
+  readonly isHighPriority: boolean;
+}
+
 export class FairTurns {
-  readonly #parts: { readonly clock: Clock; readonly timers: Pick<Timers, "yield"> };
+  readonly #parts: Parts;
   readonly #lowPriority = new Deque<() => void>();
   /** The high-priority queue: small requests from clients that have read all their responses. */
   readonly #highPriority = new Deque<() => void>();
@@ -38,21 +53,21 @@ export class FairTurns {
   /** Whether {@link #wakeQueued} is currently running. */
   #isWaking = false;
 
-  constructor(parts: { readonly clock: Clock; readonly timers: Pick<Timers, "yield"> }) {
+  constructor(parts: Parts) {
     this.#parts = parts;
   }
 
-  /**
-   * Returns true if a connection may be served now. Otherwise queues the connection, and calls `wake` later.
-   *
-   * `isHighPriority` selects the high-priority queue. Set it for a small request from an established client that has
-   * read all its responses.
-   */
-  mayServe(nowMs: number, isHighPriority: boolean, wake: () => void): boolean {
+  /** Returns true if a connection may be served now. Otherwise queues the connection, and calls `wake` later. */
+  mayServe(nowMs: number, { bytes, isHighPriority }: WaitingRequest, wake: () => void): boolean {
+    const limitMs = bytes < BULK_BYTES ? Infinity : this.#parts.timers.turns?.bulkLimitMs ?? Infinity;
     if (!this.#isWaking) {
-      if (nowMs - this.#startMs < CHECK_INTERVAL_MS) return true;
+      if (nowMs - this.#startMs < Math.min(CHECK_INTERVAL_MS, limitMs)) return true;
       this.#startMs = nowMs;
       void this.#wakeQueued();
+    }
+    if (nowMs - this.#startMs > limitMs) {
+      this.#lowPriority.pushLast(wake);
+      return false;
     }
     if (nowMs - this.#startMs < MAX_TURN_MS || this.#served < MIN_CONNECTIONS_PER_TURN) {
       this.#served++;

@@ -206,16 +206,28 @@ Deno.test("background work takes all of an idle event loop, and its share of a b
   const cases = [
     { othersMs: 0, urgency: 0, percent: 100 },
     { othersMs: 3.6, urgency: 0, percent: 10 },
-    { othersMs: 3.6, urgency: 0.1, percent: 50 },
-    { othersMs: 3.6, urgency: 1, percent: 90 },
+    { othersMs: 3.6, urgency: 0.1, percent: 70 },
+    { othersMs: 2, urgency: 1, percent: 90 },
     // The time slice has a limit, so that clients do not wait long.
-    { othersMs: 64, urgency: 1, percent: 40 },
+    { othersMs: 30, urgency: 1, percent: 40 },
   ];
   for (const { othersMs, urgency, percent } of cases) {
     const { world, steps, work } = backgroundWork();
     world.othersMs = othersMs;
     await runSteps(steps(5000), { ...work, urgency: () => urgency });
     assert.equal(Math.round(1000 / (world.nowMs - 1000) * 10) * 10, percent);
+  }
+});
+
+Deno.test("background work that is behind limits the bulk requests to the time that leaves it its share", async () => {
+  for (const [urgency, limitMs] of [[0, Infinity], [1 / 24, 20], [0.5, 20 / 12]] as const) {
+    const { steps, work } = backgroundWork();
+    const turns = new Turns();
+    const limits = new Set<number>();
+    const timers = { turns, yield: () => Promise.resolve(void limits.add(turns.bulkLimitMs)) };
+    await runSteps(steps(10), { ...work, loop: { ...work.loop, timers }, urgency: () => urgency });
+    assert.deepEqual([...limits], [limitMs]);
+    assert.equal(turns.bulkLimitMs, Infinity);
   }
 });
 

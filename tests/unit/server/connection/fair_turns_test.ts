@@ -1,18 +1,22 @@
 /** A client with a small request is served soon, however many others have sent large ones at the same moment. */
 
 import assert from "node:assert/strict";
+import { Turns } from "../../../../src/core/work/turns.ts";
 import { FairTurns } from "../../../../src/server/connection/fair_turns.ts";
 
 /** Turns that the test ends, on a clock that only work moves. */
 function world() {
   const time = { nowMs: 0 };
   const turns: (() => void)[] = [];
+  const loop = new Turns();
   const fairTurns = new FairTurns({
     clock: { wallMs: () => 0, monotonicMs: () => time.nowMs },
-    timers: { yield: () => new Promise((resolve) => turns.push(resolve)) },
+    timers: { yield: () => new Promise((resolve) => turns.push(resolve)), turns: loop },
   });
-  return { time, turns, fairTurns };
+  return { time, turns, loop, fairTurns };
 }
+
+const small = (isHighPriority: boolean) => ({ bytes: 100, isHighPriority });
 
 Deno.test("fair scheduling: work beyond an iteration's time budget is deferred in order, and small new requests do not wait for it", async () => {
   const { time, turns, fairTurns } = world();
@@ -22,7 +26,7 @@ Deno.test("fair scheduling: work beyond an iteration's time budget is deferred i
     time.nowMs += tookMs;
   };
   const arrive = (name: string, tookMs: number, isFirst = false) => {
-    if (fairTurns.mayServe(time.nowMs, isFirst, () => serve(name, tookMs))) serve(name, tookMs);
+    if (fairTurns.mayServe(time.nowMs, small(isFirst), () => serve(name, tookMs))) serve(name, tookMs);
   };
   for (let index = 0; index < 100; index++) arrive(`large ${index}`, 0.5);
   assert.equal(served.length, 24, "12 ms of work");
@@ -52,12 +56,12 @@ Deno.test("fair scheduling: one new client is served per event-loop iteration ev
       time.nowMs += 1;
       asking.push(known);
     };
-    if (fairTurns.mayServe(time.nowMs, true, serve)) serve();
+    if (fairTurns.mayServe(time.nowMs, small(true), serve)) serve();
   };
   for (let index = 0; index < 50; index++) known();
   let served = 0;
   for (let index = 0; index < 10; index++) {
-    assert.equal(fairTurns.mayServe(time.nowMs, false, () => served++), false);
+    assert.equal(fairTurns.mayServe(time.nowMs, small(false), () => served++), false);
   }
   for (let turn = 1; turn <= 10; turn++) {
     turns.shift()!();
@@ -66,5 +70,27 @@ Deno.test("fair scheduling: one new client is served per event-loop iteration ev
     asking = [];
     for (const ask of again) ask();
     assert.equal(served, turn);
+  }
+});
+
+Deno.test("fair scheduling: while background work is behind, bulk requests wait for later iterations and small ones do not", async () => {
+  for (const [bulkLimitMs, servedAtOnce] of [[Infinity, 20], [1, 3]] as const) {
+    const { time, turns, loop, fairTurns } = world();
+    loop.bulkLimitMs = bulkLimitMs;
+    let served = 0;
+    const serve = () => {
+      served++;
+      time.nowMs += 0.5;
+    };
+    for (let index = 0; index < 20; index++) {
+      if (fairTurns.mayServe(time.nowMs, { bytes: 16_384, isHighPriority: true }, serve)) serve();
+    }
+    assert.equal(served, servedAtOnce);
+    assert.equal(fairTurns.mayServe(time.nowMs, small(true), () => assert.fail("it has waited")), true);
+    while (turns.length > 0) {
+      turns.shift()!();
+      await new Promise((resolve) => setTimeout(resolve, 0));
+    }
+    assert.equal(served, 20);
   }
 });
