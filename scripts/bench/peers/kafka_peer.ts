@@ -20,6 +20,8 @@ export const KAFKA_JVM = [
   ...["-Xmx1G", "-Xms1G", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20"],
   ...["-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent"],
   "-Djava.awt.headless=true",
+  // Not in those scripts: the CPU time of a compiler thread that has exited cannot be read.
+  "-XX:-UseDynamicNumberOfCompilerThreads",
 ];
 
 /** config/server.properties of the distribution, less addresses and directories. */

@@ -10,16 +10,38 @@ const STOLEN_SHARE = 0.002;
 const MOST_TRIES = 3;
 
 /** The fields of /proc/PID/stat behind the name, which is in parentheses and may hold anything. */
-function statFields(pid: number): string[] {
+function statFields(pid: number | string): string[] {
   const text = Deno.readTextFileSync(`/proc/${pid}/stat`);
   return text.slice(text.lastIndexOf(")") + 2).split(" ");
 }
 
 /** The processor seconds, user and system, that all threads of these processes have used so far. */
-export function cpuSeconds(pids: readonly number[]): number {
+export function cpuSeconds(pids: readonly (number | string)[]): number {
   let ticks = 0;
   for (const fields of pids.map(statFields)) ticks += Number(fields[11]) + Number(fields[12]);
   return ticks / TICKS_PER_SECOND;
+}
+
+/** A JVM is warm when its JIT compiler threads use less than this share of its CPU time. */
+export const WARM_COMPILER_SHARE = 0.05;
+
+/** Returns a function that tells what share of the processes' CPU time a JVM's compilers have used since this call. */
+export function watchCompilerShare(pids: readonly number[]): () => number {
+  const threads = pids.flatMap((pid) =>
+    Array.from(Deno.readDirSync(`/proc/${pid}/task`), ({ name }) => `${pid}/task/${name}`)
+  ).filter((thread) => /^C\d Compiler/.test(nameOf(thread)));
+  const [compiling, all] = [cpuSeconds(threads), cpuSeconds(pids)];
+  return () => (cpuSeconds(threads) - compiling) / (cpuSeconds(pids) - all);
+}
+
+/** Empty if the thread has exited. */
+function nameOf(thread: string): string {
+  try {
+    return Deno.readTextFileSync(`/proc/${thread}/comm`);
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return "";
+    throw error;
+  }
 }
 
 /** A process and those that it has started. */

@@ -147,6 +147,8 @@ export const largeTopicLoads: readonly LargeTopicLoad[] = [
 
 /** The formula of the sizing page for a node without slow clients: the load, and the map of compaction. */
 const PEAK_MIB = 310 + 128;
+/** A backlog that grows steadily is twice as large in the second half of a run as in the first. */
+const MAX_DISK_GROWTH = 1.5;
 
 /** Writes to a topic with retention and to a compacted one at the highest rate, and prints each minute's peaks. */
 export function fullRate(minutes: number): LargeTopicLoad {
@@ -161,6 +163,7 @@ export function fullRate(minutes: number): LargeTopicLoad {
       ];
       const batches = liveBatches();
       let peakMib = 0;
+      const diskPeaks: number[] = [];
       for (let minute = 1; minute <= minutes; minute++) {
         let [sentBytes, diskMib, memoryMib] = [0, 0, 0];
         for (const endMs = performance.now() + 60_000; performance.now() < endMs;) {
@@ -177,6 +180,11 @@ export function fullRate(minutes: number): LargeTopicLoad {
           } MiB`,
         );
         peakMib = Math.max(peakMib, memoryMib);
+        diskPeaks.push(Math.round(diskMib));
+      }
+      const [earlyMib, allMib] = [Math.max(...diskPeaks.slice(0, Math.ceil(minutes / 2))), Math.max(...diskPeaks)];
+      if (allMib > MAX_DISK_GROWTH * earlyMib) {
+        throw new Error(`disk use grew from ${earlyMib} MiB in the first half to ${allMib} MiB`);
       }
       if (peakMib > PEAK_MIB) throw new Error(`the broker took ${peakMib} MiB; expected at most ${PEAK_MIB}`);
       return peakMib;

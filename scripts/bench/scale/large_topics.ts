@@ -7,7 +7,7 @@ import { prepareJava } from "../../golden/java.ts";
 import { kafkaPeer } from "../peers/kafka_peer.ts";
 import type { Peer, PeerProcess } from "../peers/peer.ts";
 import { untilBrokers } from "../peers/probe.ts";
-import { sleep } from "../peers/process.ts";
+import { sleep, WARM_COMPILER_SHARE, watchCompilerShare } from "../peers/process.ts";
 import { sluicePeer } from "../peers/sluice_peer.ts";
 import { fullRate, type LargeTopicLoad, largeTopicLoads } from "./large_topic_loads.ts";
 
@@ -18,6 +18,8 @@ const CONFIGS = {
   "log.segment.delete.delay.ms": "0",
   "log.initial.task.delay.ms": "0",
 };
+
+const MAX_RUNS = 8;
 
 interface Options {
   readonly program: string;
@@ -49,16 +51,26 @@ async function measurePeer(peer: Peer, loads: readonly LargeTopicLoad[], directo
   try {
     await untilBrokers(broker.port, 1, 120_000);
     for (const load of loads) {
-      if (load.isRepeated) await measureLoad(load, broker, directory);
-      const { figure, waitMs } = await measureLoad(load, broker, directory);
-      console.log(
-        `${peer.name}: ${load.name}: ${figure.toFixed(2)}; another client waited up to ${
-          Math.round(waitMs)
-        } ms`,
-      );
+      const { figure, waitMs, compilerShare } = await measureWarm(load, broker, directory);
+      const remarks = [`another client waited up to ${Math.round(waitMs)} ms`];
+      if (compilerShare >= WARM_COMPILER_SHARE) {
+        remarks.push(`not warm: the JIT compiler used ${Math.round(100 * compilerShare)}% of the CPU time`);
+      }
+      console.log(`${peer.name}: ${load.name}: ${figure.toFixed(2)}; ${remarks.join("; ")}`);
     }
   } finally {
     await broker.kill();
+  }
+}
+
+/** Runs a short workload at least twice, and any workload until a JVM is warm. The last run counts. */
+async function measureWarm(load: LargeTopicLoad, broker: PeerProcess, directory: string) {
+  for (let runs = 1;; runs++) {
+    const watched = watchCompilerShare([broker.pid]);
+    const result = await measureLoad(load, broker, directory);
+    const compilerShare = watched();
+    const isWarm = compilerShare < WARM_COMPILER_SHARE && (runs > 1 || !load.isRepeated);
+    if (isWarm || runs === MAX_RUNS) return { ...result, compilerShare };
   }
 }
 
