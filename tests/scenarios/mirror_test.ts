@@ -9,6 +9,7 @@ import { verifyMirror } from "../../src/admin/mirrors/verify.ts";
 import { alterConfigs, ResourceType, topicConfigValue } from "../../src/client/admin/configs.ts";
 import { deleteTopics, growTopic, trimPartitions } from "../../src/client/admin/topics.ts";
 import { TransactionalProducer } from "../../src/client/transactions/transactional_producer.ts";
+import { OFFSETS_TOPIC } from "../../src/core/topic_names.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import {
   MIRROR as mirror,
@@ -306,5 +307,21 @@ for (
     await inject(lab);
     await passEightDays(lab);
     assert.deepEqual(await lab.target.committed("billing"), [1]);
+  });
+
+  mirrorTest(`the status shows a failed renewal of offsets while the source ${fault}`, async (lab) => {
+    const resource = { type: ResourceType.TOPIC, name: OFFSETS_TOPIC };
+    const limitCommits = (value: string) =>
+      alterConfigs(lab.target.client, resource, [{ name: "max.message.bytes", value }]);
+    const failure = /group "billing": the copied offsets may expire, because they cannot be renewed/;
+    await lab.source.commit("billing", "orders", 1);
+    await lab.eventually(async () => assert.deepEqual(await lab.target.committed("billing"), [1]));
+    await inject(lab);
+    await limitCommits("20");
+    for (const { machine } of lab.target.cluster.nodes) machine.clock.jump(86_400_000);
+    await untilProblem(lab, failure);
+    await untilProblem(lab, /the source/);
+    await limitCommits("1000000");
+    await lab.eventually(async () => assert.doesNotMatch((await lab.status()).problems.join(), failure));
   });
 }

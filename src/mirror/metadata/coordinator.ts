@@ -13,9 +13,9 @@ import { SharedRuns } from "../../core/work/shared_runs.ts";
 import { mirrorClientId } from "../../metadata/mirrors.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { every } from "../../platform/time/repeater.ts";
-import { isFailure, type SyncPurpose, withCause } from "../../protocol/own/mirrors.ts";
+import { isFailure, type SyncPurpose } from "../../protocol/own/mirrors.ts";
 import type { MirrorContext, MirrorNode } from "../context.ts";
-import { noticeOf, type SyncResult } from "./notices.ts";
+import { failedResult, type SyncResult } from "./notices.ts";
 import { OffsetSync } from "./offset_sync.ts";
 import { SchemaSync } from "./schema_sync.ts";
 import { syncTopics } from "./topic_sync.ts";
@@ -119,10 +119,7 @@ export class MirrorCoordinator {
 
   async #run(kind: Kind, task: Task): Promise<void> {
     const isFinal = this.#waiting.includes("promote");
-    const result = await task().catch((error) => {
-      const reason = withCause("the comparison with the source has failed", error);
-      return { notices: [noticeOf("pending", { kind, name: "", topic: null, reason })], compared: -1 };
-    });
+    const result = await task().catch((error) => failedResult(kind, error));
     this.#results.set(kind, result);
     if (isFinal || !this.#mirror.isRunning) return;
     const failure = result.notices.find(isFailure);

@@ -1,6 +1,6 @@
 /** The results of the coordinator's tasks. */
 
-import type { MirrorNotice } from "../../protocol/own/mirrors.ts";
+import { type MirrorNotice, withCause } from "../../protocol/own/mirrors.ts";
 
 export interface SyncResult {
   readonly notices: readonly MirrorNotice[];
@@ -31,4 +31,10 @@ export function subjectNotice(
   { name, reason }: Pick<MirrorNotice, "name" | "reason">,
 ): MirrorNotice {
   return noticeOf(severity, { kind: "schemas", name, topic: null, reason });
+}
+
+/** The result of a task that has thrown `error`. */
+export function failedResult(kind: MirrorNotice["kind"], error: unknown): SyncResult {
+  const reason = withCause("the comparison with the source has failed", error);
+  return { notices: [noticeOf("pending", { kind, name: "", topic: null, reason })], compared: -1 };
 }

@@ -5,11 +5,18 @@
  */
 
 import type { Cluster } from "../../client/cluster.ts";
+import { mustSucceed } from "../../client/errors.ts";
 import { GroupAdmin, type GroupListing, listGroups } from "../../client/group/group_admin.ts";
 import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { matchesWildcard } from "../../core/text/wildcards.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { type MirrorNotice, withCause } from "../../protocol/own/mirrors.ts";
 import type { MirrorContext } from "../context.ts";
+import { noticeOf } from "./notices.ts";
+
+/** The errors with which a group that has members refuses the commit of a mirror. */
+export const HAS_MEMBERS: readonly number[] = [ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.NON_EMPTY_GROUP];
 
 /** A renewal may therefore fail for nine tenths of the retention period. */
 const RENEWALS_PER_RETENTION = 10;
@@ -48,20 +55,41 @@ export class OffsetRenewals {
     this.#coveredMs = this.#nowMs;
   }
 
-  /** Does nothing in a short outage, so that the offsets of abandoned groups still expire. */
-  async renewUncompared(isUncompared: IsUncompared): Promise<void> {
-    if (!this.#isDue(this.#coveredMs)) return;
+  /**
+   * Does nothing in a short outage, so that the offsets of abandoned groups still expire. Returns a notice for each
+   * failure, after which the next call repeats the renewal.
+   */
+  async renewUncompared(isUncompared: IsUncompared): Promise<MirrorNotice[]> {
+    if (!this.#isDue(this.#coveredMs)) return [];
     const patterns = this.#mirror.settings.groups;
-    for (const { groupId } of (await listGroups(this.#local)).filter(mayExpire)) {
-      if (!patterns.some((pattern) => matchesWildcard(pattern, groupId))) continue;
-      const admin = new GroupAdmin(this.#local, groupId);
-      const offsets = (await admin.committed())
-        .filter((one) => this.#mirror.isMirroring(one.topic) && isUncompared(groupId, one))
-        .map(({ topic, partition, offset, metadata }) => ({ topic, partition, offset, metadata }));
-      // The commit is refused if the group has members here, or if the topic's promotion has begun.
-      if (offsets.length > 0 && this.#mirror.isRunning) await admin.commit(offsets);
+    const failures: MirrorNotice[] = [];
+    const onFailure = (name: string, error: unknown) => {
+      const reason = withCause("the copied offsets may expire, because they cannot be renewed", error);
+      failures.push(noticeOf("pending", { kind: "group", name, topic: null, reason }));
+    };
+    try {
+      for (const { groupId } of (await listGroups(this.#local)).filter(mayExpire)) {
+        if (!patterns.some((pattern) => matchesWildcard(pattern, groupId))) continue;
+        await this.#renew(groupId, isUncompared).catch((error) => onFailure(groupId, error));
+      }
+    } catch (error) {
+      onFailure("", error);
     }
-    this.#coveredMs = this.#nowMs;
+    if (failures.length === 0) this.#coveredMs = this.#nowMs;
+    return failures;
+  }
+
+  async #renew(groupId: string, isUncompared: IsUncompared): Promise<void> {
+    const admin = new GroupAdmin(this.#local, groupId);
+    const offsets = (await admin.committed())
+      .filter((one) => this.#mirror.isMirroring(one.topic) && isUncompared(groupId, one))
+      .map(({ topic, partition, offset, metadata }) => ({ topic, partition, offset, metadata }));
+    if (offsets.length === 0 || !this.#mirror.isRunning) return;
+    for (const result of await admin.commit(offsets)) {
+      // The group is in use here, or the topic's promotion has begun.
+      if (HAS_MEMBERS.includes(result.errorCode) || result.errorCode === ErrorCode.POLICY_VIOLATION) continue;
+      mustSucceed("cannot commit them in this cluster", result);
+    }
   }
 
   #isDue(renewedMs: number): boolean {

@@ -24,13 +24,12 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { isFailure, type MirrorNotice, type SyncPurpose, withCause } from "../../protocol/own/mirrors.ts";
 import { isRecreated, type MirrorContext } from "../context.ts";
 import { lazily } from "../../core/work/lazily.ts";
-import { noticeOf, type Severity, type SyncResult } from "./notices.ts";
-import { type IsUncompared, OffsetRenewals } from "./offset_renewals.ts";
+import { failedResult, noticeOf, type Severity, type SyncResult } from "./notices.ts";
+import { HAS_MEMBERS, type IsUncompared, OffsetRenewals } from "./offset_renewals.ts";
 import { StartOffsetSync } from "./start_offsets.ts";
 import { unchangedGroups } from "./unchanged_groups.ts";
 
 const GROUPS_AT_ONCE = 16;
-const HAS_MEMBERS: readonly number[] = [ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.NON_EMPTY_GROUP];
 /** A user who may describe the cluster sees all groups in the list, also those whose offsets it may not read. */
 const GROUP_NOT_AUTHORIZED: number = ErrorCode.GROUP_AUTHORIZATION_FAILED;
 
@@ -80,16 +79,12 @@ export class OffsetSync {
   async run(purposes: readonly SyncPurpose[]): Promise<SyncResult> {
     const topics = [...this.#mirror.mirroringTopics().keys()];
     if (topics.length === 0) return { notices: [], compared: 0 };
-    let isUncompared: IsUncompared | null = () => true;
-    try {
-      const { places, ...result } = await this.#copyAll(topics, purposes);
-      isUncompared = this.#uncompared(places, result.notices);
-      return result;
-    } finally {
-      if (isUncompared === null) this.#renewals.onAllCompared();
-      // The next pass repeats a failed renewal, whose error must not hide that of the source.
-      else await this.#renewals.renewUncompared(isUncompared).catch(() => {});
-    }
+    const { places, notices, compared } = await this.#copyAll(topics, purposes)
+      .catch((error) => ({ ...failedResult("group", error), places: [] }));
+    const isUncompared = this.#uncompared(places, notices);
+    if (isUncompared === null) this.#renewals.onAllCompared();
+    const failures = isUncompared === null ? [] : await this.#renewals.renewUncompared(isUncompared);
+    return { notices: [...notices, ...failures], compared };
   }
 
   /** Returns null if a pass over `places` has compared all offsets in the mirrored topics. */
