@@ -6,6 +6,7 @@ import { checkCluster } from "../../src/admin/health/operations.ts";
 import { pauseMirror, resumeMirror } from "../../src/admin/mirrors/change.ts";
 import { deleteMirror, promoteMirror } from "../../src/admin/mirrors/promote.ts";
 import { verifyMirror } from "../../src/admin/mirrors/verify.ts";
+import { changesIn } from "../../src/admin/plan.ts";
 import { alterConfigs, ResourceType, topicConfigValue } from "../../src/client/admin/configs.ts";
 import { deleteTopics, growTopic, trimPartitions } from "../../src/client/admin/topics.ts";
 import { TransactionalProducer } from "../../src/client/transactions/transactional_producer.ts";
@@ -219,6 +220,14 @@ mirrorTest(
     assert.deepEqual((await lab.status()).topics[0]!.failoverOffsets, [{ partition: 0, offset: 3 }]);
   },
 );
+
+mirrorTest("the plan of a forced promotion says that a paused mirror lacks the last offsets", async (lab) => {
+  const warningOfPlan = async () =>
+    changesIn(await promoteMirror.plan(lab.target.client, { mirror, force: true }))[0]!.warning ?? "";
+  assert.equal(await warningOfPlan(), "");
+  await pauseMirror.run(lab.target.client, { mirror });
+  assert.match(await warningOfPlan(), /a recent offset reset at the source is lost; resume the mirror first/);
+});
 
 mirrorTest(
   "a promoted topic that is deleted locally is not mirrored again, while the mirror keeps copying its other topics",

@@ -12,7 +12,13 @@ import { changeOperation } from "../operation.ts";
 import { step } from "../plan.ts";
 import { boolean, integer, list, optional, string, struct, withDefault } from "../schema.ts";
 import { compared, promotedGaps } from "./completeness.ts";
-import { FAILOVER_WARNINGS, lossesOf, mustBePromotable, Promotion } from "./promotion.ts";
+import {
+  FAILOVER_WARNINGS,
+  lossesOf,
+  mustBePromotable,
+  Promotion,
+  uncopiedOffsetTexts,
+} from "./promotion.ts";
 import {
   checkPermission,
   chosenTopics,
@@ -85,6 +91,9 @@ export const promoteMirror = changeOperation({
     if (!options.force) mustBePromotable(mirror);
     const losses = options.force
       ? [
+        ...uncopiedOffsetTexts(mirror).map((text) =>
+          mirror.state === "paused" ? `${text}; resume the mirror first if its source is reachable` : text
+        ),
         ...lossesOf(mirror),
         ...promotedGaps(mirror),
         ...mirror.notices.filter(({ blocksPromotion }) => blocksPromotion).map(noticeText),

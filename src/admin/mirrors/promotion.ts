@@ -108,11 +108,7 @@ export class Promotion {
       ...force && topics.length > 0 ? FAILOVER_WARNINGS : [],
     );
     if (!force) this.warnings.push(...scopeTexts(before));
-    if (!before.isSynchronized && before.topics.some(({ state }) => state === "mirroring")) {
-      this.warnings.push(
-        "the last committed offsets were not copied, so consumers may read some records again, and a recent offset reset at the source is lost",
-      );
-    }
+    this.warnings.push(...uncopiedOffsetTexts(before));
     await this.#untilAll(({ state }) => state === "sealed");
     await sendChange(this.#cluster, { name, action: "promote", topics });
     this.promoted = topics;
@@ -211,6 +207,14 @@ function obstaclesOf(mirror: MirrorDescription, quietEnds: ReadonlyMap<string, n
     if (!partition.isCaughtUp) return "the source has records that are not copied yet";
     return partition.openTransactions > 0 ? "a transaction is open at the source" : null;
   });
+}
+
+/** Says what consumers risk if a query with `synchronize` has not copied the last committed offsets. */
+export function uncopiedOffsetTexts({ isSynchronized, topics }: MirrorDescription): string[] {
+  if (isSynchronized || topics.every(({ state }) => state !== "mirroring")) return [];
+  return [
+    "the last committed offsets were not copied, so consumers may read some records again, and a recent offset reset at the source is lost",
+  ];
 }
 
 /** Says which records a promotion leaves behind. `later` may have newer end offsets of the source. */
