@@ -464,6 +464,45 @@ for (const values of [["x", "y"], ["x", "y", "z"]]) {
   );
 }
 
+for (const isRecreated of [true, false]) {
+  const outcome = isRecreated ? "is not promoted if it was recreated" : "is promoted if its keys agree";
+  mirrorTest(
+    `a topic without an id whose last copied batch the source has compacted ${outcome}`,
+    async (lab) => {
+      const topic = "orders-old";
+      const create = () =>
+        lab.source.createTopic(topic, 1, {
+          "cleanup.policy": "compact",
+          "segment.ms": "1000",
+          "min.cleanable.dirty.ratio": "0",
+        });
+      const write = async (...keys: string[]) => {
+        for (const key of keys) {
+          await store(lab, topic, [recordOf(key, { key })]);
+          await lab.sleep(3_000);
+        }
+      };
+      lab.sourceFaults.hasTopicIds = false;
+      await create();
+      await write("old", "b");
+      await lab.untilValues(topic, ["0:old", "1:b"]);
+      await whilePaused(lab, async () => {
+        await lab.sleep(2_000);
+        if (isRecreated) {
+          await deleteTopics(lab.source.client, [topic]);
+          await create();
+          await write("new", "b");
+        }
+        await write("b", "c");
+        await lab.eventually(async () => assert.equal((await lab.source.values(topic))[1], "2:b"));
+      });
+      await lab.eventually(async () => assert.equal((await lab.target.values(topic)).at(-1), "3:c"));
+      if (isRecreated) await assertIncomplete(lab, /the records at offset 0 differ/);
+      else await promote(lab, { waitMs: 30_000 });
+    },
+  );
+}
+
 for (
   const { hasTopicIds, policy, doubt } of [
     { hasTopicIds: true, policy: "compact,delete", doubt: /may include deleted keys/ },

@@ -26,7 +26,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { BatchView } from "../../records/batch.ts";
 import type { MirrorContext } from "../context.ts";
 import { type Abort, abortsOf, gapBatch, markerBatches, resetsOf } from "./local_batches.ts";
-import { appendableRanges, coverageOf, firstDifference } from "./source_batches.ts";
+import { appendableRanges, compareBatch, coverageOf } from "./source_batches.ts";
 
 /** How long all partitions of a mirror wait for the followers of one. After that, only this one backs off. */
 const FOLLOWER_WAIT_MS = 2_000;
@@ -135,12 +135,21 @@ export class MirroredLog {
   }
 
   /**
-   * Throws {@link DivergenceError} if the source now has other records in the place of the last local batch. Otherwise,
-   * all that was fetched before this call belongs to the same topic.
+   * Throws {@link DivergenceError} if the source now has other records in the place of the last local batch. If it has
+   * the same records, all that was fetched before this call belongs to the same topic. If compaction has removed them,
+   * the offsets below `fetchedTo` count as a gap, so that their keys are compared.
    */
-  async confirmLastBatch(): Promise<void> {
+  async confirmLastBatch(fetchedTo = this.endOffset): Promise<void> {
     const last = await this.#readLastBatch();
-    if (last === null || last.recordsCount === 0) return;
+    if (last === null) return;
+    const isCompacted = last.recordsCount === 0
+      ? this.replica.log.config.cleanupCompact
+      : await this.#compareWithSource(last) === "absent";
+    if (isCompacted && fetchedTo > (this.entry.lateTo ?? 0)) await this.report({ lateTo: fetchedTo });
+  }
+
+  /** Returns null if the source's log does not reach the batch. */
+  async #compareWithSource(last: BatchView): Promise<"same" | "absent" | null> {
     const place = { topic: this.replica.topic, partition: this.replica.index };
     const reader = new RangeReader(await this.#mirror.source("probes"), place, {
       from: last.lastOffset,
@@ -154,11 +163,12 @@ export class MirroredLog {
       if (error instanceof BrokerError && error.code === ErrorCode.OFFSET_OUT_OF_RANGE) return null;
       throw error;
     });
+    if (piece === null) return null;
     const work = { loop: this.#mirror.broker.platform, what: "mirror" };
-    const offset = await runSteps(firstDifference(last, piece?.storedBatches ?? [], work), work);
-    if (offset === null) return;
+    const result = await runSteps(compareBatch(last, piece.storedBatches, work), work);
+    if (typeof result !== "number") return result;
     throw new DivergenceError(
-      `the source has a different record at offset ${offset}, so its topic was recreated or has lost records`,
+      `the source has a different record at offset ${result}, so its topic was recreated or has lost records`,
     );
   }
 
@@ -167,16 +177,18 @@ export class MirroredLog {
     const rewinds = this.#rewinds;
     const { platform } = this.#mirror.broker;
     const work = { loop: platform, what: "mirror" };
-    if (this.#uncompared !== null) {
-      const offset = await runSteps(firstDifference(this.#uncompared, batches, work), work);
-      if (offset !== null) {
-        throw new DivergenceError(
-          isUncleanMark(this.#uncompared)
-            ? `an unclean election in this cluster has used offset ${offset}, which belongs to a record of the source`
-            : `the source has a different record at offset ${offset}`,
-        );
-      }
-    } else if (this.lacksSourceId) await this.confirmLastBatch();
+    const last = this.#uncompared;
+    const result = last && await runSteps(compareBatch(last, batches, work), work);
+    if (typeof result === "number") {
+      throw new DivergenceError(
+        isUncleanMark(last!)
+          ? `an unclean election in this cluster has used offset ${result}, which belongs to a record of the source`
+          : `the source has a different record at offset ${result}`,
+      );
+    }
+    if (this.lacksSourceId && result !== "same") {
+      await this.confirmLastBatch(Math.max(nextOffset, highWatermark));
+    }
     if (this.#unreplicatedBytes >= MAX_UNREPLICATED_BYTES) await this.#untilReplicated();
     const delayMs = this.replica.producerDelayMs;
     if (delayMs > 0) await platform.timers.sleep(delayMs);

@@ -22,27 +22,31 @@ function* recordsOf(batch: BatchView, work: Work): Steps<RecordCursor> {
 }
 
 /**
- * Returns the first offset at which `local` and the source have different records, or null. A record that only one side
- * has is no difference, because each side compacts and deletes on its own schedule.
+ * Returns the first offset at which `local` and the source have different records. A record that only one side has is
+ * no difference, because each side compacts and deletes on its own schedule. The result is "absent" if the source has
+ * none of the records.
  */
-export function* firstDifference(
+export function* compareBatch(
   local: BatchView,
   fetched: readonly BatchView[],
   work: Work,
-): Steps<number | null> {
+): Steps<number | "same" | "absent"> {
+  let result: "same" | "absent" = "absent";
   for (const batch of fetched) {
     if (batch.baseOffset > local.lastOffset) break;
-    if (batch.baseOffset === local.baseOffset && batch.crc === local.crc) break;
+    if (batch.baseOffset === local.baseOffset && batch.crc === local.crc) return "same";
     // An unclean election in this cluster has used an offset that belongs to the source.
     if (isUncleanMark(local)) return local.baseOffset;
     const ours = yield* recordsOf(local, work);
     const theirs = yield* recordsOf(batch, work);
     while (theirs.next()) {
       while (ours.offset < theirs.offset && ours.next()) yield;
-      if (ours.offset === theirs.offset && !isSameRecord(ours, theirs)) return ours.offset;
+      if (ours.offset !== theirs.offset) continue;
+      if (!isSameRecord(ours, theirs)) return ours.offset;
+      result = "same";
     }
   }
-  return null;
+  return result;
 }
 
 /**
