@@ -7,8 +7,7 @@ import { TopicFollower } from "./consumer/topic_follower.ts";
 import { Producer } from "./producer/producer.ts";
 import { storeRecords } from "./producer/store_records.ts";
 import { encodeUtf8, textOf } from "../core/bytes/bytes.ts";
-
-export const applicationTopic = (applicationId: string) => `${applicationId}-sluice-application`;
+import { applicationTopic } from "../core/topic_names.ts";
 
 /** The name of the entry that lists the stores and topics of an application. */
 export const APPLICATION_ENTRY = "application";

@@ -24,6 +24,9 @@ export function isInternalTopic(name: string): boolean {
   return INTERNAL_TOPICS.has(name);
 }
 
+/** The topic that describes a stream application. The application's id is also its group id. */
+export const applicationTopic = (applicationId: string): string => `${applicationId}-sluice-application`;
+
 /** The suffixes of the internal topics of a stream application. */
 export const APPLICATION_TOPIC = /-(changelog|repartition|sluice-application|sluice-queries)$/;
 

@@ -169,3 +169,32 @@ Deno.test("a stream instance whose consumer group was deleted exits with an erro
   };
   await assert.rejects(run(counts, lose), /group "app" was deleted or its offsets have expired/);
 });
+
+for (
+  const [name, declare, startAt] of [
+    ["has state", counts, "start"],
+    ["starts at the end", () => stream("in").to("out"), "end"],
+  ] as const
+) {
+  Deno.test(`a stream application that ${name} resumes after a stop that exceeds the retention of offsets`, async () => {
+    const topology = topologyOf(await declared(declare), "app");
+    const lab = new StreamLab(realHost, 1, { "offsets.retention.check.interval.ms": 1_000 });
+    const other = new GroupAdmin(lab.client, "other");
+    await lab.run(async () => {
+      await lab.createTopics(["in", "out"], 1);
+      const first = lab.start({ topology, startAt });
+      await lab.sleep(3_000);
+      await send(lab, "in");
+      await lab.untilDone(topology, 300);
+      await first.instance.stop();
+      await other.commit([{ topic: "in", partition: 0, offset: 1 }]);
+      await send(lab, "in");
+      lab.jumpNodeClock(8 * 86_400_000);
+      await lab.sleep(5_000);
+      assert.deepEqual(await other.committed(), []);
+      lab.start({ topology, startAt });
+      await lab.sleep(5_000);
+      assert.equal((await lab.read("out")).length, 2 * KEYS.length);
+    });
+  });
+}

@@ -3,7 +3,7 @@
  */
 
 import { javaUuidFromRandom } from "../../core/bytes/uuid.ts";
-import { OFFSETS_TOPIC } from "../../core/topic_names.ts";
+import { applicationTopic, OFFSETS_TOPIC } from "../../core/topic_names.ts";
 import { WarningLimiter } from "../../core/warning_limiter.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import type { ShardMarker } from "../../coordinator/shard.ts";
@@ -136,7 +136,11 @@ export class GroupCoordinator {
         overridesOf: (groupId) =>
           metadata.image.configs.get(configResourceKey(ConfigResourceType.GROUP, groupId)),
         maxRecordBytes: () => partition.log.config.maxMessageBytes,
-        offsetsHeldUntilMs: (topic) => offsetsHeldUntilMs(metadata.image, topic),
+        // The state of a stream application never expires, and is valid only with its offsets.
+        offsetsHeldUntilMs: (groupId, topic) =>
+          metadata.image.topics.byName.has(applicationTopic(groupId))
+            ? Infinity
+            : offsetsHeldUntilMs(metadata.image, topic),
       }),
       newUuid: () => javaUuidFromRandom((length) => random.bytes(length)),
       clock,

@@ -6,7 +6,7 @@ import { UnreachableError } from "../../client/errors.ts";
 import { queriesTopic } from "../../client/stream_queries.ts";
 import { CommandError } from "../../core/command_error.ts";
 import { readApplication } from "../../stream/runtime/state/application.ts";
-import { applicationTopic } from "../../client/stream_application.ts";
+import { applicationTopic } from "../../core/topic_names.ts";
 import { StateDirectory } from "../../stream/runtime/state/state_directory.ts";
 import { defineCommand } from "../command.ts";
 import { withCluster } from "../../access/connect.ts";

@@ -71,8 +71,8 @@ export interface GroupConfig {
   /** `offsets.retention.minutes`, in milliseconds. */
   readonly offsetsRetentionMs: number;
   readonly offsetsRetentionCheckIntervalMs: number;
-  /** The wall-clock time before which the retention period of no offset in this topic starts; -1 for none. */
-  readonly offsetsHeldUntilMs: (topic: string) => number;
+  /** The wall-clock time before which the retention period of a group's offsets in a topic does not start; -1 for none. */
+  readonly offsetsHeldUntilMs: (groupId: string, topic: string) => number;
   readonly consumer: ConsumerGroupConfig;
   readonly share: ShareGroupConfig;
   readonly streams: StreamsGroupConfig;

@@ -47,7 +47,7 @@ export class StreamLab {
   readonly #node: SimNode;
   readonly #producer: Producer;
 
-  constructor(host: Host, seed: number) {
+  constructor(host: Host, seed: number, settings: Readonly<Record<string, number>> = {}) {
     const world = this.world = new World(host, seed, new Transcript());
     const plan = { id: 1, host: HOST, roles: ["broker", "controller"], joinsLate: false } as const;
     const newConfig = () =>
@@ -61,6 +61,7 @@ export class StreamLab {
         "group.min.session.timeout.ms": 100,
         "log.initial.task.delay.ms": 0,
         "log.retention.check.interval.ms": 300,
+        ...settings,
       });
 
     this.#node = new SimNode(world, world.addMachine(HOST), { plan, newConfig });
@@ -136,6 +137,10 @@ export class StreamLab {
   /** Keeps the node from running for so long. */
   freezeNode(ms: number): void {
     this.#node.machine.life!.pauseUntil(this.world.scheduler.nowUs + 1_000 * ms);
+  }
+
+  jumpNodeClock(ms: number): void {
+    this.#node.machine.clock.jump(ms);
   }
 
   /** Kills the node, and starts it again after `downMs`. */

@@ -6,8 +6,8 @@
  * short stop can cost a consumer of a quiet topic its offsets. Nothing expires in a group with members unless the
  * coordinator knows their subscriptions.
  *
- * An offset is kept while its topic is subscribed, or an open transaction has an offset for its partition. An empty
- * group is deleted together with its last offset.
+ * An offset is kept while its topic is subscribed, an open transaction has an offset for its partition, or its group
+ * is a stream application that has not been reset. An empty group is deleted together with its last offset.
  */
 
 import type { OffsetCommitValue } from "../../../protocol/records/groups/offsets.ts";
@@ -55,7 +55,7 @@ function expireOffsets(shard: GroupShardState, group: Group): number {
   const isSubscribed = group.subscription();
   for (const [topic, partitions] of shard.offsets.group(group.groupId)) {
     const subscribed = isSubscribed(topic);
-    const usedMs = Math.max(startMs(topic), shard.config.offsetsHeldUntilMs(topic));
+    const usedMs = Math.max(startMs(topic), shard.config.offsetsHeldUntilMs(group.groupId, topic));
     for (const [partition, value] of partitions) {
       seen++;
       const isOpen = shard.pendingOffsets.has(group.groupId, topic, partition);

@@ -10,15 +10,11 @@ import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import { ZERO_UUID } from "../../../core/bytes/uuid.ts";
 import { UsageError } from "../../../core/errors.ts";
+import { applicationTopic } from "../../../core/topic_names.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { type KnownStore, knownStores, storeChanges } from "../../graph/store_changes.ts";
 import { changelogsOf, internalTopics, joinedIn, type Topology } from "../../graph/topology.ts";
-import {
-  APPLICATION_ENTRY,
-  applicationTopic,
-  readEntries,
-  writeEntry,
-} from "../../../client/stream_application.ts";
+import { APPLICATION_ENTRY, readEntries, writeEntry } from "../../../client/stream_application.ts";
 import { KeyPlacements } from "./key_placements.ts";
 import { movedKeys, strandedRecords } from "./route_changes.ts";
 import {
@@ -124,8 +120,11 @@ export class Application {
    * Warns about added and removed stores. Throws {@link UsageError} if state would be lost or misread. Also sets how
    * the topology serializes and partitions keys, and saves the first description of a new application. If access to a
    * topic is denied, it warns and skips the remaining checks.
+   *
+   * Sluice's brokers keep the offsets of an application that has a description. An application that `startsAtEnd` would
+   * skip records without its offsets, so it saves a description even if it has no internal topics.
    */
-  async check(): Promise<void> {
+  async check({ startsAtEnd }: { readonly startsAtEnd: boolean }): Promise<void> {
     const { applicationId, keyForm } = this.#topology;
     const { logger } = this.#cluster.options;
     const internal = [...internalTopics(this.#topology)];
@@ -160,7 +159,7 @@ export class Application {
           this.#ids = new Map(Object.entries(former.ids));
         }
         this.#next = next;
-      } else if (internal.length > 0) {
+      } else if (internal.length > 0 || startsAtEnd) {
         // It may have run before: without stores, or with an older release.
         const added = stores.filter(({ topic }) => !existing.includes(topic));
         await this.#compare({ ...next, stores: [], topics: [], ids: {} }, added, []);

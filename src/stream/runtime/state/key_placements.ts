@@ -16,7 +16,8 @@ import {
   type PlacingSchemas,
   RegistryOutage,
 } from "../../serdes/schemas.ts";
-import { applicationTopic, readEntries, writeEntry } from "../../../client/stream_application.ts";
+import { readEntries, writeEntry } from "../../../client/stream_application.ts";
+import { applicationTopic } from "../../../core/topic_names.ts";
 import { TaskError } from "../../task/task_error.ts";
 
 /** Each repartition topic has a record of its own, so that instances do not overwrite those of other topics. */
