@@ -526,6 +526,10 @@ export class Broker {
     return this.#context.groups;
   }
 
+  get shares(): Shares {
+    return this.#context.shares;
+  }
+
   /**
    * The current number of fetch sessions, the maximum number of fetch sessions, and the number of waiting produce
    * requests.

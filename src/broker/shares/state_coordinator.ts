@@ -70,7 +70,7 @@ export class StateCoordinator {
   }
 }
 
-class StateRunner extends ShardRunner<StateEvent, StateRequest, StateRecord, StateResponse> {
+export class StateRunner extends ShardRunner<StateEvent, StateRequest, StateRecord, StateResponse> {
   readonly shard: StateShard;
   readonly #parts: CoordinatorParts;
 
@@ -123,11 +123,8 @@ class StateRunner extends ShardRunner<StateEvent, StateRequest, StateRecord, Sta
     }, this.#parts.logger);
   }
 
-  protected override encode({ type, key, value }: StateRecord): KeyValue {
-    const [prefix, message] = type === "snapshot"
-      ? [SNAPSHOT, shareSnapshotValue]
-      : [UPDATE, shareUpdateValue];
-    return encodeRecord({ prefix, key: shareSnapshotKey, value: message }, { key, value });
+  protected override encode(record: StateRecord): KeyValue {
+    return encodeStateRecord(record);
   }
 
   protected override ownerOf(what: StateRecord | StateEvent): string | undefined {
@@ -143,8 +140,14 @@ class StateRunner extends ShardRunner<StateEvent, StateRequest, StateRecord, Sta
   }
 }
 
+/** Encodes a record of `__share_group_state`. The bytes are valid until the next record is encoded. */
+export function encodeStateRecord({ type, key, value }: StateRecord): KeyValue {
+  const [prefix, message] = type === "snapshot" ? [SNAPSHOT, shareSnapshotValue] : [UPDATE, shareUpdateValue];
+  return encodeRecord({ prefix, key: shareSnapshotKey, value: message }, { key, value });
+}
+
 /** Decodes a record of `__share_group_state`. Returns null for a record type newer than Kafka 4.4. */
-function decodeStateRecord(keyBytes: Uint8Array, bytes: Uint8Array | null): StateRecord | null {
+export function decodeStateRecord(keyBytes: Uint8Array, bytes: Uint8Array | null): StateRecord | null {
   const reader = new ByteReader(keyBytes);
   const prefix = reader.readInt16();
   if (prefix !== SNAPSHOT && prefix !== UPDATE) return null;

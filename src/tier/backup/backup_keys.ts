@@ -18,6 +18,11 @@ export function positionsFolder(clusterId: string, partition: number): BackupFol
   return `${BACKUP}${clusterId}/positions/${partition}/`;
 }
 
+/** Returns the backup folder for the start offsets of share groups in one partition of `__share_group_state`. */
+export function sharesFolder(clusterId: string, partition: number): BackupFolder {
+  return `${BACKUP}${clusterId}/shares/${partition}/`;
+}
+
 /** The folder for full copies of the schemas log. That log is compacted, so it has no segments in the store. */
 export function schemasFolder(clusterId: string): BackupFolder {
   return `${BACKUP}${clusterId}/schemas/`;

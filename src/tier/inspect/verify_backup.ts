@@ -32,8 +32,9 @@ export async function verifyBackup(
 async function verifyObject(key: string, bytes: Uint8Array, report: VerifyReport): Promise<void> {
   const [, , kind] = key.split("/");
   if (kind === "metadata") await verifyMetadataSnapshot({ disk: { open: () => fileOf(bytes) }, report }, key);
-  else if (kind === "positions" || kind === "schemas") report.attempt(key, () => checkBatches(bytes));
-  else if (kind === "ends") report.attempt(key, () => decodeCheckpoint(bytes, 3));
+  else if (kind === "positions" || kind === "shares" || kind === "schemas") {
+    report.attempt(key, () => checkBatches(bytes));
+  } else if (kind === "ends") report.attempt(key, () => decodeCheckpoint(bytes, 3));
   else report.note(key, "is an unknown object");
 }
 

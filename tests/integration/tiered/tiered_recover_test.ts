@@ -15,6 +15,7 @@ import { check, createTopic, offsetOf, produceTo, readAll, untilLed } from "../.
 import { S3_SERVER } from "../../harness/requirements.ts";
 import { requires } from "../../harness/requires.ts";
 import { bucketConfigs, startS3Server } from "../../harness/s3_server.ts";
+import { SHARE_CONFIGS, ShareMember } from "../../harness/share_member.ts";
 import { createTiered, fill, filled, readTiered, storedFiles, tieredNode } from "../../harness/tiered.ts";
 import { WireClient } from "../../harness/wire.ts";
 
@@ -95,6 +96,54 @@ Deno.test("recover: a cluster is rebuilt from object storage alone, with all upl
   await fill(client, place, 2, 40);
   await until(async () => await offsetOf(client, place, EARLIEST_LOCAL) === 50, "a copy of new segments");
   assert.deepEqual(await readTiered(client, place, 0), filled(0, 60));
+});
+
+Deno.test("recover: share groups resume at their start offsets, although they would start at the end", async () => {
+  const folder = temporaryDirectory();
+  const settings = { ...tieredNode(folder), ...SETTINGS, ...SHARE_CONFIGS };
+  const starts = { slow: 20, eager: 45 };
+  let topicId: string;
+  {
+    await using node = await startNode(settings);
+    using client = await WireClient.connect(node.address);
+    topicId = await createTiered(client, "orders");
+    await fill(client, place, 5);
+    for (const [group, offset] of Object.entries(starts)) {
+      const reset = ["group", "reset", group, "--share", "--topic", "orders", "--to", String(offset)];
+      const { code, stderr } = await runCommand([...reset, "-b", bootstrapOf(node.address)]);
+      assert.equal(code, 0, stderr);
+    }
+    await until(() => storedFiles(folder, ".rsm-manifest").length === 4, "the closed segments");
+    // The end offsets are copied last, so the second of these backups has begun after the resets.
+    for (const topic of ["first", "second"]) {
+      const id = await createTopic(client, topic);
+      await until(
+        () => storedFiles(folder, "").some((one) => /\/ends\/\d+$/.test(one) && hasText(one, id)),
+        "a backup",
+      );
+    }
+  }
+  const directory = `${temporaryDirectory()}/new`;
+  const { code, stdout, stderr } = await runCommand([
+    "cluster",
+    "recover",
+    directory,
+    "--from",
+    `file://${folder}`,
+  ]);
+  assert.equal(code, 0, stderr);
+  await using node = await startNode({ ...settings, "log.dirs": directory });
+  using client = await WireClient.connect(node.address);
+  await untilLed(client, "orders");
+  await fill(client, place, 1, 40);
+  for (const [groupId, first] of [["slow", 20], ["eager", 40]] as const) {
+    const member = new ShareMember(client, { topic: "orders", topicId, groupId });
+    await member.join();
+    assert.match((await member.take()).join(), new RegExp(`^${first}-`));
+  }
+  assert.match(stdout, /2 groups with 2 committed offsets[^]*pointed to lost records: 1/);
+  assert.doesNotMatch(stdout, /__share_group_state/);
+  assert.doesNotMatch((await runCommand(["log", "verify", `file://${folder}`])).stdout, /unknown object/);
 });
 
 /** A node with a mistyped URL must not take an empty folder for the storage of its cluster. */

@@ -8,7 +8,7 @@ import { sum } from "../../../core/collections/lists.ts";
 import type { TopicImage } from "../../../metadata/image.ts";
 import type { RebuiltPositions } from "../../../tier/cluster/rebuild/group_positions.ts";
 import { partitionKey, type StoredCluster } from "../../../tier/cluster/rebuild/stored_cluster.ts";
-import { SCHEMAS_TOPIC } from "../../../core/topic_names.ts";
+import { SCHEMAS_TOPIC, SHARE_STATE_TOPIC } from "../../../core/topic_names.ts";
 
 /** The maximum number of lines for each kind of loss. */
 const MAX_LINES = 20;
@@ -17,8 +17,10 @@ const MAX_LINES = 20;
  */
 const RESTORED = new Set(["__consumer_offsets", "__transaction_state"]);
 
-function reportedTopics({ image, schemas }: StoredCluster): TopicImage[] {
-  const isRestored = (name: string) => RESTORED.has(name) || name === SCHEMAS_TOPIC && schemas !== null;
+function reportedTopics({ image, schemas, shares }: StoredCluster): TopicImage[] {
+  const isRestored = (name: string) =>
+    RESTORED.has(name) || name === SCHEMAS_TOPIC && schemas !== null ||
+    name === SHARE_STATE_TOPIC && shares.size > 0;
   return [...image.topics.byId.values()].filter(({ name }) => !isRestored(name));
 }
 

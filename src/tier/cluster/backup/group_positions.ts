@@ -1,12 +1,15 @@
 /**
- * Encodes the committed offsets of a coordinator as `__consumer_offsets` batches. The offsets can be restored from
- * these batches.
+ * Encodes the offsets that a coordinator has as batches of its log, from which they can be restored. Groups may commit
+ * meanwhile, so the result may mix older and newer offsets. Still, every offset in the result was valid at some time.
  */
 
 import { ByteWriter } from "../../../core/bytes/bytes.ts";
 import { offsetCommitRecord } from "../../../coordinator/group/records.ts";
+import { firstSnapshot } from "../../../coordinator/share/state_requests.ts";
+import type { KeyValue } from "../../../broker/coordination/shard_writer.ts";
 import { encodeGroupRecord } from "../../../broker/groups/group_records.ts";
 import type { GroupRunner } from "../../../broker/groups/group_runner.ts";
+import { encodeStateRecord, type StateRunner } from "../../../broker/shares/state_coordinator.ts";
 import type { Platform } from "../../../platform/platform.ts";
 import { BatchBuilder } from "../../../records/batch_builder.ts";
 
@@ -16,12 +19,29 @@ import { BatchBuilder } from "../../../records/batch_builder.ts";
  */
 const BATCH_BYTES = 256 * 1024;
 
-/**
- * Encodes all committed offsets of a coordinator as record batches. Groups may commit while this runs, so the result
- * may mix older and newer offsets. Still, every offset in the result was committed at some time.
- */
+/** Yields a record of `__consumer_offsets` for each committed offset. */
+export function* committedOffsets({ shard }: Pick<GroupRunner, "shard">): Generator<KeyValue> {
+  for (const [group, topics] of shard.committed()) {
+    for (const [topic, partitions] of topics) {
+      for (const [partition, value] of partitions) {
+        yield encodeGroupRecord(offsetCommitRecord({ group, topic, partition }, value));
+      }
+    }
+  }
+}
+
+/** Yields a record of `__share_group_state` for the start offset of each share partition. */
+export function* shareStartOffsets(
+  { shard }: Pick<StateRunner, "shard">,
+  wallMs: number,
+): Generator<KeyValue> {
+  for (const { key, startOffset } of shard.states) {
+    yield encodeStateRecord(firstSnapshot(key, startOffset, wallMs));
+  }
+}
+
 export async function encodePositions(
-  { shard }: Pick<GroupRunner, "shard">,
+  records: Iterable<KeyValue>,
   { clock, timers }: Pick<Platform, "clock" | "timers">,
 ): Promise<Uint8Array> {
   const batches = new ByteWriter(1024);
@@ -33,16 +53,11 @@ export async function encodePositions(
     baseOffset += builder.count;
     builder.reset({ baseOffset });
   };
-  for (const [group, topics] of shard.committed()) {
-    for (const [topic, partitions] of topics) {
-      for (const [partition, value] of partitions) {
-        const record = encodeGroupRecord(offsetCommitRecord({ group, topic, partition }, value));
-        builder.append({ timestamp: clock.wallMs(), ...record });
-      }
-      if (builder.uncompressedBytes < BATCH_BYTES) continue;
-      close();
-      await timers.yield();
-    }
+  for (const record of records) {
+    builder.append({ timestamp: clock.wallMs(), ...record });
+    if (builder.uncompressedBytes < BATCH_BYTES) continue;
+    close();
+    await timers.yield();
   }
   close();
   return batches.toBytes();

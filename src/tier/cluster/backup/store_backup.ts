@@ -1,7 +1,7 @@
 /**
  * Backs up cluster data to remote storage. Together with the segments, this data is enough to rebuild a lost cluster.
  * - The live broker with the lowest id copies the metadata.
- * - Group coordinators copy the committed offsets.
+ * - Group coordinators copy the committed offsets, and share coordinators the start offsets of share groups.
  * - Partition leaders copy the schemas and the end offsets. After a rebuild, the end offsets show which records were
  *   lost.
  *
@@ -9,6 +9,7 @@
  */
 
 import type { Broker } from "../../../broker/broker.ts";
+import type { KeyValue } from "../../../broker/coordination/shard_writer.ts";
 import type { GroupRunner } from "../../../broker/groups/group_runner.ts";
 import type { BrokerConfig } from "../../../config/broker_config.ts";
 import type { Logger } from "../../../core/logger.ts";
@@ -18,19 +19,26 @@ import { every } from "../../../platform/time/repeater.ts";
 import { encodeSnapshot } from "../../../quorum/snapshots/snapshot_image.ts";
 import { SCHEMAS_TOPIC } from "../../../core/topic_names.ts";
 import { encodeCheckpoint } from "../../../log/files/checkpoint_file.ts";
-import { endsFolder, metadataFolder, positionsFolder, schemasFolder } from "../../backup/backup_keys.ts";
+import {
+  type BackupFolder,
+  endsFolder,
+  metadataFolder,
+  positionsFolder,
+  schemasFolder,
+  sharesFolder,
+} from "../../backup/backup_keys.ts";
 import { StoredVersions } from "../../backup/stored_versions.ts";
 import type { StorePermissions } from "../../history/store_permissions.ts";
 import { contentOf, type ObjectStore, StoreError } from "../../store/object_store.ts";
 import { type StoreWarning, storeWarning } from "../../store/store_warnings.ts";
-import { encodePositions } from "./group_positions.ts";
+import { committedOffsets, encodePositions, shareStartOffsets } from "./group_positions.ts";
 import { isChanged, publicRecords } from "./public_metadata.ts";
 import { readWholeLog } from "./whole_log.ts";
 
 export interface StoreBackupParts {
   readonly nodeId: number;
   readonly clusterId: string;
-  readonly broker: Pick<Broker, "image" | "groups" | "partitions">;
+  readonly broker: Pick<Broker, "image" | "groups" | "shares" | "partitions">;
   readonly store: ObjectStore;
   readonly permissions: StorePermissions;
   readonly platform: Pick<Platform, "clock" | "timers">;
@@ -38,7 +46,9 @@ export interface StoreBackupParts {
   readonly logger: Logger;
 }
 
-/** The backup state of one group coordinator: its stored versions, and its log end offset at the last backup. */
+type Coordinator = Pick<GroupRunner, "partition" | "isLoaded">;
+
+/** The backup state of one coordinator: its stored versions, and its log end offset at the last backup. */
 interface OffsetBackup {
   readonly versions: StoredVersions;
   endOffset: number;
@@ -50,7 +60,7 @@ export class StoreBackup {
   #copied: MetadataImage | null = null;
   readonly #schemas: StoredVersions;
   #schemasEnd = 0;
-  readonly #offsetBackups = new WeakMap<GroupRunner, OffsetBackup>();
+  readonly #offsetBackups = new WeakMap<Coordinator, OffsetBackup>();
   #ends = "";
   readonly #warning: StoreWarning;
   readonly #timer: Timer;
@@ -71,12 +81,19 @@ export class StoreBackup {
   }
 
   async #copy(): Promise<void> {
-    const { broker, permissions } = this.#parts;
+    const { broker, permissions, platform } = this.#parts;
     try {
       await permissions.confirm();
       await this.#copyMetadata();
       for (const coordinator of [...broker.groups.shards]) {
-        if (!this.#isStopped) await this.#copyGroupOffsets(coordinator);
+        await this.#copyOffsets(coordinator, positionsFolder, committedOffsets(coordinator));
+      }
+      for (const coordinator of [...broker.shares.coordinator.shards]) {
+        await this.#copyOffsets(
+          coordinator,
+          sharesFolder,
+          shareStartOffsets(coordinator, platform.clock.wallMs()),
+        );
       }
       await this.#copySchemas();
       await this.#copyEnds();
@@ -128,18 +145,22 @@ export class StoreBackup {
     this.#ends = ends.join();
   }
 
-  /** Backs up the committed offsets of a coordinator, unless its log end offset is unchanged since the last backup. */
-  async #copyGroupOffsets(coordinator: GroupRunner): Promise<void> {
+  /** Backs up the offsets of a coordinator, unless its log end offset is unchanged since the last backup. */
+  async #copyOffsets(
+    coordinator: Coordinator,
+    folderOf: (clusterId: string, partition: number) => BackupFolder,
+    records: Iterable<KeyValue>,
+  ): Promise<void> {
     const { partition, isLoaded } = coordinator;
     const { clusterId, platform } = this.#parts;
     const endOffset = partition.log.logEndOffset;
     let copied = this.#offsetBackups.get(coordinator);
     if (copied === undefined) {
-      const versions = new StoredVersions(this.#parts, positionsFolder(clusterId, partition.index));
+      const versions = new StoredVersions(this.#parts, folderOf(clusterId, partition.index));
       this.#offsetBackups.set(coordinator, copied = { versions, endOffset: 0 });
     }
-    if (!isLoaded || endOffset === copied.endOffset) return;
-    const bytes = await encodePositions(coordinator, platform);
+    if (this.#isStopped || !isLoaded || endOffset === copied.endOffset) return;
+    const bytes = await encodePositions(records, platform);
     // Drops the result if the coordinator was unloaded during the encoding, because groups may be missing from it.
     if (this.#isStopped || !coordinator.isLoaded) return;
     await copied.versions.put({ epoch: partition.state.leaderEpoch, offset: endOffset }, bytes);

@@ -22,6 +22,7 @@ import { SUPPORTED_KRAFT_VERSIONS } from "../../../raft/types.ts";
 import { commitAppend, openStoppedLogs } from "../../../data_dir/stopped_logs.ts";
 import { rebuildPositions, type RebuiltPositions } from "./group_positions.ts";
 import { type NewHome, recordsAt } from "./new_home.ts";
+import { rebuildShareGroups } from "./share_groups.ts";
 import type { StoredCluster } from "./stored_cluster.ts";
 
 export interface RebuildOptions {
@@ -82,22 +83,23 @@ function writeSchemas({ image, schemas }: StoredCluster, logOf: LogOf): void {
 }
 
 function writePositions(
-  { image, partitions, positions }: StoredCluster,
+  { image, partitions, positions, shares }: StoredCluster,
   logOf: LogOf,
   nowMs: number,
 ): RebuiltPositions[] {
   const ends = new Map(partitions.map(({ topic, index, endOffset }) => [`${topic} ${index}`, endOffset]));
   const endOf = (topic: string, index: number) => ends.get(`${topic} ${index}`) ?? 0;
-  return [...positions].map(([index, bytes]) => {
-    const topic = image.topics.byName.get("__consumer_offsets")!;
-    const rebuilt = rebuildPositions(bytes, { image, endOf, nowMs });
-    const { leaderEpoch } = topic.partitions[index]!;
-    const log = logOf(topic.name, index, topic.id);
-    for (const batch of rebuilt.batches) {
-      commitAppend(log, log.append(batch, { leaderEpoch, origin: "coordinator" }));
-    }
-    return rebuilt;
-  });
+  const context = { image, endOf, nowMs };
+  const rebuilt = Array.from(positions, (one) => rebuildPositions(one, context));
+  const consumerGroups = new Set(rebuilt.flatMap(({ groups }) => [...groups]));
+  rebuilt.push(rebuildShareGroups(shares.values(), { ...context, consumerGroups }));
+  for (const { topic, partition, bytes } of rebuilt.flatMap(({ batches }) => batches)) {
+    const { id, partitions } = image.topics.byName.get(topic)!;
+    const { leaderEpoch } = partitions[partition]!;
+    const log = logOf(topic, partition, id);
+    commitAppend(log, log.append(bytes, { leaderEpoch, origin: "coordinator" }));
+  }
+  return rebuilt;
 }
 
 /**

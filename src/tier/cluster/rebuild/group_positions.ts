@@ -4,6 +4,7 @@ import { decodeGroupRecord, encodeGroupRecord } from "../../../broker/groups/gro
 import type { GroupRecord } from "../../../coordinator/group/types.ts";
 import { DecodeError } from "../../../core/errors.ts";
 import { ZERO_UUID } from "../../../core/bytes/uuid.ts";
+import { OFFSETS_TOPIC } from "../../../core/topic_names.ts";
 import type { MetadataImage } from "../../../metadata/image.ts";
 import { batches, verifyBatch } from "../../../records/batch.ts";
 import { BatchBuilder } from "../../../records/batch_builder.ts";
@@ -17,8 +18,12 @@ export interface PositionsContext {
 }
 
 export interface RebuiltPositions {
-  /** Batches to append. */
-  readonly batches: readonly Uint8Array[];
+  /** Batches to append to the partitions of internal topics. */
+  readonly batches: readonly {
+    readonly topic: string;
+    readonly partition: number;
+    readonly bytes: Uint8Array;
+  }[];
   readonly groups: ReadonlySet<string>;
   readonly count: number;
   /** The number of offsets that were lowered because they were beyond the end of their partition. */
@@ -30,8 +35,11 @@ export interface RebuiltPositions {
  * - An offset beyond its partition's end is lowered to that end, so that the group does not skip new records.
  * - Commit timestamps are reset, so that the cluster's downtime does not make offsets expire.
  */
-export function rebuildPositions(bytes: Uint8Array, context: PositionsContext): RebuiltPositions {
-  const rebuilt: Uint8Array[] = [];
+export function rebuildPositions(
+  [partition, bytes]: readonly [partition: number, bytes: Uint8Array],
+  context: PositionsContext,
+): RebuiltPositions {
+  const rebuilt = [];
   const groups = new Set<string>();
   let count = 0;
   let movedBack = 0;
@@ -48,7 +56,7 @@ export function rebuildPositions(bytes: Uint8Array, context: PositionsContext): 
       count++;
       if (moved.wasLowered) movedBack++;
     }
-    if (builder.count > 0) rebuilt.push(builder.build());
+    if (builder.count > 0) rebuilt.push({ topic: OFFSETS_TOPIC, partition, bytes: builder.build() });
   }
   return { batches: rebuilt, groups, count, movedBack };
 }

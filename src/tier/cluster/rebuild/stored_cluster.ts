@@ -9,7 +9,7 @@ import type { MetadataImage } from "../../../metadata/image.ts";
 import type { OffsetAndEpoch } from "../../../raft/types.ts";
 import { decodeSnapshot } from "../../../quorum/snapshots/snapshot_files.ts";
 import { imageOfSnapshot } from "../../../quorum/snapshots/snapshot_image.ts";
-import { SCHEMAS_TOPIC } from "../../../core/topic_names.ts";
+import { OFFSETS_TOPIC, SCHEMAS_TOPIC, SHARE_STATE_TOPIC } from "../../../core/topic_names.ts";
 import {
   BACKUP,
   clusterOfBackup,
@@ -18,6 +18,7 @@ import {
   metadataFolder,
   positionsFolder,
   schemasFolder,
+  sharesFolder,
 } from "../../backup/backup_keys.ts";
 import { newestVersion } from "../../backup/stored_versions.ts";
 import { readHistory } from "../../history/claim.ts";
@@ -50,6 +51,8 @@ export interface StoredCluster {
    * `__consumer_offsets`.
    */
   readonly positions: ReadonlyMap<number, Uint8Array>;
+  /** The same for the start offsets of share groups, and `__share_group_state`. */
+  readonly shares: ReadonlyMap<number, Uint8Array>;
   /** The record batches of the schema registry's topic; null if the store has no backup of that topic. */
   readonly schemas: Uint8Array | null;
   /** The end offset of each partition at the last backup, by {@link partitionKey}. */
@@ -61,6 +64,13 @@ export interface StoredCluster {
 export function partitionKey(topicId: Uuid, index: number): string {
   return `${topicId} ${index}`;
 }
+
+/** The backup folders of the internal topics that are restored. */
+const FOLDERS = {
+  [OFFSETS_TOPIC]: positionsFolder,
+  [SHARE_STATE_TOPIC]: sharesFolder,
+  [SCHEMAS_TOPIC]: schemasFolder,
+};
 
 /** How many topics are read from the store at the same time. The same limit applies separately to partitions. */
 const PARALLEL_READS = 8;
@@ -115,7 +125,8 @@ export async function findCluster(
     copiedMs: Math.max(...own.map(({ storedMs }) => storedMs)),
     unknownFolders: ofTopics.filter((name) => !isKnown(name)),
     schemas: schemas === undefined ? null : await store.get(schemas.key),
-    positions: await readPositions(store, own, { clusterId, image, history }),
+    positions: await readPositions(store, OFFSETS_TOPIC, { objects: own, clusterId, image, history }),
+    shares: await readPositions(store, SHARE_STATE_TOPIC, { objects: own, clusterId, image, history }),
     ends: await readEnds(store, own.filter(({ key }) => key.startsWith(endsFolder(clusterId)))),
     leaderEpochs: leaderEpochsIn(own, { clusterId, image, partitions, history }),
   };
@@ -180,13 +191,15 @@ function chooseCluster(
 
 async function readPositions(
   store: ObjectStore,
-  objects: readonly StoredObject[],
-  { clusterId, image, history }: Pick<StoredCluster, "clusterId" | "image" | "history">,
+  topic: keyof typeof FOLDERS,
+  { objects, clusterId, image, history }:
+    & Pick<StoredCluster, "clusterId" | "image" | "history">
+    & { readonly objects: readonly StoredObject[] },
 ): Promise<Map<number, Uint8Array>> {
   const positions = new Map<number, Uint8Array>();
-  const { partitions = [] } = image.topics.byName.get("__consumer_offsets") ?? {};
+  const { partitions = [] } = image.topics.byName.get(topic) ?? {};
   for (const index of partitions.keys()) {
-    const newest = newestVersion(objects, positionsFolder(clusterId, index), history);
+    const newest = newestVersion(objects, FOLDERS[topic](clusterId, index), history);
     if (newest !== undefined) positions.set(index, await store.get(newest.key));
   }
   return positions;
@@ -206,8 +219,7 @@ function leaderEpochsIn(
       epochs.set(partition, Math.max(epochs.get(partition) ?? -1, segment.epochs.at(-1)!.epoch));
     }
   }
-  const folders = { __consumer_offsets: positionsFolder, [SCHEMAS_TOPIC]: schemasFolder };
-  for (const [name, folderOf] of Object.entries(folders)) {
+  for (const [name, folderOf] of Object.entries(FOLDERS)) {
     const topic = image.topics.byName.get(name);
     for (const index of topic?.partitions.keys() ?? []) {
       const newest = newestVersion(objects, folderOf(clusterId, index), history);
