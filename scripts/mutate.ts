@@ -62,7 +62,8 @@ function copySources(): string {
 }
 
 function runOf(
-  { nodes = "1", kinds, exactly, clients, tiered, calm, generated, mirrored, ...mutation }: Mutation,
+  { nodes = "1", kinds, exactly, clients, tiered, calm, backlogs, generated, mirrored, ...mutation }:
+    Mutation,
   settings: Settings,
 ): MutantRun {
   const [least, most = least] = nodes.split("..").map(Number);
@@ -76,6 +77,7 @@ function runOf(
     ...(clients ? { clients } : {}),
     ...(tiered ? { tiered } : {}),
     ...(calm ? { calm } : {}),
+    ...(backlogs ? { backlogs } : {}),
     ...(generated ? { generated } : {}),
     ...(mirrored ? { mirrored } : {}),
   };

@@ -123,6 +123,7 @@ function optionsOf(settings: Settings, seed: number): RunOptions {
     tiered,
     rules,
     calm,
+    backlogs: true,
     nodes: nodesOf(seed, settings.nodes),
     ...(kinds === null ? {} : { kinds }),
     ...(exactly === null ? {} : { exactly }),

@@ -82,6 +82,14 @@ const reading: readonly Mutation[] = [
     find: "isKept ? raw :",
     replace: "false ? raw :",
   },
+  {
+    name: "client: give up a transfer at a fixed deadline",
+    in: "ClientConnection.#afterTimeout",
+    find: "Math.max(0, activeMs + timeoutMs - clock.monotonicMs())",
+    replace: "0",
+    clients: "all",
+    backlogs: true,
+  },
 ];
 
 export const clientMutations: readonly Mutation[] = [...sending, ...reading].map((mutation) => ({

@@ -44,6 +44,8 @@ export interface Mutation extends Edit {
   readonly tiered?: boolean;
   /** Whether the seeds are calm days, on which nothing fails. */
   readonly calm?: boolean;
+  /** Whether the seeds end with backlogs on slow links. */
+  readonly backlogs?: boolean;
   /** For how long things go wrong, in virtual seconds, unless what is asked for on the command line is enough. */
   readonly seconds?: number;
   /** Within how many seeds it must be found. */

@@ -8,3 +8,9 @@ Deno.test("simulated applications that produce, consume and copy records with sl
     await passes({ seed, seconds: 10, nodes: 1 + 2 * (seed % 2), clients: "library" });
   }
 });
+
+Deno.test("after the faults of a seed, producers, consumers and a follower move their backlogs over slow links in time", async () => {
+  for (const seed of seeds({ gate: 1, long: 6 })) {
+    await passes({ seed, seconds: 2, nodes: 3, backlogs: true });
+  }
+});

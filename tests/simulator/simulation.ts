@@ -7,6 +7,7 @@ import { invariants } from "../../src/core/assert.ts";
 import { debugging } from "../../src/core/debugging.ts";
 import type { Prng } from "../../src/core/prng.ts";
 import { CalmRun } from "./calm/calm_run.ts";
+import { BacklogCheck } from "./checks/backlog_check.ts";
 import { BoundsCheck } from "./checks/bounds_check.ts";
 import { checkFiles } from "./checks/check_files.ts";
 import { checkLogs } from "./checks/check_logs.ts";
@@ -55,6 +56,8 @@ export interface RunOptions {
   readonly clients?: ClientChoice;
   /** A day without faults, on which an operator restarts nodes and moves replicas. */
   readonly calm?: boolean;
+  /** Whether a run with faults ends with backlogs that must cross slow links in time. */
+  readonly backlogs?: boolean;
   /** How many lines of the transcript are kept. */
   readonly keepLines?: number;
 }
@@ -117,6 +120,7 @@ class Run {
   readonly kinds: readonly FaultKind[];
   readonly #world: World;
   readonly #seconds: number;
+  readonly #hasBacklogs: boolean;
   readonly #prng: Prng;
   readonly #workload: Workload;
   readonly #watch: ClusterWatch;
@@ -129,6 +133,7 @@ class Run {
     this.#world = world;
     this.#prng = world.prng.fork();
     this.#seconds = seconds;
+    this.#hasBacklogs = options.backlogs === true;
     const plan = drawCluster(this.#prng.fork(), nodes, options.tiered);
     const usual = [
       ...nodeKinds,
@@ -159,6 +164,7 @@ class Run {
       () => this.#faults(),
       () => this.#recover(),
       () => this.#finish(),
+      ...(this.#hasBacklogs ? [() => this.#deliverBacklogs()] : []),
       () => this.#checkAtRest(),
     ];
     for (const step of steps) {
@@ -319,6 +325,19 @@ class Run {
     await this.#awaitNone("health reports no problem", () => this.#health.problems);
     this.#watch.checkConnections();
     await this.#awaitNone("nothing is left of what clients wanted", () => this.#bounds.leftOver);
+  }
+
+  async #deliverBacklogs(): Promise<void> {
+    const check = new BacklogCheck(this.#workload.context, this.#prng.fork());
+    let hasBegun = false;
+    this.#world.spawn("creating backlogs", async () => {
+      await check.begin();
+      hasBegun = true;
+    });
+    await this.#await("backlogs are created", () => hasBegun);
+    await this.#awaitNone("a backlog crosses a slow link in time", () => check.unfinished, check.limitUs);
+    check.end();
+    await this.#awaitSync();
   }
 
   async #checkAtRest(): Promise<void> {

@@ -17,6 +17,7 @@ import { brokerAddress, type NodePlan } from "./cluster_plan.ts";
 import type { Death, Life } from "../life.ts";
 import type { Machine } from "../machine.ts";
 import { SimLogger } from "../sim_logger.ts";
+import { SHORT_IDLE_MS } from "./node_config.ts";
 import type { Bucket } from "../store/bucket.ts";
 import type { World } from "../world.ts";
 
@@ -58,6 +59,13 @@ export class SimNode {
 
   get replicaFetchers(): number {
     return this.#newConfig().get("num.replica.fetchers");
+  }
+
+  /** Whether idle connections or SASL sessions end within seconds. */
+  get hasBriefConnections(): boolean {
+    const config = this.#newConfig();
+    return config.get("connections.max.idle.ms") === SHORT_IDLE_MS ||
+      config.get("connections.max.reauth.ms") > 0;
   }
 
   constructor(world: World, machine: Machine, { plan, newConfig, bucket = null }: SimNodeOptions) {
