@@ -24,9 +24,9 @@ const MAX_PARTITIONS = 16;
 const MAX_RECORDS = 200;
 const FETCH_BYTES = 65_536;
 /** The share of the keys that a hash must explain. A few may have been sent to a partition by hand. */
-const FITTING_SHARE = 0.9;
+export const FITTING_SHARE = 0.9;
 /** A hash counts as known if the chance that it matches the keys by accident is at most one in this number. */
-const MIN_ODDS = 1_000;
+export const MIN_ODDS = 1_000;
 
 export interface PlacedKey {
   readonly key: Uint8Array;
@@ -62,7 +62,10 @@ export interface Sampling {
 export interface Partitioning {
   /** The sampled keys. */
   readonly keys: readonly PlacedKey[];
-  /** The partitioners that the topic may use, in order of preference: all if it has no keys, none for a custom one. */
+  /**
+   * The configured partitioner, or else those that find the keys with the current partition count, in order of
+   * preference: all if there are no keys, none for a custom one, and usually none after partitions were added.
+   */
   readonly hashes: readonly PartitionerName[];
   /** The topic config `key.partitioner`; undefined if the cluster lacks it, or the client may not see it. */
   readonly config?: string | undefined;
@@ -72,7 +75,7 @@ export interface Partitioning {
   readonly isConclusive: boolean;
   /** Set if the client sees no configured partitioner, and may not read the keys. */
   readonly isHidden?: true;
-  /** Set if a sampled partition has records that the sample lacks. */
+  /** Set if the topic has records that the sample lacks. */
   readonly isPartial?: true;
 }
 
@@ -97,20 +100,22 @@ export async function partitioningOf(
   const allows = (await topicPermissions(cluster, [topic])).get(topic);
   const mayDescribe = allows?.(AclOperation.DESCRIBE_CONFIGS) !== false;
   const config = sampling.config ?? (mayDescribe ? await partitionerConfigOf(cluster, topic) : undefined);
-  const isConfigured = config !== undefined && config !== "auto";
+  const isConfigured = isStated(config);
   const isSampled = sampling.needsSample || (count > 1 && !isConfigured);
   const mayRead = allows?.(AclOperation.READ) !== false;
   if (!mayRead && !isConfigured) return { ...NO_KEYS, isHidden: true };
   const samples = isSampled && mayRead ? await samplePartitions(cluster, topic, sampling) : [];
-  const partitioning = fitted(keysOf(samples), count, { config, isConfigured });
+  const partitioning = fitted(keysOf(samples), count, config);
   return samples.every(({ isWhole }) => isWhole) ? partitioning : { ...partitioning, isPartial: true };
 }
 
-function fitted(
-  keys: readonly PlacedKey[],
-  count: number,
-  { config, isConfigured }: Pick<Partitioning, "config" | "isConfigured">,
-): Partitioning {
+function isStated(config: string | undefined): boolean {
+  return config !== undefined && config !== "auto";
+}
+
+/** Compares keys with the partitions that each partitioner selects among `count`, unless `config` states one. */
+export function fitted(keys: readonly PlacedKey[], count: number, config?: string): Partitioning {
+  const isConfigured = isStated(config);
   // A repeated key counts once.
   const distinct = groupedByKey(keys);
   const hashes = PARTITIONER_NAMES.filter((name) => {
@@ -166,6 +171,7 @@ export async function keyPlacementOf(cluster: Cluster, topic: string): Promise<K
 interface Sample {
   readonly rows: readonly PlacedKey[];
   readonly tombstones: readonly PlacedKey[];
+  /** Whether neither records of this partition nor other partitions were left out. */
   readonly isWhole: boolean;
 }
 
@@ -208,7 +214,8 @@ async function samplePartitions(
         } as const;
         let count = 0;
         const piece = await new RangeReader(cluster, place, options).next();
-        isWhole = end - start <= MAX_RECORDS && (piece === null || piece.nextOffset >= end);
+        isWhole = filled.length <= MAX_PARTITIONS && end - start <= MAX_RECORDS &&
+          (piece === null || piece.nextOffset >= end);
         for (const record of piece?.records() ?? []) {
           if (++count > MAX_RECORDS || (read && record.offset >= end)) break;
           onRecord?.(record, place.partition);

@@ -91,10 +91,10 @@ async function planChange(wanted: WantedTopic, now: TopicMetadata, options: Plan
     return await planConfigs(wanted.configs, resource, options);
   }
   const kept = await keptPartitioner(cluster, name, wanted.configs.entries);
-  const steps = await planConfigs(wanted.configs, resource, { ...options, implied: kept.configs });
-  const growth = await growStep(cluster, { topic: name, count, force, warning: kept.warning });
+  const steps = await planConfigs(wanted.configs, resource, { ...options, implied: kept });
+  const growth = await growStep(cluster, { topic: name, count, force });
   await mustBeAccepted(cluster, [growth]);
-  return kept.configs.length > 0 ? [...steps, growth] : [growth, ...steps];
+  return kept.length > 0 ? [...steps, growth] : [growth, ...steps];
 }
 
 /** Throws if two topic names differ only in `.` versus `_`, because the brokers reject such names. */

@@ -189,7 +189,6 @@ export async function growStep(
     readonly topic: string;
     readonly count: number;
     readonly force?: boolean;
-    readonly warning?: string | undefined;
   },
 ): Promise<Step> {
   // Groups and transactions are mapped to partitions of internal topics by hash, so more partitions would lose them.
@@ -197,14 +196,12 @@ export async function growStep(
   await cluster.refresh([topic]);
   const now = cluster.known(topic)?.partitions.length;
   const ended = count > (now ?? Infinity) ? await endedApplications(cluster, topic) : null;
-  const warning = [ended ?? [], options.warning ?? []].flat().join("; ");
   const change: Change = {
     action: "change",
     kind: "topic",
     name: topic,
     details: [`partitions: ${now ?? "unknown"} -> ${count}`],
-    ...warning !== "" && { warning },
-    ...ended !== null && { risk: "data" },
+    ...ended !== null && { warning: ended, risk: "data" },
   };
   const send = async (validateOnly: boolean) =>
     mustSucceed(
@@ -229,11 +226,9 @@ export const alterTopic = changeOperation({
     if (changes.length === 0 && count === undefined) {
       throw new OperationError("invalid", 'nothing to change; specify "partitions" or "configs"');
     }
-    const kept = count === undefined ? null : await keptPartitioner(cluster, topic, changes);
-    const growth = count === undefined
-      ? null
-      : await growStep(cluster, { topic, count, force, warning: kept?.warning });
-    const configs = [...changes, ...kept?.configs ?? []];
+    const kept = count === undefined ? [] : await keptPartitioner(cluster, topic, changes);
+    const growth = count === undefined ? null : await growStep(cluster, { topic, count, force });
+    const configs = [...changes, ...kept];
     const resource = { type: ResourceType.TOPIC, name: topic };
     const steps = configs.length === 0
       ? []

@@ -6,6 +6,7 @@ import { keyHasherOf } from "../../../src/admin/records/key_hash.ts";
 import { keptPartitioner } from "../../../src/admin/topics/kept_partitioner.ts";
 import { main } from "../../../src/cli/main.ts";
 import { Placing } from "../../../src/cli/produce/placing.ts";
+import { growTopic } from "../../../src/client/admin/topics.ts";
 import { UnreachableError } from "../../../src/client/errors.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
@@ -622,7 +623,7 @@ Deno.test("apply saves the detected partitioner when adding partitions, and prun
   await assertPlaced("declared", (key) => home("librdkafka", key, 6), KEYS.length);
 });
 
-Deno.test("adding partitions on a cluster without the key.partitioner config warns to pass --partitioner to produce", async () => {
+Deno.test("adding partitions stores no partitioner on a cluster without the key.partitioner config", async () => {
   await fill("on-kafka", (key) => home("librdkafka", key, 3));
   using cluster = clientOf([shared.address]);
   await cluster.topic("on-kafka");
@@ -632,9 +633,25 @@ Deno.test("adding partitions on a cluster without the key.partitioner config war
     const response = await send(...request);
     return Object.is(request[0], describeConfigs) ? { ...response, results: [] } : response;
   };
-  const { configs, warning } = await keptPartitioner(cluster, "on-kafka", []);
-  assert.deepEqual(configs, []);
-  assert.match(warning!, /pass --partitioner librdkafka/);
+  assert.deepEqual(await keptPartitioner(cluster, "on-kafka", []), []);
+});
+
+Deno.test("produce and REST follow the partitioner after another tool added partitions, and old keys count as moved", async () => {
+  await fill("grown-elsewhere", (key) => home("librdkafka", key, 3), `-p 3 ${COMPACTED}`);
+  using cluster = clientOf([shared.address]);
+  await growTopic(cluster, "grown-elsewhere", 7);
+  const records = KEYS.map((key) => ({ key: `rest-${key}`, value: "new" }));
+  await rest().done("POST", "/topics/grown-elsewhere/produce", { records });
+  const lines = KEYS.map((key) => `cli-${key}:new`).join("\n");
+  assert.doesNotMatch((await sluice("produce grown-elsewhere -k:", lines)).stderr, /warning/);
+  await assertPlaced("grown-elsewhere", (key) => home("librdkafka", key, KEYS.includes(key) ? 3 : 7), 90);
+  assert.equal((await rest().done("GET", "/topics/grown-elsewhere")).partitioner, "other");
+  await sluice("produce grown-elsewhere --tombstone", KEYS.join("\n"));
+  assert.equal((await rowsOf("grown-elsewhere")).length, 60);
+  assert.match(
+    (await sluice("topic alter grown-elsewhere -p 8 --dry-run")).stdout,
+    /key\.partitioner.*librdkafka/,
+  );
 });
 
 Deno.test("adding partitions leaves key.partitioner at auto if no partitioner is detected, and keeps a user-set value", async () => {
@@ -655,23 +672,12 @@ Deno.test("adding partitions leaves key.partitioner at auto if no partitioner is
   }
 });
 
-Deno.test("adding partitions stores a partitioner that only old records show, and warns if it is left unstated", async () => {
-  const warningOf = async (flags: string) => (await sluice(`topic alter ${flags} -p 6 --dry-run`)).stderr;
+Deno.test("adding partitions stores a partitioner that only old records show", async () => {
   await fill("buried", (key) => home("librdkafka", key, 3));
-  assert.match(await warningOf("buried -d key.partitioner"), /pass --partitioner librdkafka/);
-  assert.equal(await warningOf("buried"), "");
   for (const partition of [0, 1, 2]) {
     await sluice(`produce buried --partition ${partition}`, "x\n".repeat(300));
   }
   assert.match((await sluice("topic alter buried -p 6 --dry-run")).stdout, /key\.partitioner.*librdkafka/);
-
-  await sluice("topic create sparse -p 3");
-  await sluice("produce sparse", "x\n".repeat(900));
-  assert.equal(await warningOf("sparse"), "");
-  const key = Array.from({ length: 20 }, (_, index) => `key-${index}`)
-    .find((key) => home("librdkafka", key, 3) === home("java", key, 3))!;
-  await sluice("produce sparse --format json", JSON.stringify({ key, value: "x" }));
-  assert.match(await warningOf("sparse"), /do not show .* set key\.partitioner/);
 });
 
 Deno.test("produce and REST warn if no partitioner fits the keys of a topic that is not compacted", async () => {

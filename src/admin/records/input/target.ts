@@ -24,6 +24,7 @@ import { latin1Of } from "../../../core/text/text_file.ts";
 import { hasSchema, RECORD_PARTS, type RecordPart, schemaDataOf } from "../../../schemas/wire_format.ts";
 import { oneOf, optional } from "../../schema.ts";
 import { type InputRecord, withWarning } from "../originals.ts";
+import { type ProducerPartitioner, producerPartitionerOf } from "../producer_partitioner.ts";
 import type { OptionNames } from "./draft.ts";
 
 export const partitionerChoice = optional(oneOf(PARTITIONER_CHOICES, {
@@ -50,16 +51,20 @@ function isPlainText(record: InputRecord, part: RecordPart): boolean {
 }
 
 function whyUnknown(
-  { hashes, isConfigured, isHidden }: Partitioning,
+  doubt: NonNullable<ProducerPartitioner["doubt"]>,
   topic: string,
   names: OptionNames,
-): string | null {
+): string {
   const option = `pass ${names.partitioner}NAME`;
-  if (isHidden) {
+  if (doubt === "hidden") {
     return `you may not read the keys of "${topic}"; ${option}, or ask for DESCRIBE_CONFIGS and the topic config key.partitioner`;
   }
-  if (isConfigured || hashes.length > 0) return null;
-  return `no partitioner fits the keys of "${topic}"; set the topic config key.partitioner, or ${option}`;
+  const reason = {
+    "no-fit": `no partitioner fits the keys of "${topic}"`,
+    "no-keys": `the sampled records of "${topic}" have no keys`,
+    "few-keys": `"${topic}" has too few keys to prove its partitioner`,
+  }[doubt];
+  return `${reason}; set the topic config key.partitioner, or ${option}`;
 }
 
 /** The topic that records are written to, as it was before the first of them. */
@@ -68,6 +73,7 @@ export class Target {
   readonly #cluster: Cluster;
   readonly #names: OptionNames;
   #partitioning: Partitioning = NO_KEYS;
+  #partitioners = NO_KEYS.hashes;
   /** The parts that have a schema in a sampled record. */
   readonly #encodedParts = new Set<RecordPart>();
   #isCompacted = false;
@@ -94,21 +100,20 @@ export class Target {
     const onRecord = (record: FetchedRecord) => {
       for (const part of RECORD_PARTS) if (hasSchema(record, part)) this.#encodedParts.add(part);
     };
-    const newest = this.#partitioning = await partitioningOf(client, topic, {
-      config,
-      needsSample: true,
-      onRecord,
-    });
+    const sampling = { config, needsSample: true, onRecord };
+    const { newest, names, doubt } = await producerPartitionerOf(client, topic, sampling);
+    this.#partitioning = newest;
+    this.#partitioners = names;
     this.#isCompacted = isCompacted(configs);
     if (this.count === 1) return;
-    this.#whyUnknown = whyUnknown(newest, topic, this.#names);
+    this.#whyUnknown = doubt && whyUnknown(doubt, topic, this.#names);
     if (!this.#isCompacted || !this.hasKeys) return;
     // The oldest keys do not select the partitioner. They may contradict the config, as after partitions were added.
     const oldest = await partitioningOf(client, topic, { config: "auto", part: "oldest", needsSample: true });
     this.#isMixed = placementOf(newest) === "other" || !oldest.hashes.includes(this.partitionerOf({}));
     const keys = [...newest.keys, ...oldest.keys];
     const isFound = ({ key, partition }: PlacedKey) =>
-      newest.hashes.every((hash) => PARTITIONERS[hash](key, this.count) === partition);
+      names.every((hash) => PARTITIONERS[hash](key, this.count) === partition);
     if (!this.#isMixed && keys.every(isFound)) return;
     for (const [name, all] of Map.groupBy(keys, ({ key }) => latin1Of(key))) {
       this.#keyPartitions.set(name, new Set(all.map(({ partition }) => partition)));
@@ -133,9 +138,9 @@ export class Target {
     return this.#partitioning.keys.length > 0;
   }
 
-  /** The partitioners that the topic may use. */
+  /** The partitioners that the topic's producers may use. */
   get partitioners(): readonly PartitionerName[] {
-    return this.#partitioning.hashes;
+    return this.#partitioners;
   }
 
   /** The partition to which the producer sends a placed record that has a key. */
@@ -150,9 +155,8 @@ export class Target {
 
   /** The record's partitioner (by default Java's), unless only others fit the topic; then the first of those. */
   partitionerOf({ keyHash }: Pick<InputRecord, "keyHash">): PartitionerName {
-    const { hashes } = this.#partitioning;
     const own = keyHash?.name ?? "java";
-    return hashes.includes(own) ? own : hashes[0] ?? own;
+    return this.#partitioners.includes(own) ? own : this.#partitioners[0] ?? own;
   }
 
   /**

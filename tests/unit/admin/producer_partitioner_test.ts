@@ -1,0 +1,50 @@
+import assert from "node:assert/strict";
+import { inferPartitioner } from "../../../src/admin/records/producer_partitioner.ts";
+import { fitted } from "../../../src/client/key_placement.ts";
+import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../src/client/partitioner.ts";
+import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
+import { Prng } from "../../../src/core/prng.ts";
+
+function placedBy(name: PartitionerName, count: number, size: number) {
+  return Array.from({ length: size }, (_, n) => {
+    const key = encodeUtf8(`${name}-${count}-${n}`);
+    return { key, partition: PARTITIONERS[name](key, count) };
+  });
+}
+
+const UNKNOWN = { names: [], doubt: "no-fit" };
+
+Deno.test("keys of earlier partition counts show the partitioner, although it no longer finds them", () => {
+  for (const name of PARTITIONER_NAMES) {
+    for (const counts of [[2, 3], [3, 6], [1, 4], [3, 4, 5, 6], [6, 48, 5000], [1000, 4000]]) {
+      const keys = counts.flatMap((count) => placedBy(name, count, 100));
+      const count = counts.at(-1)!;
+      assert.deepEqual(inferPartitioner(keys, count), { names: [name], doubt: null }, `${name} ${counts}`);
+      assert.deepEqual(fitted(keys, count).hashes, []);
+    }
+  }
+});
+
+Deno.test("keys of a former single partition, or of two partitioners, show no partitioner", () => {
+  assert.deepEqual(inferPartitioner(placedBy("sarama", 1, 100), 4), UNKNOWN);
+  assert.deepEqual(
+    inferPartitioner([...placedBy("java", 3, 100), ...placedBy("sarama", 6, 100)], 6),
+    UNKNOWN,
+  );
+});
+
+Deno.test("a few keys that only another partitioner than the default finds are no proof", () => {
+  assert.deepEqual(inferPartitioner(placedBy("sarama", 9, 3), 9), { names: ["sarama"], doubt: "few-keys" });
+});
+
+Deno.test("no earlier partition count explains the keys of a custom partitioner by chance", () => {
+  const prng = new Prng(1);
+  for (let run = 0; run < 500; run++) {
+    const [used, size] = [2 + prng.below(15), 20 + prng.below(60)];
+    const keys = Array.from({ length: size }, (_, n) => ({
+      key: encodeUtf8(`${run}-${n}`),
+      partition: prng.below(used),
+    }));
+    assert.deepEqual(inferPartitioner(keys, used + prng.pick([0, 1, 10, 300])), UNKNOWN, `run ${run}`);
+  }
+});
