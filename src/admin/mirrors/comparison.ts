@@ -9,7 +9,7 @@ import { RecordCursor } from "../../records/record.ts";
 import { isSameRecord } from "../../records/same_record.ts";
 
 /** Bounds the memory for the keys that compaction has removed on only one side. */
-const MAX_UNMATCHED_BYTES = 256 * 1024 * 1024;
+export const MAX_UNMATCHED_BYTES = 256 * 1024 * 1024;
 const ENTRY_BYTES = 100;
 
 export interface ComparedLog {
@@ -84,16 +84,26 @@ interface Unmatched {
   readonly isTombstone: boolean;
 }
 
+/** The keys that are compacted on only one side exceed the memory of a comparison. */
+export class TooManyKeysError extends Error {}
+
 /** The keys whose last record so far is on only one side. It holds whole keys, because hashes would collide. */
 class UnmatchedKeys {
   readonly byKey = new Map<string, Unmatched>();
+  readonly #maxBytes: number;
   #bytes = 0;
+
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
+  }
 
   add(key: string, record: Unmatched): void {
     this.byKey.set(key, record);
     this.#bytes += key.length + ENTRY_BYTES;
-    if (this.#bytes <= MAX_UNMATCHED_BYTES) return;
-    throw new Error(`${this.byKey.size} or more keys are compacted on only one side; try again later`);
+    if (this.#bytes <= this.#maxBytes) return;
+    throw new TooManyKeysError(
+      `${this.byKey.size} or more keys are compacted on only one side; try again later`,
+    );
   }
 
   remove(key: string): void {
@@ -116,13 +126,17 @@ function onlyIn({ side, offset, isTombstone }: Unmatched): string {
  */
 export function* compareLogs(
   logs: { readonly source: ComparedLog; readonly mirror: ComparedLog },
-  { isCompacted, work }: { readonly isCompacted: boolean; readonly work: Work },
+  { isCompacted, work, maxKeyBytes = MAX_UNMATCHED_BYTES }: {
+    readonly isCompacted: boolean;
+    readonly work: Work;
+    readonly maxKeyBytes?: number;
+  },
 ): Steps<Comparison> {
   const from = Math.max(logs.source.startOffset, logs.mirror.startOffset);
   const to = Math.min(logs.source.endOffset, logs.mirror.endOffset);
   const source = new LogCursor(logs.source, from, work);
   const mirror = new LogCursor(logs.mirror, from, work);
-  const unmatched = new UnmatchedKeys();
+  const unmatched = new UnmatchedKeys(maxKeyBytes);
   let records = 0;
   yield* source.nextBatch();
   yield* mirror.nextBatch();

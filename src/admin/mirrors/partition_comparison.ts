@@ -22,7 +22,7 @@ export const COMPARISON_TIMEOUT_MS = 600_000;
 export async function comparePartition(
   cluster: Cluster,
   partition: TopicPartition,
-  policy: string | undefined,
+  { policy, maxKeyBytes }: { readonly policy: string | undefined; readonly maxKeyBytes: number },
 ): Promise<Comparison & { readonly lag: number }> {
   if (policy === undefined) throw new Error("cannot read cleanup.policy, which needs DESCRIBE_CONFIGS");
   const work = { loop: cluster.options, what: "verifying a mirror" };
@@ -30,7 +30,11 @@ export async function comparePartition(
     try {
       const mirror = await committedLog(cluster, partition);
       const source = await sourceLog(cluster, partition);
-      const steps = compareLogs({ mirror, source }, { isCompacted: policy.includes("compact"), work });
+      const steps = compareLogs({ mirror, source }, {
+        isCompacted: policy.includes("compact"),
+        work,
+        maxKeyBytes,
+      });
       const { records, difference } = await runSteps(steps, work);
       return { records, difference, lag: Math.max(0, source.endOffset - mirror.endOffset) };
     } catch (error) {

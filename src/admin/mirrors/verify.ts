@@ -6,12 +6,14 @@ import { BrokerError, UnreachableError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { messageOf } from "../../core/errors.ts";
+import { FETCHES } from "../../core/work/concurrently.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { PartitionProgress, PromotedPartition } from "../../protocol/own/mirrors.ts";
 import { ClusterPermission } from "../../security/acl/permissions.ts";
 import { place, topicNames, warnings, warningsOf } from "../fields.ts";
 import { operation } from "../operation.ts";
 import { boolean, type Infer, integer, list, nullable, oneOf, optional, string, struct } from "../schema.ts";
+import { MAX_UNMATCHED_BYTES, TooManyKeysError } from "./comparison.ts";
 import {
   compared,
   comparedOf,
@@ -24,7 +26,15 @@ import {
 import { comparePartition, COMPARISON_TIMEOUT_MS } from "./partition_comparison.ts";
 import { checkPermission, chosenTopics, mirrorName, queryMirror } from "./requests.ts";
 
-const PARTITIONS_AT_ONCE = 8;
+/**
+ * Many partitions are compared at once, so that small ones share their round trips. Those with many unmatched keys are
+ * compared again, a few at a time. Both passes have the same total memory for such keys.
+ */
+const LARGE_AT_ONCE = 8;
+const PASSES = [FETCHES.atOnce, LARGE_AT_ONCE].map((atOnce) => ({
+  atOnce,
+  maxKeyBytes: MAX_UNMATCHED_BYTES * LARGE_AT_ONCE / atOnce,
+}));
 
 const verifiedPartition = struct({
   ...place,
@@ -36,15 +46,19 @@ const verifiedPartition = struct({
   reason: nullable(string()),
 });
 
+type VerifiedPartition = Infer<typeof verifiedPartition>;
+
+/** Returns null if the partition needs a pass with more memory. */
 async function verifyPartition(
   cluster: Cluster,
   partition: TopicPartition,
-  { progress, promoted, policy }: {
+  { progress, promoted, ...options }: {
     readonly progress: PartitionProgress | undefined;
     readonly promoted: PromotedPartition | undefined;
     readonly policy: string | undefined;
+    readonly maxKeyBytes: number;
   },
-): Promise<Infer<typeof verifiedPartition>> {
+): Promise<VerifiedPartition | null> {
   const failure = (result: "different" | "unknown", reason: string | null) => (
     { ...partition, result, records: 0, lag: null, reason }
   );
@@ -56,10 +70,11 @@ async function verifyPartition(
     return failure("unknown", progress.problem);
   }
   try {
-    const { records, lag, difference: reason } = await comparePartition(cluster, partition, policy);
+    const { records, lag, difference: reason } = await comparePartition(cluster, partition, options);
     if (reason === null && progress?.doubt) return failure("unknown", progress.doubt);
     return { ...partition, result: reason === null ? "equal" : "different", records, lag, reason };
   } catch (error) {
+    if (error instanceof TooManyKeysError && options.maxKeyBytes < MAX_UNMATCHED_BYTES) return null;
     const isDeleted = error instanceof BrokerError && error.code === ErrorCode.RESOURCE_NOT_FOUND;
     if (promoted !== undefined && isDeleted) {
       return { ...partition, result: "equal", records: 0, lag: 0, reason: null };
@@ -120,19 +135,24 @@ export async function compareMirror(
   const places = topics.flatMap(({ name: topic, partitionCount }) =>
     Array.from({ length: partitionCount }, (_, partition) => ({ topic, partition }))
   );
-  let done = 0;
-  onProgress?.(done, places.length);
-  const partitions = await mapWithOwnClients(cluster, places, async (client, place) => {
-    const key = keyOf(place);
-    const known = {
-      progress: progress.get(key),
-      promoted: promoted.get(key),
-      policy: policies.get(place.topic),
-    };
-    const result = await verifyPartition(client, place, known);
-    onProgress?.(++done, places.length);
-    return result;
-  });
+  const results = new Map<TopicPartition, VerifiedPartition>();
+  onProgress?.(0, places.length);
+  for (const { atOnce, maxKeyBytes } of PASSES) {
+    const left = places.filter((place) => !results.has(place));
+    await forEachWithOwnClients(cluster, { places: left, atOnce }, async (client, place) => {
+      const key = keyOf(place);
+      const known = {
+        progress: progress.get(key),
+        promoted: promoted.get(key),
+        policy: policies.get(place.topic),
+      };
+      const result = await verifyPartition(client, place, { ...known, maxKeyBytes });
+      if (result === null) return;
+      results.set(place, result);
+      onProgress?.(results.size, places.length);
+    });
+  }
+  const partitions = places.map((place) => results.get(place)!);
   return {
     isEqual: missing.length === 0 && partitions.every(({ result }) => result === "equal"),
     compared: comparedOf(synchronized),
@@ -151,24 +171,22 @@ export async function compareMirror(
  * Runs `task` for several partitions at once. Each worker has its own client, because a slow response delays all later
  * ones on its connection.
  */
-async function mapWithOwnClients<Result>(
+async function forEachWithOwnClients(
   cluster: Cluster,
-  places: readonly TopicPartition[],
-  task: (client: Cluster, place: TopicPartition) => Promise<Result>,
-): Promise<Result[]> {
-  const results = new Array<Result>(places.length);
-  const waiting = places.entries();
+  { places, atOnce }: { readonly places: readonly TopicPartition[]; readonly atOnce: number },
+  task: (client: Cluster, place: TopicPartition) => Promise<void>,
+): Promise<void> {
+  const waiting = places.values();
   const bootstrap = [...cluster.options.bootstrap, ...cluster.brokers.values()];
-  await Promise.all(Array.from({ length: Math.min(PARTITIONS_AT_ONCE, places.length) }, async () => {
+  await Promise.all(Array.from({ length: Math.min(atOnce, places.length) }, async () => {
     const client = new Cluster({ ...cluster.options, bootstrap });
     try {
-      for (const [index, place] of waiting) {
+      for (const place of waiting) {
         if (cluster.isClosed) throw new UnreachableError("the client was closed");
-        results[index] = await task(client, place);
+        await task(client, place);
       }
     } finally {
       client.close();
     }
   }));
-  return results;
 }

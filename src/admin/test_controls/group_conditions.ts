@@ -11,6 +11,7 @@ import type { TopicPartition } from "../../client/leaders.ts";
 import { lagAt, totalLag } from "../../core/lag.ts";
 import { counted, firstOf } from "../../core/text/amounts.ts";
 import { matcherOf } from "../../core/text/patterns.ts";
+import { FETCHES, mapConcurrently } from "../../core/work/concurrently.ts";
 import { OperationError } from "../errors.ts";
 import { nextTimestamp } from "../groups/next_timestamp.ts";
 
@@ -79,9 +80,12 @@ export async function lagWithin(
   }
   const behind = withOffsets.filter(({ lag }) => lag! > 0);
   let total = 0;
-  for (const one of behind) {
-    // The coordinator counts the lag of a share group.
-    if (group.protocolType === SHARE_PROTOCOL || await hasUnreadRecords(cluster, one)) total += one.lag!;
+  // The coordinator counts the lag of a share group.
+  const unreadOf = async (one: PartitionLag) =>
+    group.protocolType === SHARE_PROTOCOL || await hasUnreadRecords(cluster, one) ? one.lag! : 0;
+  // The first partition often decides, which saves a poll the fetches for the others.
+  for (const some of [behind.slice(0, 1), behind.slice(1)]) {
+    for (const unread of await mapConcurrently(some, unreadOf, FETCHES)) total += unread;
     if (total <= maxLag) continue;
     const { lag } = totalLag({ lags: behind.map((one) => one.lag) });
     return `its lag is ${lag} (${namesOf(behind)}), which is above ${maxLag}`;
@@ -114,13 +118,12 @@ async function partitionsOf(cluster: Cluster, topics: readonly string[]): Promis
 /** Returns the partitions that have records, or may have. */
 async function withRecords(cluster: Cluster, places: readonly TopicPartition[]): Promise<TopicPartition[]> {
   const boundsAt = await boundsOf(cluster, places);
-  const found = [];
-  for (const place of places) {
+  const hasRecords = await mapConcurrently(places, async (place) => {
     const bounds = boundsAt(place);
     const unread = bounds && { ...place, lag: lagAt(null, bounds.start, bounds.end), endOffset: bounds.end };
-    if (unread === undefined || await hasUnreadRecords(cluster, unread)) found.push(place);
-  }
-  return found;
+    return unread === undefined || await hasUnreadRecords(cluster, unread);
+  }, FETCHES);
+  return places.filter((_, index) => hasRecords[index]);
 }
 
 /** Transaction markers and aborted records take offsets, but a consumer never commits past them. */

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { type ComparedLog, compareLogs } from "../../../src/admin/mirrors/comparison.ts";
+import { type ComparedLog, compareLogs, TooManyKeysError } from "../../../src/admin/mirrors/comparison.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
 import { Prng } from "../../../src/core/prng.ts";
 import { matchesWildcard } from "../../../src/core/text/wildcards.ts";
@@ -61,6 +61,15 @@ Deno.test("a key that the source rewrites and compacts during the comparison is 
   const work = { loop: testPlatform(), what: "test" };
   const logs = { source: { ...logOf("1:b=1 | 2:a=2"), endOffset: 2 }, mirror: logOf("0:a=1 | 1:b=1") };
   assert.equal((await runSteps(compareLogs(logs, { isCompacted: true, work }), work)).difference, null);
+});
+
+Deno.test("a comparison stops when the keys that only one side has exceed its memory", async () => {
+  const work = { loop: testPlatform(), what: "test" };
+  const logs = { source: logOf("0:a=1 1:b=1 | 2:c=1 | 3:a=2 4:b=2"), mirror: logOf("2:c=1 | 3:a=2 4:b=2") };
+  const compare = async (maxKeyBytes: number) =>
+    await runSteps(compareLogs(logs, { isCompacted: true, work, maxKeyBytes }), work);
+  await assert.rejects(compare(150), TooManyKeysError);
+  assert.equal((await compare(300)).difference, null);
 });
 
 interface ModelRecord {
