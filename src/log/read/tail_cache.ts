@@ -24,6 +24,8 @@ const UNREAD_BYTES = 16 * 1024 * 1024;
  * of unread logs do not evict the data of logs that have readers.
  */
 const NEVER_READ_BYTES = 4 * 1024;
+/** An append of this size is left in the page cache, because locating it there costs less than a copy. */
+export const UNCOPIED_BYTES = 96 * 1024;
 /** An append that exceeds the largest chunk size gets its own chunk, whose size is a multiple of this value. */
 const LARGE_CHUNK_STEP_BYTES = 256 * 1024;
 
@@ -224,6 +226,10 @@ export class LogTail {
       return false;
     }
     this.#allowedBytes -= bytes.length;
+    if (bytes.length >= UNCOPIED_BYTES && segment.file().isCached?.(at.position, bytes.length) === true) {
+      if (this.#chunks.length > 0) this.clear();
+      return false;
+    }
     let chunk = this.#current;
     const fits = chunk !== null && chunk.segment === segment &&
       chunk.length + bytes.length <= chunk.bytes.length;

@@ -6,6 +6,7 @@ import { FileRecords, SENT_FROM_BYTES } from "../../../../src/log/read/file_reco
 import { offsetForTimestamp } from "../../../../src/log/read/list_offsets.ts";
 import { openLog } from "../../../../src/log/recovery/log_loader.ts";
 import { NO_RECORDS, type ReadOptions } from "../../../../src/log/read/log_read.ts";
+import { UNCOPIED_BYTES } from "../../../../src/log/read/tail_cache.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";
 import type { DiskFile } from "../../../../src/platform/disk.ts";
 import type { HeldFile } from "../../../../src/platform/network/held_bytes.ts";
@@ -287,4 +288,21 @@ Deno.test("a consumer never gets two empty batches in a row, from the disk or fr
     }
     assert.deepEqual(seen, [...kinds.keys()].filter((offset) => !kinds[offset]));
   }));
+});
+
+Deno.test("a large append is copied to the tail cache only if the page cache lacks it, and needs no disk read either way", async () => {
+  for (const cachedBytes of [Infinity, 0]) {
+    const log = await open(Object.assign(new CachingDisk(), { cachedBytes }), 1 << 20);
+    const options = { upTo: 3, minOneBatch: true };
+    log.read(0, 1, options);
+    const sizes = [10, UNCOPIED_BYTES, 10];
+    append(log, sizes);
+    assert.equal(log.tail.firstOffset, cachedBytes === 0 ? 0 : 2);
+    for (const offset of sizes.keys()) {
+      const read = log.read(offset, 1 << 20, options);
+      assert.ok(read.kind === "records");
+      assert.equal(read.records.endOffset, 3);
+      checkRead(bytesOf(read.records), { offset, maxBytes: 1 << 20, ...options }, sizes);
+    }
+  }
 });
