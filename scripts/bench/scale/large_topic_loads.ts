@@ -182,7 +182,10 @@ export function fullRate(minutes: number): LargeTopicLoad {
         peakMib = Math.max(peakMib, memoryMib);
         diskPeaks.push(Math.round(diskMib));
       }
-      const [earlyMib, allMib] = [Math.max(...diskPeaks.slice(0, Math.ceil(minutes / 2))), Math.max(...diskPeaks)];
+      const [earlyMib, allMib] = [
+        Math.max(...diskPeaks.slice(0, Math.ceil(minutes / 2))),
+        Math.max(...diskPeaks),
+      ];
       if (allMib > MAX_DISK_GROWTH * earlyMib) {
         throw new Error(`disk use grew from ${earlyMib} MiB in the first half to ${allMib} MiB`);
       }

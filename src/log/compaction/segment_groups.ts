@@ -22,7 +22,9 @@ export function groupSegments(log: PartitionLog, endOffset: number): Segment[][]
     if (segment.baseOffset >= endOffset || segment === log.active) break;
     const group = groups.at(-1);
     bytes += segment.sizeBytes;
-    if (group !== undefined && bytes <= log.config.segmentBytes && mayMerge(log, [group[0]!, segment], bytes)) {
+    if (
+      group !== undefined && bytes <= log.config.segmentBytes && mayMerge(log, [group[0]!, segment], bytes)
+    ) {
       group.push(segment);
     } else {
       groups.push([segment]);

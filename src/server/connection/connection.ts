@@ -289,7 +289,10 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   #takeTurn(): boolean {
     if (this.#granted === "turn") return true;
     const bytes = this.#received.frameLength;
-    const request = { bytes, isHighPriority: this.#hasSentRequest && this.idle && bytes <= FREE_REQUEST_BYTES };
+    const request = {
+      bytes,
+      isHighPriority: this.#hasSentRequest && this.idle && bytes <= FREE_REQUEST_BYTES,
+    };
     this.#hasSentRequest = true;
     return this.#shared.fairTurns!.mayServe(this.#times.nowMs, request, () => this.#grant("turn"));
   }
