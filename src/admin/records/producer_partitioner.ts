@@ -26,7 +26,7 @@ export interface ProducerPartitioner {
   /** The partitioners that the producers may use, in order of preference. */
   readonly names: readonly PartitionerName[];
   /** Why the partitioner is unknown; null if it is known, or if no key speaks against the default. */
-  readonly doubt: "hidden" | "no-fit" | "no-keys" | "few-keys" | null;
+  readonly doubt: "hidden" | "unproven" | null;
 }
 
 /** The cluster must have the metadata of `topic`. */
@@ -42,7 +42,7 @@ export async function producerPartitionerOf(
   let { keys } = newest;
   if (newest.isPartial && !newest.isConclusive) {
     keys = [...keys, ...(await partitioningOf(cluster, topic, { config: "auto", part: "oldest" })).keys];
-    if (keys.length === 0) return { newest, names: newest.hashes, doubt: "no-keys" };
+    if (keys.length === 0) return { newest, names: newest.hashes, doubt: "unproven" };
   }
   return { newest, ...inferPartitioner(keys, count) };
 }
@@ -55,14 +55,15 @@ export function inferPartitioner(
   const { hashes, isConclusive } = fitted(keys, count);
   // A few keys can match by chance, while their real partitioner placed them before partitions were added.
   if (hashes.length > 0) {
-    return { names: hashes, doubt: isConclusive || hashes.includes("java") ? null : "few-keys" };
+    const fitsDefault = keys.every(({ key, partition }) => PARTITIONERS.java(key, count) === partition);
+    return { names: hashes, doubt: isConclusive || fitsDefault ? null : "unproven" };
   }
   const evidence = evidenceOf(keys, Math.max(MIN_KEYS, MAX_COMPARISONS / count));
   const proven = PARTITIONER_NAMES.map((name) => ({ name, share: explainedShare(name, evidence, count) }))
     .filter(({ share }) => share > 0);
   return proven.length === 1 && proven[0]!.share >= FITTING_SHARE
     ? { names: [proven[0]!.name], doubt: null }
-    : { names: [], doubt: "no-fit" };
+    : { names: [], doubt: "unproven" };
 }
 
 /** Evenly spaced distinct keys. Partition 0 is left out, because every key went there if it was once the only one. */

@@ -682,7 +682,7 @@ Deno.test("adding partitions stores a partitioner that only old records show", a
 
 Deno.test("produce and REST warn if no partitioner fits the keys of a topic that is not compacted", async () => {
   await fill("unfitting", (key) => key.length % 3);
-  const warning = /no partitioner fits the keys of "unfitting"/;
+  const warning = /the sampled keys of "unfitting" do not show its partitioner/;
   assert.match((await sluice("produce unfitting -k:", "a:1")).stderr, warning);
   assert.match(
     (await rest().done("POST", "/topics/unfitting/produce", { key: "a", value: "1" })).warning,

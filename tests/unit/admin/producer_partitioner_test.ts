@@ -12,7 +12,7 @@ function placedBy(name: PartitionerName, count: number, size: number) {
   });
 }
 
-const UNKNOWN = { names: [], doubt: "no-fit" };
+const UNKNOWN = { names: [], doubt: "unproven" };
 
 Deno.test("keys of earlier partition counts show the partitioner, although it no longer finds them", () => {
   for (const name of PARTITIONER_NAMES) {
@@ -34,7 +34,14 @@ Deno.test("keys of a former single partition, or of two partitioners, show no pa
 });
 
 Deno.test("a few keys that only another partitioner than the default finds are no proof", () => {
-  assert.deepEqual(inferPartitioner(placedBy("sarama", 9, 3), 9), { names: ["sarama"], doubt: "few-keys" });
+  assert.deepEqual(inferPartitioner(placedBy("sarama", 9, 3), 9), { names: ["sarama"], doubt: "unproven" });
+});
+
+Deno.test("the default needs no proof only while every record is where it would put it", () => {
+  const placed = placedBy("java", 6, 1);
+  assert.equal(inferPartitioner(placed, 6).doubt, null);
+  const elsewhere = placed.map(({ key, partition }) => ({ key, partition: (partition + 1) % 6 }));
+  assert.equal(inferPartitioner([...placed, ...elsewhere], 6).doubt, "unproven");
 });
 
 Deno.test("no earlier partition count explains the keys of a custom partitioner by chance", () => {

@@ -59,12 +59,7 @@ function whyUnknown(
   if (doubt === "hidden") {
     return `you may not read the keys of "${topic}"; ${option}, or ask for DESCRIBE_CONFIGS and the topic config key.partitioner`;
   }
-  const reason = {
-    "no-fit": `no partitioner fits the keys of "${topic}"`,
-    "no-keys": `the sampled records of "${topic}" have no keys`,
-    "few-keys": `"${topic}" has too few keys to prove its partitioner`,
-  }[doubt];
-  return `${reason}; set the topic config key.partitioner, or ${option}`;
+  return `the sampled keys of "${topic}" do not show its partitioner; set the topic config key.partitioner, or ${option}`;
 }
 
 /** The topic that records are written to, as it was before the first of them. */
