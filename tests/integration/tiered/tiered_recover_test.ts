@@ -29,6 +29,7 @@ async function loseCluster(settings: Readonly<Record<string, string | number | b
   using client = await WireClient.connect(node.address);
   await createTiered(client, "orders", { "retention.ms": "987654321" });
   await createTopic(client, "plain", { partitions: 3 });
+  for (const name of ["sluice-application", "totals-changelog"]) await createTopic(client, `billing-${name}`);
   await createTopic(client, "_schemas", { configs: { "cleanup.policy": "compact" } });
   await produceTo(client, { topic: "_schemas" }, batch([{ key: "a", value: "schema" }]));
   await fill(client, place, 5);
@@ -68,10 +69,11 @@ Deno.test("recover: a cluster is rebuilt from object storage alone, with all upl
   for (
     const line of [
       `Cluster ${clusterId}, last backed up at `,
-      "  2 topics with their configs\n  40 records (",
+      "  4 topics with their configs\n  40 records (",
       "  2 groups with 2 committed offsets\n  the schema registry\nLost",
       "  orders-0: the newest 10 records; the log continues at offset 40\n",
       "  plain: all 10 records; none is in remote storage\n",
+      "so that it reprocesses its input:\n  billing\nCommitted",
       "because they pointed to lost records: 1\n",
     ]
   ) assert.ok(stdout.includes(line), `${line} in ${stdout}`);

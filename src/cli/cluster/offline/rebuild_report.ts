@@ -8,7 +8,7 @@ import { sum } from "../../../core/collections/lists.ts";
 import type { TopicImage } from "../../../metadata/image.ts";
 import type { RebuiltPositions } from "../../../tier/cluster/rebuild/group_positions.ts";
 import { partitionKey, type StoredCluster } from "../../../tier/cluster/rebuild/stored_cluster.ts";
-import { SCHEMAS_TOPIC, SHARE_STATE_TOPIC } from "../../../core/topic_names.ts";
+import { applicationTopic, SCHEMAS_TOPIC, SHARE_STATE_TOPIC } from "../../../core/topic_names.ts";
 
 /** The maximum number of lines for each kind of loss. */
 const MAX_LINES = 20;
@@ -70,7 +70,7 @@ export function describeLost(cluster: StoredCluster, positions: readonly Rebuilt
     ? "No data loss was detected.\n"
     : "Lost, according to the last backup:\n") +
     shortened(lines) + shortened(gaps) + shortened(unreadable) + describeSegments(cluster) +
-    describeTransactions(cluster) +
+    describeTransactions(cluster) + describeApplications(topics, positions) +
     (movedBack === 0 ? "" : "Committed offsets that were moved back because they pointed to lost records: " +
       `${withCommas(movedBack)}\n`) +
     (unused === 0
@@ -114,6 +114,18 @@ function describeTransactions({ image, partitions }: StoredCluster): string {
   return "Transactions may be incomplete: if some of their records are lost, consumers read the rest as " +
     "committed, even with read_committed.\n" +
     `${shortened(cut)}`;
+}
+
+/** Changelogs are compacted and therefore never uploaded, while the offsets of their applications are restored. */
+function describeApplications(topics: readonly TopicImage[], positions: readonly RebuiltPositions[]): string {
+  const names = new Set(topics.map(({ name }) => name));
+  const changelogs = [...names].filter((name) => name.endsWith("-changelog"));
+  const lines = positions.flatMap(({ groups }) => [...groups])
+    .filter((id) => names.has(applicationTopic(id)) && changelogs.some((name) => name.startsWith(`${id}-`)))
+    .map((id) => `  ${id}`);
+  if (lines.length === 0) return "";
+  return 'Stream applications that would continue with empty stores; run "sluice stream reset" for each, so that ' +
+    `it reprocesses its input:\n${shortened(lines)}`;
 }
 
 function lostIn(topic: TopicImage, { ends }: StoredCluster, stored: ReadonlyMap<string, number>): string[] {

@@ -172,7 +172,8 @@ export class Application {
       keyForm.isSorted = false;
       logger.warn(
         "the application is not authorized to save its list of stores, so Sluice cannot detect " +
-          "incompatible changes to the application",
+          "incompatible changes to the application" +
+          (startsAtEnd ? ", and it skips records after a stop of more than offsets.retention.minutes" : ""),
         {
           reason: (error as Error).message,
         },
