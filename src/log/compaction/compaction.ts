@@ -338,7 +338,8 @@ class Compaction {
       yield* this.#copyGroup(copied, writer, filter);
       while (!writer.isUnchanged && groups.length > 0) {
         if (this.#isOutdated) return false;
-        if (!joinsOutput(this.#log, groups.at(-1)!, { copied, outputBytes: writer.sizeBytes })) break;
+        const progress = { copied, outputBytes: writer.sizeBytes, dirtyBytes: this.#plan.dirtyBytes };
+        if (!joinsOutput(this.#log, groups.at(-1)!, progress)) break;
         copied.push(...groups.at(-1)!);
         yield* this.#copyGroup(groups.pop()!, writer, filter);
       }

@@ -7,6 +7,8 @@ import { TIME_INDEX_ENTRY_BYTES } from "../segments/time_index.ts";
 
 /** An output up to this fraction of `segment.bytes` takes another group too, so it can exceed that size by as much. */
 const SMALL_OUTPUT_SHARE = 1 / 8;
+/** A smaller backlog is freed group by group, which keeps the peak disk use lower. */
+const MIN_DIRTY_SEGMENTS = 4;
 /** The input of one swap stays on the disk until that swap, and its files are renamed without a pause. */
 const MAX_JOINED_BYTES = 1024 ** 3;
 const MAX_JOINED_SEGMENTS = 32;
@@ -41,12 +43,18 @@ export function groupSegments(log: PartitionLog, endOffset: number): Segment[][]
 export function joinsOutput(
   log: PartitionLog,
   next: readonly Segment[],
-  { copied, outputBytes }: { readonly copied: readonly Segment[]; readonly outputBytes: number },
+  { copied, outputBytes, dirtyBytes }: {
+    readonly copied: readonly Segment[];
+    readonly outputBytes: number;
+    /** The backlog of the whole pass. */
+    readonly dirtyBytes: number;
+  },
 ): boolean {
   const nextBytes = totalBytes(next);
   const last = next.at(-1)!;
   // A compacted group rarely shrinks much, and may need no copy at all.
   return !last.deleted && log.endOf(last) > log.firstDirtyOffset &&
+    dirtyBytes > MIN_DIRTY_SEGMENTS * log.config.segmentBytes &&
     outputBytes <= log.config.segmentBytes * SMALL_OUTPUT_SHARE &&
     copied.length + next.length <= MAX_JOINED_SEGMENTS &&
     totalBytes(copied) + nextBytes <= MAX_JOINED_BYTES &&
