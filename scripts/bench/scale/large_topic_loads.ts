@@ -4,8 +4,10 @@ import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { sum } from "../../../src/core/collections/lists.ts";
 import { Prng } from "../../../src/core/prng.ts";
 import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
+import { BatchView, writeCrc } from "../../../src/records/batch.ts";
 import { BatchBuilder } from "../../../src/records/batch_builder.ts";
 import type { CompressionName } from "../../../src/records/compression/codec.ts";
+import { RecordCursor } from "../../../src/records/record.ts";
 import { produceTo } from "../../../tests/harness/requests.ts";
 import type { WireClient } from "../../../tests/harness/wire.ts";
 import { anonymousBytes, cpuSeconds, sleep } from "../peers/process.ts";
@@ -30,13 +32,26 @@ const KEYS_PER_BATCH = 4000;
 const VALUE = new Uint8Array(100);
 const TOPIC_RESOURCE = 2;
 
-function keyedBatch(firstKey: number): Uint8Array {
+const fourDigits = (number: number) => `${number}`.padStart(4, "0");
+
+function firstBatch(): Uint8Array {
   const builder = new BatchBuilder();
-  const timestamp = Date.now();
-  for (let key = firstKey; key < firstKey + KEYS_PER_BATCH; key++) {
-    builder.append({ timestamp, key: encodeUtf8(`key-${key}`), value: VALUE });
+  for (let key = 0; key < KEYS_PER_BATCH; key++) {
+    builder.append({ timestamp: Date.now(), key: encodeUtf8(`0000-id-${fourDigits(key)}`), value: VALUE });
   }
   return builder.build();
+}
+
+const FIRST_BATCH = firstBatch();
+
+/** Writes the batch's number into the keys of a copy, because building each batch takes longer than compacting it. */
+function keyedBatch(firstKey: number): Uint8Array {
+  const bytes = FIRST_BATCH.slice();
+  const prefix = encodeUtf8(fourDigits(firstKey / KEYS_PER_BATCH));
+  const cursor = new RecordCursor(new BatchView(bytes));
+  while (cursor.next()) cursor.payload.set(prefix, cursor.keyAt);
+  writeCrc(bytes, 0);
+  return bytes;
 }
 
 /** The batches of 18 MB of live data. */

@@ -19,7 +19,7 @@ const CONFIGS = {
   "log.initial.task.delay.ms": "0",
 };
 
-const MAX_RUNS = 8;
+const MAX_RUNS = 5;
 
 interface Options {
   readonly program: string;
