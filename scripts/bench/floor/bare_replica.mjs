@@ -1,7 +1,7 @@
 /**
  * The least that three replicas must do with `acks=all`, for Bun. The leader appends each frame to its file and sends it
  * to its followers. They append it, and report how many frames they have. The leader answers when both have a frame.
- * Nothing is parsed, checked or indexed.
+ * Each node computes the CRC of all bytes, and a large chunk is sent from the file. Nothing is parsed or indexed.
  *
  *     bun bare_replica.mjs leader FILE CLIENT_PORT FOLLOWER_PORT
  *     bun bare_replica.mjs follower FILE FOLLOWER_PORT
@@ -10,10 +10,14 @@
 import { Buffer } from "node:buffer";
 import { openSync, writeSync } from "node:fs";
 import process from "node:process";
+import { SENT_FROM_BYTES } from "../../../src/log/read/file_records.ts";
+import { sendFile } from "../../../src/platform/adapters/linux_calls.ts";
+import { extendCrc32c } from "../../../src/records/checksums/crc32c.ts";
 
 const { Bun } = globalThis;
 const [role, path, ...ports] = process.argv.slice(2);
-const file = openSync(path, "w");
+const file = openSync(path, "w+");
+let [sizeBytes, crc] = [0, 0];
 const hostname = "127.0.0.1";
 /** An empty response: its length, and a correlation id. */
 const ANSWER = Buffer.from([0, 0, 0, 4, 0, 0, 0, 7]);
@@ -36,6 +40,11 @@ function frameCounter() {
   };
 }
 
+function append(chunk) {
+  crc = extendCrc32c(crc, chunk);
+  sizeBytes += writeSync(file, chunk);
+}
+
 /** The loads keep so little in flight that a socket takes every write. */
 function send(socket, bytes) {
   if (socket.write(bytes) < bytes.length) throw new Error("the socket's buffer is full");
@@ -53,13 +62,17 @@ function lead(clientPort, followerPort) {
   };
   const onFrames = (socket, chunk) => {
     client = socket;
-    writeSync(file, chunk);
-    for (const follower of followers.keys()) send(follower, chunk);
+    append(chunk);
+    const { length } = chunk;
+    for (const follower of followers.keys()) {
+      const sent = length < SENT_FROM_BYTES ? 0 : sendFile(follower.fd, file, sizeBytes - length, length);
+      if (sent < length) send(follower, chunk.subarray(sent));
+    }
   };
   Bun.listen({
     hostname,
     port: followerPort,
-    socket: { open: (one) => void followers.set(one, 0), data: onProgress },
+    socket: { open: (one) => void (one.setNoDelay(true), followers.set(one, 0)), data: onProgress },
   });
   Bun.listen({ hostname, port: clientPort, socket: { data: onFrames } });
 }
@@ -68,7 +81,7 @@ async function follow(port) {
   const countFrames = frameCounter();
   const progress = Buffer.alloc(4);
   const onFrames = (socket, chunk) => {
-    writeSync(file, chunk);
+    append(chunk);
     progress.writeInt32BE(countFrames(chunk));
     send(socket, progress);
   };

@@ -30,6 +30,7 @@ const LOADS: readonly Load[] = [
   { records: 16, partitions: 1, pipelined: 1, requests: 3_000 },
   { records: 16, partitions: 1, pipelined: 5, requests: 5_000 },
   { records: 16, partitions: MOST_PARTITIONS, pipelined: 1, requests: 300 },
+  { records: 256, partitions: 1, pipelined: 2, requests: 600 },
 ];
 const WARM_UP: Load = { records: 1, partitions: 1, pipelined: 5, requests: 40_000 };
 const START_MS = 30_000;
