@@ -143,7 +143,7 @@ if (day === undefined || program === undefined) {
   for (const id of name === "volume" ? [1, 2, 3] : []) {
     undo.use(await attachVolume(`${directory}/${id}`, Deno.args.includes("--xfs") ? "xfs" : "ext4"));
   }
-  const nodes = [...await (await peerOf(program)).spawnThree!(directory)];
+  const nodes = [...await (await peerOf(program)).spawnThree(directory)];
   undo.defer(async () => void await Promise.all(nodes.map((node) => node.kill())));
   await untilBrokers(nodes[0]!.port, 3, TIMEOUT_MS);
   await day(nodes);

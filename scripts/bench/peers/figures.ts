@@ -4,45 +4,31 @@
 export interface FigureKind {
   readonly label: string;
   readonly unit: string;
-  readonly better: "more" | "less";
+  /** Null for a figure that describes the run, and is not compared. */
+  readonly better: "more" | "less" | null;
 }
 
 const less = (label: string, unit: string): FigureKind => ({ label, unit, better: "less" });
 const more = (label: string, unit: string): FigureKind => ({ label, unit, better: "more" });
+const context = (label: string, unit: string): FigureKind => ({ label, unit, better: null });
 
 /** All figures by name. GB and MB are 10^9 and 10^6 bytes of values; memory is in MiB. */
 export const figureKinds = {
   produceMBps: more("produce", "MB/s"),
-  produceRecordsPerSecond: more("produce", "records/s"),
-  consumeMBps: more("consume", "MB/s"),
-  consumeRecordsPerSecond: more("consume", "records/s"),
-  requestsPerSecond: more("requests", "/s"),
-  produceCpuPerGB: less("broker CPU per GB produced", "s"),
-  produceCpuPerMillion: less("broker CPU per million records produced", "s"),
-  consumeCpuPerGB: less("broker CPU per GB consumed", "s"),
-  consumeCpuPerMillion: less("broker CPU per million records consumed", "s"),
-  requestCpuMicros: less("broker CPU per request", "µs"),
-  senderCpuMicros: less("sender's CPU per request", "µs"),
-  transactionsPerSecond: more("commits", "/s"),
-  commitP50Ms: less("p50 of a commit", "ms"),
-  commitP99Ms: less("p99 of a commit", "ms"),
-  transactionP50Ms: less("p50 of a whole transaction", "ms"),
-  transactionP99Ms: less("p99 of a whole transaction", "ms"),
-  ofIdempotent: more("produce, in transactions / without", "x"),
-  ofUncommitted: more("consume, committed records / all", "x"),
-  ackP99Ms: less("p99 until acknowledged", "ms"),
-  endToEndMeanMs: less("one record there and back, mean", "ms"),
+  backlogMBps: more("read from the backlog", "MB/s"),
   p50Ms: less("p50 end to end", "ms"),
   p99Ms: less("p99 end to end", "ms"),
-  p999Ms: less("p99.9 end to end", "ms"),
-  brokerCpuShare: less("broker CPU", "% of a core"),
-  peakRssMiB: less("peak RSS", "MiB"),
+  cpuPerGB: less("CPU time of all brokers per GB", "s"),
+  peakRssMiB: less("peak RSS per node", "MiB"),
+  brokerCores: context("CPU use of the brokers", "cores"),
+  clientCores: context("CPU use of the client", "cores"),
+  otherCores: context("other CPU use", "cores"),
+  compilerPercent: context("JIT compiler threads", "% of broker CPU"),
+  collectorPercent: context("GC threads", "% of broker CPU"),
+  warmUpSeconds: context("warm-up", "s"),
   idleRssMiB: less("idle RSS", "MiB"),
   idleAnonymousMiB: less("idle anonymous memory", "MiB"),
-  idleCpuShare: less("idle CPU", "% of a core"),
   startMs: less("cold start to first produce", "ms"),
-  recoveryMs: less("kill -9 to first produce", "ms"),
-  installedMB: less("size on disk", "MB"),
   createMs: less("create", "ms"),
   produceToAllMs: less("produce to all", "ms"),
   metadataMs: less("Metadata", "ms"),

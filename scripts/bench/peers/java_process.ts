@@ -7,7 +7,7 @@ import { ClientFailure } from "./process.ts";
  * The same for all peers. The young generation holds the garbage of a whole run at a fixed rate: the client's own pauses
  * would else be most of the tail, whichever the broker.
  */
-const JVM = ["-Xms3g", "-Xmx3g", "-Xmn2600m", "-XX:+UseParallelGC", "-XX:+AlwaysPreTouch"];
+export const CLIENT_JVM = ["-Xms3g", "-Xmx3g", "-Xmn2600m", "-XX:+UseParallelGC", "-XX:+AlwaysPreTouch"];
 
 interface Running {
   readonly child: Deno.ChildProcess;
@@ -50,7 +50,7 @@ export class JavaProcess {
   #started(): Running {
     if (this.#running !== null) return this.#running;
     const child = new Deno.Command("java", {
-      args: [...JVM, "-cp", this.#classPath, "Driver"],
+      args: [...CLIENT_JVM, "-cp", this.#classPath, "Driver"],
       stdin: "piped",
       stdout: "piped",
       stderr: "null",

@@ -126,7 +126,7 @@ export function kafkaPeer(tools: JavaTools): Peer {
       if (node === undefined) throw new Error(`${directory} was not prepared`);
       return start(tools, node);
     },
-    async spawnThree(directory) {
+    async spawnThree(directory, configs) {
       const ids = [1, 2, 3].map((id) => ({ id, port: freePort(), controllerPort: freePort() }));
       const bootstrap = ids.map(({ controllerPort }) => `127.0.0.1:${controllerPort}`).join(",");
       // KIP-853: the voters of a new cluster are named with directory ids, any that differ.
@@ -135,17 +135,12 @@ export function kafkaPeer(tools: JavaTools): Peer {
       ).join(",");
       const processes: PeerProcess[] = [];
       for (const each of ids) {
-        const node = { ...each, directory: `${directory}/${each.id}`, nodes: 3, bootstrap };
+        const node = { ...each, directory: `${directory}/${each.id}`, nodes: 3, bootstrap, configs };
         await Deno.mkdir(directory, { recursive: true });
         await format(tools, await writeProperties(node), ["--initial-controllers", voters]);
         processes.push(start(tools, node));
       }
       return processes;
-    },
-    installed() {
-      const jars = tools.classPath.split(":").filter((path) => path.endsWith(".jar"));
-      const bytes = jars.reduce((sum, path) => sum + Deno.statSync(path).size, 0);
-      return { bytes, what: "the jars, without a JRE" };
     },
   };
 }

@@ -1,297 +1,185 @@
 /**
- * `deno task bench [--headline] [--short] [--only NAME,...] [--pairs N] [--minutes N] [--form executable|deno|bun] [--list]
- * [--out DIR]`: Sluice beside Apache Kafka on this machine, with the same clients, in turn. Writes RESULTS.md,
- * results.json and plots after each workload. README.md in the directory above says what is measured and how.
+ * `deno task bench [--pairs N] [--only NAME,...] [--executable PATH] [--dir DIR] [--out DIR] [--seconds N] [--warm-up N]
+ * [--list]`: compares Sluice with Apache Kafka in steady state. It saves each pair of runs, and a later invocation adds
+ * the missing pairs. scripts/bench/README.md explains the method and the options.
  */
 
+import { existsSync } from "node:fs";
+import { messageOf } from "../../../src/core/errors.ts";
 import { kafkaTools } from "../../../tests/harness/kafka_tools.ts";
-import { FLAG, numberArgument, taskArguments, TEXT } from "../../arguments.ts";
+import { countArgument, FLAG, numberArgument, refuse, taskArguments, TEXT } from "../../arguments.ts";
 import { root, runProgram } from "../../checks/check.ts";
-import { barePeer, sinkPeer } from "./bare_peer.ts";
-import { prepareClients } from "./clients.ts";
-import { median } from "./figures.ts";
+import { startCluster } from "./cluster.ts";
+import { conditionProblems, currentConditions, differences, FULL_SECONDS } from "./conditions.ts";
 import { kafkaPeer } from "./kafka_peer.ts";
-import { natsPeer } from "./nats_peer.ts";
-import { hasOther, type OtherClient } from "./other_clients.ts";
-import type { Peer } from "./peer.ts";
-import { ratioPlots, sweepPlots } from "./plots.ts";
-import { watchStolenShare } from "./process.ts";
-import { publishedPage, withResultsTable } from "./published.ts";
-import { markdown, printed, sorted } from "./report.ts";
-import { type BenchResult, type Conditions, withWorkload } from "./results.ts";
-import { PairRunner } from "./runner.ts";
-import { type SluiceForm, sluicePeer } from "./sluice_peer.ts";
-import { tansuPeer } from "./tansu_peer.ts";
-import { runSweep } from "./sweep.ts";
-import { type Bench, ONE_BROKER, TENTH, type Workload } from "./workload.ts";
-import { allWorkloads, HEADLINE, SWEEP } from "./workloads/all.ts";
+import { bestThreads, KafkaThreads } from "./kafka_threads.ts";
+import { type LoadClients, startLoadClients } from "./load_client.ts";
+import { figuresOf, limitOf, problemsOf } from "./measurement.ts";
+import { publicationProblems, PUBLISHED_PAIRS, withCpuTable, withPerformanceSection } from "./published.ts";
+import { resultsPage, runSummary } from "./report.ts";
+import { resultOf, type Results, type Run, type Side, sidesInOrder } from "./results.ts";
+import { sluicePeer } from "./sluice_peer.ts";
+import { measureSteadyState, type Setup, type Timing, withLoad } from "./steady_load.ts";
+import { allWorkloads, lifeWorkloads } from "./workloads/all.ts";
+import { loadWorkloads } from "./workloads/under_load.ts";
 
-// warm_up.ts reads --warm-ups.
 const { values: given } = taskArguments(import.meta, {
-  short: FLAG,
-  headline: FLAG,
-  merge: FLAG,
-  list: FLAG,
-  report: FLAG,
-  only: TEXT,
-  pairs: TEXT,
-  scale: TEXT,
-  minutes: TEXT,
-  "recovery-gb": TEXT,
-  out: TEXT,
-  form: TEXT,
-  executable: TEXT,
-  dir: TEXT,
-  "warm-ups": TEXT,
+  "list": FLAG,
+  "only": TEXT,
+  "pairs": TEXT,
+  "seconds": TEXT,
+  "warm-up": TEXT,
+  "out": TEXT,
+  "executable": TEXT,
+  "dir": TEXT,
 });
-
-const isShort = given.short;
-const isHeadline = given.headline;
-const only = isHeadline ? HEADLINE : given.only?.split(",");
-const pairs = numberArgument("pairs", given.pairs, isShort ? 2 : isHeadline ? 3 : 5);
-const scale = numberArgument("scale", given.scale, isShort ? 0.4 : 1);
-const minutes = numberArgument("minutes", given.minutes, isShort ? 15 : 90);
-/** What a workload may take of what is left, in even shares: most need less than theirs. */
-const GENEROSITY = 2;
-const recoveryBytes = numberArgument("recovery-gb", given["recovery-gb"], isShort ? 1 : 10) * 1e9;
-const out = given.out ?? `${root}dist/bench`;
-
-/** In the order of the list, whatever the order of the names. */
-function chosen(): readonly Workload[] {
-  if (only === undefined) return allWorkloads;
-  const unknown = only.filter((name) => !allWorkloads.some((workload) => workload.name === name));
-  if (unknown.length > 0) {
-    throw new Error(`--only ${unknown.join(",")}: wanted some of those that --list names`);
-  }
-  return allWorkloads.filter(({ name }) => only.includes(name));
-}
-
-async function usable(
-  workloads: readonly Workload[],
-  others: ReadonlyMap<string, Peer>,
-): Promise<readonly Workload[]> {
-  const missing = new Set<string>();
-  for (const name of ["librdkafka", "kcat", "kafkajs"] satisfies OtherClient[]) {
-    if (!await hasOther(name)) missing.add(name);
-  }
-  for (const { against = "Kafka" } of workloads) if (!others.has(against)) missing.add(against);
-  for (const name of missing) console.error(`${name} is not installed: its workloads are left out`);
-  return workloads.filter(({ name, against = "Kafka" }) => !missing.has(name) && !missing.has(against));
-}
-
-/** Sluice as it comes, and with a broker for each core. */
-interface OurPeers {
-  readonly usual: Peer;
-  readonly allCores: Peer;
-}
-
-async function ourPeers(): Promise<OurPeers> {
-  const form = (given.form ?? "executable") as SluiceForm;
-  const executable = given.executable;
-  if (form === "executable" && executable === undefined) {
-    console.log("compiling dist/sluice");
-    const { success, output } = await runProgram(Deno.execPath(), [
-      "run",
-      "-A",
-      "scripts/compile.ts",
-      "--with",
-      "bun",
-    ]);
-    if (!success) throw new Error(output);
-  }
-  const options = executable === undefined ? { form } : { form, executable };
-  return {
-    usual: await sluicePeer(options),
-    allCores: await sluicePeer({ ...options, cores: navigator.hardwareConcurrency }),
-  };
-}
-
-function machine(): string {
-  const info = Deno.readTextFileSync("/proc/cpuinfo");
-  const model = /^model name\s*: (.*)$/m.exec(info)?.[1] ?? "unknown processor";
-  const { total } = Deno.systemMemoryInfo();
-  return `${navigator.hardwareConcurrency} cores of ${model}, ${Math.round(total / 2 ** 30)} GiB, Linux ${
-    Deno.osRelease().split("-")[0]
-  }`;
-}
-
-async function javaVersion(): Promise<string> {
-  const { output } = await runProgram("java", ["-version"]);
-  return `Java ${/build [^)\s]+/.exec(output)?.[0] ?? "?"}, Deno ${Deno.version.deno} runs the bench`;
-}
-
-function conditionsNow(versions: readonly string[]): Conditions {
-  return {
-    date: new Date().toISOString().slice(0, 16).replace("T", " ") + " UTC",
-    machine: machine(),
-    versions,
-    load: Deno.loadavg().map((value) => value.toFixed(1)).join(" "),
-    scale,
-  };
-}
-
-/** What is there already stays, but for what is measured now; a run of everything begins anew. */
-async function earlier(): Promise<BenchResult> {
-  const nothing: BenchResult = { workloads: [], sweep: null };
-  if (only === undefined && !given.merge) return nothing;
-  const text = await Deno.readTextFile(`${out}/results.json`).catch(() => null);
-  if (text === null) return nothing;
-  const found = JSON.parse(text) as BenchResult;
-  // What an older bench wrote cannot be told apart by its conditions.
-  return found.workloads.some(({ conditions }) => conditions === undefined) ? nothing : found;
-}
-
-function peakOf({ workloads }: BenchResult): number | undefined {
-  const pairs = workloads.find(({ name }) => name === "1k")?.pairs ?? [];
-  const rates = pairs.map(({ ours, theirs }) =>
-    Math.min(ours.produceRecordsPerSecond ?? Infinity, theirs.produceRecordsPerSecond ?? Infinity)
-  );
-  return rates.length === 0 ? undefined : median(rates);
-}
-
-/** Runs what was chosen, in order, and writes what there is after each workload. */
-class Session {
-  readonly #runner: PairRunner;
-  readonly #ours: OurPeers;
-  readonly #others: ReadonlyMap<string, Peer>;
-  readonly #java: string;
-  #result: BenchResult;
-
-  constructor(
-    parts: {
-      readonly runner: PairRunner;
-      readonly ours: OurPeers;
-      readonly others: ReadonlyMap<string, Peer>;
-      readonly java: string;
-      readonly result: BenchResult;
-    },
-  ) {
-    this.#runner = parts.runner;
-    this.#ours = parts.ours;
-    this.#others = parts.others;
-    this.#java = parts.java;
-    this.#result = parts.result;
-  }
-
-  async run(workloads: readonly Workload[]): Promise<void> {
-    const startMs = performance.now();
-    const endMs = startMs + minutes * 60_000;
-    for (const [index, workload] of workloads.entries()) {
-      const nowMs = performance.now();
-      console.log(
-        `\n[${index + 1}/${workloads.length}, ${
-          ((nowMs - startMs) / 60_000).toFixed(1)
-        } min] ${workload.name}`,
-      );
-      const left = workloads.slice(index).reduce((sum, { share = 1 }) => sum + share, 0);
-      const part = Math.min(1, GENEROSITY * (workload.share ?? 1) / left);
-      await this.#runOne(workload, nowMs + Math.max(0, endMs - nowMs) * part);
-    }
-  }
-
-  async #runOne(workload: Workload, endMs: number): Promise<void> {
-    const startMs = performance.now();
-    const ours = workload.against === ONE_BROKER ? this.#ours.allCores : this.#ours.usual;
-    const theirs = this.#others.get(workload.against ?? "Kafka")!;
-    const conditions = conditionsNow([ours.version, theirs.version, this.#java]);
-    const { bench } = this.#runner;
-    bench.peakRecordsPerSecond ??= peakOf(this.#result);
-    if (workload.name === SWEEP) {
-      const points = await runSweep(this.#runner, [ours, theirs]);
-      this.#result = { ...this.#result, sweep: { points, conditions } };
-    } else {
-      const stolenShare = watchStolenShare();
-      const found = await this.#runner.run(workload, [ours, theirs], { pairs, endMs });
-      const { name, title } = workload;
-      const result = {
-        name,
-        title,
-        against: theirs.name,
-        ...found,
-        conditions: { ...conditions, stolenShare: stolenShare() },
-      };
-      // A failure does not take the place of what was measured before.
-      const earlier = this.#result.workloads.find((one) => one.name === name);
-      if (found.pairs.length > 0 || earlier === undefined) this.#result = withWorkload(this.#result, result);
-      console.log(printed(result, ours.name));
-    }
-    console.log(`  ${((performance.now() - startMs) / 1000).toFixed(0)} s`);
-    await write(this.#result);
-  }
-}
-
-async function write(result: BenchResult): Promise<void> {
-  await Deno.mkdir(out, { recursive: true });
-  const plots = { ratios: ratioPlots(sorted(result.workloads)), sweep: sweepPlots(result) };
-  for (const { file, svg } of [...plots.ratios, ...plots.sweep]) {
-    await Deno.writeTextFile(`${out}/${file}`, svg);
-  }
-  await Deno.writeTextFile(`${out}/results.json`, `${JSON.stringify(result, null, 1)}\n`);
-  await Deno.writeTextFile(`${out}/RESULTS.md`, markdown(result, plots));
-  if (given.out === undefined) await publish(result);
-}
-
-async function publish({ workloads }: BenchResult): Promise<void> {
-  const pages = {
-    "README.md": withResultsTable(await Deno.readTextFile(`${root}README.md`), workloads),
-    "scripts/bench/peers/RESULTS.md": publishedPage(workloads),
-  };
-  for (const [path, text] of Object.entries(pages)) {
-    if (text === null) continue;
-    await Deno.writeTextFile(root + path, text);
-    await runProgram(Deno.execPath(), ["fmt", "-q", root + path]);
-  }
-}
-
-async function main(): Promise<void> {
-  const tools = await kafkaTools();
-  if (tools === null) throw new Error("wanted a JDK and Maven that can resolve Kafka's jars");
-  const wanted = chosen();
-  const nats = wanted.some(({ against }) => against === "NATS") ? await natsPeer() : null;
-  const clients = await prepareClients(tools, { nats: nats !== null });
-  const ours = await ourPeers();
-  const ourselves = [TENTH, ONE_BROKER].map((name) => ({ ...ours.usual, name }));
-  const others = new Map(
-    [kafkaPeer(tools), barePeer, sinkPeer, ...ourselves].map((peer) => [peer.name, peer]),
-  );
-  if (nats !== null && clients.hasNats) others.set(nats.name, nats);
-  const tansu = await tansuPeer();
-  if (tansu !== null) others.set(tansu.name, tansu);
-  const dir = given.dir;
-  const bench: Bench = {
-    clients,
-    directory: await Deno.makeTempDir({ prefix: "sluice-bench-", ...(dir === undefined ? {} : { dir }) }),
-    scale,
-    recoveryBytes,
-    peakRecordsPerSecond: undefined,
-  };
-  const removeAll = () => Deno.removeSync(bench.directory, { recursive: true });
-  globalThis.addEventListener("unload", removeAll);
-  const runner = new PairRunner(bench);
-  try {
-    const session = new Session({
-      runner,
-      ours,
-      others,
-      java: await javaVersion(),
-      result: await earlier(),
-    });
-    await session.run(await usable(wanted, others));
-  } finally {
-    await runner.stop();
-    await clients.java.stop();
-  }
-  console.log(`wrote ${out}/RESULTS.md`);
-}
-
 if (given.list) {
-  for (const { name, title, against = "Kafka" } of allWorkloads) {
-    console.log(`${name.padEnd(24)} ${against.padEnd(12)} ${title}`);
-  }
-} else if (given.report) {
-  const result = JSON.parse(await Deno.readTextFile(`${out}/results.json`)) as BenchResult;
-  await write(result);
-} else {
-  await main();
+  for (const { name, title } of allWorkloads) console.log(`${name.padEnd(22)} ${title}`);
+  Deno.exit(0);
 }
-Deno.exit(0);
+
+const names = allWorkloads.map(({ name }) => name);
+const only = given.only?.split(",") ?? names;
+for (const name of only) {
+  if (!names.includes(name)) refuse(`unknown workload "${name}"; --list shows the names`);
+}
+const pairs = countArgument("pairs", given.pairs, PUBLISHED_PAIRS);
+const seconds = countArgument("seconds", given.seconds, FULL_SECONDS);
+const timing: Timing = {
+  seconds,
+  windowSeconds: Math.min(10, seconds / 3),
+  maxWarmUpSeconds: numberArgument("warm-up", given["warm-up"], 600),
+};
+const out = given.out ?? `${root}dist/bench`;
+const executable = given.executable ?? `${root}dist/sluice`;
+if (!existsSync(executable)) refuse(`${executable} does not exist; run \`deno task compile --with bun\``);
+
+const javaHome = Deno.env.get("JAVA_HOME");
+if (javaHome) Deno.env.set("PATH", `${javaHome}/bin:${Deno.env.get("PATH")}`);
+const tools = await kafkaTools() ??
+  refuse("the benchmark needs a JDK, and Maven with access to Kafka's jars");
+const peers = { ours: await sluicePeer({ form: "executable", executable }), theirs: kafkaPeer(tools) };
+const directory = await Deno.makeTempDir({ prefix: "sluice-bench-", dir: given.dir ?? "/dev/shm" });
+globalThis.addEventListener("unload", () => Deno.removeSync(directory, { recursive: true }));
+const results = await savedResults();
+let hasFailed = false;
+
+async function savedResults(): Promise<Results> {
+  const conditions = await currentConditions({ executable, kafka: peers.theirs, directory, seconds });
+  const path = `${out}/results.json`;
+  if (!existsSync(path)) return { conditions, sluice: peers.ours.version, workloads: {} };
+  const saved: Results = JSON.parse(await Deno.readTextFile(path));
+  const changed = differences(saved.conditions ?? {}, conditions);
+  if (changed.length > 0) refuse(`cannot add to ${path}; remove it or use --out:\n${changed.join("\n")}`);
+  return saved;
+}
+
+async function save(): Promise<void> {
+  await Deno.mkdir(out, { recursive: true });
+  await Deno.writeTextFile(`${out}/results.json.new`, `${JSON.stringify(results, null, 1)}\n`);
+  await Deno.rename(`${out}/results.json.new`, `${out}/results.json`);
+  await Deno.writeTextFile(`${out}/RESULTS.md`, resultsPage(results));
+}
+
+function missingPairs({ name }: { readonly name: string }): number {
+  return only.includes(name) ? Math.max(0, pairs - resultOf(results, name).pairs.length) : 0;
+}
+
+/** Lists each workload once for each of its missing pairs, so that the pairs of a workload are spread over time. */
+function schedule<T extends { readonly name: string }>(workloads: readonly T[]): T[] {
+  const rounds = Array.from({ length: pairs }, (_, round) => pairs - round);
+  return rounds.flatMap((left) => workloads.filter((workload) => missingPairs(workload) >= left));
+}
+
+/** Assumes two warm-up windows for each load, and two and a half minutes of JIT compilation for each cluster. */
+function estimatedSeconds(): number {
+  const loads = schedule(loadWorkloads);
+  const untuned = new Set(loads.filter(({ name }) => resultOf(results, name).pairs.length === 0));
+  const beforeMeasuring = 2 * timing.windowSeconds + 5;
+  return new Set(loads.map(({ nodes }) => nodes)).size * (20 + Math.min(150, timing.maxWarmUpSeconds)) +
+    untuned.size * (beforeMeasuring + 5 * timing.windowSeconds) +
+    loads.length * 2 * (beforeMeasuring + seconds) +
+    schedule(lifeWorkloads).reduce((sum, { pairSeconds }) => sum + pairSeconds, 0);
+}
+
+/** A pair counts only if both runs are valid. An exception ends the benchmark, because its processes may be unusable. */
+async function addPair(name: string, runSide: (side: Side) => Promise<Run>): Promise<void> {
+  const result = results.workloads[name] ??= resultOf(results, name);
+  const date = `${new Date().toISOString().slice(0, 16).replace("T", " ")} UTC`;
+  const runs: Partial<Record<Side, Run>> = {};
+  const { sides } = allWorkloads[names.indexOf(name)]!;
+  const problems: string[] = [];
+  for (const side of sidesInOrder(names.indexOf(name), result.pairs.length)) {
+    const run = runs[side] = await runSide(side).catch(async (error) => {
+      result.failures.push(`${date}, ${sides[side]}: ${messageOf(error).split("\n")[0]}`);
+      await save();
+      throw error;
+    });
+    console.log(`${name}, pair ${result.pairs.length + 1}, ${sides[side]}: ${runSummary(run)}`);
+    problems.push(...(run.problems ?? []).map((problem) => `${date}, ${sides[side]}: ${problem}`));
+  }
+  if (problems.length === 0) result.pairs.push({ date, ours: runs.ours!, theirs: runs.theirs! });
+  result.failures.push(...problems);
+  hasFailed ||= problems.length > 0;
+  await save();
+}
+
+async function runUnderLoad(setup: Setup): Promise<Run> {
+  const { measured, warmUpSeconds } = await withLoad(setup, (measure) => measureSteadyState(measure, timing));
+  return {
+    figures: { ...figuresOf(setup.workload, measured), warmUpSeconds },
+    limit: limitOf(setup.workload, measured),
+    problems: problemsOf(setup.workload, measured),
+  };
+}
+
+async function compareClusters(nodes: 1 | 3, clients: LoadClients): Promise<void> {
+  const workloads = schedule(loadWorkloads.filter((workload) => workload.nodes === nodes));
+  if (workloads.length === 0) return;
+  await using ours = await startCluster(peers.ours, { nodes, directory });
+  await using theirs = await startCluster(peers.theirs, { nodes, directory });
+  const threads = new KafkaThreads();
+  for (const workload of workloads) {
+    const setups = {
+      ours: { workload, clients, timing, cluster: ours },
+      theirs: { workload, clients, timing, cluster: theirs },
+    };
+    const result = results.workloads[workload.name] ??= resultOf(results, workload.name);
+    // Without a valid pair, earlier trials may have run on a cold Kafka or a busy machine.
+    if (result.pairs.length === 0) result.threadTrials = await threads.tryAll(setups.theirs);
+    const best = bestThreads(workload, result.threadTrials!);
+    console.log(`${workload.name}: Kafka uses ${best.network} network and ${best.io} I/O threads`);
+    await threads.set(setups.theirs, best);
+    await addPair(workload.name, (side) => runUnderLoad(setups[side]));
+  }
+}
+
+async function publish(): Promise<void> {
+  const pages: Record<string, (text: string, results: Results) => string> = {
+    "README.md": withPerformanceSection,
+    "src/manual/sizing.md": withCpuTable,
+    "scripts/bench/peers/RESULTS.md": () => resultsPage(results),
+  };
+  for (const [path, update] of Object.entries(pages)) {
+    await Deno.writeTextFile(root + path, update(await Deno.readTextFile(root + path), results));
+    const { success, output } = await runProgram(Deno.execPath(), ["fmt", "-q", root + path]);
+    if (!success) throw new Error(output);
+    console.log(`updated ${path}`);
+  }
+}
+
+console.log(`estimated duration: ${Math.ceil(estimatedSeconds() / 60)} min`);
+for (const problem of conditionProblems(results.conditions)) console.log(`trial only: ${problem}`);
+for (const { name, run } of schedule(lifeWorkloads)) {
+  await addPair(name, async (side) => ({ figures: await run(side, peers) }));
+}
+if (schedule(loadWorkloads).length > 0) {
+  const clients = startLoadClients(tools.classPath);
+  for (const nodes of [1, 3] as const) await compareClusters(nodes, clients);
+}
+await save();
+console.log(`wrote ${out}/RESULTS.md`);
+const obstacles = publicationProblems(results);
+if (obstacles.length === 0) await publish();
+else console.log(`not published: ${obstacles.join("; ")}`);
+Deno.exit(hasFailed ? 1 : 0);

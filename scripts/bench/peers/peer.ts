@@ -5,18 +5,12 @@ export interface Peer {
   readonly name: string;
   /** What and which version, for the report. */
   readonly version: string;
-  /** How many brokers one start brings up; 1 unless set. */
-  readonly brokers?: number;
   /** Makes what must be there before the first start (Kafka's formatting); not part of any figure. */
   prepare(directory: string, options?: StartOptions): Promise<void>;
   /** Starts it on a prepared directory. Resolves at once, whether it serves yet or not. */
   spawn(directory: string, options?: StartOptions): PeerProcess;
-  /** Prepares and spawns a cluster of three, each on a directory below `directory`; null where that cannot be done. */
-  spawnThree?(directory: string): Promise<readonly PeerProcess[]>;
-  /** Resolves when it serves on `port`; where it is not set, it is asked in Kafka's protocol. */
-  untilServing?(port: number, timeoutMs: number): Promise<void>;
-  /** The size in bytes of what has to be installed, and what that is. */
-  installed(): { readonly bytes: number; readonly what: string };
+  /** Prepares and spawns a cluster of three, each on a directory below `directory`. */
+  spawnThree(directory: string, configs?: StartOptions["configs"]): Promise<readonly PeerProcess[]>;
 }
 
 /** How a peer is started. */

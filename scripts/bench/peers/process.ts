@@ -4,10 +4,6 @@ import { endWithUs } from "./peer.ts";
 
 /** Clock ticks a second, which Linux has fixed at 100 for what it shows in /proc. */
 const TICKS_PER_SECOND = 100;
-/** What part of the processors' time may be stolen in a run whose tail counts. */
-const STOLEN_SHARE = 0.002;
-/** How often such a run is made at most. */
-const MOST_TRIES = 3;
 
 /** The fields of /proc/PID/stat behind the name, which is in parentheses and may hold anything. */
 function statFields(pid: number | string): string[] {
@@ -25,21 +21,53 @@ export function cpuSeconds(pids: readonly (number | string)[]): number {
 /** A JVM is warm when its JIT compiler threads use less than this share of its CPU time. */
 export const WARM_COMPILER_SHARE = 0.05;
 
+export const JVM_COMPILERS = /^C\d Compiler/;
+
 /** Returns a function that tells what share of the processes' CPU time a JVM's compilers have used since this call. */
 export function watchCompilerShare(pids: readonly number[]): () => number {
-  const threads = pids.flatMap((pid) =>
-    Array.from(Deno.readDirSync(`/proc/${pid}/task`), ({ name }) => `${pid}/task/${name}`)
-  ).filter((thread) => /^C\d Compiler/.test(nameOf(thread)));
-  const [compiling, all] = [cpuSeconds(threads), cpuSeconds(pids)];
-  return () => (cpuSeconds(threads) - compiling) / (cpuSeconds(pids) - all);
+  const [before, threadsSince] = [cpuSeconds(pids), watchThreads(pids)];
+  return () => {
+    const compilers = threadsSince().filter(({ name }) => JVM_COMPILERS.test(name));
+    return compilers.reduce((sum, { seconds }) => sum + seconds, 0) / (cpuSeconds(pids) - before);
+  };
 }
 
-/** Empty if the thread has exited. */
-function nameOf(thread: string): string {
+export interface ThreadTime {
+  readonly name: string;
+  readonly seconds: number;
+}
+
+/** Returns a function that tells the CPU time of each thread since this call. Threads that have exited are missing. */
+export function watchThreads(pids: readonly number[]): () => ThreadTime[] {
+  const before = threadTimes(pids);
+  return () =>
+    Array.from(threadTimes(pids), ([id, { name, seconds }]) => ({
+      name,
+      seconds: seconds - (before.get(id)?.seconds ?? 0),
+    }));
+}
+
+function threadTimes(pids: readonly number[]): Map<string, ThreadTime> {
+  const times = new Map<string, ThreadTime>();
+  for (const pid of pids) {
+    for (const entry of Deno.readDirSync(`/proc/${pid}/task`)) {
+      const id = `${pid}/task/${entry.name}`;
+      unlessGone(() =>
+        times.set(id, { name: Deno.readTextFileSync(`/proc/${id}/comm`), seconds: cpuSeconds([id]) })
+      );
+    }
+  }
+  return times;
+}
+
+/** Returns undefined if the file or thread that `read` reads has disappeared. */
+export function unlessGone<T>(read: () => T): T | undefined {
   try {
-    return Deno.readTextFileSync(`/proc/${thread}/comm`);
+    return read();
   } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return "";
+    if (error instanceof Deno.errors.NotFound || (error as { code?: string }).code === "ESRCH") {
+      return undefined;
+    }
     throw error;
   }
 }
@@ -144,24 +172,11 @@ export function stolenSeconds(): number {
   return Number(all[8] ?? 0) / TICKS_PER_SECOND;
 }
 
-/** Returns a function that tells what part of the processors' time the host has taken since this call. */
-export function watchStolenShare(): () => number {
-  const [startMs, before] = [performance.now(), stolenSeconds()];
-  return () =>
-    (stolenSeconds() - before) / ((performance.now() - startMs) / 1000 * navigator.hardwareConcurrency);
-}
-
-/**
- * Makes a run anew when the machine's host disturbed it: a processor that is taken away for some milliseconds is the
- * tail of any broker. Returns what the least disturbed run found, whatever that was.
- */
-export async function undisturbed<T>(run: () => Promise<T>): Promise<T> {
-  let best: { readonly result: T; readonly share: number } | null = null;
-  for (let tries = 0; tries < MOST_TRIES && (best === null || best.share > STOLEN_SHARE); tries++) {
-    const stolenShare = watchStolenShare();
-    const result = await run();
-    const share = stolenShare();
-    if (best === null || share < best.share) best = { result, share };
-  }
-  return best!.result;
+/** The number of CPUs, and the seconds for which they have been idle. `ioWait` is the part of that with pending disk I/O. */
+export function machineSeconds(): { cores: number; idle: number; ioWait: number } {
+  const text = Deno.readTextFileSync("/proc/stat");
+  const [idle = 0, ioWait = 0] = text.split(/ +/, 6).slice(4).map((ticks) =>
+    Number(ticks) / TICKS_PER_SECOND
+  );
+  return { cores: text.match(/^cpu\d/gm)!.length, idle: idle + ioWait, ioWait };
 }

@@ -1,56 +1,81 @@
-/**
- * The results that the repository publishes: the README's table and RESULTS.md. They compare only startup time and idle
- * memory. The runs are too short for a JVM to finish its JIT compilation, so figures under load understate Kafka.
- */
+/** Generates the README's section on performance and the sizing guide's CPU table, from complete results only. */
 
-import type { FigureName, Figures } from "./figures.ts";
-import { conditionsText, detail, number, table } from "./report.ts";
-import { ratioWithRange, rowsOf, type WorkloadResult } from "./results.ts";
+import { conditionProblems } from "./conditions.ts";
+import { figureKinds, type FigureName } from "./figures.ts";
+import { number, table } from "./report.ts";
+import { limitsOf, ratioWithRange, resultOf, type Results, rowOf } from "./results.ts";
+import { allWorkloads } from "./workloads/all.ts";
+import { startAndIdle } from "./workloads/life.ts";
+import { loadWorkloads } from "./workloads/under_load.ts";
 
-const ROWS: readonly (readonly [label: string, workload: string, figure: FigureName])[] = [
-  ["cold start to the first record, ms", "start-and-idle", "startMs"],
-  ["resident memory 5 s after that record, MiB", "start-and-idle", "idleRssMiB"],
-  ["of which anonymous (not program code), MiB", "start-and-idle", "idleAnonymousMiB"],
+export const PUBLISHED_PAIRS = 3;
+
+const IDLE_ROWS: readonly (readonly [label: string, figure: FigureName])[] = [
+  ["cold start to the first record, ms", "startMs"],
+  ["resident memory 5 s after that record, MiB", "idleRssMiB"],
+  ["of which anonymous (not program code), MiB", "idleAnonymousMiB"],
 ];
 
-const TABLE = /^\| workload +\| +Sluice \| +Kafka \|.*\n(\|.*\n)+/m;
-
-/** Replaces the table in the text of the README. Returns null if a result is missing. */
-export function withResultsTable(readme: string, workloads: readonly WorkloadResult[]): string | null {
-  const rows: string[][] = [];
-  for (const [label, name, figure] of ROWS) {
-    const workload = workloads.find((result) => result.name === name);
-    const row = workload && rowsOf(workload).find((candidate) => candidate.figure === figure);
-    if (row === undefined) return null;
-    rows.push([label, number(row.ours), number(row.theirs), ratioWithRange(row)]);
-  }
-  if (!TABLE.test(readme)) {
-    throw new Error("the README has no table with the columns workload, Sluice and Kafka");
-  }
-  return readme.replace(TABLE, table(["workload", "Sluice", "Kafka", "Sluice / Kafka"], rows).join("\n"));
+/** Empty if the results may be published. All workloads are required, so that an unfavourable one cannot be left out. */
+export function publicationProblems(results: Results): string[] {
+  const incomplete = allWorkloads.map(({ name }) => name)
+    .filter((name) => resultOf(results, name).pairs.length < PUBLISHED_PAIRS);
+  return [
+    ...conditionProblems(results.conditions),
+    ...incomplete.length === 0
+      ? []
+      : [`fewer than ${PUBLISHED_PAIRS} valid pairs of ${incomplete.join(", ")}`],
+  ];
 }
 
-/** Returns the text of RESULTS.md, or null if a result is missing. */
-export function publishedPage(workloads: readonly WorkloadResult[]): string | null {
-  const [start, growth] = ["start-and-idle", "10x-partitions"].map((name) =>
-    workloads.find((result) => result.name === name && result.pairs.length > 0)
-  );
-  if (start === undefined || growth === undefined) return null;
-  const published = (figures: Figures): Figures =>
-    Object.fromEntries(ROWS.map(([, , figure]) => [figure, figures[figure]]));
-  const pairs = start.pairs.map(({ ours, theirs }) => ({ ours: published(ours), theirs: published(theirs) }));
-  return [
-    "# Startup time and idle memory",
-    "",
-    "Written by `deno task bench --only start-and-idle,10x-partitions`. " +
-    "[The benchmark guide](../README.md#comparison-with-kafka) explains the method.",
-    "",
-    ...conditionsText([start.conditions, growth.conditions], start.conditions),
-    "## Workloads",
-    "",
-    "Each table shows the median measurements, followed by the median, minimum and maximum ratio of the pairs.",
-    "",
-    ...detail({ ...start, pairs }, start.conditions),
-    ...detail(growth, start.conditions),
-  ].join("\n");
+function replaced(page: string, part: RegExp, text: string): string {
+  if (!part.test(page)) throw new Error(`the page has no part that matches ${part}`);
+  return page.replace(part, () => text);
+}
+
+function loadTable(results: Results): string {
+  const rows = loadWorkloads.map(({ name, title, figure }) => {
+    const result = resultOf(results, name);
+    const row = rowOf(result, figure);
+    return [
+      title,
+      ...[row.ours, row.theirs].map((value) => `${number(value)} ${figureKinds[figure].unit}`),
+      ratioWithRange(row),
+      ratioWithRange(rowOf(result, "cpuPerGB")),
+      [...new Set([limitsOf(result, "ours"), limitsOf(result, "theirs")])].join(" / "),
+    ];
+  });
+  return table(["workload", "Sluice", "Kafka", "Sluice / Kafka", "CPU time per GB", "limit"], rows);
+}
+
+export function withPerformanceSection(readme: string, results: Results): string {
+  const { machine, fileSystem, kafka, jdk } = results.conditions;
+  const idleRows = IDLE_ROWS.map(([label, figure]) => {
+    const row = rowOf(resultOf(results, startAndIdle.name), figure);
+    return [label, number(row.ours), number(row.theirs), ratioWithRange(row)];
+  });
+  const section = [
+    "## Performance",
+    `The tables compare the Sluice executable (the Bun build) with ${kafka} on JDK ${/\d+/.exec(jdk)![0]}. ` +
+    `Brokers and clients share one machine: ${machine}. The figures are medians of ` +
+    "[paired runs](scripts/bench/peers/RESULTS.md), and each ratio is Sluice's figure divided by Kafka's, with its range.",
+    table(["workload", "Sluice", "Kafka", "Sluice / Kafka"], idleRows),
+    "Under load, both are measured [in steady state](scripts/bench/README.md#comparison-with-kafka), after JIT " +
+    `compilation has settled, with 1 KB records and files on ${fileSystem}. The last column names the bottleneck, ` +
+    "as Sluice / Kafka where they differ. [Sizing](src/manual/sizing.md) helps with capacity planning.",
+    loadTable(results),
+  ];
+  return replaced(readme, /^## Performance\n[^]*?(?=^## )/m, `${section.join("\n\n")}\n\n`);
+}
+
+/** The table has the cost of one node, for the workloads that produce at the highest rate. */
+export function withCpuTable(sizing: string, results: Results): string {
+  const rows = loadWorkloads.filter(({ figure }) => figure === "produceMBps").map((
+    { name, title, nodes },
+  ) => [
+    title,
+    (rowOf(resultOf(results, name), "cpuPerGB").ours / nodes).toFixed(1),
+  ]);
+  const text = `${table(["load", "CPU seconds per GB"], rows)}\n`;
+  return replaced(sizing, /^\| load +\| CPU seconds per GB \|\n(\|.*\n)+/m, text);
 }

@@ -1,107 +1,68 @@
-/** What runs of the benchmark found, as it is kept in the JSON file. */
+/** The benchmark's results, as they are saved in results.json. */
 
-import { figureKinds, type FigureName, type Figures, median } from "./figures.ts";
+import type { Conditions } from "./conditions.ts";
+import { type FigureName, type Figures, median } from "./figures.ts";
+import type { ThreadTrial } from "./kafka_threads.ts";
+import type { Limit } from "./measurement.ts";
 
-/** The figures of two runs, one right after the other. */
-export interface Pair {
-  readonly ours: Figures;
-  readonly theirs: Figures;
-}
+/** A ratio is `ours` divided by `theirs`. */
+export type Side = "ours" | "theirs";
 
-/** How something was measured. */
-export interface Conditions {
-  /** When it began. */
-  readonly date: string;
-  readonly machine: string;
-  /** What was compared, and what ran the clients. */
-  readonly versions: readonly string[];
-  /** Load averages of the machine before it. */
-  readonly load: string;
-  /** What part of the processors' time the host of a virtual machine took meanwhile. */
-  readonly stolenShare?: number;
-  /** What multiplied how much is sent. */
-  readonly scale: number;
-}
-
-/** One workload's pairs, in the order in which they ran. */
-export interface WorkloadResult {
-  readonly name: string;
-  readonly title: string;
-  /** What was on the other side. */
-  readonly against: string;
-  readonly pairs: readonly Pair[];
-  /** The broker's processor time in each run before the pairs: ours, then theirs. */
-  readonly warmUps?: readonly (readonly number[])[];
-  /** Why there are fewer pairs than were asked for. */
-  readonly problems: readonly string[];
-  readonly conditions: Conditions;
-}
-
-/** Latency at one offered load. */
-export interface SweepPoint {
-  readonly peer: string;
-  readonly offered: number;
+export interface Run {
   readonly figures: Figures;
+  readonly limit?: Limit;
+  readonly problems?: readonly string[];
 }
 
-/** Everything. */
-export interface BenchResult {
-  readonly workloads: readonly WorkloadResult[];
-  readonly sweep: { readonly points: readonly SweepPoint[]; readonly conditions: Conditions } | null;
+/** Two valid runs, one right after the other. */
+export interface Pair extends Readonly<Record<Side, Run>> {
+  readonly date: string;
 }
 
-/** A result with a workload added, in the place of an earlier result of the same one. */
-export function withWorkload(result: BenchResult, added: WorkloadResult): BenchResult {
-  const others = result.workloads.filter(({ name }) => name !== added.name);
-  return { ...result, workloads: [...others, added] };
+export interface WorkloadResult {
+  readonly pairs: Pair[];
+  /** Why other pairs were rejected. */
+  readonly failures: string[];
+  threadTrials?: readonly ThreadTrial[];
 }
 
-/** One row of the table: a figure of a workload. */
-export interface Row {
-  readonly figure: FigureName;
-  readonly ours: number;
-  readonly theirs: number;
-  /** Ours divided by theirs, per pair. */
+export interface Results {
+  readonly conditions: Conditions;
+  /** The version, with the commit that was checked out at the first invocation. */
+  readonly sluice: string;
+  readonly workloads: Record<string, WorkloadResult>;
+}
+
+export function resultOf({ workloads }: Results, name: string): WorkloadResult {
+  return workloads[name] ?? { pairs: [], failures: [] };
+}
+
+/** The side that runs first changes from pair to pair, and from workload to workload. */
+export function sidesInOrder(workloadIndex: number, pairIndex: number): Side[] {
+  return (workloadIndex + pairIndex) % 2 === 0 ? ["ours", "theirs"] : ["theirs", "ours"];
+}
+
+/** The medians of a figure, and the ratios of its pairs. */
+export interface Row extends Readonly<Record<Side, number>> {
   readonly ratio: { readonly min: number; readonly median: number; readonly max: number };
-  readonly pairs: number;
 }
 
-/** The rows of a workload, with medians of what was measured and of the ratios of the pairs. */
-export function rowsOf({ pairs }: WorkloadResult): Row[] {
-  const names = new Set(pairs.flatMap(({ ours }) => Object.keys(ours) as FigureName[]));
-  const rows: Row[] = [];
-  for (const figure of names) {
-    const both = pairs.filter(({ ours, theirs }) =>
-      ours[figure] !== undefined && theirs[figure] !== undefined
-    );
-    if (both.length === 0) continue;
-    const ratios = both.map(({ ours, theirs }) => ours[figure]! / theirs[figure]!).filter(Number.isFinite);
-    rows.push({
-      figure,
-      ours: median(both.map(({ ours }) => ours[figure]!)),
-      theirs: median(both.map(({ theirs }) => theirs[figure]!)),
-      ratio: ratios.length === 0
-        ? { min: NaN, median: NaN, max: NaN }
-        : { min: Math.min(...ratios), median: median(ratios), max: Math.max(...ratios) },
-      pairs: both.length,
-    });
-  }
-  return rows;
+export function rowOf({ pairs }: WorkloadResult, figure: FigureName): Row {
+  const ratios = pairs.map(({ ours, theirs }) => ours.figures[figure]! / theirs.figures[figure]!);
+  return {
+    ours: median(pairs.map(({ ours }) => ours.figures[figure]!)),
+    theirs: median(pairs.map(({ theirs }) => theirs.figures[figure]!)),
+    ratio: { min: Math.min(...ratios), median: median(ratios), max: Math.max(...ratios) },
+  };
 }
 
-/** How Sluice compares. A result is level if the pairs disagree on which side is better. */
-export type Verdict = "ahead" | "level" | "behind";
-
-/** @param even the ratio at which neither side is better */
-export function verdictOf({ figure, ratio }: Row, even = 1): Verdict {
-  if (ratio.min <= even && even <= ratio.max) return "level";
-  return (figureKinds[figure].better === "more") === (ratio.median > even) ? "ahead" : "behind";
+/** `1.9x (1.7 to 2.1)`, or `level (0.84 to 1.1)` if the pairs disagree on which side is better. */
+export function ratioWithRange({ ratio }: Row): string {
+  const [min, middle, max] = [ratio.min, ratio.median, ratio.max].map((value) => +value.toPrecision(2));
+  return `${ratio.min <= 1 && 1 <= ratio.max ? "level" : `${middle}x`} (${min} to ${max})`;
 }
 
-/** The ratio with its range, as the README and the charts show it: `1.9x (1.7 to 2.1)` or `level (0.84 to 1.1)`. */
-export function ratioWithRange(row: Row): string {
-  const [min, middle, max] = [row.ratio.min, row.ratio.median, row.ratio.max].map((ratio) =>
-    +ratio.toPrecision(2)
-  );
-  return `${verdictOf(row) === "level" ? "level" : `${middle}x`} (${min} to ${max})`;
+/** The bottlenecks that the runs of one side had. */
+export function limitsOf({ pairs }: WorkloadResult, side: Side): string {
+  return [...new Set(pairs.map((pair) => pair[side].limit))].toSorted().join(" or ");
 }

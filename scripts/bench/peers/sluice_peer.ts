@@ -23,8 +23,6 @@ export interface SluiceOptions {
   readonly form: SluiceForm;
   /** Which executable; dist/sluice unless set. */
   readonly executable?: string;
-  /** For how many cores it starts brokers; 1 unless set. */
-  readonly cores?: number;
 }
 
 async function versionOf(form: SluiceForm, start: readonly string[]): Promise<string> {
@@ -38,10 +36,9 @@ async function versionOf(form: SluiceForm, start: readonly string[]): Promise<st
 /** Sluice in one of its forms. */
 export async function sluicePeer(options: SluiceOptions): Promise<Peer> {
   const executable = options.executable ?? `${root}dist/sluice`;
-  const { cores = 1 } = options;
   const start = program(options.form, executable);
   const spawn = (directory: string, started: StartOptions, words: readonly string[]) => {
-    const { port = freePort(), tls, httpPort } = started;
+    const { port = freePort(), tls, httpPort, configs = {} } = started;
     const http = httpPort === undefined ? "off" : `127.0.0.1:${httpPort}`;
     const listen = tls === undefined
       ? ["--listen", `127.0.0.1:${port}`]
@@ -49,7 +46,8 @@ export async function sluicePeer(options: SluiceOptions): Promise<Peer> {
         pair,
       ) => ["--set", pair.join("=")]);
     const usual = ["broker", ...listen, "--data-dir", directory, "--http", http];
-    return spawnPeer([...start, ...usual, ...words], {
+    const settings = Object.entries(configs).flatMap((pair) => ["--set", pair.join("=")]);
+    return spawnPeer([...start, ...usual, ...settings, ...words], {
       port,
       logFile: `${directory}.log`,
     });
@@ -57,14 +55,9 @@ export async function sluicePeer(options: SluiceOptions): Promise<Peer> {
   return {
     name: "Sluice",
     version: await versionOf(options.form, start),
-    brokers: cores,
     prepare: (directory) => Deno.mkdir(directory, { recursive: true }),
-    spawn: (directory, started = {}) =>
-      spawn(directory, started, [
-        ...cores > 1 ? ["--cores", `${cores}`] : [],
-        ...Object.entries(started.configs ?? {}).flatMap(([name, value]) => ["--set", `${name}=${value}`]),
-      ]),
-    async spawnThree(directory): Promise<readonly PeerProcess[]> {
+    spawn: (directory, started = {}) => spawn(directory, started, []),
+    async spawnThree(directory, configs = {}): Promise<readonly PeerProcess[]> {
       const controllers = [1, 2, 3].map((id) => ({ id, port: freePort() }));
       const list = controllers.map(({ id, port }) => `${id}@127.0.0.1:${port}`).join(",");
       const nodes: PeerProcess[] = [];
@@ -77,13 +70,9 @@ export async function sluicePeer(options: SluiceOptions): Promise<Peer> {
           ...["--set", "group.initial.rebalance.delay.ms=0"],
         ];
         await Deno.mkdir(`${directory}/${id}`, { recursive: true });
-        nodes.push(spawn(`${directory}/${id}`, {}, words));
+        nodes.push(spawn(`${directory}/${id}`, { configs }, words));
       }
       return nodes;
     },
-    installed: () =>
-      options.form === "executable"
-        ? { bytes: Deno.statSync(executable).size, what: "the executable" }
-        : { bytes: 0, what: "runs from source" },
   };
 }

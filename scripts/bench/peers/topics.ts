@@ -1,6 +1,11 @@
-/** Creates and deletes the topics of a benchmark, through kafkajs for every peer alike. */
+/** Creates, inspects and deletes the topics of a benchmark, for every peer alike. */
 
 import { type Admin, Kafka, logLevel } from "kafkajs";
+import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
+import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
+import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
+import { check } from "../../../tests/harness/requests.ts";
+import { WireClient } from "../../../tests/harness/wire.ts";
 import { sleep } from "./process.ts";
 
 /** What a topic is made with. */
@@ -9,16 +14,9 @@ export interface TopicShape {
   readonly replicationFactor?: number;
   /** Further topic configs. */
   readonly topicConfigs?: Readonly<Record<string, string>>;
-  /**
-   * Whether the topic stays until {@link deleteKeptTopics}. Kafka removes the files of a deleted topic a minute later,
-   * which would be in the middle of a later measurement.
-   */
-  readonly isKept?: boolean;
 }
 
 const LEADERS_TIMEOUT_MS = 60_000;
-
-const keptTopics: (() => Promise<void>)[] = [];
 
 async function untilLed(admin: Admin, topic: string, partitions: number): Promise<void> {
   const endMs = performance.now() + LEADERS_TIMEOUT_MS;
@@ -70,20 +68,51 @@ export async function withTopic<T>(
     return await task(topic, admin);
   } finally {
     await admin.disconnect();
-    const deletion = () => deleteTopic(admin, topic, shape);
-    if (shape.isKept === true) keptTopics.push(deletion);
-    else await deletion();
+    await deleteTopic(bootstrap, topic, shape);
   }
 }
 
-export async function deleteKeptTopics(): Promise<void> {
-  for (const deletion of keptTopics.splice(0)) await deletion();
+function connectToFirst(bootstrap: string): Promise<WireClient> {
+  const [host = "", port] = bootstrap.split(",")[0]!.split(":");
+  return WireClient.connect({ host, port: Number(port) });
 }
 
-async function deleteTopic(admin: Admin, topic: string, { partitions }: TopicShape): Promise<void> {
-  // A workload may have stopped the broker.
-  await admin.connect().then(() => admin.deleteTopics({ topics: [topic], timeout: 60_000 })).catch(() => {});
+/** Kafka 4.4 closes the connection when kafkajs deletes a topic. */
+async function deleteTopic(bootstrap: string, topic: string, { partitions }: TopicShape): Promise<void> {
+  using client = await connectToFirst(bootstrap);
+  const { responses } = await client.send(deleteTopics, 5, { topicNames: [topic], timeoutMs: 60_000 });
+  check(`delete topic ${topic}`, responses[0]!.errorCode);
   // The files are removed after the response. With many of them, that must not overlap the other peer's next run.
   await sleep(partitions);
-  await admin.disconnect();
+}
+
+/** Returns the sums of a topic's start offsets and end offsets, and the number of partitions with an incomplete ISR. */
+export async function topicState(bootstrap: string, name: string) {
+  using client = await connectToFirst(bootstrap);
+  const { brokers, topics } = await client.send(metadata, 9, {
+    topics: [{ name }],
+    allowAutoTopicCreation: false,
+  });
+  const { errorCode, partitions } = topics[0]!;
+  check(`describe topic ${name}`, errorCode);
+  const sums = { start: 0, end: 0 };
+  for (const { nodeId, host, port } of brokers) {
+    using leader = await WireClient.connect({ host, port });
+    const led = partitions.filter(({ leaderId }) => leaderId === nodeId);
+    for (const [field, timestamp] of [["end", -1], ["start", -2]] as const) {
+      const wanted = led.map(({ partitionIndex }) => ({ partitionIndex, timestamp }));
+      const response = await leader.send(listOffsets, 6, {
+        replicaId: -1,
+        topics: [{ name, partitions: wanted }],
+      });
+      for (const partition of response.topics.flatMap((topic) => topic.partitions)) {
+        check(`list the offsets of ${name}`, partition.errorCode);
+        sums[field] += partition.offset;
+      }
+    }
+  }
+  const underReplicated = partitions.filter(({ isrNodes, replicaNodes }) =>
+    isrNodes.length < replicaNodes.length
+  );
+  return { ...sums, underReplicatedPartitions: underReplicated.length };
 }

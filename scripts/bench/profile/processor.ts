@@ -111,11 +111,11 @@ async function profileCluster(executable: string, load: ReplicatedLoad): Promise
   });
 }
 
-/** The load of the `three-brokers-200` workload. The figures are per MB. */
+/** Kafka's performance tools on three replicas of many partitions. The figures are per MB. */
 async function profileManyPartitions(executable: string): Promise<void> {
   const tools = await kafkaTools();
   if (tools === null) throw new Error("--partitions needs a JDK, and Maven with access to Kafka's jars");
-  const clients = await prepareClients(tools, { nats: false });
+  const clients = await prepareClients(tools);
   await using nodes = await startNodes(await sluicePeer({ form: "executable", executable }), 3);
   const pids = nodes.processes.map(({ pid }) => pid);
   const records = 240_000;

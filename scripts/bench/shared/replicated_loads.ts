@@ -1,6 +1,6 @@
 /** Loads for a cluster with three replicas and acks=all. Each also runs on one node, for comparison. */
 
-import { otherProduce } from "../peers/other_clients.ts";
+import { kcatProduce } from "../peers/other_clients.ts";
 import { sleep } from "../peers/process.ts";
 import { endWithUs, type Peer, type PeerProcess } from "../peers/peer.ts";
 import { untilBrokers } from "../peers/probe.ts";
@@ -18,7 +18,7 @@ export interface Nodes {
 
 export async function startNodes(peer: Peer, count: 1 | 3): Promise<Nodes & AsyncDisposable> {
   const directory = await Deno.makeTempDir({ prefix: "sluice-replicas-" });
-  const processes = count === 3 ? await peer.spawnThree!(directory) : [peer.spawn(`${directory}/1`)];
+  const processes = count === 3 ? await peer.spawnThree(directory) : [peer.spawn(`${directory}/1`)];
   for (const { port } of processes) await untilBrokers(port, count, TIMEOUT_MS);
   return {
     processes,
@@ -50,7 +50,7 @@ function kcat(idempotent: boolean): ReplicatedLoad["send"] {
   return async ({ bootstrap, name }, batches) => {
     const configs = { "enable.idempotence": `${idempotent}`, "batch.num.messages": RECORDS_PER_BATCH };
     const records = batches * RECORDS_PER_BATCH;
-    await otherProduce("kcat", { bootstrap, topic: name, records, recordBytes: 1000, acks: "all", configs });
+    await kcatProduce({ bootstrap, topic: name, records, recordBytes: 1000, acks: "all", configs });
     return batches;
   };
 }

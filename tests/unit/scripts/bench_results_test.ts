@@ -1,63 +1,115 @@
-/** The README's table and the charts of the benchmark show the same verdict for the same pairs. */
+/** When the results of `deno task bench` may be combined and published, and what the pages then show. */
 
 import assert from "node:assert/strict";
-import { ratioPlots } from "../../../scripts/bench/peers/plots.ts";
-import { publishedPage, withResultsTable } from "../../../scripts/bench/peers/published.ts";
+import { type Conditions, differences } from "../../../scripts/bench/peers/conditions.ts";
+import {
+  publicationProblems,
+  withCpuTable,
+  withPerformanceSection,
+} from "../../../scripts/bench/peers/published.ts";
+import { resultsPage } from "../../../scripts/bench/peers/report.ts";
 import {
   ratioWithRange,
-  rowsOf,
-  verdictOf,
+  type Results,
+  rowOf,
+  sidesInOrder,
   type WorkloadResult,
 } from "../../../scripts/bench/peers/results.ts";
-import { HEADLINE } from "../../../scripts/bench/peers/workloads/all.ts";
+import { allWorkloads } from "../../../scripts/bench/peers/workloads/all.ts";
+
+const conditions: Conditions = {
+  machine: "2 cores",
+  fileSystem: "tmpfs",
+  executable: "ab12",
+  kafka: "Apache Kafka 4.4.0",
+  jdk: "openjdk 25.0.2 2026-01-20",
+  librdkafka: "2.16.0",
+  seconds: 60,
+};
 
 /** A workload in which every figure of Kafka is 100. */
-function resultOf(name: string, ours: readonly number[]): WorkloadResult {
-  const figures = (value: number) => ({
-    produceMBps: value,
-    consumeMBps: value,
-    p99Ms: value,
-    startMs: value,
-    idleRssMiB: value,
-    idleAnonymousMiB: value,
-  });
+function resultWith(ours: readonly number[]): WorkloadResult {
+  const names = [
+    "produceMBps",
+    "backlogMBps",
+    "p99Ms",
+    "cpuPerGB",
+    "startMs",
+    "idleRssMiB",
+    "idleAnonymousMiB",
+  ];
+  const figures = (value: number) => Object.fromEntries(names.map((name) => [name, value]));
   return {
-    name,
-    title: name,
-    against: "Kafka",
-    pairs: ours.map((value) => ({ ours: figures(value), theirs: figures(100) })),
-    problems: [],
-    conditions: { date: "", machine: "", versions: [], load: "", scale: 1 },
+    pairs: ours.map((value) => ({
+      date: "today",
+      ours: { figures: figures(value), limit: "client" },
+      theirs: { figures: figures(100), limit: "broker" },
+    })),
+    failures: [],
+    threadTrials: [{ network: 3, io: 8, value: 90 }, { network: 2, io: 4, value: 100 }],
   };
 }
 
-Deno.test("a benchmark is rated as a tie if its range of ratios includes 1, and otherwise as ahead or behind according to the metric", () => {
-  const verdicts = (ours: readonly number[]) =>
-    rowsOf(resultOf("1k", ours)).filter(({ figure }) => figure === "produceMBps" || figure === "p99Ms")
-      .map((row) => `${verdictOf(row)}: ${ratioWithRange(row)}`);
-  assert.deepEqual(verdicts([84, 80, 110]), ["level: level (0.8 to 1.1)", "level: level (0.8 to 1.1)"]);
-  assert.deepEqual(verdicts([150, 190, 200]), ["ahead: 1.9x (1.5 to 2)", "behind: 1.9x (1.5 to 2)"]);
+function resultsWith(workloads: Results["workloads"] = {}, changed: Partial<Conditions> = {}): Results {
+  const complete = Object.fromEntries(allWorkloads.map(({ name }) => [name, resultWith([150, 180, 200])]));
+  return {
+    conditions: { ...conditions, ...changed },
+    sluice: "Sluice",
+    workloads: { ...complete, ...workloads },
+  };
+}
+
+const page = (path: string) => Deno.readTextFile(new URL(`../../../${path}`, import.meta.url));
+
+Deno.test("a benchmark result is level if its range of ratios includes 1", () => {
+  const text = (ours: readonly number[]) => ratioWithRange(rowOf(resultWith(ours), "produceMBps"));
+  assert.equal(text([84, 80, 110]), "level (0.8 to 1.1)");
+  assert.equal(text([150, 190, 200]), "1.9x (1.5 to 2)");
 });
 
-Deno.test("the README's benchmark table and the throughput chart are generated with the same ratio text", async () => {
-  const readme = await Deno.readTextFile(new URL("../../../README.md", import.meta.url));
-  const results = HEADLINE.map((name) =>
-    resultOf(name, ["100-partitions", "start-and-idle"].includes(name) ? [84, 80, 110] : [150, 190, 200])
-  );
+Deno.test("results are published only with three full-length pairs of every workload on a current JDK", () => {
+  assert.deepEqual(publicationProblems(resultsWith()), []);
+  assert.deepEqual(publicationProblems(resultsWith({ tls: resultWith([50, 50]) })), [
+    "fewer than 3 valid pairs of tls",
+  ]);
+  assert.match(publicationProblems(resultsWith({}, { seconds: 59 })).join(), /shorter than 60 s/);
   assert.match(
-    withResultsTable(readme, results)!,
-    /first record, ms \| 84.0 \| 100 \| level \(0.8 to 1.1\) \|/,
+    publicationProblems(resultsWith({}, { jdk: "openjdk 17.0.15 2025-04-15" })).join(),
+    /older than JDK 25/,
   );
-  assert.match(ratioPlots(results)[0]!.svg, />level \(0.8 to 1.1\)</);
-  assert.equal(withResultsTable(readme, results.slice(1)), null);
 });
 
-Deno.test("the published pages compare no throughput or latency, even if they were measured", () => {
-  const results = [...HEADLINE, "10x-partitions"].map((name) => resultOf(name, [150, 190, 200]));
-  const [comparison] = publishedPage(results)!.split("### 10x-partitions");
-  for (const page of [comparison!, withResultsTable("| workload | Sluice | Kafka |\n| - |\n", results)!]) {
-    assert.match(page, /cold start/);
-    assert.doesNotMatch(page, /MB\/s|p99/);
-  }
-  assert.equal(publishedPage(results.slice(1)), null);
+Deno.test("pairs are combined only under the same conditions, and alternate their order", () => {
+  assert.deepEqual(differences(conditions, { ...conditions }), []);
+  assert.deepEqual(differences(conditions, { ...conditions, executable: "cd34" }), [
+    'executable was "ab12" and is now "cd34"',
+  ]);
+  assert.deepEqual([0, 1, 2].map((pair) => sidesInOrder(0, pair)[0]), ["ours", "theirs", "ours"]);
+});
+
+Deno.test("the generated README keeps a row that Sluice loses, and changes no other section", async () => {
+  const before = await page("README.md");
+  const results = resultsWith({ tls: resultWith([50, 60, 70]) });
+  const after = withPerformanceSection(before, results);
+  assert.match(
+    after,
+    /TLS, two consumers \| 60.0 MB\/s \| 100 MB\/s \| 0.6x \(0.5 to 0.7\) \|.*\| client \/ broker \|/,
+  );
+  assert.match(after, /first record, ms \| 180 \| 100 \| 1.8x \(1.5 to 2\) \|/);
+  assert.equal(after.split("## Performance")[0], before.split("## Performance")[0]);
+  assert.equal(after.split("## Manual")[1], before.split("## Manual")[1]);
+  assert.equal(withPerformanceSection(after, results), after);
+});
+
+Deno.test("the sizing guide's generated table has the CPU time of one node", async () => {
+  const sizing = withCpuTable(await page("src/manual/sizing.md"), resultsWith());
+  assert.match(sizing, /\| one node, `acks=1` \| 180.0 \|\n[^]*\| three replicas \| 60.0 \|/);
+});
+
+Deno.test("RESULTS.md shows Kafka's threads and the rejected runs", () => {
+  const text = resultsPage(
+    resultsWith({ tls: { pairs: [], failures: ["Sluice: retention deleted nothing"] } }),
+  );
+  assert.match(text, /`num.network.threads=2` and `num.io.threads=4`/);
+  assert.match(text, /### tls\n\nRejected runs:\n\n- Sluice: retention deleted nothing/);
 });

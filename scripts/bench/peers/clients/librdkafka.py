@@ -1,70 +1,55 @@
-"""librdkafka through confluent-kafka: produces, then consumes, as fast as it can. Prints one line of JSON each.
-
-librdkafka.py produce BOOTSTRAP TOPIC RECORDS BYTES ACKS | consume BOOTSTRAP TOPIC RECORDS
-"""
+"""A continuous load from librdkafka with its default configs. ../load_client.ts describes the commands."""
 
 import json
 import os
 import sys
-import time
+import threading
 
-from confluent_kafka import Consumer, Producer
+from confluent_kafka import Producer
 
 
-def produce(bootstrap, topic, records, size, acks):
-    failed = 0
+class Load:
+    def __init__(self, spec):
+        self.sent = 0
+        self.failure = None
+        self.is_running = True
+        # A Python callback for every acknowledged record would make the interpreter the limit.
+        reports = {"delivery.report.only.error": True, "on_delivery": self.on_delivery}
+        self.producer = Producer({**spec["connection"], **reports})
+        self.thread = threading.Thread(target=self.produce, args=(spec["topic"], os.urandom(spec["recordBytes"])), daemon=True)
+        self.thread.start()
 
-    def on_delivery(error, _message):
-        nonlocal failed
-        if error is not None:
-            failed += 1
+    def on_delivery(self, error, _message):
+        self.failure = error or self.failure
 
-    producer = Producer(
-        {
-            "bootstrap.servers": bootstrap,
-            "acks": acks,
-            "queue.buffering.max.messages": 1000000,
-            # Batches of 16 KiB and more whatever the rate.
-            "linger.ms": 5,
-            "delivery.report.only.error": True,
-        }
-    )
-    value = os.urandom(int(size))
-    producer.list_topics(topic)
-    start = time.monotonic()
-    for _ in range(int(records)):
-        while True:
+    def produce(self, topic, value):
+        while self.is_running:
             try:
-                producer.produce(topic, value, on_delivery=on_delivery)
-                break
+                self.producer.produce(topic, value)
+                self.sent += 1
             except BufferError:
-                producer.poll(0.01)
-    producer.flush()
-    print(json.dumps({"seconds": time.monotonic() - start, "failed": failed}))
+                self.producer.poll(0.01)
+
+    def sample(self):
+        self.producer.poll(0)
+        if self.failure is not None:
+            return {"error": str(self.failure)}
+        acknowledged = self.sent - len(self.producer)
+        return {"producedRecords": acknowledged, "backlogRecords": 0, "consumerLag": 0, "p50Ms": 0, "p99Ms": 0}
+
+    def stop(self):
+        self.is_running = False
+        self.thread.join()
+        self.producer.flush()
+        response = self.sample()
+        del self.producer
+        return response
 
 
-def consume(bootstrap, topic, records):
-    consumer = Consumer(
-        {
-            "bootstrap.servers": bootstrap,
-            "group.id": f"bench-{time.monotonic_ns()}",
-            "auto.offset.reset": "earliest",
-            # With the defaults (100,000 messages, 64 MiB) a broker that fills the queue is not asked for a second, so
-            # that the faster one gives the slower figure.
-            "queued.min.messages": 10000000,
-            "queued.max.messages.kbytes": 1048576,
-        }
-    )
-    consumer.subscribe([topic])
-    seen = 0
-    start = None
-    while seen < int(records):
-        got = consumer.consume(10000, timeout=1.0)
-        if start is None and got:
-            start = time.monotonic()
-        seen += sum(1 for message in got if message.error() is None)
-    print(json.dumps({"seconds": time.monotonic() - start, "seen": seen}))
-    consumer.close()
-
-
-{"produce": produce, "consume": consume}[sys.argv[1]](*sys.argv[2:])
+for line in sys.stdin:
+    request = json.loads(line)
+    if request["command"] == "start":
+        load, response = Load(request), {}
+    else:
+        response = {"sample": load.sample, "stop": load.stop}[request["command"]]()
+    print(json.dumps(response), flush=True)

@@ -1,242 +1,239 @@
-import java.io.BufferedInputStream;
-import java.io.DataInputStream;
-import java.net.Socket;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Properties;
-import java.util.Random;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.FutureTask;
+import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.HdrHistogram.Recorder;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/**
- * Loads that Kafka's own performance tools do not have, through Kafka's own clients: end-to-end latency at a given
- * rate, many producers in one process, many groups that read the same topic. Prints one line of JSON.
- */
+/** A continuous load from the Java client. ../load_client.ts describes the commands on standard input. */
 public class Load {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    /** Without a fixed rate, the producer waits for consumers that are this many records behind. */
+    private static final int MAX_LAG = 20_000;
+    private static final int DOCUMENTS = 20_000;
+    private static final Duration POLL = Duration.ofMillis(200);
+
     public static void main(String[] args) throws Exception {
-        switch (args[0]) {
-            case "latency" -> latency(args);
-            case "bare" -> bare(args);
-            case "producers" -> producers(args);
-            case "groups" -> groups(args);
-            default -> throw new IllegalArgumentException(args[0]);
-        }
-    }
-
-    private static KafkaProducer<byte[], byte[]> producer(String bootstrap, String acks, String... more) {
-        Properties config = new Properties();
-        config.put("bootstrap.servers", bootstrap);
-        config.put("acks", acks);
-        config.put("enable.idempotence", acks.equals("all") ? "true" : "false");
-        for (int i = 0; i < more.length; i += 2) config.put(more[i], more[i + 1]);
-        return new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
-    }
-
-    private static KafkaConsumer<byte[], byte[]> consumer(String bootstrap, String group, String reset) {
-        Properties config = new Properties();
-        config.put("bootstrap.servers", bootstrap);
-        config.put("group.id", group);
-        config.put("auto.offset.reset", reset);
-        return new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
-    }
-
-    /**
-     * latency BOOTSTRAP TOPIC RATE SECONDS WARMUP_SECONDS BYTES ACKS GROUPS: sends at a constant rate and takes the
-     * time from when each record was due, so that a broker that stalls cannot hide the records it held up.
-     */
-    private static void latency(String[] args) throws Exception {
-        String bootstrap = args[1];
-        String topic = args[2];
-        double rate = Double.parseDouble(args[3]);
-        long seconds = Long.parseLong(args[4]);
-        long warmUp = Long.parseLong(args[5]);
-        int size = Integer.parseInt(args[6]);
-        int groups = Integer.parseInt(args[8]);
-        long total = (long) (rate * (seconds + warmUp));
-        long measuredFrom = (long) (rate * warmUp);
-        List<Histogram> histograms = new ArrayList<>();
-        List<Thread> readers = new ArrayList<>();
-        CountDownLatch ready = new CountDownLatch(groups);
-        CountDownLatch done = new CountDownLatch(groups);
-        for (int g = 0; g < groups; g++) {
-            Histogram histogram = new Histogram(3_600_000_000L, 3);
-            histograms.add(histogram);
-            String group = "latency-" + System.nanoTime() + "-" + g;
-            Thread reader = new Thread(() -> {
-                try (KafkaConsumer<byte[], byte[]> consumer = consumer(bootstrap, group, "latest")) {
-                    consumer.subscribe(List.of(topic));
-                    while (consumer.assignment().isEmpty()) consumer.poll(Duration.ofMillis(100));
-                    // The position must be known before the first record is sent.
-                    consumer.assignment().forEach(consumer::position);
-                    ready.countDown();
-                    long seen = 0;
-                    while (seen < total && !Thread.interrupted()) {
-                        for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(200))) {
-                            long now = System.nanoTime();
-                            byte[] value = record.value();
-                            if (number(value, 0) >= measuredFrom) {
-                                histogram.recordValue(Math.max(0, (now - number(value, 8)) / 1000));
-                            }
-                            seen++;
-                        }
-                    }
-                } catch (org.apache.kafka.common.errors.InterruptException stopped) {
-                    // The time is up.
-                } finally {
-                    done.countDown();
+        BufferedReader lines = new BufferedReader(new InputStreamReader(System.in));
+        Load load = null;
+        for (String line; (line = lines.readLine()) != null;) {
+            JsonNode request = JSON.readTree(line);
+            Object response = Map.of();
+            try {
+                switch (request.get("command").asText()) {
+                    case "start" -> (load = new Load(request)).start();
+                    case "sample" -> response = load.sample();
+                    case "stop" -> load.stop();
+                    case "configure" -> configure(request);
+                    default -> throw new IllegalArgumentException(line);
                 }
-            });
-            readers.add(reader);
-            reader.start();
-        }
-        ready.await();
-        byte[] filler = new byte[size];
-        new Random(1).nextBytes(filler);
-        long sendEnd;
-        long start = System.nanoTime();
-        try (KafkaProducer<byte[], byte[]> producer = producer(bootstrap, args[7], "linger.ms", "0")) {
-            for (long i = 0; i < total; i++) {
-                long due = start + (long) (i * 1e9 / rate);
-                waitUntil(due);
-                byte[] value = filler.clone();
-                setNumber(value, 0, i);
-                setNumber(value, 8, due);
-                producer.send(new ProducerRecord<>(topic, value));
+            } catch (Exception error) {
+                response = Map.of("error", error.toString());
             }
-            producer.flush();
-            sendEnd = System.nanoTime();
+            System.out.println(JSON.writeValueAsString(response));
         }
-        boolean complete = done.await(20, java.util.concurrent.TimeUnit.SECONDS);
-        readers.forEach(Thread::interrupt);
-        for (Thread reader : readers) reader.join();
-        Histogram all = new Histogram(3_600_000_000L, 3);
-        histograms.forEach(all::add);
-        print(total, complete, (sendEnd - start) / 1e9, all);
+        System.exit(0);
     }
 
-    /**
-     * bare PORT RATE SECONDS WARMUP_SECONDS BYTES: sends frames to the bare server on the same schedule as latency, and
-     * takes the time until each response. This is the noise of the machine and the JVM, without any broker.
-     */
-    private static void bare(String[] args) throws Exception {
-        double rate = Double.parseDouble(args[2]);
-        long measuredFrom = (long) (rate * Long.parseLong(args[4]));
-        long total = measuredFrom + (long) (rate * Long.parseLong(args[3]));
-        byte[] frame = new byte[12 + Integer.parseInt(args[5])];
-        ByteBuffer.wrap(frame).putInt(frame.length - 4);
-        Histogram histogram = new Histogram(3_600_000_000L, 3);
-        try (Socket socket = new Socket("127.0.0.1", Integer.parseInt(args[1]))) {
-            socket.setTcpNoDelay(true);
-            DataInputStream responses = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
-            long start = System.nanoTime();
-            FutureTask<Void> reader = new FutureTask<>(() -> {
-                for (long i = 0; i < total; i++) {
-                    responses.readLong();
-                    long late = System.nanoTime() - start - (long) (i * 1e9 / rate);
-                    if (i >= measuredFrom) histogram.recordValue(Math.max(0, late / 1000));
+    /** Sets cluster-wide broker configs, and waits until every broker reports them. */
+    private static void configure(JsonNode request) throws Exception {
+        Map<String, Object> wanted = configs(request.get("brokerConfigs"));
+        List<AlterConfigOp> changes = new ArrayList<>();
+        wanted.forEach((name, value) ->
+            changes.add(new AlterConfigOp(new ConfigEntry(name, (String) value), AlterConfigOp.OpType.SET)));
+        try (Admin admin = Admin.create(configs(request.get("connection")))) {
+            admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.BROKER, ""), changes)).all().get();
+            for (var node : admin.describeCluster().nodes().get()) {
+                var broker = new ConfigResource(ConfigResource.Type.BROKER, node.idString());
+                while (true) {
+                    var found = admin.describeConfigs(List.of(broker)).all().get().get(broker);
+                    if (wanted.keySet().stream().allMatch(name -> wanted.get(name).equals(found.get(name).value()))) break;
+                    Thread.sleep(100);
                 }
-                return null;
-            });
-            new Thread(reader).start();
-            for (long i = 0; i < total; i++) {
-                waitUntil(start + (long) (i * 1e9 / rate));
-                socket.getOutputStream().write(frame);
             }
-            reader.get();
-            print(total, true, (System.nanoTime() - start) / 1e9, histogram);
         }
     }
 
-    private static void waitUntil(long due) {
-        for (long ahead; (ahead = due - System.nanoTime()) > 0; ) LockSupport.parkNanos(ahead);
-    }
-
-    static void print(long total, boolean complete, double seconds, Histogram all) {
-        System.out.printf(
-            "{\"sent\":%d,\"measured\":%d,\"complete\":%b,\"recordsPerSecond\":%.1f,\"meanMs\":%.3f,\"p50Ms\":%.3f,"
-                + "\"p99Ms\":%.3f,\"p999Ms\":%.3f,\"maxMs\":%.3f}%n",
-            total, all.getTotalCount(), complete, total / seconds, all.getMean() / 1000,
-            all.getValueAtPercentile(50) / 1000.0, all.getValueAtPercentile(99) / 1000.0,
-            all.getValueAtPercentile(99.9) / 1000.0, all.getMaxValue() / 1000.0);
-    }
-
-    static void setNumber(byte[] bytes, int at, long number) {
-        for (int i = 0; i < 8; i++) bytes[at + i] = (byte) (number >>> (56 - 8 * i));
-    }
-
-    static long number(byte[] bytes, int at) {
-        long number = 0;
-        for (int i = 0; i < 8; i++) number = number << 8 | bytes[at + i] & 0xff;
-        return number;
-    }
-
-    /** producers BOOTSTRAP TOPIC PRODUCERS RECORDS BYTES ACKS: each sends its share of the records as fast as it can. */
-    private static void producers(String[] args) throws Exception {
-        int count = Integer.parseInt(args[3]);
-        long each = Long.parseLong(args[4]) / count;
-        byte[] value = new byte[Integer.parseInt(args[5])];
-        new Random(1).nextBytes(value);
-        AtomicLong failed = new AtomicLong();
-        List<KafkaProducer<byte[], byte[]>> producers = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            producers.add(producer(args[1], args[6], "buffer.memory", "4194304"));
-            producers.get(i).partitionsFor(args[2]);
+    private static Map<String, Object> configs(JsonNode... objects) {
+        Map<String, Object> all = new HashMap<>();
+        for (JsonNode object : objects) {
+            object.fieldNames().forEachRemaining(name -> all.put(name, object.get(name).asText()));
         }
-        List<Thread> threads = new ArrayList<>();
+        return all;
+    }
+
+    private final JsonNode spec;
+    private final String topic;
+    private final int rate;
+    private final byte[] payload;
+    private final List<byte[]> documents = new ArrayList<>();
+    private final SplittableRandom random = new SplittableRandom(0);
+    private final KafkaProducer<byte[], byte[]> producer;
+    private final List<Thread> threads = new ArrayList<>();
+    private final AtomicLong produced = new AtomicLong();
+    private final List<AtomicLong> consumed = new ArrayList<>();
+    private final AtomicLong backlogRead = new AtomicLong();
+    private final Recorder latencyMicros = new Recorder(3);
+    private volatile boolean isRunning = true;
+    private volatile Exception failure;
+    private final Callback onAcknowledged = (metadata, error) -> {
+        if (error == null) produced.incrementAndGet();
+        else failure = error;
+    };
+
+    private Load(JsonNode spec) {
+        this.spec = spec;
+        topic = spec.get("topic").asText();
+        rate = spec.path("recordsPerSecond").asInt();
+        payload = new byte[spec.get("recordBytes").asInt()];
+        while (spec.path("isKeyedJson").asBoolean() && documents.size() < DOCUMENTS) documents.add(order());
+        var configs = configs(spec.get("connection"), spec.path("producerConfigs"));
+        producer = new KafkaProducer<>(configs, new ByteArraySerializer(), new ByteArraySerializer());
+    }
+
+    private void start() {
+        for (long left = spec.get("prefillRecords").asLong(); left > 0; left--) send(0);
+        producer.flush();
+        produced.set(0);
+        for (int left = spec.path("consumers").asInt(); left > 0; left--) {
+            var consumer = consumer();
+            AtomicLong count = new AtomicLong();
+            consumed.add(count);
+            spawn(() -> follow(consumer, count));
+        }
+        if (spec.has("backlogRecords")) spawn(() -> readBacklog(consumer(), spec.get("backlogRecords").asLong()));
+        spawn(this::produce);
+    }
+
+    private void spawn(Runnable work) {
+        Thread thread = new Thread(() -> {
+            try {
+                work.run();
+            } catch (RuntimeException error) {
+                failure = error;
+            }
+        });
+        threads.add(thread);
+        thread.start();
+    }
+
+    private void produce() {
         long start = System.nanoTime();
-        for (KafkaProducer<byte[], byte[]> producer : producers) {
-            Thread thread = new Thread(() -> {
-                for (long i = 0; i < each; i++) {
-                    producer.send(new ProducerRecord<>(args[2], value), (metadata, error) -> {
-                        if (error != null) failed.incrementAndGet();
-                    });
-                }
-                producer.flush();
-            });
-            threads.add(thread);
-            thread.start();
+        for (long sent = 0; isRunning; sent++) {
+            long due = 0;
+            if (rate > 0) {
+                due = start + (long) (sent * 1e9 / rate);
+                for (long ahead; (ahead = due - System.nanoTime()) > 0;) LockSupport.parkNanos(ahead);
+            } else {
+                while (isRunning && lag(sent) > MAX_LAG) LockSupport.parkNanos(1_000_000);
+            }
+            send(due);
         }
-        for (Thread thread : threads) thread.join();
-        double seconds = (System.nanoTime() - start) / 1e9;
-        for (KafkaProducer<byte[], byte[]> producer : producers) producer.close();
-        System.out.printf("{\"records\":%d,\"failed\":%d,\"recordsPerSecond\":%.1f}%n", each * count, failed.get(),
-            each * count / seconds);
     }
 
-    /** groups BOOTSTRAP TOPIC GROUPS RECORDS: each group reads that many records from the start. */
-    private static void groups(String[] args) throws Exception {
-        int count = Integer.parseInt(args[3]);
-        long each = Long.parseLong(args[4]);
-        AtomicLong first = new AtomicLong(Long.MAX_VALUE);
-        List<Thread> threads = new ArrayList<>();
-        for (int g = 0; g < count; g++) {
-            String group = "groups-" + System.nanoTime() + "-" + g;
-            Thread thread = new Thread(() -> {
-                try (KafkaConsumer<byte[], byte[]> consumer = consumer(args[1], group, "earliest")) {
-                    consumer.subscribe(List.of(args[2]));
-                    for (long seen = 0; seen < each;) {
-                        int got = consumer.poll(Duration.ofMillis(200)).count();
-                        if (seen == 0 && got > 0) first.accumulateAndGet(System.nanoTime(), Math::min);
-                        seen += got;
-                    }
-                }
-            });
-            threads.add(thread);
-            thread.start();
+    private long lag(long end) {
+        long lag = 0;
+        for (AtomicLong count : consumed) lag = Math.max(lag, end - count.get());
+        return lag;
+    }
+
+    /** A record carries the time at which it was due, so that a stalled broker cannot hide the records that it delays. */
+    private void send(long due) {
+        if (documents.isEmpty()) {
+            // The same payload as in kafka-producer-perf-test, at the same cost.
+            for (int i = 0; i < payload.length; i++) payload[i] = (byte) (random.nextInt(26) + 65);
+            ByteBuffer.wrap(payload).putLong(due);
+            producer.send(new ProducerRecord<>(topic, payload), onAcknowledged);
+        } else {
+            byte[] key = ("customer-" + random.nextInt(1_000_000)).getBytes();
+            producer.send(new ProducerRecord<>(topic, key, documents.get(random.nextInt(DOCUMENTS))), onAcknowledged);
         }
+    }
+
+    private byte[] order() {
+        StringBuilder text = new StringBuilder("{\"id\":" + random.nextLong(1L << 48) + ",\"items\":[");
+        while (text.length() < payload.length - 120) {
+            text.append("{\"sku\":\"SKU-" + random.nextInt(100_000) + "\",\"quantity\":" + random.nextInt(1, 10)
+                + ",\"priceCents\":" + random.nextInt(20_000) + ",\"currency\":\"EUR\"},");
+        }
+        text.setLength(text.length() - 1);
+        text.append("],\"note\":\"");
+        while (text.length() < payload.length - 2) text.append((char) (random.nextInt(26) + 97));
+        return text.append("\"}").toString().getBytes();
+    }
+
+    /** Returns a consumer at the end of all partitions. It fails if retention deletes a record that it has not read. */
+    private KafkaConsumer<byte[], byte[]> consumer() {
+        var configs = configs(spec.get("connection"));
+        configs.put("auto.offset.reset", "none");
+        var consumer = new KafkaConsumer<>(configs, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        var partitions = consumer.partitionsFor(topic).stream().map(one -> new TopicPartition(topic, one.partition())).toList();
+        consumer.assign(partitions);
+        consumer.endOffsets(partitions).forEach(consumer::seek);
+        return consumer;
+    }
+
+    private void follow(KafkaConsumer<byte[], byte[]> consumer, AtomicLong count) {
+        try (consumer) {
+            while (isRunning) {
+                var records = consumer.poll(POLL);
+                count.addAndGet(records.count());
+                if (rate == 0) continue;
+                for (var record : records) {
+                    latencyMicros.recordValue((System.nanoTime() - ByteBuffer.wrap(record.value()).getLong()) / 1000);
+                }
+            }
+        }
+    }
+
+    /** Reads the last `depth` records of each partition repeatedly. */
+    private void readBacklog(KafkaConsumer<byte[], byte[]> consumer, long depth) {
+        try (consumer) {
+            while (isRunning) {
+                var ends = consumer.endOffsets(consumer.assignment());
+                ends.forEach((partition, end) -> consumer.seek(partition, Math.max(0, end - depth)));
+                // A fetch that is in flight at the end of the log would delay the next pass by fetch.max.wait.ms.
+                long target = backlogRead.get() + depth * ends.size() * 9 / 10;
+                while (isRunning && backlogRead.get() < target) backlogRead.addAndGet(consumer.poll(POLL).count());
+            }
+        }
+    }
+
+    private Map<String, Object> sample() throws Exception {
+        if (failure != null) throw failure;
+        Histogram latency = latencyMicros.getIntervalHistogram();
+        return Map.of(
+            "producedRecords", produced.get(),
+            "backlogRecords", backlogRead.get(),
+            "consumerLag", lag(produced.get()),
+            "p50Ms", latency.getValueAtPercentile(50) / 1000.0,
+            "p99Ms", latency.getValueAtPercentile(99) / 1000.0);
+    }
+
+    private void stop() throws Exception {
+        isRunning = false;
         for (Thread thread : threads) thread.join();
-        double seconds = (System.nanoTime() - first.get()) / 1e9;
-        System.out.printf("{\"records\":%d,\"recordsPerSecond\":%.1f}%n", each * count, each * count / seconds);
+        producer.close();
+        if (failure != null) throw failure;
     }
 }

@@ -11,8 +11,7 @@ import { freePort } from "../../../testing/free_ports.ts";
 import type { Peer, PeerProcess } from "../peer.ts";
 import { decodeAnswer, exchange, untilProduced } from "../probe.ts";
 import { residentBytes, sleep } from "../process.ts";
-import { type Bench, TENTH, type Workload } from "../workload.ts";
-import { inDirectory } from "./life.ts";
+import { inDirectory, type LifeWorkload } from "./life.ts";
 
 const START_TIMEOUT_MS = 120_000;
 const STOP_TIMEOUT_MS = 300_000;
@@ -23,15 +22,6 @@ const CONNECTED_AT_ONCE = 20;
 const REQUESTS = 50_000;
 /** Of a round, with either number of connections: more answers at once are mostly work for who measures. */
 const ASKED_AT_ONCE = 100;
-
-/** What {@link measurePartitions} makes and tells. */
-export interface ManyTopics {
-  readonly topics: number;
-  /** Partitions of each topic. */
-  readonly perTopic: number;
-  /** Gets each figure once it is there: large numbers take minutes. */
-  onFigure?(figure: FigureName, value: number): void;
-}
 
 async function askOnce({ port }: PeerProcess, frame: Uint8Array): Promise<Uint8Array<ArrayBuffer>> {
   using connection = await Deno.connect({ hostname: "127.0.0.1", port });
@@ -50,11 +40,11 @@ function checkAll(what: string, answers: readonly { readonly errorCode: number }
   if (good < wanted) throw new Error(`${what}: ${good} of ${wanted} without an error`);
 }
 
-function createFrame(names: readonly string[], numPartitions: number): Uint8Array<ArrayBuffer> {
+function createFrame(names: readonly string[]): Uint8Array<ArrayBuffer> {
   return requestFrame(createTopics, 5, {
     topics: names.map((name) => ({
       name,
-      numPartitions,
+      numPartitions: 1,
       replicationFactor: 1,
       assignments: [],
       configs: [],
@@ -65,7 +55,7 @@ function createFrame(names: readonly string[], numPartitions: number): Uint8Arra
 }
 
 /** One record of 100 bytes for each partition. */
-function fillFrame(names: readonly string[], perTopic: number): Uint8Array<ArrayBuffer> {
+function fillFrame(names: readonly string[]): Uint8Array<ArrayBuffer> {
   const builder = new BatchBuilder({});
   builder.append({ timestamp: Date.now(), key: null, value: new Uint8Array(100), headers: [] });
   const records = builder.build();
@@ -75,30 +65,22 @@ function fillFrame(names: readonly string[], perTopic: number): Uint8Array<Array
     timeoutMs: 60_000,
     topicData: names.map((name) => ({
       name,
-      partitionData: Array.from({ length: perTopic }, (_, index) => ({ index, records })),
+      partitionData: [{ index: 0, records }],
     })),
   });
 }
 
 /** What a node with many partitions takes for what operators do: create, ask, stop and start it, also after kill -9. */
-function measurePartitions(
-  peer: Peer,
-  bench: Pick<Bench, "directory">,
-  { topics, perTopic, onFigure }: ManyTopics,
-): Promise<Figures> {
+function measurePartitions(peer: Peer, topics: number): Promise<Figures> {
   const names = Array.from({ length: topics }, (_, index) => `many-${index}`);
   const figures: Figures = {};
-  const note = (figure: FigureName, value: number) => {
-    figures[figure] = value;
-    onFigure?.(figure, value);
-  };
   const time = async <T>(figure: FigureName, work: () => Promise<T>): Promise<T> => {
     const startedMs = performance.now();
     const result = await work();
-    note(figure, performance.now() - startedMs);
+    figures[figure] = performance.now() - startedMs;
     return result;
   };
-  return inDirectory(bench, async (directory) => {
+  return inDirectory(async (directory) => {
     await peer.prepare(directory);
     const httpPort = freePort();
     let broker = peer.spawn(directory, { httpPort });
@@ -108,14 +90,14 @@ function measurePartitions(
       return untilReady();
     };
     const fill = async (figure: FigureName) => {
-      const answer = await time(figure, () => askOnce(broker, fillFrame(names, perTopic)));
+      const answer = await time(figure, () => askOnce(broker, fillFrame(names)));
       const { responses } = decodeAnswer(produce, answer);
       const partitions = responses.flatMap(({ partitionResponses }) => partitionResponses);
-      checkAll("Produce", partitions, topics * perTopic);
+      checkAll("Produce", partitions, topics);
     };
     try {
       await untilReady();
-      const created = await time("createMs", () => askOnce(broker, createFrame(names, perTopic)));
+      const created = await time("createMs", () => askOnce(broker, createFrame(names)));
       checkAll("CreateTopics", decodeAnswer(createTopics, created, 5).topics, topics);
       await fill("produceToAllMs");
       const known = await time(
@@ -126,10 +108,10 @@ function measurePartitions(
       await time("metricsMs", () => get(httpPort, "/metrics"));
       await time("clusterStatusMs", () => get(httpPort, "/cluster/status"));
       await sleep(SETTLING_MS);
-      note("idleRssMiB", residentBytes([broker.pid]) / 2 ** 20);
+      figures.idleRssMiB = residentBytes([broker.pid]) / 2 ** 20;
       await time("stopMs", () => broker.stop(STOP_TIMEOUT_MS));
       await time("restartMs", restart);
-      await askOnce(broker, fillFrame(names, perTopic));
+      await askOnce(broker, fillFrame(names));
       await broker.kill();
       await time("restartAfterKillMs", restart);
       await fill("firstProduceMs");
@@ -140,8 +122,8 @@ function measurePartitions(
   });
 }
 
-function measureConnections(peer: Peer, bench: Bench, count: number): Promise<Figures> {
-  return inDirectory(bench, async (directory) => {
+function measureConnections(peer: Peer, count: number): Promise<Figures> {
+  return inDirectory(async (directory) => {
     await peer.prepare(directory);
     const broker = peer.spawn(directory);
     const connections: Deno.TcpConn[] = [];
@@ -175,25 +157,19 @@ function measureConnections(peer: Peer, bench: Bench, count: number): Promise<Fi
   });
 }
 
-const part = (peer: Peer, count: number) => peer.name === TENTH ? count / 10 : count;
-
-export const tenTimesWorkloads: readonly Workload[] = [
+export const tenTimesWorkloads: readonly LifeWorkload[] = [
   {
     name: "10x-partitions",
     title: "one node with 1,000 and with 10,000 topics of one partition",
-    on: "peer",
-    against: TENTH,
-    sides: ["10,000 partitions", "1,000 partitions"],
-    maxPairs: 2,
-    share: 3,
-    runWith: (peer, bench) => measurePartitions(peer, bench, { topics: part(peer, 10_000), perTopic: 1 }),
+    sides: { ours: "10,000 partitions", theirs: "1,000 partitions" },
+    pairSeconds: 50,
+    run: (side, peers) => measurePartitions(peers.ours, side === "ours" ? 10_000 : 1000),
   },
   {
     name: "10x-connections",
     title: "500 and 5,000 connections, Metadata on each of them, 100 at a time, then idle",
-    on: "peer",
-    against: TENTH,
-    sides: ["5,000 connections", "500 connections"],
-    runWith: (peer, bench) => measureConnections(peer, bench, part(peer, 5000)),
+    sides: { ours: "5,000 connections", theirs: "500 connections" },
+    pairSeconds: 15,
+    run: (side, peers) => measureConnections(peers.ours, side === "ours" ? 5000 : 500),
   },
 ];
