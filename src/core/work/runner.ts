@@ -164,11 +164,15 @@ class Run<R> {
    * that step.
    */
   async #next(awaited: Promise<unknown> | void): Promise<Step<R>> {
-    const { clock } = this.#loop;
+    const { clock, timers } = this.#loop;
     const fromMs = clock.monotonicMs();
+    const share = (this.#work.urgency?.() ?? 0) * BEHIND_SHARE;
+    const turns = share > 0 ? timers.turns : undefined;
     let failure: { readonly error: unknown } | null = null;
+    // The limit holds during a wait for the disk too, so that the work resumes soon after its read has finished.
+    if (turns !== undefined) turns.bulkLimitMs = MAX_SHARED_TURN_MS / share;
     try {
-      await (awaited instanceof Promise ? awaited : this.#yieldToLoop());
+      await (awaited instanceof Promise ? awaited : this.#yieldToLoop(share));
       if (!this.#hasThrownStopped && this.#work.isStopped?.() === true) {
         this.#hasThrownStopped = true;
         throw new Stopped(`${this.#work.what} was cancelled`);
@@ -176,6 +180,7 @@ class Run<R> {
     } catch (error) {
       failure = { error };
     }
+    if (turns !== undefined) turns.bulkLimitMs = Infinity;
     // Restarts the time measurement. Other work may have run during the wait, and its time must not count for this
     // work.
     this.#startMs = this.#clockReadMs = clock.monotonicMs();
@@ -188,14 +193,11 @@ class Run<R> {
     return failure === null ? this.#steps.next() : this.#steps.throw(failure.error);
   }
 
-  async #yieldToLoop(): Promise<void> {
+  /** Work with short slices may then run `share` times as long as it has waited. */
+  async #yieldToLoop(share: number): Promise<void> {
     const { clock, timers } = this.#loop;
-    const share = (this.#work.urgency?.() ?? 0) * BEHIND_SHARE;
-    const turns = share > 0 ? timers.turns : undefined;
     const fromMs = clock.monotonicMs();
-    if (turns !== undefined) turns.bulkLimitMs = MAX_SHARED_TURN_MS / share;
     await timers.yield();
-    if (turns !== undefined) turns.bulkLimitMs = Infinity;
     const nowMs = clock.monotonicMs();
     const sharedMs = Math.min((nowMs - fromMs) * share, MAX_SHARED_TURN_MS);
     this.#untilMs = nowMs + (this.#isShort ? Math.max(BACKGROUND_TURN_MS, sharedMs) : TURN_MS);

@@ -4,18 +4,7 @@ import type { BatchFault, BatchView } from "../../records/batch.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import type { Segment } from "../segments/segment.ts";
 import { SegmentReader } from "../segments/segment_reader.ts";
-
-const AT_ONCE_BYTES = 1024 * 1024;
-
-/**
- * Reads cached bytes on this thread. A read on another thread ends the time slice, so a busy event loop would allow
- * compaction only one read in each iteration.
- */
-function readSoon(segment: Segment, target: Uint8Array, position: number): Promise<number> {
-  const file = segment.file();
-  const isQuick = target.length <= AT_ONCE_BYTES && file.isCached?.(position, target.length) === true;
-  return isQuick ? Promise.resolve(file.readNow(target, position)) : segment.read(target, position);
-}
+import { ReadAhead } from "./read_ahead.ts";
 
 /** Used like a {@link SegmentReader}. It also checks the order, because a checksum does not cover the base offset. */
 export class OrderedBatches {
@@ -32,7 +21,7 @@ export class OrderedBatches {
     options: { readonly from: number; readonly windowBytes: number },
   ) {
     this.#reader = new SegmentReader(
-      { read: (target, position) => readSoon(segment, target, position) },
+      new ReadAhead(segment, segment.sizeBytes),
       { ...options, to: segment.sizeBytes, checks: "all", maxWholeBytes: Infinity },
     );
     this.#nextOffset = segment.baseOffset;
