@@ -28,6 +28,8 @@ const BEHIND_SHARE = 24;
  * serves fewer large requests instead.
  */
 const MAX_SHARED_TURN_MS = 20;
+/** One large request can earn such work several slices. Large requests wait for those, but at most this long. */
+const MAX_OWED_MS = 200;
 /** How many short steps run between two checks of the clock. */
 const QUICK_STEPS = 8;
 /** If steps take longer than this on average, in milliseconds, the clock is checked after every step. */
@@ -121,6 +123,8 @@ class Run<R> {
   #mayTake = 1;
   #clockReadMs: number;
   #hasThrownStopped = false;
+  /** The part of its share that the work has not been given yet. */
+  #owedMs = 0;
 
   constructor(steps: Steps<R>, work: Work) {
     this.#steps = steps;
@@ -170,7 +174,8 @@ class Run<R> {
     const turns = share > 0 ? timers.turns : undefined;
     let failure: { readonly error: unknown } | null = null;
     // The limit holds during a wait for the disk too, so that the work resumes soon after its read has finished.
-    if (turns !== undefined) turns.bulkLimitMs = MAX_SHARED_TURN_MS / share;
+    const goesFirst = this.#owedMs > 0 && !(awaited instanceof Promise);
+    if (turns !== undefined) turns.bulkLimitMs = goesFirst ? 0 : MAX_SHARED_TURN_MS / share;
     try {
       await (awaited instanceof Promise ? awaited : this.#yieldToLoop(share));
       if (!this.#hasThrownStopped && this.#work.isStopped?.() === true) {
@@ -199,7 +204,9 @@ class Run<R> {
     const fromMs = clock.monotonicMs();
     await timers.yield();
     const nowMs = clock.monotonicMs();
-    const sharedMs = Math.min((nowMs - fromMs) * share, MAX_SHARED_TURN_MS);
+    if (this.#owedMs === 0 || share === 0) this.#owedMs = Math.min((nowMs - fromMs) * share, MAX_OWED_MS);
+    const sharedMs = Math.min(this.#owedMs, MAX_SHARED_TURN_MS);
+    this.#owedMs -= sharedMs;
     this.#untilMs = nowMs + (this.#isShort ? Math.max(BACKGROUND_TURN_MS, sharedMs) : TURN_MS);
     this.#mayTake = 1;
   }

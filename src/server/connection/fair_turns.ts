@@ -6,7 +6,7 @@
  * - Low priority: large requests, new clients and slow readers.
  *
  * Each turn serves at least one low-priority connection, to prevent starvation. While background work is behind, bulk
- * requests get only a part of the turn, because they create that work.
+ * requests get only a part of the turn, or none, because they create that work. They then wait in a third queue.
  */
 
 import { Deque } from "../../core/collections/deque.ts";
@@ -47,6 +47,7 @@ export class FairTurns {
   readonly #lowPriority = new Deque<() => void>();
   /** The high-priority queue: small requests from clients that have read all their responses. */
   readonly #highPriority = new Deque<() => void>();
+  readonly #bulk = new Deque<() => void>();
   /** The start time of the current event loop iteration, and the number of connections served in it. */
   #startMs = -Infinity;
   #served = 0;
@@ -59,14 +60,14 @@ export class FairTurns {
 
   /** Returns true if a connection may be served now. Otherwise queues the connection, and calls `wake` later. */
   mayServe(nowMs: number, { bytes, isHighPriority }: WaitingRequest, wake: () => void): boolean {
-    const limitMs = bytes < BULK_BYTES ? Infinity : this.#parts.timers.turns?.bulkLimitMs ?? Infinity;
+    const limitMs = bytes < BULK_BYTES ? Infinity : this.#bulkLimitMs;
     if (!this.#isWaking) {
-      if (nowMs - this.#startMs < Math.min(CHECK_INTERVAL_MS, limitMs)) return true;
+      if (limitMs > 0 && nowMs - this.#startMs < Math.min(CHECK_INTERVAL_MS, limitMs)) return true;
       this.#startMs = nowMs;
       void this.#wakeQueued();
     }
-    if (nowMs - this.#startMs > limitMs) {
-      this.#lowPriority.pushLast(wake);
+    if (limitMs === 0 || nowMs - this.#startMs > limitMs) {
+      this.#bulk.pushLast(wake);
       return false;
     }
     if (nowMs - this.#startMs < MAX_TURN_MS || this.#served < MIN_CONNECTIONS_PER_TURN) {
@@ -75,6 +76,10 @@ export class FairTurns {
     }
     (isHighPriority ? this.#highPriority : this.#lowPriority).pushLast(wake);
     return false;
+  }
+
+  get #bulkLimitMs(): number {
+    return this.#parts.timers.turns?.bulkLimitMs ?? Infinity;
   }
 
   /**
@@ -92,7 +97,10 @@ export class FairTurns {
         (this.#highPriority.takeFirst() ?? this.#lowPriority.takeFirst())?.();
       }
       (this.#lowPriority.takeFirst() ?? this.#highPriority.takeFirst())?.();
-    } while (this.#highPriority.size + this.#lowPriority.size > 0);
+      if (this.#bulkLimitMs > 0) {
+        for (let left = Math.max(1, share); left > 0; left--) this.#bulk.takeFirst()?.();
+      }
+    } while (this.#highPriority.size + this.#lowPriority.size + this.#bulk.size > 0);
     this.#isWaking = false;
   }
 }

@@ -231,6 +231,24 @@ Deno.test("background work that is behind limits the bulk requests to the time t
   }
 });
 
+Deno.test("background work gets its share beside requests that each outlast its slice, and delays them at most 200 ms", async () => {
+  for (const [requestMs, percent] of [[5, 96], [20, 91]] as const) {
+    const { world, steps, work } = backgroundWork();
+    const turns = new Turns();
+    let [servedMs, longestMs] = [world.nowMs, 0];
+    const serve = () => {
+      if (turns.bulkLimitMs === 0) return Promise.resolve();
+      longestMs = Math.max(longestMs, world.nowMs - servedMs);
+      servedMs = world.nowMs += requestMs;
+      return Promise.resolve();
+    };
+    const loop = { ...work.loop, timers: { turns, yield: serve } };
+    await runSteps(steps(50_000), { ...work, loop, urgency: () => 1 });
+    assert.equal(Math.round(100 * 10_000 / (world.nowMs - 1000)), percent);
+    assert.ok(longestMs < 205, `${longestMs} ms`);
+  }
+});
+
 Deno.test("cancelled work rejects at its next yield or wait, and its cleanup code runs", async () => {
   for (const isWaiting of [false, true]) {
     const { steps, work } = backgroundWork();

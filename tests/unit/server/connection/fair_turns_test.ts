@@ -94,3 +94,20 @@ Deno.test("fair scheduling: while background work is behind, bulk requests wait 
     assert.equal(served, 20);
   }
 });
+
+Deno.test("fair scheduling: no bulk request is served while their limit is 0", async () => {
+  const { time, turns, loop, fairTurns } = world();
+  let isServed = false;
+  loop.bulkLimitMs = 0;
+  assert.equal(
+    fairTurns.mayServe(time.nowMs, { bytes: 1 << 20, isHighPriority: false }, () => isServed = true),
+    false,
+  );
+  for (const limitMs of [0, 0, 1]) {
+    loop.bulkLimitMs = limitMs;
+    turns.shift()!();
+    await new Promise((resolve) => setTimeout(resolve, 0));
+    assert.equal(isServed, limitMs > 0);
+  }
+  assert.equal(turns.length, 0);
+});
