@@ -41,6 +41,8 @@ export class BacklogCheck {
   readonly #leader: SimNode;
   readonly #follower: SimNode | undefined;
   readonly #running = new Set<string>();
+  /** The partitions that the follower has had. An automatic rebalance may move them away again. */
+  readonly #followed = new Set<number>();
 
   constructor(context: ClientContext, prng: Prng) {
     this.#context = context;
@@ -80,10 +82,10 @@ export class BacklogCheck {
 
   /** The transfers that have not finished. */
   get unfinished(): string[] {
-    const copied = this.#follower?.partitions.filter(({ topic, log }) =>
-      topic === "replicated" && log.logEndOffset >= this.#recordsPerPartition
-    );
-    const isBehind = copied !== undefined && copied.length < PARTITIONS.length;
+    const replicas = this.#follower?.partitions.filter(({ topic }) => topic === "replicated") ?? [];
+    for (const { index } of replicas) this.#followed.add(index);
+    const isBehind = this.#follower !== undefined && (this.#followed.size < PARTITIONS.length ||
+      replicas.some(({ log }) => log.logEndOffset < this.#recordsPerPartition));
     return [...this.#running, ...(isBehind ? [`follower ${this.#follower!.machine.host}`] : [])]
       .map((name) => `${name} at ${8 * this.#conduct.bytesPerUs} Mbit/s`);
   }
