@@ -14,7 +14,8 @@ function ofLogs(read: (logs: LogManager) => number): (view: CleanerView) => numb
 
 export const cleanerMetrics: Metrics<CleanerView> = [
   gauge("sluice_cleaner_max_dirty_ratio", {
-    help: "The uncompacted fraction of the dirtiest log at the last check, from 0 to 1.",
+    help:
+      "The uncompacted fraction of the dirtiest log at the last check, from 0 to 1. Records that are too new to compact, or follow an open transaction, do not count.",
     read: ofLogs(({ compaction }) => compaction.totals.maxDirtyRatio),
     jmx: "kafka.log:type=LogCleanerManager,name=max-dirty-percent",
   }),

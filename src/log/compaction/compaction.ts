@@ -207,7 +207,7 @@ class Compaction {
       if (error instanceof Stopped) return "interrupted";
       if (!(error instanceof Corruption)) throw error;
       const message =
-        `${error.message}. Compaction waits for a repair; without a copy, the repair needs "sluice topic accept-loss"`;
+        `${error.message}. Compaction waits until these records are repaired or given up; see "sluice doctor"`;
       log.context.report({ kind: "uncleanable", log: log.name, message });
       log.repair.noteCorruption(error.message, error.offset);
       return "damaged";
