@@ -11,6 +11,7 @@ Deno.test("a simulation with the same seed gives the same trace hash on Deno and
     seed: 11,
     seconds: 5,
     tiered: true,
+    backlogs: true,
     exactly: [
       ...[
         "kill",
