@@ -173,8 +173,8 @@ class Run<R> {
     const share = (this.#work.urgency?.() ?? 0) * BEHIND_SHARE;
     const turns = share > 0 ? timers.turns : undefined;
     let failure: { readonly error: unknown } | null = null;
-    // The limit holds during a wait for the disk too, so that the work resumes soon after its read has finished.
     const goesFirst = this.#owedMs > 0 && !(awaited instanceof Promise);
+    // A limit holds during a wait for the disk too, so that the work resumes soon after its read has finished.
     if (turns !== undefined) turns.bulkLimitMs = goesFirst ? 0 : MAX_SHARED_TURN_MS / share;
     try {
       await (awaited instanceof Promise ? awaited : this.#yieldToLoop(share));

@@ -25,7 +25,10 @@ interface Turn {
  * an API name, an HTTP path, or a background task.
  */
 export class Turns {
-  /** How long an iteration may serve large requests, so that background work that is behind gets its share. At 0, it serves none. */
+  /**
+   * How long an iteration may serve large requests, so that background work that is behind gets its share. At 0, it
+   * serves none.
+   */
   bulkLimitMs = Infinity;
   #periodStartMs = 0;
   #before = new Map<string, number>();

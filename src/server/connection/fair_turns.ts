@@ -27,8 +27,7 @@ const MIN_CONNECTIONS_PER_TURN = 8;
  * iteration wakes 25.
  */
 const TURN_FRACTION = 4;
-
-/** A request of this size costs little for each byte. A smaller one costs more than the background work that it creates. */
+/** The smallest bulk request. A smaller request costs more than the background work that it creates. */
 const BULK_BYTES = 4096;
 
 interface Parts {
