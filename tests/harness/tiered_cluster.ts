@@ -1,6 +1,7 @@
 /** Topics with remote storage in a cluster of one process: what is where, whoever leads. */
 
 import assert from "node:assert/strict";
+import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { createPartitions } from "../../src/protocol/messages/37_create_partitions.ts";
 import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
 import { listOffsets } from "../../src/protocol/messages/02_list_offsets.ts";
@@ -149,11 +150,17 @@ class TieredTopic {
   }
 
   async deleteBelow(offset: number): Promise<void> {
-    const { topics } = await (await this.leader()).send(deleteRecords, 2, {
-      topics: [{ name: this.topic, partitions: [{ partitionIndex: 0, offset }] }],
-      timeoutMs: 10_000,
-    });
-    check(`delete records of ${this.topic}`, topics[0]!.partitions[0]!.errorCode);
+    // A leader refuses with this retriable error while it lacks its lease, as after a pause of a busy machine.
+    await until(async () => {
+      const { topics } = await (await this.leader()).send(deleteRecords, 2, {
+        topics: [{ name: this.topic, partitions: [{ partitionIndex: 0, offset }] }],
+        timeoutMs: 10_000,
+      });
+      const { errorCode } = topics[0]!.partitions[0]!;
+      if (errorCode === ErrorCode.KAFKA_STORAGE_ERROR) return false;
+      check(`delete records of ${this.topic}`, errorCode);
+      return true;
+    }, `the leader of ${this.topic} can write to remote storage`);
   }
 
   /** Moves a partition to these brokers, of which the first one leads then. */
