@@ -24,7 +24,7 @@ const MAX_PARTITIONS = 16;
 const MAX_RECORDS = 200;
 const FETCH_BYTES = 65_536;
 /** The share of the keys that a hash must explain. A few may have been sent to a partition by hand. */
-export const FITTING_SHARE = 0.9;
+const FITTING_SHARE = 0.9;
 /** A hash counts as known if the chance that it matches the keys by accident is at most one in this number. */
 export const MIN_ODDS = 1_000;
 

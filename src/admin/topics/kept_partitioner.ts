@@ -19,8 +19,9 @@ export async function keptPartitioner(
 ): Promise<WantedConfig[]> {
   if (changes.some(({ name }) => name === PARTITIONER_CONFIG)) return [];
   await cluster.refresh([topic]);
-  const { newest, names } = await producerPartitionerOf(cluster, topic);
+  const { newest, names, doubt } = await producerPartitionerOf(cluster, topic);
   if (newest.config !== "auto" || names.length !== 1) return [];
+  if (doubt !== null && !newest.hashes.includes(names[0]!)) return [];
   const allows = (await topicPermissions(cluster, [topic])).get(topic);
   return allows?.(AclOperation.ALTER_CONFIGS) === false
     ? []

@@ -33,8 +33,9 @@ Deno.test("keys of a former single partition, or of two partitioners, show no pa
   );
 });
 
-Deno.test("a few keys that only another partitioner than the default finds are no proof", () => {
-  assert.deepEqual(inferPartitioner(placedBy("sarama", 9, 3), 9), { names: ["sarama"], doubt: "unproven" });
+Deno.test("a few keys are no proof while another partitioner may have placed them", () => {
+  const inFirst = placedBy("sarama", 9, 20).filter(({ partition }) => partition === 0);
+  assert.deepEqual(inferPartitioner(inFirst, 9), { names: ["sarama"], doubt: "unproven" });
 });
 
 Deno.test("the default needs no proof only while every record is where it would put it", () => {
@@ -44,7 +45,26 @@ Deno.test("the default needs no proof only while every record is where it would 
   assert.equal(inferPartitioner([...placed, ...elsewhere], 6).doubt, "unproven");
 });
 
-Deno.test("no earlier partition count explains the keys of a custom partitioner by chance", () => {
+Deno.test("a small sample of a grown topic selects its partitioner or none, unless another one finds all its keys", () => {
+  const prng = new Prng(1);
+  let identified = 0;
+  for (let run = 0; run < 2000; run++) {
+    const [name, earlier] = [prng.pick(PARTITIONER_NAMES), 1 + prng.below(8)];
+    const count = earlier + 1 + prng.below(8);
+    const keys = Array.from({ length: 1 + prng.below(20) }, (_, n) => {
+      const key = encodeUtf8(`${run}-${n}`);
+      return { key, partition: PARTITIONERS[name](key, earlier) };
+    });
+    const { names } = inferPartitioner(keys, count);
+    // Such a sample cannot be told from that of a topic that has not grown.
+    if (names.length === 0 || fitted(keys, count).hashes.length > 0) continue;
+    assert.deepEqual(names, [name], `run ${run}`);
+    identified++;
+  }
+  assert(identified > 500, `${identified}`);
+});
+
+Deno.test("no earlier partition count silently explains the keys of a custom partitioner", () => {
   const prng = new Prng(1);
   for (let run = 0; run < 500; run++) {
     const [used, size] = [2 + prng.below(15), 20 + prng.below(60)];
@@ -52,6 +72,6 @@ Deno.test("no earlier partition count explains the keys of a custom partitioner 
       key: encodeUtf8(`${run}-${n}`),
       partition: prng.below(used),
     }));
-    assert.deepEqual(inferPartitioner(keys, used + prng.pick([0, 1, 10, 300])), UNKNOWN, `run ${run}`);
+    assert.equal(inferPartitioner(keys, used + prng.pick([0, 1, 10, 300])).doubt, "unproven", `run ${run}`);
   }
 });
