@@ -24,6 +24,9 @@ export const KAFKA_JVM = [
   "-XX:-UseDynamicNumberOfCompilerThreads",
 ];
 
+/** Replaces the shipped heap under load. Its regions of 1 MB make each large request a humongous allocation for G1. */
+export const LARGE_HEAP = ["-Xmx2G", "-Xms2G", "-XX:G1HeapRegionSize=16M"];
+
 /** config/server.properties of the distribution, less addresses and directories. */
 const SHIPPED: Readonly<Record<string, string>> = {
   "num.network.threads": "3",
@@ -81,10 +84,11 @@ async function writeProperties(node: Node): Promise<string> {
   return file;
 }
 
-function start(tools: JavaTools, node: Node): PeerProcess {
+function start(tools: JavaTools, node: Node, jvmOptions: readonly string[]): PeerProcess {
   return spawnPeer([
     "java",
     ...KAFKA_JVM,
+    ...jvmOptions,
     "-cp",
     tools.classPath,
     "kafka.Kafka",
@@ -103,8 +107,8 @@ async function format(tools: JavaTools, file: string, how: readonly string[]): P
   });
 }
 
-/** Kafka of the version that scripts/golden/pom.xml names. */
-export function kafkaPeer(tools: JavaTools): Peer {
+/** Kafka of the version that scripts/golden/pom.xml names. `jvmOptions` override those of its start script. */
+export function kafkaPeer(tools: JavaTools, jvmOptions: readonly string[] = []): Peer {
   const version = /kafka-clients-([\d.]+)\.jar/.exec(tools.classPath)?.[1] ?? "?";
   const nodes = new Map<string, Node>();
   const nodeAt = (directory: string, { port = freePort(), tls, configs }: StartOptions): Node => {
@@ -124,7 +128,7 @@ export function kafkaPeer(tools: JavaTools): Peer {
     spawn(directory) {
       const node = nodes.get(directory);
       if (node === undefined) throw new Error(`${directory} was not prepared`);
-      return start(tools, node);
+      return start(tools, node, jvmOptions);
     },
     async spawnThree(directory, configs) {
       const ids = [1, 2, 3].map((id) => ({ id, port: freePort(), controllerPort: freePort() }));
@@ -138,7 +142,7 @@ export function kafkaPeer(tools: JavaTools): Peer {
         const node = { ...each, directory: `${directory}/${each.id}`, nodes: 3, bootstrap, configs };
         await Deno.mkdir(directory, { recursive: true });
         await format(tools, await writeProperties(node), ["--initial-controllers", voters]);
-        processes.push(start(tools, node));
+        processes.push(start(tools, node, jvmOptions));
       }
       return processes;
     },

@@ -11,7 +11,7 @@ import { countArgument, FLAG, numberArgument, refuse, taskArguments, TEXT } from
 import { root, runProgram } from "../../checks/check.ts";
 import { startCluster } from "./cluster.ts";
 import { conditionProblems, currentConditions, differences, FULL_SECONDS } from "./conditions.ts";
-import { kafkaPeer } from "./kafka_peer.ts";
+import { kafkaPeer, LARGE_HEAP } from "./kafka_peer.ts";
 import { bestThreads, KafkaThreads } from "./kafka_threads.ts";
 import { type LoadClients, startLoadClients } from "./load_client.ts";
 import { figuresOf, limitOf, problemsOf } from "./measurement.ts";
@@ -21,7 +21,7 @@ import { resultOf, type Results, type Run, type Side, sidesInOrder } from "./res
 import { sluicePeer } from "./sluice_peer.ts";
 import { measureSteadyState, type Setup, type Timing, withLoad } from "./steady_load.ts";
 import { allWorkloads, lifeWorkloads } from "./workloads/all.ts";
-import { loadWorkloads } from "./workloads/under_load.ts";
+import { type LoadWorkload, loadWorkloads } from "./workloads/under_load.ts";
 
 const { values: given } = taskArguments(import.meta, {
   "list": FLAG,
@@ -62,7 +62,6 @@ const peers = { ours: await sluicePeer({ form: "executable", executable }), thei
 const directory = await Deno.makeTempDir({ prefix: "sluice-bench-", dir: given.dir ?? "/dev/shm" });
 globalThis.addEventListener("unload", () => Deno.removeSync(directory, { recursive: true }));
 const results = await savedResults();
-let hasFailed = false;
 
 async function savedResults(): Promise<Results> {
   const conditions = await currentConditions({ executable, kafka: peers.theirs, directory, seconds });
@@ -89,6 +88,12 @@ function missingPairs({ name }: { readonly name: string }): number {
 function schedule<T extends { readonly name: string }>(workloads: readonly T[]): T[] {
   const rounds = Array.from({ length: pairs }, (_, round) => pairs - round);
   return rounds.flatMap((left) => workloads.filter((workload) => missingPairs(workload) >= left));
+}
+
+/** The schedule, and then the pairs that were rejected in it, while the clusters are still warm. */
+function* withOneRetry(workloads: readonly LoadWorkload[]): Generator<LoadWorkload> {
+  yield* schedule(workloads);
+  yield* schedule(workloads);
 }
 
 /** Assumes two warm-up windows for each load, and two and a half minutes of JIT compilation for each cluster. */
@@ -120,7 +125,6 @@ async function addPair(name: string, runSide: (side: Side) => Promise<Run>): Pro
   }
   if (problems.length === 0) result.pairs.push({ date, ours: runs.ours!, theirs: runs.theirs! });
   result.failures.push(...problems);
-  hasFailed ||= problems.length > 0;
   await save();
 }
 
@@ -134,12 +138,12 @@ async function runUnderLoad(setup: Setup): Promise<Run> {
 }
 
 async function compareClusters(nodes: 1 | 3, clients: LoadClients): Promise<void> {
-  const workloads = schedule(loadWorkloads.filter((workload) => workload.nodes === nodes));
-  if (workloads.length === 0) return;
+  const workloads = loadWorkloads.filter((workload) => workload.nodes === nodes);
+  if (schedule(workloads).length === 0) return;
   await using ours = await startCluster(peers.ours, { nodes, directory });
-  await using theirs = await startCluster(peers.theirs, { nodes, directory });
+  await using theirs = await startCluster(kafkaPeer(tools, LARGE_HEAP), { nodes, directory });
   const threads = new KafkaThreads();
-  for (const workload of workloads) {
+  for (const workload of withOneRetry(workloads)) {
     const setups = {
       ours: { workload, clients, timing, cluster: ours },
       theirs: { workload, clients, timing, cluster: theirs },
@@ -182,4 +186,4 @@ console.log(`wrote ${out}/RESULTS.md`);
 const obstacles = publicationProblems(results);
 if (obstacles.length === 0) await publish();
 else console.log(`not published: ${obstacles.join("; ")}`);
-Deno.exit(hasFailed ? 1 : 0);
+Deno.exit(schedule(allWorkloads).length > 0 ? 1 : 0);

@@ -18,6 +18,8 @@ const SAMPLING_TOLERANCE = 0.05;
 const SATURATED = 0.85;
 const MAX_OTHER_SHARE = 0.2;
 const DISK_BOUND_SHARE = 0.1;
+/** Less compilation than this does not slow a client, even if it is a large share of a light load. */
+const NEGLIGIBLE_CLIENT_CORES = 0.02;
 
 /** The CPU time of some processes, in cores: CPU seconds divided by the measured time. */
 export interface CpuUse {
@@ -70,13 +72,14 @@ export function figuresOf(workload: LoadWorkload, measured: Measurement): Figure
   };
 }
 
-export type Limit = "broker" | "client" | "disk" | "fixed rate";
+export type Limit = "broker" | "client" | "disk" | "round trips" | "fixed rate";
 
-/** The bottleneck is a thread that saturates its core, or else the side that uses more of the shared cores. */
+/** The bottleneck is a thread that saturates its core, or else the side that uses more of the saturated machine. */
 export function limitOf(workload: LoadWorkload, { brokers, client, machine }: Measurement): Limit {
   if (workload.figure === "p99Ms") return "fixed rate";
   if (machine.ioWaitCores >= DISK_BOUND_SHARE * machine.cores) return "disk";
   const hasSaturatedThread = Math.max(brokers.busiestThreadCores, client.busiestThreadCores) >= SATURATED;
+  if (!hasSaturatedThread && machine.busyCores < SATURATED * machine.cores) return "round trips";
   const decisive = hasSaturatedThread ? "busiestThreadCores" : "cores";
   return brokers[decisive] >= client[decisive] ? "broker" : "client";
 }
@@ -85,6 +88,7 @@ export function limitOf(workload: LoadWorkload, { brokers, client, machine }: Me
 export function warmUpProblems({ brokers, client }: Measurement): string[] {
   return Object.entries({ brokers, client })
     .filter(([, use]) => compilerShare(use) >= WARM_COMPILER_SHARE)
+    .filter(([side, use]) => side === "brokers" || use.compilerCores >= NEGLIGIBLE_CLIENT_CORES)
     .map(([side, use]) =>
       `not warm: JIT compilation took ${percent(compilerShare(use))} of the CPU time of the ${side}`
     );

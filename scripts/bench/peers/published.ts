@@ -45,7 +45,10 @@ function loadTable(results: Results): string {
       [...new Set([limitsOf(result, "ours"), limitsOf(result, "theirs")])].join(" / "),
     ];
   });
-  return table(["workload", "Sluice", "Kafka", "Sluice / Kafka", "CPU time per GB", "limit"], rows);
+  return table(
+    ["workload", "Sluice", "Kafka", "Sluice / Kafka", "CPU time per GB, Sluice / Kafka", "limit"],
+    rows,
+  );
 }
 
 export function withPerformanceSection(readme: string, results: Results): string {
@@ -61,7 +64,8 @@ export function withPerformanceSection(readme: string, results: Results): string
     "[paired runs](scripts/bench/peers/RESULTS.md), and each ratio is Sluice's figure divided by Kafka's, with its range.",
     table(["workload", "Sluice", "Kafka", "Sluice / Kafka"], idleRows),
     "Under load, both are measured [in steady state](scripts/bench/README.md#comparison-with-kafka), after JIT " +
-    `compilation has settled, with 1 KB records and files on ${fileSystem}. The last column names the bottleneck, ` +
+    `compilation has settled, with one producer, 1 KB records, small segments and files on ${fileSystem}. A ratio of ` +
+    "MB/s is better above 1, and the others below 1. The last column names the bottleneck, " +
     "as Sluice / Kafka where they differ. [Sizing](src/manual/sizing.md) helps with capacity planning.",
     loadTable(results),
   ];

@@ -1,6 +1,7 @@
 /** Creates, inspects and deletes the topics of a benchmark, for every peer alike. */
 
 import { type Admin, Kafka, logLevel } from "kafkajs";
+import { messageOf } from "../../../src/core/errors.ts";
 import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
 import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
 import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
@@ -17,6 +18,7 @@ export interface TopicShape {
 }
 
 const LEADERS_TIMEOUT_MS = 60_000;
+const STATE_ATTEMPTS = 3;
 
 async function untilLed(admin: Admin, topic: string, partitions: number): Promise<void> {
   const endMs = performance.now() + LEADERS_TIMEOUT_MS;
@@ -88,6 +90,19 @@ async function deleteTopic(bootstrap: string, topic: string, { partitions }: Top
 
 /** Returns the sums of a topic's start offsets and end offsets, and the number of partitions with an incomplete ISR. */
 export async function topicState(bootstrap: string, name: string) {
+  for (let attempt = 1;; attempt++) {
+    try {
+      return await readTopicState(bootstrap, name);
+    } catch (error) {
+      // Kafka closes the connections of a network thread that it removes.
+      if (attempt === STATE_ATTEMPTS) throw error;
+      console.log(`reading the state of ${name} again: ${messageOf(error)}`);
+      await sleep(100);
+    }
+  }
+}
+
+async function readTopicState(bootstrap: string, name: string) {
   using client = await connectToFirst(bootstrap);
   const { brokers, topics } = await client.send(metadata, 9, {
     topics: [{ name }],

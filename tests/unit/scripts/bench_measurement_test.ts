@@ -49,6 +49,7 @@ Deno.test("benchmark figures are divided by the measured time", () => {
 
 Deno.test("a benchmark run is rejected for each broken rule, and for no other", () => {
   assert.deepEqual(problemsOf(latency, valid), []);
+  assert.deepEqual(problemsOf(latency, { ...valid, client: cpu(0.2, { compilerCores: 0.019 }) }), []);
   const cases: readonly [Partial<Measurement>, RegExp][] = [
     [{ brokers: cpu(0.8, { compilerCores: 0.041 }) }, /^not warm: .* 5.1% .* brokers/],
     [{ client: cpu(0.4, { compilerCores: 0.021 }) }, /^not warm: .* client/],
@@ -78,10 +79,11 @@ Deno.test("a throughput run may saturate the machine, but must move records", ()
   ]);
 });
 
-Deno.test("the limit of a run is the disk, a saturated thread, or the side that uses more CPU time", () => {
+Deno.test("the limit of a run is the disk, a saturated thread, the busier side of a saturated machine, or round trips", () => {
   const limit = (change: Partial<Measurement>) => limitOf(replicated, { ...valid, ...change });
-  assert.equal(limit({}), "broker");
-  assert.equal(limit({ client: cpu(0.9) }), "client");
+  assert.equal(limit({}), "round trips");
+  assert.equal(limit({ machine: machine(1.9) }), "broker");
+  assert.equal(limit({ machine: machine(1.9), client: cpu(0.9) }), "client");
   assert.equal(limit({ brokers: cpu(1), client: cpu(0.9, { busiestThreadCores: 0.88 }) }), "client");
   assert.equal(limit({ brokers: cpu(0.9, { busiestThreadCores: 0.88 }), client: cpu(1) }), "broker");
   assert.equal(limit({ machine: machine(1.25, 0.3) }), "disk");
