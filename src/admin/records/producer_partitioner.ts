@@ -22,6 +22,8 @@ export interface ProducerPartitioner {
   readonly names: readonly PartitionerName[];
   /** Why the partitioner is unknown; null if it is known, or if no key speaks against the default. */
   readonly doubt: "hidden" | "unproven" | null;
+  /** Set if the keys single out no partitioner. `names` then has those that match a few keys, perhaps by chance. */
+  readonly isAmbiguous?: true;
 }
 
 /** The cluster must have the metadata of `topic`. */
@@ -48,18 +50,21 @@ export function inferPartitioner(
   count: number,
 ): Omit<ProducerPartitioner, "newest"> {
   const { hashes, isConclusive } = fitted(keys, count);
-  const fitsDefault = keys.every(({ key, partition }) => PARTITIONERS.java(key, count) === partition);
-  if (fitsDefault || (isConclusive && hashes.length > 0)) return { names: hashes, doubt: null };
+  if (isConclusive && hashes.length > 0) return { names: hashes, doubt: null };
   // No key can rule out the partitioner that placed it. Only for a custom one may another remain by chance.
   const possible = PARTITIONER_NAMES.filter((name) => keys.every((one) => mayHavePlaced(name, one, count)));
-  if (possible.length !== 1) return { names: hashes, doubt: "unproven" };
-  return { names: possible, doubt: chanceToRemain(keys, count) * MIN_ODDS <= 1 ? null : "unproven" };
+  const fitsDefault = keys.every(({ key, partition }) => PARTITIONERS.java(key, count) === partition);
+  if (possible.length === 1) {
+    const isKnown = fitsDefault || chanceToRemain(keys, count) * MIN_ODDS <= 1;
+    return { names: possible, doubt: isKnown ? null : "unproven" };
+  }
+  return { names: hashes, doubt: fitsDefault ? null : "unproven", isAmbiguous: true };
 }
 
 /** The chance that the keys fail to rule out some unrelated partitioner. A key in partition p does so in p of `count` cases. */
 function chanceToRemain(keys: readonly PlacedKey[], count: number): number {
   const partitions = new Map(keys.map(({ key, partition }) => [latin1Of(key), partition]));
-  return partitions.values().reduce(
+  return [...partitions.values()].reduce(
     (chance, partition) => chance * (1 - partition / count),
     PARTITIONER_NAMES.length,
   );

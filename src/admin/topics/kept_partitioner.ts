@@ -9,7 +9,7 @@ import { producerPartitionerOf } from "../records/producer_partitioner.ts";
 export const PARTITIONER_CONFIG = "key.partitioner";
 
 /**
- * Returns the config to store, if exactly one partitioner matches the topic's keys, the config is neither set nor among
+ * Returns the config to store, if the topic's keys single out one partitioner, the config is neither set nor among
  * `changes`, and the user may set it. Apache Kafka has no such config.
  */
 export async function keptPartitioner(
@@ -19,8 +19,8 @@ export async function keptPartitioner(
 ): Promise<WantedConfig[]> {
   if (changes.some(({ name }) => name === PARTITIONER_CONFIG)) return [];
   await cluster.refresh([topic]);
-  const { newest, names, doubt } = await producerPartitionerOf(cluster, topic);
-  if (newest.config !== "auto" || names.length !== 1) return [];
+  const { newest, names, doubt, isAmbiguous } = await producerPartitionerOf(cluster, topic);
+  if (newest.config !== "auto" || names.length !== 1 || isAmbiguous) return [];
   if (doubt !== null && !newest.hashes.includes(names[0]!)) return [];
   const allows = (await topicPermissions(cluster, [topic])).get(topic);
   return allows?.(AclOperation.ALTER_CONFIGS) === false

@@ -672,6 +672,24 @@ Deno.test("adding partitions leaves key.partitioner at auto if no partitioner is
   }
 });
 
+Deno.test("adding partitions stores no partitioner that matches a key of an earlier count by chance", async () => {
+  for (const [real, byChance] of [["java", "librdkafka"], ["librdkafka", "java"]] as const) {
+    const topic = `chance-${real}`;
+    const key = Array.from({ length: 200 }, (_, n) => `k${n}`).find((key) =>
+      (["java", "librdkafka", "sarama"] as const).every((name) =>
+        (home(name, key, 3) === home(real, key, 2)) === (name === byChance)
+      )
+    );
+    assert(key !== undefined);
+    await sluice(`topic create ${topic} -p 2`);
+    await sluice(`produce ${topic} -k: --partitioner ${real}`, `${key}:old`);
+    using cluster = clientOf([shared.address]);
+    await growTopic(cluster, topic, 3);
+    assert.equal((await rest().done("GET", `/topics/${topic}`)).partitioner, byChance);
+    assert.doesNotMatch((await sluice(`topic alter ${topic} -p 6 --dry-run`)).stdout, /key\.partitioner/);
+  }
+});
+
 Deno.test("adding partitions stores a partitioner that only old records show", async () => {
   await fill("buried", (key) => home("librdkafka", key, 3));
   for (const partition of [0, 1, 2]) {

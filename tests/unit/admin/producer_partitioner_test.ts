@@ -12,7 +12,7 @@ function placedBy(name: PartitionerName, count: number, size: number) {
   });
 }
 
-const UNKNOWN = { names: [], doubt: "unproven" };
+const UNKNOWN = { names: [], doubt: "unproven", isAmbiguous: true };
 
 Deno.test("keys of earlier partition counts show the partitioner, although it no longer finds them", () => {
   for (const name of PARTITIONER_NAMES) {
@@ -35,7 +35,7 @@ Deno.test("keys of a former single partition, or of two partitioners, show no pa
 
 Deno.test("a few keys are no proof while another partitioner may have placed them", () => {
   const inFirst = placedBy("sarama", 9, 20).filter(({ partition }) => partition === 0);
-  assert.deepEqual(inferPartitioner(inFirst, 9), { names: ["sarama"], doubt: "unproven" });
+  assert.deepEqual(inferPartitioner(inFirst, 9), { ...UNKNOWN, names: ["sarama"] });
 });
 
 Deno.test("the default needs no proof only while every record is where it would put it", () => {
