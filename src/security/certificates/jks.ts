@@ -67,11 +67,7 @@ function readEntries(reader: ByteReader, keyPassword: string | null): StoreConte
       leafCertificates.push(...chain.slice(0, 1));
     }
   }
-  return {
-    keys,
-    certificates,
-    ...(trustedEntries.length > 0 && { trusted: [...trustedEntries, ...leafCertificates] }),
-  };
+  return { keys, certificates, trusted: [...trustedEntries, ...leafCertificates] };
 }
 
 /**

@@ -19,7 +19,7 @@ export interface StoreContent {
    * - the entries that are marked as trusted;
    * - the first certificate in the chain of each private key.
    *
-   * If no entry is marked as trusted, this field is omitted and all certificates of the store are trusted.
+   * It is omitted for PEM, and for a PKCS#12 file with neither kind of entry. All their certificates are trusted.
    */
   readonly trusted?: readonly string[];
 }

@@ -1,6 +1,7 @@
 /** `ssl.principal.mapping.rules` as in Kafka: maps the subject of a certificate to a principal's name (KIP-371). */
 
 import { messageOf, UsageError } from "../../core/errors.ts";
+import { fromJavaPattern } from "./java_pattern.ts";
 
 /** A mapping rule. Returns the principal name for a certificate subject, or null if the rule does not match. */
 type Rule = (subject: string) => string | null;
@@ -39,14 +40,16 @@ export class NameRules {
 }
 
 function ruleOf(pattern: string, replacement: string, caseFlag: string | undefined): Rule {
-  // Moves Java's inline flag `(?i)` out of the pattern, because JavaScript takes flags separately.
-  const [, ignoresCase, plain = ""] = /^(\(\?i\))?(.*)$/s.exec(pattern)!;
-  const flags = ignoresCase === undefined ? "" : "i";
   let whole: RegExp;
   let every: RegExp;
   try {
-    whole = new RegExp(`^(?:${plain})$`, flags);
-    every = new RegExp(plain, `g${flags}`);
+    const { source, flags } = fromJavaPattern(pattern);
+    whole = new RegExp(`^(?:${source})$`, flags);
+    every = new RegExp(source, `g${flags}`);
+    const missing = [...replacement.matchAll(/(?<!\\)\$\{(\w+)\}/g)].find(([, name]) =>
+      !source.includes(`(?<${name}>`)
+    );
+    if (missing !== undefined) throw new Error(`it has no group for ${missing[0]}`);
   } catch (error) {
     throw new UsageError(`${SETTING}: invalid pattern "${pattern}": ${messageOf(error)}`);
   }
@@ -62,16 +65,21 @@ function ruleOf(pattern: string, replacement: string, caseFlag: string | undefin
  * Expands the replacement text of a regular expression, in Java's syntax:
  * - `$1` inserts group 1.
  * - `$12` inserts group 12. If there is no such group, it inserts group 1 followed by "2".
+ * - `${name}` inserts the group of that name.
  * - `\\` escapes the next character.
  */
 function expandReplacement(replacement: string, found: readonly unknown[]): string {
   const groups = found.slice(0, found.findIndex((one) => typeof one === "number")) as (string | undefined)[];
-  return replacement.replace(/\\(.)|\$(\d+)/gs, (text, literal?: string, digits?: string) => {
-    if (literal !== undefined) return literal;
-    for (let length = digits!.length; length > 0; length--) {
-      const number = Number(digits!.slice(0, length));
-      if (number < groups.length) return (groups[number] ?? "") + digits!.slice(length);
-    }
-    return text;
-  });
+  return replacement.replace(
+    /\\(.)|\$(\d+)|\$\{(\w+)\}/gs,
+    (text, literal?: string, digits?: string, name?: string) => {
+      if (literal !== undefined) return literal;
+      if (name !== undefined) return (found.at(-1) as Record<string, string | undefined>)[name] ?? "";
+      for (let length = digits!.length; length > 0; length--) {
+        const number = Number(digits!.slice(0, length));
+        if (number < groups.length) return (groups[number] ?? "") + digits!.slice(length);
+      }
+      return text;
+    },
+  );
 }

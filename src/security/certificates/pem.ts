@@ -31,6 +31,12 @@ export function pemOf(label: string, content: Uint8Array): string {
   return blockOf(label, btoa(Array.from(content, (byte) => String.fromCharCode(byte)).join("")));
 }
 
+/** Decodes the first block of a PEM text. */
+export function derOf(text: string): Uint8Array {
+  const base64 = pemBlocks(text)[0]!.text.replace(/-----[^-]+-----|\s/g, "");
+  return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+}
+
 function blockOf(label: string, base64: string): string {
   const lines = base64.match(/.{1,64}/g) ?? [];
   return `-----BEGIN ${label}-----\n${lines.join("\n")}\n-----END ${label}-----\n`;

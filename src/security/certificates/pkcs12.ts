@@ -24,14 +24,13 @@ export function readPkcs12(bytes: Uint8Array, password: string | null): StoreCon
   const { certBag, keyBag, pkcs8ShroudedKeyBag } = forge.pki.oids as Record<string, string>;
   const keys = [...bagsOf(pkcs8ShroudedKeyBag!), ...bagsOf(keyBag!)];
   const certificates = bagsOf(certBag!);
-  const hasTrusted = certificates.some(({ attributes }) => TRUSTED in attributes);
   const trusted = certificates.filter(({ attributes }) =>
     TRUSTED in attributes || "localKeyId" in attributes
   );
   return {
     keys: keys.map((bag) => pemOf("PRIVATE KEY", keyBytes(bag))),
     certificates: certificates.map(certificateText),
-    ...(hasTrusted && { trusted: trusted.map(certificateText) }),
+    ...((trusted.length > 0 || keys.length > 0) && { trusted: trusted.map(certificateText) }),
   };
 }
 
@@ -61,11 +60,40 @@ function opened(structure: forge.asn1.Asn1, password: string): forge.pkcs12.Pkcs
   try {
     return forge.pkcs12.pkcs12FromAsn1(structure, false, password);
   } catch (error) {
+    // This error comes after the check of the password and the MAC.
+    const isOtherEntry = /Unsupported PKCS#12 SafeBag/.test(String(error));
+    if (isOtherEntry && removeSecretKeys(structure)) return opened(structure, password);
     const isPassword = /password|MAC/i.test(String(error));
     throw new UsageError(
       isPassword ? "the store password is wrong" : "the file is corrupt, or encrypted in an unknown way",
     );
   }
+}
+
+/** Removes the secret keys, which node-forge cannot skip, and the MAC that covers them. Returns whether it had any. */
+function removeSecretKeys(store: forge.asn1.Asn1): boolean {
+  const { asn1, pki: { oids } } = forge;
+  const partsOf = ({ value }: forge.asn1.Asn1) => value as forge.asn1.Asn1[];
+  const typeOf = (entry: forge.asn1.Asn1) => asn1.derToOid(partsOf(entry)[0]!.value as never);
+  /** Changes the list of entries that an unencrypted ContentInfo holds. */
+  const rewrite = (info: forge.asn1.Asn1, change: (entries: forge.asn1.Asn1[]) => forge.asn1.Asn1[]) => {
+    const content = partsOf(partsOf(info)[1]!)[0]!;
+    if (typeOf(info) !== oids["data"] || typeof content.value !== "string") return info;
+    const list = asn1.fromDer(content.value);
+    content.value = asn1.toDer({ ...list, value: change(partsOf(list)) }).getBytes();
+    return info;
+  };
+  let hasRemoved = false;
+  rewrite(partsOf(store)[1]!, (infos) =>
+    infos.map((info) =>
+      rewrite(info, (bags) => {
+        const others = bags.filter((bag) => typeOf(bag) !== oids["secretBag"]);
+        hasRemoved ||= others.length < bags.length;
+        return others;
+      })
+    ));
+  partsOf(store).length = 2;
+  return hasRemoved;
 }
 
 function keyBytes(bag: forge.pkcs12.Bag): Uint8Array {

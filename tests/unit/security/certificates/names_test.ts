@@ -42,3 +42,18 @@ Deno.test("reading the subject of a truncated or corrupt certificate throws noth
     }
   }
 });
+
+Deno.test("mapping rules have the meaning of Java's patterns, or are refused", () => {
+  for (
+    const [rule, subject, name] of [
+      ["CN=(\\p{Alpha}+)\\P{Alpha}.*/$1/", "CN=ann7,O=x", "ann"],
+      ["CN=(\\p{Alpha}+)/$1/", "CN=p{Alpha}", null],
+      ["CN=(\\p{L}+)\\,O\\=x/$1/", "CN=Jörg,O=x", "Jörg"],
+      ["\\ACN=(?<user>[^\\s,]+)\\Q.*\\E\\z/${user}!/", "CN=ann.*", "ann!"],
+      ["^(?i)cn=([]a-z]+)$/$1/", "CN=A]", "A]"],
+    ] as const
+  ) assert.equal(new NameRules(`RULE:${rule}`).nameOf(subject), name, rule);
+  for (const rule of ["[a[b]]/x/", "\\p{IsGreek}/x/", "a++/x/", "\\R/x/", "(.*)/${missing}/"]) {
+    assert.throws(() => new NameRules(`RULE:${rule}`), UsageError, rule);
+  }
+});
