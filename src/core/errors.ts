@@ -2,14 +2,20 @@
  * Errors that operators and clients can cause. A message names the action, quotes the value and says what was expected.
  */
 
+import { redacted } from "./text/redacted.ts";
+
 /** Malformed input bytes. They may come from the network or from a file; the caller decides the consequence. */
 export class DecodeError extends Error {
   override readonly name: string = "DecodeError";
 }
 
-/** An invalid value that a person set (flag, file, environment, request). */
+/** An invalid value that a person set (flag, file, environment, request). The message hides secrets that it quotes. */
 export class UsageError extends Error {
   override readonly name: string = "UsageError";
+
+  constructor(message?: string, options?: ErrorOptions) {
+    super(redacted(message ?? ""), options);
+  }
 }
 
 /** Returns a thrown value as an `Error`, wrapping it if necessary. */
@@ -22,7 +28,7 @@ export function messageOf(error: unknown): string {
   try {
     if (!(error instanceof Error)) return textOf(error);
     const parts = error instanceof AggregateError && error.message === "" ? error.errors.map(messageOf) : [];
-    return String(error.message) || parts.join("; ") || String(error.name);
+    return redacted(String(error.message)) || parts.join("; ") || String(error.name);
   } catch {
     // An object may have no `toString`, or one that throws, or contain itself.
     return "an object that cannot be converted to text";
