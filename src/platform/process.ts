@@ -79,6 +79,8 @@ export interface ChildOptions {
   readonly isGroup?: boolean;
   /** The child writes to the standard output of this process, and its `stdout` is empty. */
   readonly inheritsStdout?: boolean;
+  /** The child gets only the given variables, and none of this process. */
+  readonly clearsEnvironment?: boolean;
 }
 
 export interface Process {

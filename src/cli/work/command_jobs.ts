@@ -19,6 +19,9 @@ import type { WorkOptions } from "./command.ts";
 import { ACCEPTED, failure, fieldsOf, type Jobs, OPTIONAL_FIELD } from "./jobs.ts";
 
 const PREFIX = "SLUICE_";
+/** The variables with the passwords of Sluice's commands and nodes. A job has no need for those of its worker. */
+const SECRET_VARIABLE =
+  /^SLUICE_(\w+_)?(PASSWORD|SECRET\w*|JAAS_CONFIG|FIRST_USERS|KEYSTORE_KEY|SESSION_TOKEN)$/;
 /**
  * The default exit code with which a command rejects a record: EX_DATAERR of sysexits.h, "the input data was
  * incorrect".
@@ -60,7 +63,8 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
   // This process may itself be a job of another worker. It has then inherited variables such as SLUICE_KEY that
   // describe the other worker's record. These variables are not passed on.
   const inherited = Object.entries(process.environment())
-    .filter(([name]) => !(name.startsWith(PREFIX) && OPTIONAL_FIELD.test(name.slice(PREFIX.length))));
+    .filter(([name]) => !(name.startsWith(PREFIX) && OPTIONAL_FIELD.test(name.slice(PREFIX.length))))
+    .filter(([name]) => !SECRET_VARIABLE.test(name));
   const running = new Set<RunningCommand>();
 
   /**

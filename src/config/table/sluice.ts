@@ -170,6 +170,12 @@ export const sluiceConfigs = {
     false,
     { acts: true, own: true },
   ),
+  "stream.deploy.environment": list(
+    "The names of this broker's environment variables that deployed stream applications get, besides those of the " +
+      "system, such as PATH and TZ.",
+    [],
+    { acts: true, own: true },
+  ),
   "stream.deploy.max.memory.bytes": long(
     "The memory limit of a deployed application; its process is killed above it.",
     1_073_741_824,

@@ -20,7 +20,12 @@ async function work(program: readonly string[], script: string, { input = "job\n
   const words = ["work", topic, "-b", bootstrapOf(shared.address), "--exit", ...flags.filter(Boolean)];
   const worker = new Deno.Command(program[0]!, {
     args: [...program.slice(1), ...words, "--", "./job"],
-    env: { "odd.name": "kept" },
+    env: {
+      "odd.name": "kept",
+      SLUICE_PASSWORD: "of-worker",
+      SLUICE_KEY_PASSWORD: "of-key",
+      DB_PASSWORD: "of-job",
+    },
     cwd,
     stdin: "null",
     stdout: "piped",
@@ -53,6 +58,11 @@ for (const [runtime, program] of Object.entries(programs)) {
     const { code, stdout, stderr } = await work(program, script, { input: `${"x".repeat(300_000)}\n` });
     assert.deepEqual([code, stdout], [0, "300000\nkept\nleader\n".repeat(2)], stderr);
     assert.match(stderr, /released: (ended by signal 35|exit code 163): why\n/);
+  });
+
+  test("a job inherits its own secrets, and none of the worker's", async () => {
+    const { stdout, stderr } = await work(program, "#!/bin/sh\nenv | grep PASSWORD=of-");
+    assert.equal(stdout, "DB_PASSWORD=of-job\n", stderr);
   });
 
   test("the children of a failed or timed-out job are terminated before the retry", async () => {

@@ -122,6 +122,28 @@ async function groupState(broker: BrokerProcess): Promise<string | undefined> {
   return groups.find(({ groupId }) => groupId === "double")?.state;
 }
 
+Deno.test("a deployed application gets only those variables of its broker that the operator passes on", async () => {
+  await using broker = await startBroker({
+    configs: { ...configs, "stream.deploy.environment": "RATES_URL" },
+    prefix: ["env", "RATES_URL=passed", "KAFKA_SSL_KEY_PASSWORD=secret", "STORE_TOKEN=secret"],
+  });
+  using cluster = clientOf([broker.address]);
+  await createStreamTopics(cluster, { names: 1, values: 1 });
+  const text = `import process from "node:process";
+    import { stream } from "sluice/stream";
+    stream<string>("names").mapValues((name) => process.env[name] ?? "absent").to("values");`;
+  await deploy(broker, fileWith("variables.ts", text));
+  await store(
+    cluster,
+    "names",
+    ["RATES_URL", "KAFKA_SSL_KEY_PASSWORD", "STORE_TOKEN"].map((name) => ["a", `"${name}"`]),
+  );
+  await eventually(async () => {
+    const values = (await committedRecords(cluster, "values")).map(([, value]) => value!.replaceAll('"', ""));
+    assert.deepEqual(values, ["passed", "absent", "absent"]);
+  });
+});
+
 Deno.test("a deployed application with two tasks runs one task on each of two brokers", async () => {
   await using broker = await startBroker({ configs: { ...configs, "broker.cores": 2 } });
   using cluster = clientOf([broker.address]);

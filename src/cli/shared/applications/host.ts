@@ -17,6 +17,7 @@ import type { CliContext } from "../../context.ts";
 import { followLines } from "../../../platform/lines.ts";
 import { LIMITS_VARIABLE } from "./supervised_application.ts";
 import { type Access, ApplicationAccess } from "./application_access.ts";
+import { applicationEnvironment } from "./environment.ts";
 import { hasScramCredential } from "../../../metadata/users.ts";
 import { parsePrincipal } from "../../../security/delegation_tokens.ts";
 
@@ -57,7 +58,12 @@ export function startApplications(
     start: async (application, onLine) => {
       check?.(application);
       const given = await access.of(application.deployedBy);
-      return startApplication(application, given, { limits, routes: routes(), onLine }, context);
+      return startApplication(application, given, {
+        limits,
+        routes: routes(),
+        variables: config.get("stream.deploy.environment"),
+        onLine,
+      }, context);
     },
   });
 }
@@ -70,9 +76,11 @@ export function startApplications(
 export function startApplication(
   application: Application,
   access: Access,
-  { limits, routes = [], onLine }: {
+  { limits, routes = [], variables = [], onLine }: {
     readonly limits: WatchLimits;
     readonly routes?: readonly LocalRoute[];
+    /** The names of the node's variables that the application gets besides the usual ones. */
+    readonly variables?: readonly string[];
     onLine(line: string): void;
   },
   { process, platform: { clock, disk, timers } }: CliContext,
@@ -83,9 +91,11 @@ export function startApplication(
     const words = writeFiles(folder, application, access, process);
     const deployment = `${application.version}-${application.deployedMs}`;
     child = process.startAgain(words, {
+      ...applicationEnvironment(process.environment(), variables),
       [LIMITS_VARIABLE]: JSON.stringify({ ...limits, routes, deployment }),
     }, {
       isGroup: true,
+      clearsEnvironment: true,
     });
   } catch (error) {
     disk.remove(folder);

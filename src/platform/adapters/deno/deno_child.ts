@@ -38,11 +38,12 @@ export function startDenoHelper(
 export function startDenoChild(
   [command, ...args]: readonly string[],
   environment: Readonly<Record<string, string>>,
-  { isGroup = false, inheritsStdout = false }: ChildOptions = {},
+  { isGroup = false, inheritsStdout = false, clearsEnvironment = false }: ChildOptions = {},
 ): ChildProcess {
   const child = new Deno.Command(command!, {
     args,
     env: environment,
+    clearEnv: clearsEnvironment,
     stdin: "piped",
     stdout: inheritsStdout ? "inherit" : "piped",
     stderr: "piped",

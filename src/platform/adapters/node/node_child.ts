@@ -52,10 +52,10 @@ export function startNodeHelper(
 function start(
   [command, ...args]: readonly string[],
   environment: Readonly<Record<string, string>>,
-  { isGroup = false, inheritsStdout = false }: ChildOptions = {},
+  { isGroup = false, inheritsStdout = false, clearsEnvironment = false }: ChildOptions = {},
 ): ChildProcess {
   const child = childProcess().spawn(command!, args, {
-    env: { ...process.env, ...environment },
+    env: clearsEnvironment ? environment : { ...process.env, ...environment },
     stdio: ["pipe", inheritsStdout ? "inherit" : "pipe", "pipe"],
     detached: isGroup && hasProcessGroups,
   });
