@@ -230,6 +230,16 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     "/** Asks for `findings`. */",
     'wantsFindings: bool("2+", { tag: OWN_TAGS + 10 }),',
   ],
+  "DescribeUserScramCredentialsRequest": [
+    "/** Asks for `salt` and `hasKey`, which need ALTER on the cluster. An empty key gets only the salts. */",
+    'storedKey: bytes("0+", { nullable: "0+", default: null, tag: OWN_TAGS }),',
+  ],
+  "DescribeUserScramCredentialsResponse.results.credentialInfos": [
+    "/** The salt of the credential, if the request has `storedKey`. */",
+    'salt: bytes("0+", { nullable: "0+", default: null, tag: OWN_TAGS }),',
+    "/** Whether `storedKey` is the stored key of the credential. */",
+    'hasKey: bool("0+", { tag: OWN_TAGS + 1 }),',
+  ],
   "DescribeLogDirsResponse.results.topics.partitions": [
     "/** The number of segments, if the request sets `storage`. */",
     'segmentCount: int32("2+", { tag: OWN_TAGS, default: -1 }),',

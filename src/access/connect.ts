@@ -93,7 +93,7 @@ async function warnOfConflictingVariables(options: ConnectionOptions, context: C
     .map((one) => context.process.env(one) || undefined);
   if ([file, bootstrap, name].filter(Boolean).length < 2) return;
   if (setsBrokers(options)) return;
-  const { clientSettings } = await import("./access.ts");
+  const { clientSettings } = await import("./settings.ts");
   const { contextFile, contextNames } = await import("./context_files.ts");
   const brokersIn = (clientConfig: string | undefined) =>
     clientSettings({ ...options, clientConfig }, context).get("bootstrap.servers");

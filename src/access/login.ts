@@ -13,7 +13,7 @@ import type { Caller } from "./caller.ts";
 import { stderrLogger } from "./loggers.ts";
 import type { AccessOptions } from "./options.ts";
 import { passwordFromCommand, type PasswordPlace, readPassword } from "./password.ts";
-import { credentialsLogin, jaasOf } from "../security/client_security.ts";
+import { credentialsLogin, guarded, jaasOf } from "../security/client_security.ts";
 
 /**
  * Builds the `sasl.jaas.config` value for a user. If `password` is omitted, {@link loginOf} reads or prompts for it
@@ -40,15 +40,11 @@ export function placeOfPassword(
   return { file: passwordFile, flag: "--password-file", variable: "SLUICE_PASSWORD", question };
 }
 
-/**
- * Creates the SASL login from the client config. `isEncrypted` is true if the connection uses TLS. Throws
- * {@link UsageError} if no credentials are given.
- */
+/** Creates the SASL login from the client config. Throws {@link UsageError} if no credentials are given. */
 export async function loginOf(
   config: ClientConfig,
   options: AccessOptions,
   context: Caller,
-  isEncrypted: boolean,
 ): Promise<ClientLogin> {
   const { platform } = context;
   if (config.isMskIam) {
@@ -64,10 +60,11 @@ export async function loginOf(
       );
     }
     const { shellOutput } = await import("../platform/adapters/command_output.ts");
-    return bearerLogin(() => shellOutput(command), platform, { extensions: extensionsOf(jaasOf(config)) });
+    const extensions = extensionsOf(jaasOf(config));
+    return guarded(bearerLogin(() => shellOutput(command), platform, { extensions }), config);
   }
   const jaas = await jaasWithPassword(config, options, context);
-  const login = credentialsLogin(config, jaas, { platform, isEncrypted });
+  const login = credentialsLogin(config, jaas, platform);
   if (login !== null) return login;
   throw new UsageError(
     "the cluster requires authentication; pass --user NAME, or set sasl.jaas.config to the credentials " +

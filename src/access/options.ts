@@ -13,6 +13,8 @@ export interface AccessOptions {
   readonly cert?: string | undefined;
   readonly user?: string | undefined;
   readonly passwordFile?: string | undefined;
+  /** The URL of the schema registry. Only a command that can use one has this field. */
+  readonly registry?: string | undefined;
   /** Returns true for a config that the command handles itself. Such configs are not passed to the client. */
   readonly isOwnConfig?: (name: string) => boolean;
   /**

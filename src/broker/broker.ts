@@ -100,6 +100,7 @@ export interface BrokerOptions {
    * the change is valid.
    */
   readonly checkConfigs?: BrokerContext["checkConfigs"];
+  readonly nodeUsers?: BrokerContext["nodeUsers"];
   /** Creates the component that moves segments to remote storage; omitted without remote storage. */
   readonly tiering?: ((services: TieringServices) => Tiering) | undefined;
   /**
@@ -418,6 +419,7 @@ export class Broker {
       hasLease: () => this.#lifecycle?.hasValidSession === true && options.quorum.hasQuorumContact,
       advertised: options.advertised,
       checkConfigs: options.checkConfigs ?? (() => Promise.resolve(null)),
+      nodeUsers: options.nodeUsers ?? (() => []),
     };
     const shares: Shares = new Shares(context, sharePeers, {
       produce: () => produceHandler(context),

@@ -31,6 +31,7 @@ import type { TopicDescriptions } from "./metadata/topic_descriptions.ts";
 import type { TransactionCoordinator } from "./transactions/transaction_coordinator.ts";
 import type { Telemetry } from "./telemetry/telemetry.ts";
 import type { MirrorHost } from "./mirror_host.ts";
+import type { NodeUser } from "../protocol/own/list_connections.ts";
 import type { NodeFinding } from "../metrics/samples.ts";
 
 export interface BrokerContext {
@@ -83,4 +84,6 @@ export interface BrokerContext {
    * the change is valid.
    */
   readonly checkConfigs: (settings: ReadonlyMap<string, string>) => Promise<string | null>;
+  /** The users that this broker authenticates as to other nodes. */
+  readonly nodeUsers: () => readonly NodeUser[];
 }

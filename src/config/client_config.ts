@@ -10,6 +10,8 @@ import { nearest } from "../core/input/suggest.ts";
 import { definitionIn, type Table } from "./table.ts";
 import { saslConfigs } from "./table/access/sasl.ts";
 import { securityConfigs } from "./table/access/security.ts";
+import { unsupportedLeftover } from "./client_leftovers.ts";
+import { refuseUnsupported } from "./unsupported_inputs.ts";
 import { parseValue } from "./values.ts";
 
 export const clientTable = {
@@ -24,6 +26,7 @@ export const clientTable = {
   "bootstrap.servers": list("The bootstrap brokers, as host:port.", null),
   "client.rack": text("The rack from whose replicas consumers read, if the brokers allow it.", null),
   "schema.registry.url": list("The URL of the schema registry; only the first of several is used.", null),
+  "security.ignored.inputs": securityConfigs["security.ignored.inputs"],
   "security.protocol": choice(
     "The protocol for connections to brokers: plaintext or TLS, with or without SASL authentication.",
     "PLAINTEXT",
@@ -98,9 +101,12 @@ export class ClientConfig {
 
   /**
    * Takes settings with Kafka's names; later settings override earlier ones. Throws {@link UsageError} for invalid
-   * values. Also throws for a misspelled name, because an ignored setting could leave a connection unprotected.
+   * values. Also throws for a misspelled name and an unsupported security config, because an ignored setting could
+   * leave a connection unprotected.
    */
-  constructor(settings: Iterable<readonly [string, string]>) {
+  constructor(entries: Iterable<readonly [string, string]>) {
+    const settings = new Map(entries);
+    const known = Object.keys(clientTable);
     for (const [name, text] of settings) {
       const definition: Definition | undefined = definitionIn(clientTable as Table, name);
       if (definition !== undefined) {
@@ -113,10 +119,13 @@ export class ClientConfig {
         this.#hasMskHandler = true;
         continue;
       }
-      const near = nearest(name, Object.keys(clientTable));
+      const near = nearest(name, known);
       if (near !== null) throw new UsageError(`${name}: unknown client config; did you mean ${near}?`);
       this.unused.push(name);
     }
+    const unsupported = this.unused.filter((name) => registryConfigOf(name) === null)
+      .flatMap((name) => unsupportedLeftover(name, { settings, known }));
+    refuseUnsupported(unsupported, this.get("security.ignored.inputs"));
   }
 
   /**

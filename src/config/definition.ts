@@ -55,6 +55,11 @@ export interface RowOptions {
   /** Whether the config has an effect in Sluice. If not, its value is only stored and shown. */
   readonly acts?: true;
   /**
+   * Marks a config that selects Java code with a role in security. `values` select behavior that Sluice has built in.
+   * Any other value is refused, with the advice `instead`.
+   */
+  readonly builtIn?: { readonly values: readonly string[]; readonly instead: string };
+  /**
    * Hides the config from the documentation, and from DescribeConfigs unless the config is set. Kafka does the same
    * with its internal configs.
    */
@@ -163,6 +168,22 @@ export function javaClass(
   options: RowOptions = {},
 ): Definition<string | null> {
   return row("class", doc, fallback, options);
+}
+
+/**
+ * Defines a config that names a Java class with a role in security. `classes` are those of Kafka's package
+ * `common.security` whose behavior Sluice has built in. The first of them is the default if `hasDefault` is set.
+ */
+export function securityClass(
+  doc: string,
+  { classes = [], hasDefault = false, instead, ...options }: RowOptions & {
+    readonly classes?: readonly string[];
+    readonly hasDefault?: boolean;
+    readonly instead: string;
+  },
+): Definition<string | null> {
+  const values = classes.map((name) => `org.apache.kafka.common.security.${name}`);
+  return javaClass(doc, hasDefault ? values[0]! : null, { ...options, builtIn: { values, instead } });
 }
 
 /** Defines a sensitive config, whose value is never shown. */

@@ -1,19 +1,14 @@
-/** Validates the address of the HTTP server, and starts listening on it. */
+/** Parses the address of the HTTP server, and starts listening on it. */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
-import { listenerSetting } from "../config/listeners/listener_settings.ts";
 import { UsageError } from "../core/errors.ts";
 import { EventLog } from "../core/event_log.ts";
 import type { Logger } from "../core/logger.ts";
 import type { WarningLimiterParts } from "../core/warning_limiter.ts";
 import type { Http, HttpHandler, HttpServer, HttpTls } from "../platform/http.ts";
-import { isLoopback } from "../platform/network/address.ts";
 import { type Address, NetworkError } from "../platform/network/network.ts";
 
-/**
- * Parses `http.listen`; null when the server is disabled. Throws `UsageError` for an invalid address. Also throws for a
- * non-loopback address, unless the server has both TLS and authentication, or `http.allow.remote` is set.
- */
+/** Parses `http.listen`; null when the server is disabled. Throws `UsageError` for an invalid address. */
 export function httpAddress(config: BrokerConfig): Address | null {
   const text = config.get("http.listen").trim();
   if (text === "" || text.toLowerCase() === "off") return null;
@@ -22,19 +17,7 @@ export function httpAddress(config: BrokerConfig): Address | null {
   if (match === null || port > 65535) {
     throw new UsageError(`http.listen: invalid address "${text}"; expected HOST:PORT or off`);
   }
-  const address = { host: match[1]!.replace(/^\[|\]$/g, ""), port };
-  const hasTlsAndAuthentication = config.get("http.tls") &&
-    (config.get("http.login") ||
-      listenerSetting(config, "ssl.client.auth", { listener: "HTTP" }) === "required");
-  if (!isLoopback(address.host) && !hasTlsAndAuthentication && !config.get("http.allow.remote")) {
-    throw new UsageError(
-      `http.listen: "${text}" is reachable from other machines, but HTTP lacks TLS or authentication. Do one ` +
-        "of these: (1) use a loopback address such as 127.0.0.1:8080; (2) set http.tls=true and " +
-        "http.login=true; (3) set http.tls=true and ssl.client.auth=required; (4) set " +
-        "http.allow.remote=true to accept the risk",
-    );
-  }
-  return address;
+  return { host: match[1]!.replace(/^\[|\]$/g, ""), port };
 }
 
 /**

@@ -107,6 +107,8 @@ export const KEYWORDS: Readonly<Record<string, string>> = {
   "security#a-cluster-with-tls": "inter-broker encryption, inter-broker TLS",
   "security#a-cluster-with-tls-and-passwords": "SASL_SSL, create user, add user, user management",
   "security#authorization-with-acls": "ACL, RBAC, permissions, super.users, access control, kafka-acls",
+  "security#kafka-configs-and-unsupported-inputs":
+    "keystore, truststore, JKS, PKCS12, CRL, revocation, cipher suites",
   "security#one-node-with-tls-ssl": "TLS, TLS certificate, SSL, mTLS, mutual TLS, encryption in transit",
   "security#quotas": "quota, client quota, throttle client, multi-tenancy",
   "security#renew-and-rotate-certificates": "certificate rotation, certificate expiry, rotate, cert rotation",

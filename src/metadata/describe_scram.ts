@@ -7,10 +7,14 @@ import type {
 } from "../protocol/messages/50_describe_user_scram_credentials.ts";
 import type { MetadataImage } from "./image.ts";
 
-/** Describes the SCRAM credentials of the requested users. If the request lists no users, describes all users. */
+/**
+ * Describes the SCRAM credentials of the requested users. If the request lists no users, describes all users.
+ * With `isKey`, each credential also has its salt, and the result of that comparison of its stored key.
+ */
 export function describeScram(
   { scramCredentials }: MetadataImage,
   { users }: DescribeUserScramCredentialsRequest,
+  isKey: ((storedKey: Uint8Array) => boolean) | null = null,
 ): DescribeUserScramCredentialsResponse {
   const known = Map.groupBy(scramCredentials.values(), ({ name }) => name);
   const asked = users === null || users.length === 0
@@ -27,7 +31,11 @@ export function describeScram(
       const message = "Cannot describe SCRAM credentials for the same user twice in a single request: ";
       return refuse(ErrorCode.DUPLICATE_RESOURCE, message);
     }
-    const credentialInfos = known.get(user)?.map(({ mechanism, iterations }) => ({ mechanism, iterations }))
+    const credentialInfos = known.get(user)?.map(({ mechanism, iterations, salt, storedKey }) => ({
+      mechanism,
+      iterations,
+      ...isKey && { salt, hasKey: isKey(storedKey) },
+    }))
       .sort((one, other) => one.mechanism - other.mechanism);
     if (credentialInfos === undefined) {
       return refuse(

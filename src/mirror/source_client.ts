@@ -17,10 +17,11 @@ import type { Platform } from "../platform/platform.ts";
 import {
   clientNetwork,
   credentialsLogin,
+  guarded,
   httpCredentials,
   jaasOf,
-  protocolOf,
 } from "../security/client_security.ts";
+import { planConnection } from "../security/connection_plan.ts";
 import type { ClientLogin } from "../security/sasl/client_login.ts";
 import { passwordOf } from "../security/sasl/login_choice.ts";
 import { bearerLogin, extensionsOf } from "../security/sasl/oauth/oauth_login.ts";
@@ -69,8 +70,8 @@ export async function openSource(
 }
 
 async function loginOf(config: ClientConfig, host: Host): Promise<ClientLogin | null> {
-  const protocol = protocolOf(config);
-  if (!protocol.startsWith("SASL_")) return null;
+  const { protocol, authenticates } = planConnection(config);
+  if (!authenticates) return null;
   if (config.isMskIam) {
     mustAllow(host, "aws", "use the broker's AWS credentials");
     const { mskLogin } = await import("../client/msk/msk_login.ts");
@@ -81,9 +82,10 @@ async function loginOf(config: ClientConfig, host: Host): Promise<ClientLogin | 
   if (command !== null) {
     mustAllow(host, "commands", "run a command on the broker");
     const { shellOutput } = await import("../platform/adapters/command_output.ts");
-    return bearerLogin(() => shellOutput(command), platform, { extensions: extensionsOf(jaasOf(config)) });
+    const extensions = extensionsOf(jaasOf(config));
+    return guarded(bearerLogin(() => shellOutput(command), platform, { extensions }), config);
   }
-  const login = credentialsLogin(config, jaasOf(config), { platform, isEncrypted: protocol.endsWith("SSL") });
+  const login = credentialsLogin(config, jaasOf(config), platform);
   if (login === null) throw new UsageError(`${protocol} needs credentials in sasl.jaas.config`);
   return login;
 }

@@ -16,6 +16,7 @@ import type { NodeDirectories, NodeMetas } from "../data_dir/directories.ts";
 import { logManagerOptions, startCleaning } from "../data_dir/log_options.ts";
 import { LogReports } from "../data_dir/log_reports.ts";
 import { DRAIN_MS, type NodeContext, supportedFeatures } from "./node_context.ts";
+import { ownUsers } from "./login/own_users.ts";
 import type { QuorumPart } from "./quorum_part.ts";
 import type { RemoteStorage } from "./remote_storage.ts";
 import { storeSettings } from "../tier/cluster/store_settings.ts";
@@ -138,6 +139,7 @@ export class BrokerPart {
       advertised: listeners.advertised,
       schemas: () => context.schemas.forRecords(),
       connections: () => listeners.server.clientConnections,
+      nodeUsers: () => context.hasPeers ? ownUsers(context.plans.now, context) : [],
       loadMirroring: (parts) => loadMirroring(context, parts),
       ...(remote && {
         tiering: (parts) => remote.tieringFor(parts),
@@ -169,7 +171,7 @@ export class BrokerPart {
 
   #warnOfUnenforcedAcls(): void {
     const { acls } = this.broker.image;
-    if (acls.size === 0 || this.#place.config.get("authorizer.class.name") !== "") return;
+    if (acls.size === 0 || this.#context.plans.now.authorizer !== null) return;
     this.#context.logger.warn(
       "ACLs exist but are not enforced, because authorizer.class.name is not set",
       { count: acls.size },

@@ -45,7 +45,9 @@ import { chooseHosts, warnOfLoopback } from "./listeners/node_hosts.ts";
 import { NodeTls } from "./listeners/node_tls.ts";
 import { warnOfFewFiles } from "./open_files.ts";
 import { warnOfOpenListeners } from "./listeners/open_listeners.ts";
-import { refuseOpenPeers, refuseUnmappedListeners } from "./listeners/protections.ts";
+import type { TokenChecks } from "./login/token_checks.ts";
+import { CurrentPlans } from "./plans/current_plans.ts";
+import { reportPorts } from "./plans/port_report.ts";
 import type { OwnClients } from "./own_clients.ts";
 import type { NodeSchemaRegistry } from "./schema_registry.ts";
 import type { PausedMs } from "../platform/time/pauses.ts";
@@ -65,6 +67,7 @@ interface NodeParts {
   readonly clients: OwnClients;
   readonly accounts: Accounts;
   readonly tls: NodeTls;
+  readonly tokens: TokenChecks;
   readonly ballast: DiskBallast;
   readonly locks: readonly DirectoryLock[];
 }
@@ -113,11 +116,10 @@ export class Node {
     try {
       const config = withoutItself(options.config, options.hostName ?? "localhost");
       const settled = { ...options, config };
-      refuseUnmappedListeners(config);
-      refuseOpenPeers(config);
-      const tls = await NodeTls.open(settled);
+      const plans = new CurrentPlans(settled);
+      const tls = await NodeTls.open(plans, settled);
       undo.push(() => tls.close());
-      return await Node.#assemble(new NodeContext(settled, tls, (step) => undo.push(step)));
+      return await Node.#assemble(new NodeContext(settled, { plans, tls }, (step) => undo.push(step)));
     } catch (error) {
       for (const step of undo.reverse()) await step();
       throw error;
@@ -167,11 +169,16 @@ export class Node {
       id,
       membership,
     );
-    context.tls.follow(config);
     logIneffectiveConfigs(config, logger);
     if (isBroker) warnOfUnknownNames(config, logger);
     warnOfLoopback(context, membership);
-    const isLocal = await keepsControllerLocal(membership, { config, directory, platform, logger });
+    const isLocal = await keepsControllerLocal(membership, {
+      config,
+      directory,
+      platform,
+      logger,
+      plans: context.plans.now,
+    });
     const peers = new PeerListener(context, config, { ...membership, isLocal });
     warnOfOpenListeners(
       peers.open === null ? listeners.listeners : [...listeners.listeners, peers.open],
@@ -212,6 +219,7 @@ export class Node {
     });
     quorum.start();
     await broker?.start();
+    await context.tokens.whenFetched();
     await http?.serve({
       id,
       clusterId: metas.metadata.clusterId,
@@ -223,11 +231,14 @@ export class Node {
       peerServer: quorum.server,
       serving: broker,
       tls: context.tls,
+      tokens: context.tokens,
       gossip,
       schemas: context.schemas,
       usage: options.usage ?? null,
       demo: options.demo ?? null,
     });
+    const portFindings = reportPorts(context, { listeners, peers, http });
+    broker?.broker.findingSources.push(() => Promise.resolve(portFindings()));
     const { addresses } = listeners;
     const reached = { roles, addresses, controllerAddress: peers.address };
     return new Node(metas.metadata, reached, {
@@ -239,6 +250,7 @@ export class Node {
       clients: context.clients,
       accounts: context.accounts,
       tls: context.tls,
+      tokens: context.tokens,
       ballast,
       locks,
     });
@@ -289,7 +301,7 @@ export class Node {
   }
 
   async #stop(): Promise<void> {
-    const { broker, quorum, gossip, http, schemas, tls, ballast, locks } = this.#parts;
+    const { broker, quorum, gossip, http, schemas, tls, tokens, ballast, locks } = this.#parts;
     if (http) await http.retire();
     schemas.close();
     await broker?.stop();
@@ -297,6 +309,7 @@ export class Node {
     gossip?.stop();
     await http?.stop();
     tls.close();
+    tokens.close();
     ballast.stop();
     for (const lock of locks) lock.release();
   }

@@ -6,6 +6,7 @@
 import type { Broker, NodeLogins } from "../broker/broker.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { ownListenerSetting } from "../config/listeners/listener_settings.ts";
+import type { OtherInputs } from "../config/sources/other_inputs.ts";
 import { uuidFromRandom } from "../core/bytes/uuid.ts";
 import type { LogManager } from "../log/log_manager.ts";
 import type { MetadataQuorum } from "../quorum/metadata_quorum.ts";
@@ -15,12 +16,15 @@ import { SUPPORTED_FEATURES } from "../metadata/features.ts";
 import { emptyImage, type MetadataImage } from "../metadata/image.ts";
 import { composeNetworks, MEMORY_HOST } from "../platform/network/compose_networks.ts";
 import { MemoryNetwork } from "../platform/network/memory_network.ts";
-import type { Network } from "../platform/network/network.ts";
+import type { Address, Network } from "../platform/network/network.ts";
 import { incarnationIdOf } from "../security/node_secret.ts";
 import type { NodeTls } from "./listeners/node_tls.ts";
 import type { Platform } from "../platform/platform.ts";
 import type { Process } from "../platform/process.ts";
-import type { ListenerLogin } from "../server/access/login_gate.ts";
+import type { HandlerTable } from "../server/handlers.ts";
+import { assert } from "../core/assert.ts";
+import { bindWithRetries } from "./listeners/rebind.ts";
+import { type ListenerPlan, planKey } from "./plans/plan.ts";
 import { Server, type ServerLimits } from "../server/server.ts";
 import { acceptRate } from "./listeners/accept_limits.ts";
 import { Accounts } from "./login/accounts.ts";
@@ -32,6 +36,8 @@ import { connectionsWithin } from "./open_files.ts";
 import type { Neighbours } from "./http/neighbours.ts";
 import { nodeLogins } from "./login/peer_login.ts";
 import { listenerLogin } from "./login/listener_login.ts";
+import { TokenChecks } from "./login/token_checks.ts";
+import type { CurrentPlans } from "./plans/current_plans.ts";
 import { OwnClients } from "./own_clients.ts";
 import { NodeSchemaRegistry } from "./schema_registry.ts";
 import type { RemoteStorage, RemoteStorageParts } from "./remote_storage.ts";
@@ -43,6 +49,8 @@ import type { Uuid } from "../core/ids.ts";
 export interface NodeOptions {
   readonly platform: Platform;
   readonly config: BrokerConfig;
+  /** The inputs that the loader could not turn into configs; none by default. */
+  readonly others?: OtherInputs;
   readonly logger: Logger;
   /** Called when the node cannot continue because its metadata log has failed. The caller should then stop the node. */
   readonly onFailure?: (error: unknown) => void;
@@ -104,7 +112,9 @@ export class NodeContext {
   hosts: NodeHosts;
   /** The platform's network, plus an in-process network that connects the components of a combined node. */
   readonly network: Network;
+  readonly plans: CurrentPlans;
   readonly tls: NodeTls;
+  readonly tokens: TokenChecks;
   /**
    * The networks for connections to brokers and to controllers. Each network uses TLS if the target listener uses TLS.
    */
@@ -125,9 +135,15 @@ export class NodeContext {
   /** Registers a cleanup function that runs if startup fails later. The functions run in reverse order. */
   readonly onFailure: (undo: Undo) => void;
 
-  constructor(options: NodeOptions, tls: NodeTls, onFailure: (undo: Undo) => void) {
+  constructor(
+    options: NodeOptions,
+    { plans, tls }: Pick<NodeContext, "plans" | "tls">,
+    onFailure: (undo: Undo) => void,
+  ) {
     this.options = options;
+    this.plans = plans;
     this.tls = tls;
+    tls.hasPeers = () => this.hasPeers;
     this.config = options.config;
     this.platform = options.platform;
     this.logger = options.logger;
@@ -151,24 +167,44 @@ export class NodeContext {
       () => options.config.get("delegation.token.secret.key"),
     );
     this.onFailure = onFailure;
+    this.tokens = new TokenChecks(options);
+    onFailure(() => this.tokens.close());
+    this.tokens.use(plans.now);
+    plans.onChange(() => this.tokens.use(plans.now));
   }
 
-  /** The authentication of a listener; null if it requires none. */
-  loginOf(config: BrokerConfig, listener: string): ListenerLogin | null {
-    return listenerLogin(config, listener, this);
+  /** Whether the cluster has other nodes, or is configured to have them. */
+  get hasPeers(): boolean {
+    const { brokers, controllers } = this.image();
+    return !this.options.config.isSingleNode || brokers.size > 1 || controllers.size > 1;
   }
 
   /**
-   * Returns the SASL authentication of the controller listener. It accepts the same logins as {@link loginOf}, and also
-   * this node's own credentials for controllers.
+   * Begins to serve a bound listener as its plan says. A controller listener also accepts the user name and password
+   * with which this node logs in to controllers, unless they are those of a delegation token.
    */
-  controllerLoginOf(config: BrokerConfig, listener: string): ListenerLogin | null {
-    const { accounts, platform, logger, logins } = this;
+  serve(server: Server, name: string, apis: HandlerTable): void {
+    const { plans, accounts, tokens, platform, logins, tls } = this;
+    const plan = plans.listener(name);
+    assert(plan !== undefined, `listener ${name} has a plan before it serves`);
+    const isController = plan.role === "controller";
     const { who = null } = logins.controllers ?? {};
-    // The listener also accepts the user name and password with which this node logs in to controllers. If this node
-    // uses a delegation token, the token is not accepted in this way.
-    const peer = who?.isToken === true ? null : who;
-    return listenerLogin(config, listener, { accounts, platform, logger, peer });
+    const peer = isController && who?.isToken !== true ? who : null;
+    const login = listenerLogin(name, { plans, accounts, tokens, platform, peer });
+    server.serve(name, apis, { unlimited: isController, login, name: tls.namesOf(name) });
+  }
+
+  /**
+   * Binds a listener again if its TLS plan is no longer that of `bound`. Connections that wait to be served may have
+   * completed their handshake under that plan, and this closes them.
+   */
+  async dropEarlyHandshakes(server: Server, bound: ListenerPlan, address: Address): Promise<void> {
+    const { name, tls, protocol } = bound;
+    const plan = this.plans.listener(name);
+    if (plan?.protocol !== protocol || planKey(plan.tls) === planKey(tls)) return;
+    server.unbind(name, { ends: true });
+    const place = { host: bound.address.host, port: address.port };
+    await bindWithRetries(() => server.bind(name, place, this.tls.listenOptions(name)), this.platform);
   }
 
   /** Creates a server on this node's network, with the configured connection and request limits. */

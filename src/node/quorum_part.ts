@@ -4,15 +4,15 @@
 
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { GossipKeys } from "../gossip/keys.ts";
+import type { MetadataQuorum } from "../quorum/metadata_quorum.ts";
 import type { QuorumOptions } from "../quorum/options.ts";
 import { PeerTransport } from "../quorum/peers/peer_transport.ts";
 import { KRAFT_VERSION } from "../metadata/features.ts";
 import { MEMORY_HOST } from "../platform/network/compose_networks.ts";
 import type { Address } from "../platform/network/network.ts";
 import { NODE } from "../security/principal.ts";
+import type { HandlerTable } from "../server/handlers.ts";
 import { type Features, handlerTable } from "../server/shared_apis/api_versions.ts";
-import type { NameCertificate } from "../server/access/handshake.ts";
-import type { ListenerLogin } from "../server/access/login_gate.ts";
 import type { Server } from "../server/server.ts";
 import { recallCluster } from "./membership/cluster_recall.ts";
 import type { ClusterSearchOptions } from "./membership/cluster_search.ts";
@@ -23,6 +23,8 @@ import { bindController, type ConfiguredListener, controllerListener } from "./l
 import { endpointOf } from "./listeners/advertised.ts";
 import { DRAIN_MS, type NodeContext, supportedFeatures } from "./node_context.ts";
 import { interBrokerListener } from "./login/peer_login.ts";
+import type { ListenerPlan } from "./plans/plan.ts";
+import { withControllerConfigs } from "./plans/stored_configs.ts";
 import { QuorumMember } from "./quorum_member.ts";
 
 /** The in-process controller listener of a combined node. Only the node's own broker can reach it. */
@@ -30,7 +32,7 @@ const IN_PROCESS_LISTENER = "IN_PROCESS";
 /** How long the quorum may take to hand over leadership when the node stops, in milliseconds. */
 const HANDOVER_MS = 5_000;
 
-/** The controller listener for peers, bound but not yet serving. */
+/** The controller listeners, bound but not yet serving. Peers use the first one. */
 export class PeerListener {
   readonly server: Server;
   readonly name: string;
@@ -42,11 +44,13 @@ export class PeerListener {
   readonly ownAddress: Address | null;
   /** The port that the node chose itself; 0 if the configs set the port. */
   readonly chosenPort: number;
-  /** The authentication that peers must use; null if none is required. */
-  readonly login: ListenerLogin | null;
-  /** Maps a peer's certificate to its principal; null if peers are not authenticated by certificate. */
-  readonly names: NameCertificate | null;
-  readonly #advertised: Address | null;
+  /** The bound address of each controller listener, by name. */
+  readonly addresses = new Map<string, Address>();
+  /** The endpoints that are advertised to other nodes; empty without the controller role. */
+  readonly endpoints: { readonly name: string; readonly host: string; readonly port: number }[] = [];
+  readonly #context: NodeContext;
+  /** The plans with which the listeners were bound. */
+  readonly #bound: ListenerPlan[] = [];
 
   constructor(
     context: NodeContext,
@@ -58,21 +62,44 @@ export class PeerListener {
     this.server = context.newServer();
     this.name = listener.name;
     this.open = isController ? listener : null;
-    this.login = isController ? context.controllerLoginOf(config, listener.name) : null;
-    this.names = context.tls.namesOf(listener.name);
-    this.address = isController
-      ? bindController(this.server, listener, context.tls.listenOptions(listener.name))
-      : null;
+    this.#context = context;
+    for (
+      const plan of isController
+        ? context.plans.now.listeners.filter(({ role }) => role === "controller")
+        : []
+    ) {
+      const own = plan.name === listener.name ? { ...plan, ...listener } : { ...plan, isChosen: false };
+      const address = bindController(this.server, own, context.tls.listenOptions(own.name));
+      this.#bound.push(own);
+      this.addresses.set(own.name, address);
+      const { name, host, port } = endpointOf(own, address, context.hosts);
+      this.endpoints.push({ name, host, port });
+    }
+    this.address = this.addresses.get(listener.name) ?? null;
     this.ownAddress = isController && roles.includes("broker")
       ? this.server.bind(IN_PROCESS_LISTENER, { host: MEMORY_HOST, port: 0 })
       : null;
     this.chosenPort = listener.isChosen ? this.address?.port ?? 0 : 0;
-    this.#advertised = this.address && endpointOf(listener, this.address, context.hosts);
   }
 
-  /** The endpoints that are advertised to other nodes; empty without the controller role. */
-  get endpoints(): { readonly name: string; readonly host: string; readonly port: number }[] {
-    return this.#advertised === null ? [] : [{ name: this.name, ...this.#advertised }];
+  /** Applies the dynamic configs in the node's own log, if connections to controllers are secured. */
+  async secure(config: BrokerConfig, quorum: MetadataQuorum): Promise<void> {
+    const { plans, tls } = this.#context;
+    const isSecured = [plans.now.peers.controllers, ...this.#bound].some(({ protocol }) =>
+      protocol !== "PLAINTEXT"
+    );
+    const stored = isSecured ? await withControllerConfigs(config, { quorum, plans: plans.now }) : null;
+    await tls.settle(() => stored && plans.follow(stored));
+    for (const bound of this.#bound) {
+      await this.#context.dropEarlyHandshakes(this.server, bound, this.addresses.get(bound.name)!);
+    }
+  }
+
+  serve(apis: HandlerTable): void {
+    for (const { name } of this.#bound) this.#context.serve(this.server, name, apis);
+    if (this.ownAddress !== null) {
+      this.server.serve(IN_PROCESS_LISTENER, apis, { unlimited: true, principal: NODE });
+    }
   }
 }
 
@@ -115,7 +142,7 @@ export class QuorumPart {
     const pausedMs = (): number => member.quorum.pauses.pausedMs();
     const transport = new PeerTransport({ ...search, pausedMs, clientId: `node-${place.meta.nodeId}` });
     context.onFailure(() => transport.close());
-    const hasGossip = place.config.get("gossip.enable") && platform.datagrams !== undefined;
+    const hasGossip = context.plans.now.gossip !== null && platform.datagrams !== undefined;
     const gossipKeys = hasGossip ? new GossipKeys((length) => platform.random.bytes(length)) : null;
     const member = await QuorumMember.open({
       ...place,
@@ -132,6 +159,7 @@ export class QuorumPart {
     context.onFailure(() => member.shutdown(HANDOVER_MS));
     context.image = () => member.quorum.image;
     const { config, meta: { nodeId } } = place;
+    await listener.secure(config, member.quorum);
     const watch = new LeaderWatch({ member, transport }, {
       clock: platform.clock,
       timers: platform.timers,
@@ -160,7 +188,8 @@ export class QuorumPart {
   start(): void {
     this.member.start();
     this.watch.start();
-    this.#serve();
+    const { controller } = this.member;
+    if (controller !== null) this.#listener.serve(handlerTable(controller.handlers, this.features));
   }
 
   /**
@@ -173,17 +202,5 @@ export class QuorumPart {
     await this.member.shutdown(HANDOVER_MS);
     await this.#listener.server.stop(DRAIN_MS);
     this.#transport.close();
-  }
-
-  #serve(): void {
-    const { controller } = this.member;
-    if (controller === null) return;
-    const { server, name, ownAddress } = this.#listener;
-    const apis = handlerTable(controller.handlers, this.features);
-    const { login, names } = this.#listener;
-    server.serve(name, apis, { unlimited: true, login, name: names });
-    if (ownAddress !== null) {
-      server.serve(IN_PROCESS_LISTENER, apis, { unlimited: true, principal: NODE });
-    }
   }
 }

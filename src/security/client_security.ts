@@ -1,34 +1,24 @@
-/** Builds the TLS and SASL settings of a client from Kafka's client configs. */
+/** Sets up TLS and SASL for a client, from Kafka's client configs and the plan of its connections. */
 
 import type { ClientConfig, ClientConfigName } from "../config/client_config.ts";
+import { refuseUnsupported } from "../config/unsupported_inputs.ts";
 import { UsageError } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
 import type { HttpCredentials } from "../platform/http.ts";
+import { formatAddress, isLoopback } from "../platform/network/address.ts";
 import type { Network } from "../platform/network/network.ts";
 import { secureNetwork } from "../platform/network/secure_network.ts";
 import type { Platform } from "../platform/platform.ts";
 import { expiryText } from "./certificates/validity.ts";
+import { planConnection } from "./connection_plan.ts";
 import { CredentialFiles } from "./credential_files.ts";
 import { ReloadingTls } from "./reloading_tls.ts";
-import type { ClientLogin } from "./sasl/client_login.ts";
+import { type ClientLogin, isScram } from "./sasl/client_login.ts";
 import { type JaasEntry, parseJaas } from "./sasl/jaas.ts";
 import { configuredLogin, passwordOf } from "./sasl/login_choice.ts";
 import { isSaslMechanism, SASL_MECHANISMS } from "./sasl/mechanisms.ts";
 import { OfferedLogin } from "./sasl/offered_login.ts";
-import { type SslConfigs, storeFiles, tlsStores } from "./ssl_configs.ts";
-
-/**
- * Returns `security.protocol`, or infers it if it is not set: a keystore file or a truststore implies TLS, credentials
- * imply SASL, and Amazon MSK IAM implies both.
- */
-export function protocolOf(config: ClientConfig): string {
-  if (config.has("security.protocol")) return config.get("security.protocol").toUpperCase();
-  const stores = ["ssl.truststore.location", "ssl.truststore.certificates", "ssl.keystore.location"] as const;
-  const hasTls = config.isMskIam || stores.some((name) => config.has(name));
-  const logins = ["sasl.jaas.config", "sasl.oauthbearer.token.command", "sasl.password.command"] as const;
-  if (!config.isMskIam && !logins.some((name) => config.has(name))) return hasTls ? "SSL" : "PLAINTEXT";
-  return hasTls ? "SASL_SSL" : "SASL_PLAINTEXT";
-}
+import { type SslConfigs, storeFiles, tlsStores, unsupportedCiphers } from "./ssl_configs.ts";
 
 export function sslConfigsOf(config: ClientConfig, { disk }: Pick<Platform, "disk">): SslConfigs {
   return {
@@ -43,11 +33,13 @@ export async function clientNetwork(
   platform: Platform,
   logger: Logger,
 ): Promise<{ readonly network: Network; readonly hasCertificate: boolean }> {
-  if (!protocolOf(config).endsWith("SSL")) return { network: platform.network, hasCertificate: false };
+  if (!planConnection(config).isEncrypted) return { network: platform.network, hasCertificate: false };
   if (platform.tls === undefined) {
     throw new UsageError("security.protocol: TLS is not supported on this platform");
   }
   const { tls, disk, clock } = platform;
+  const ciphers = unsupportedCiphers(sslConfigsOf(config, platform), { ...tls, name: "ssl.cipher.suites" });
+  refuseUnsupported(ciphers, config.get("security.ignored.inputs"));
   const loaded = await ReloadingTls.open({
     tls,
     configs: sslConfigsOf(config, platform),
@@ -100,8 +92,9 @@ export function jaasOf(config: ClientConfig): JaasEntry | null {
 export function credentialsLogin(
   config: ClientConfig,
   jaas: JaasEntry | null,
-  { platform, isEncrypted }: { readonly platform: Platform; readonly isEncrypted: boolean },
+  platform: Platform,
 ): ClientLogin | null {
+  const { isEncrypted } = planConnection(config);
   if (!config.has("sasl.mechanism")) {
     const who = passwordOf(jaas);
     return who === null ? null : new OfferedLogin(who, { platform, isEncrypted });
@@ -115,8 +108,26 @@ export function credentialsLogin(
     encodesHeader: config.get("sasl.oauthbearer.header.urlencode"),
   };
   const login = configuredLogin(mechanism, jaas, { tokens, platform });
-  if (login !== null || isSaslMechanism(mechanism)) return login;
+  if (login !== null || isSaslMechanism(mechanism)) return login && guarded(login, config);
   throw new UsageError(
     `sasl.mechanism: unsupported mechanism "${mechanism}"; expected one of ${SASL_MECHANISMS.join(", ")}`,
   );
+}
+
+/** Keeps a login from sending its password or token in clear text to another machine, unless the plan allows that. */
+export function guarded(login: ClientLogin, config: ClientConfig): ClientLogin {
+  const { isEncrypted, allowsClearText } = planConnection(config);
+  if (isEncrypted || allowsClearText || isScram(login.mechanism)) return login;
+  return {
+    ...login,
+    begin(server) {
+      if (server !== undefined && isLoopback(server.host)) return login.begin(server);
+      throw new UsageError(
+        `${login.mechanism} would send the credentials to ${
+          server ? formatAddress(server) : "the broker"
+        } without TLS, ` +
+          "and security.protocol is not set; set it to SASL_SSL, or to SASL_PLAINTEXT to allow that",
+      );
+    },
+  };
 }

@@ -26,8 +26,9 @@ export class CredentialFiles<T> {
   #value: T;
   /** The paths, modification times and sizes of the files when they were last read. */
   #fingerprint: string;
-  /** Why the last load has failed; null if it has not. */
+  /** Why the last load has failed; null if it has not, or if another load has begun. */
   #failure: string | null = null;
+  #lastFailure: string | null = null;
   #loading: Promise<void> = Promise.resolve();
 
   private constructor(source: CredentialSource<T>, fingerprint: string, value: T) {
@@ -44,6 +45,11 @@ export class CredentialFiles<T> {
   /** The value that was loaded last. */
   get value(): T {
     return this.#value;
+  }
+
+  /** Why the files cannot be used, so that {@link value} is outdated; null if they can. */
+  get failure(): string | null {
+    return this.#lastFailure;
   }
 
   /** Loads the files again if they have changed, or were unusable. Never rejects. */
@@ -66,9 +72,10 @@ export class CredentialFiles<T> {
     return this.#loading = this.#loading.then(async () => {
       const previous = this.#value;
       this.#value = await load(previous);
+      this.#lastFailure = null;
       if (this.#value !== previous) onChange?.();
     }).catch((error) => {
-      const reason = this.#failure = messageOf(error);
+      const reason = this.#failure = this.#lastFailure = messageOf(error);
       if (reason !== reportedFailure) {
         logger.error(`cannot use the new ${what}; keeping the previous ones`, { reason });
       }

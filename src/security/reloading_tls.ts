@@ -9,7 +9,7 @@ import type { Logger } from "../core/logger.ts";
 import type { Disk } from "../platform/disk.ts";
 import { every } from "../platform/time/repeater.ts";
 import type { Clock, Timer, Timers } from "../platform/platform.ts";
-import type { Tls, TlsContext } from "../platform/network/tls.ts";
+import type { Tls, TlsContext, TlsMaterial } from "../platform/network/tls.ts";
 import { type CertificateExpiry, earliestExpiry, validityProblem } from "./certificates/validity.ts";
 import { CredentialFiles } from "./credential_files.ts";
 import { type SslConfigs, storeFiles, tlsMaterial } from "./ssl_configs.ts";
@@ -30,6 +30,8 @@ export interface ReloadingTlsOptions {
   readonly logger: Logger;
   /** The name of this TLS context in log messages, such as "listener SSL". */
   readonly name: string;
+  /** Returns why new certificates must not replace the ones in use, or null. */
+  renewalProblem?(next: TlsMaterial, previous: TlsMaterial): string | null;
 }
 
 export class ReloadingTls {
@@ -69,6 +71,11 @@ export class ReloadingTls {
     return this.#files.value;
   }
 
+  /** Why the newest files are not in use; null if they are. */
+  get failure(): string | null {
+    return this.#files.failure;
+  }
+
   /** The certificate of the chain that expires first; null without a chain. */
   get expiry(): CertificateExpiry | null {
     return this.#expiry;
@@ -101,14 +108,15 @@ export class ReloadingTls {
     });
   }
 
-  /** An expired or not yet valid certificate is refused only while the previous one is valid. */
+  /** An expired or otherwise unfit certificate is refused only while the previous one is valid. */
   async #load(previous: TlsContext | undefined): Promise<TlsContext> {
     const { tls, configs, clock } = this.#options;
     const material = await tlsMaterial(configs);
     if (previous !== undefined) {
       if (JSON.stringify(material) === JSON.stringify(previous.material)) return previous;
-      const problem = validityProblem(material.chain, clock.wallMs());
-      if (problem !== null && validityProblem(previous.material.chain, clock.wallMs()) === null) {
+      const problem = validityProblem(material.chain, clock.wallMs()) ??
+        this.#options.renewalProblem?.(material, previous.material);
+      if (problem && validityProblem(previous.material.chain, clock.wallMs()) === null) {
         throw new UsageError(problem);
       }
     }

@@ -1,8 +1,9 @@
 /** Reads keys, certificates and TLS settings from Kafka's `ssl.*` configs, of a listener or a client. */
 
 import type { BrokerConfigName, BrokerValues } from "../config/table.ts";
+import type { UnsupportedInput } from "../config/unsupported_inputs.ts";
 import { messageOf, UsageError } from "../core/errors.ts";
-import { TLS_VERSIONS, type TlsMaterial, type TlsVersion } from "../platform/network/tls.ts";
+import { type Tls, TLS_VERSIONS, type TlsMaterial, type TlsVersion } from "../platform/network/tls.ts";
 import {
   type KeyWithChain,
   keyWithChain,
@@ -116,11 +117,36 @@ async function withConfigName<T>(config: string, task: () => T | Promise<T>): Pr
   }
 }
 
+/** Returns `ssl.cipher.suites` as an unsupported input if the runtime would also offer other suites. */
+export function unsupportedCiphers(
+  configs: Pick<SslConfigs, "get">,
+  { name, fixedCiphers = {} }: { readonly name: string } & Pick<Tls, "fixedCiphers">,
+): UnsupportedInput[] {
+  if (configs.get("ssl.cipher.suites").length === 0) return [];
+  const { minVersion, maxVersion, ciphers } = versionsAndCiphers(configs);
+  const version = [maxVersion, minVersion].find((one) =>
+    fixedCiphers[one]?.some((suite) => !ciphers.includes(suite))
+  );
+  if (version === undefined) return [];
+  const others = fixedCiphers[version]!.filter((suite) => !ciphers.includes(suite));
+  const instead = fixedCiphers["TLSv1.2"] === undefined
+    ? "list only suites of TLS 1.2, or run Sluice on Node.js"
+    : "or run Sluice on Node.js";
+  return [{
+    name,
+    reason: `this runtime cannot turn off ${
+      others.join(", ")
+    } in ${version}; add them to the list, ${instead}`,
+  }];
+}
+
 /**
  * Returns the TLS version range and the cipher suites from the configs. As in current Java, versions before TLS 1.2 are
  * unsupported, because they are insecure.
  */
-function versionsAndCiphers(configs: SslConfigs): Pick<TlsMaterial, "minVersion" | "maxVersion" | "ciphers"> {
+function versionsAndCiphers(
+  configs: Pick<SslConfigs, "get">,
+): Pick<TlsMaterial, "minVersion" | "maxVersion" | "ciphers"> {
   const enabled = configs.get("ssl.enabled.protocols");
   const newest = configs.get("ssl.protocol");
   const suites = configs.get("ssl.cipher.suites");

@@ -40,6 +40,14 @@ export class TestAuthority {
     return issue(this.identity, { commonName, hosts }, { fromMs, days: Math.abs(days) });
   }
 
+  /** A certificate that is only for servers, as public authorities issue them. */
+  async issueForServers(commonName: string): Promise<Identity> {
+    const { extensions } = new x509.X509Certificate((await this.issue(commonName)).certificate);
+    const usage = new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]);
+    const names = extensions.filter((one) => one instanceof x509.SubjectAlternativeNameExtension);
+    return await certified(await this.issue(commonName), this.identity, [usage, ...names]);
+  }
+
   /** What a side of TLS has that shows `identity`, if any, and trusts this authority. */
   material(identity: Identity | null, more: Partial<TlsMaterial> = {}): TlsMaterial {
     return {
@@ -54,8 +62,11 @@ export class TestAuthority {
   }
 }
 
-/** The authority `own` with a certificate that `issuer` has signed, without a limit of how many come below. */
-async function certified(own: Identity, issuer: Identity): Promise<Identity> {
+/**
+ * The authority `own` with a certificate that `issuer` has signed, without a limit of how many come below.
+ * With `extensions`, the certificate has those instead.
+ */
+async function certified(own: Identity, issuer: Identity, extensions?: x509.Extension[]): Promise<Identity> {
   const [subject, above] = [own, issuer].map((one) => new x509.X509Certificate(one.certificate));
   const key = x509.PemConverter.decodeFirst(issuer.key);
   const certificate = await x509.X509CertificateGenerator.create({
@@ -66,7 +77,7 @@ async function certified(own: Identity, issuer: Identity): Promise<Identity> {
     notAfter: subject!.notAfter,
     signingAlgorithm: ECDSA,
     signingKey: await webcrypto.subtle.importKey("pkcs8", key, ECDSA, false, ["sign"]),
-    extensions: [
+    extensions: extensions ?? [
       new x509.BasicConstraintsExtension(true, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
       await x509.SubjectKeyIdentifierExtension.create(subject!.publicKey),

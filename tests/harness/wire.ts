@@ -66,10 +66,12 @@ export class WireClient implements Disposable {
   /** Connects, over TLS when there are certificates to trust. */
   static async connect(
     { host, port }: Address,
-    tls?: { readonly caCerts: readonly string[] },
+    tls?: { readonly caCerts: readonly string[]; readonly identity?: Deno.TlsCertifiedKeyPem },
   ): Promise<WireClient> {
     if (tls !== undefined) {
-      return new WireClient(await Deno.connectTls({ hostname: host, port, caCerts: [...tls.caCerts] }));
+      return new WireClient(
+        await Deno.connectTls({ hostname: host, port, caCerts: [...tls.caCerts], ...tls.identity }),
+      );
     }
     const conn = await Deno.connect({ hostname: host, port });
     conn.setNoDelay(true);

@@ -133,8 +133,7 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
       [/node-(\d)/g, "127.0.0.1$1"],
     ],
     before: [
-      [/certificate node-1 .* --client/, "stop; rm -r certificates"],
-      [/certificate node-1 node-2 node-3$/, "stop; rm -r certificates data"],
+      [/certificate (node-1 .*|broker\S*) --client/, "stop; rm -r certificates data"],
       [
         /acl add alice/,
         `stop; rm -r sluice-data; serve 'sluice broker --set super.users=User:ANONYMOUS \\

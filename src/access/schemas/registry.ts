@@ -17,8 +17,9 @@ import {
 } from "../../platform/network/address.ts";
 import type { Address } from "../../platform/network/network.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
+import { planConnection } from "../../security/connection_plan.ts";
 import { passwordOf } from "../../security/sasl/login_choice.ts";
-import { clientSettings } from "../access.ts";
+import { clientSettings } from "../settings.ts";
 import { type Caller, sayLine } from "../caller.ts";
 import { withClientConfig, withCluster } from "../connect.ts";
 import { stderrLogger } from "../loggers.ts";
@@ -46,12 +47,11 @@ export async function openRegistry(given: RegistryOptions, context: Caller): Pro
     await sayLine(context, `the schema registry is queried without these configs: ${ignored.join(", ")}`);
   }
   const credentials = await httpCredentials(config, context.platform, stderrLogger(context));
-  const access = {
-    url: named ?? await registryOfCluster(given, context),
-    ...await (isOtherRegistry(settings) ? loginOfFlags(settings, context) : loginOf(settings, context)),
-    credentials,
-    timeoutMs: given.timeout,
-  };
+  const url = named ?? await registryOfCluster(given, context);
+  const login = isExposed(url, settings)
+    ? withoutLogin(url)
+    : await (isOtherRegistry(settings) ? loginOfFlags(settings, context) : loginOf(settings, context));
+  const access = { url, ...login, credentials, timeoutMs: given.timeout };
   return new RegistryClient(access, context.platform);
 }
 
@@ -91,6 +91,22 @@ async function settingsOf(given: RegistryOptions, context: Caller) {
 type RegistrySettings = Awaited<ReturnType<typeof settingsOf>>;
 type RegistryLogin = Pick<RegistryAccess, "login" | "loginOnRequest">;
 
+/** Whether a password would cross the network in clear text, to an address that the user has not chosen. */
+function isExposed(url: string, { config, named }: RegistrySettings): boolean {
+  const { protocol, hostname } = new URL(url);
+  const isInClearTextAnyway = planConnection(config).allowsClearText &&
+    config.get("sasl.mechanism") === "PLAIN";
+  return named === null && protocol === "http:" && !isLoopback(hostname.replace(/^\[|\]$/g, "")) &&
+    !isInClearTextAnyway;
+}
+
+function withoutLogin(url: string): RegistryLogin {
+  const refusal =
+    `the cluster's schema registry requires authentication, but ${url} has no TLS; pass its HTTPS address ` +
+    `with --registry, or "--registry ${url}" to send the password in clear text`;
+  return { login: null, loginOnRequest: () => Promise.reject(new RegistryRefusal(refusal, 40301)) };
+}
+
 /**
  * Whether --registry or SLUICE_REGISTRY names a registry that the saved credentials were not given for. A config file
  * may state its registry. Otherwise the broker password of an implied context is only for the hosts of its brokers.
@@ -124,8 +140,8 @@ async function loginOfFlags(settings: RegistrySettings, context: Caller): Promis
 /**
  * Chooses the credentials for a registry. Its own basic auth configs come first, except for a dashboard visitor at the
  * cluster's own registry. Otherwise the broker password goes to the cluster's own registry, and to another one with
- * SASL_INHERIT. Any other registry gets it only after a challenge, with a warning unless the realm is Sluice's. A
- * visitor sees no warning, so their password is then sent only for that realm.
+ * SASL_INHERIT. A registry that the user has named gets it only after a challenge with Sluice's realm, because the user
+ * may not be allowed to look up the address of the cluster's own.
  */
 async function loginOf(
   { config, options, named, isVisitor }: RegistrySettings,
@@ -144,17 +160,10 @@ async function loginOf(
   const advice = "set basic.auth.user.info=NAME:PASSWORD, or basic.auth.credentials.source=SASL_INHERIT";
   return {
     login: null,
-    async loginOnRequest(challenge) {
-      if (challenge.includes('realm="sluice"')) return login;
-      if (isVisitor) {
-        throw new RegistryRefusal(`the schema registry needs its own credentials; ${advice}`, 40301);
-      }
-      await sayLine(
-        context,
-        `warning: ${named} requires authentication, and receives the password for the brokers; ${advice}`,
-      );
-      return login;
-    },
+    loginOnRequest: (challenge) =>
+      challenge.includes('realm="sluice"') ? Promise.resolve(login) : Promise.reject(
+        new RegistryRefusal(`the schema registry needs its own credentials; ${advice}`, 40301),
+      ),
   };
 }
 

@@ -51,6 +51,6 @@ export function listConnectionsHandler(broker: BrokerContext): Handler {
         ) ?? [],
       };
     });
-    return { errorCode: ErrorCode.NONE, connections };
+    return { errorCode: ErrorCode.NONE, connections, nodeUsers: broker.nodeUsers() };
   }, { isOwn: true, needs: broker.access.onCluster(ClusterPermission.DESCRIBE) });
 }

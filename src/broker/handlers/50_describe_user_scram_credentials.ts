@@ -3,11 +3,17 @@
 import { describeScram } from "../../metadata/describe_scram.ts";
 import { describeUserScramCredentials } from "../../protocol/messages/50_describe_user_scram_credentials.ts";
 import { ClusterPermission } from "../../security/acl/permissions.ts";
+import { isSameKey } from "../../security/sasl/scram/scram_keys.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 export function describeUserScramCredentialsHandler({ metadata, access }: BrokerContext): Handler {
-  return handler(describeUserScramCredentials, (request) => describeScram(metadata.image, request), {
+  return handler(describeUserScramCredentials, (request, context) => {
+    const { storedKey } = request;
+    // Only a client that could replace a password may test one.
+    const compares = storedKey && access.has(context, ClusterPermission.ALTER);
+    return describeScram(metadata.image, request, compares ? (key) => isSameKey(key, storedKey) : null);
+  }, {
     needs: access.onCluster(ClusterPermission.DESCRIBE),
   });
 }

@@ -6,7 +6,11 @@ import type { CliContext } from "../context.ts";
 import { message } from "../shared/values/options.ts";
 import { brokerFlags, nodeFlags, type NodeOptions } from "../shared/node/flags.ts";
 
-async function run(options: NodeOptions, context: CliContext): Promise<number> {
+async function run(options: NodeOptions, context: CliContext): Promise<number | void> {
+  if (options.check) return await (await import("./check.ts")).checkNode(options, context);
+  if (options.output !== undefined) {
+    throw new UsageError("--output needs --check; for the log, use --log-format");
+  }
   const [{ runBroker }, { loadSettings }] = await Promise.all([
     import("../shared/node/run.ts"),
     import("../shared/node/settings.ts"),
@@ -52,6 +56,7 @@ export const brokerCommand = defineCommand({
       "sluice broker --listen 0.0.0.0:9092 --data-dir /var/lib/sluice \\\n    --set log.retention.ms=7d",
       "A server",
     ],
+    ["sluice broker --config server.properties --check", "Show how each port would be protected, and exit"],
     ["sluice broker --apply cluster.yaml", "With the topics and users of a file"],
     ["sluice broker --mirror kafka:9092", "With a live, read-only copy of another cluster"],
     ["sluice broker --cores all", "The same on all cores; clients can bootstrap from any of its ports"],

@@ -1,7 +1,6 @@
 /** `sluice context list | set | use | remove`: manages saved, named cluster connections. */
 
 import type { AccessOptions } from "../../access/options.ts";
-import { ClientConfig } from "../../config/client_config.ts";
 import { formatProperties, parseProperties } from "../../config/sources/properties_file.ts";
 import { UsageError } from "../../core/errors.ts";
 import { formatAddress } from "../../platform/network/address.ts";
@@ -53,10 +52,8 @@ export const listCommand = defineCommand({
  * absolute, so that they work from any directory.
  */
 async function settingsToSave(options: AccessOptions, context: CliContext): Promise<Map<string, string>> {
-  const { clientSettings } = await import("../../access/access.ts");
-  const settings = clientSettings(options, context);
-  // Validates the settings: the constructor throws for invalid values.
-  new ClientConfig(settings);
+  const { brokerSettings } = await import("../../access/settings.ts");
+  const settings = brokerSettings(options, context);
   for (const name of ["ssl.keystore.location", "ssl.truststore.location"]) {
     const path = settings.get(name);
     if (path) settings.set(name, context.process.absolutePath(path));

@@ -4,7 +4,7 @@
  * a cluster connection saved with `sluice context set`.
  */
 
-import { isSecretConfig } from "../../config/client_config.ts";
+import { ClientConfig, isSecretConfig } from "../../config/client_config.ts";
 import { CommandError } from "../../core/command_error.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { AccessFor } from "../../http/remote/logins.ts";
@@ -12,8 +12,9 @@ import type { RemoteCluster } from "../../http/remote/server.ts";
 import type { RemoteAccess } from "../../http/remote/site.ts";
 import { Problem } from "../../admin/problem.ts";
 import { RegistryError } from "../../registry/errors.ts";
+import { planConnection } from "../../security/connection_plan.ts";
 import { formatAddress } from "../../platform/network/address.ts";
-import { clientSettings } from "../../access/access.ts";
+import { clientSettings } from "../../access/settings.ts";
 import { clientOf, setsBrokers, withClientConfig } from "../../access/connect.ts";
 import { type CliContext, ExitCode, sayLine } from "../context.ts";
 import { contextFile, contextNames } from "../../access/context_files.ts";
@@ -142,10 +143,13 @@ function asProblem(error: unknown): never {
  * name.
  */
 async function accessForUsers(options: DashboardOptions, context: CliContext): Promise<AccessFor> {
-  const settings = clientSettings(options, context);
-  const protocol = settings.get("security.protocol")?.toUpperCase() ?? "SASL_";
-  const mechanism = settings.get("sasl.mechanism")?.toUpperCase() ?? "PLAIN";
-  const obstacle = !protocol.startsWith("SASL_")
+  const config = new ClientConfig([...clientSettings(options, context), [
+    "sasl.jaas.config",
+    jaasOfUser("nobody"),
+  ]]);
+  const { protocol, authenticates } = planConnection(config);
+  const mechanism = config.has("sasl.mechanism") ? config.get("sasl.mechanism").toUpperCase() : "PLAIN";
+  const obstacle = !authenticates
     ? `security.protocol=${protocol}`
     : /^(PLAIN|SCRAM-SHA-\d+)$/.test(mechanism)
     ? null

@@ -1,12 +1,14 @@
 /** Turns the `--source` flags into client configs that a broker can use without this machine's files and commands. */
 
 import { ClientConfig, forRegistry, registryConfigOf } from "../../config/client_config.ts";
+import { parseList } from "../../config/values.ts";
 import { UsageError } from "../../core/errors.ts";
-import { jaasOf, protocolOf, sslConfigsOf } from "../../security/client_security.ts";
+import { jaasOf, sslConfigsOf } from "../../security/client_security.ts";
+import { planConnection } from "../../security/connection_plan.ts";
 import { tlsStores } from "../../security/ssl_configs.ts";
 import type { ValuesOf } from "../command.ts";
 import { type CliContext, sayLine } from "../context.ts";
-import { clientSettings } from "../../access/access.ts";
+import { brokerSettings, clientSettings } from "../../access/settings.ts";
 import { contextFile, contextNames } from "../../access/context_files.ts";
 import { jaasOfUser } from "../../access/login.ts";
 import { passwordFromCommand, readPassword } from "../../access/password.ts";
@@ -65,9 +67,11 @@ export async function sourceOf(options: SourceOptions, context: CliContext) {
   }
   const resolved = ["bootstrap.servers", "sasl.password.command", ...unused];
   const hasRegistryStores = [...settings.keys()].some((name) => name.startsWith("schema.registry.ssl."));
+  const { protocol, isEncrypted } = planConnection(config);
   const clientConfigs = Object.fromEntries([
     ...[...settings].filter(([name]) => !resolved.includes(name) && !STORE_CONFIG.test(name)),
-    ...protocolOf(config) === "PLAINTEXT" ? [] : [["security.protocol", protocolOf(config)]],
+    // Stating an inferred SASL_PLAINTEXT would allow the password to travel in clear text.
+    ...isEncrypted ? [["security.protocol", protocol]] : [],
     ...await pemConfigs(config, "", context),
     ...hasRegistryStores
       ? await pemConfigs(new ClientConfig(forRegistry(settings)), "schema.registry.", context)
@@ -88,8 +92,10 @@ function givenSettings(options: SourceOptions, context: CliContext): Map<string,
       "a context and --source-config cannot be used together; use --source-set for single configs",
     );
   }
-  const settings = clientSettings({
-    clientConfig: isContext ? contextFile(source, context) : sourceConfig,
+  const file = isContext ? contextFile(source, context) : sourceConfig;
+  const settings = brokerSettings({
+    clientConfig: file,
+    ...sourceRegistry !== undefined && { registry: sourceRegistry },
     set: options.sourceSet,
     ca: options.sourceCa,
     cert: options.sourceCert,
@@ -98,27 +104,23 @@ function givenSettings(options: SourceOptions, context: CliContext): Map<string,
   }, context);
   if (source !== undefined && !isContext) settings.set("bootstrap.servers", source);
   if (sourceRegistry !== undefined) settings.set("schema.registry.url", sourceRegistry);
-  if (isContext) mustKeepSavedAddresses(settings, options, context);
+  if (file !== undefined) mustKeepSavedAddresses(settings, { ...options, file, isContext }, context);
   return settings;
 }
 
-/** The credentials of a saved context go only to the addresses that were saved with them. */
+/** The credentials of a saved context or a file go only to the addresses that were saved with them. */
 function mustKeepSavedAddresses(
   settings: ReadonlyMap<string, string>,
-  { source, sourceSet }: SourceOptions,
+  { source, sourceSet, file, isContext }: SourceOptions & {
+    readonly file: string;
+    readonly isContext: boolean;
+  },
   context: CliContext,
 ): void {
-  const saved = clientSettings({
-    clientConfig: contextFile(source!, context),
-    set: [],
-    ca: undefined,
-    cert: undefined,
-    user: undefined,
-    passwordFile: undefined,
-  }, context);
+  const saved = clientSettings({ clientConfig: file, set: [] }, context);
   const isReplaced = (name: string) =>
     saved.has(name) && saved.get(name)!.replace(/\/+$/, "") !== settings.get(name)!.replace(/\/+$/, "");
-  if (isReplaced("bootstrap.servers")) {
+  if (isContext && isReplaced("bootstrap.servers")) {
     throw new UsageError(
       `cannot use context "${source}" with other bootstrap.servers; pass --source HOST:PORT and its credentials`,
     );
@@ -127,10 +129,18 @@ function mustKeepSavedAddresses(
     (name.endsWith("basic.auth.user.info") || value.toUpperCase() === "SASL_INHERIT") &&
     !sourceSet.some(([given]) => given === name)
   );
-  if (isReplaced("schema.registry.url") && usesSavedLogin) {
+  const savedUrls = parseList(saved.get("schema.registry.url") ?? "");
+  const [url] = parseList(settings.get("schema.registry.url") ?? "");
+  const originOf = (text: string) => new URL(parseUrl(text)).origin;
+  if (
+    usesSavedLogin && url !== undefined && savedUrls.length > 0 &&
+    !savedUrls.map(originOf).includes(originOf(url))
+  ) {
     throw new UsageError(
-      `the registry credentials of context "${source}" belong to ${saved.get("schema.registry.url")}; ` +
-        `pass those for ${settings.get("schema.registry.url")} with --source-config`,
+      `the registry credentials of ${
+        isContext ? `context "${source}"` : file
+      } belong to ${savedUrls.join()}; ` +
+        `pass those for ${url} with ${isContext ? "" : "another "}--source-config`,
     );
   }
 }

@@ -11,7 +11,7 @@ import { withLocalRoutes } from "../../platform/network/local_routes.ts";
 import { RecordFailure, StuckError } from "../../stream/runtime/output/failures.ts";
 import { topologyOf } from "../../stream/graph/subtopologies.ts";
 import { endsTask } from "../../stream/task/task_error.ts";
-import { clientSettings } from "../../access/access.ts";
+import { clientSettings } from "../../access/settings.ts";
 import { type CliContext, complain, ExitCode, sayLine } from "../context.ts";
 import { warningLogger } from "../../access/loggers.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";

@@ -90,8 +90,14 @@ export function isSensitiveBrokerConfig(name: string): boolean {
 /** The description of a config, followed by notes if it differs from Kafka or has no effect in Sluice. */
 function documentationOf(definition: Definition): string {
   const differs = definition.differs === undefined ? "" : ` ${definition.differs}`;
-  const acts = definition.acts ? "" : " It has no effect in Sluice yet.";
-  return definition.doc + differs + acts;
+  return definition.doc + differs + effectOf(definition);
+}
+
+function effectOf({ acts, builtIn }: Definition): string {
+  if (builtIn !== undefined) {
+    return " Sluice does not run Java, and refuses code that it does not have built in.";
+  }
+  return acts ? "" : " It has no effect in Sluice yet.";
 }
 
 /**

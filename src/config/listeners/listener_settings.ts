@@ -53,12 +53,25 @@ export function ownListenerSetting<Name extends BrokerConfigName>(
   const definition: Definition = brokerTable[name];
   for (const full of listenerNames(name, scope)) {
     if (full === name) break;
-    const text = config.overrides.get(full) ?? config.clusterDefaults.get(full) ?? staticText(config, full);
+    const text = settingText(config, full);
     if (text === undefined) continue;
     const parsed = parseValue(full, definition, text);
     if (parsed.ok) return parsed.value as BrokerValues[Name];
   }
   return undefined;
+}
+
+/** Returns the name under which a config is set for a listener: the one with the longest prefix, or else `name`. */
+export function listenerSettingName(
+  config: BrokerConfig,
+  name: BrokerConfigName,
+  scope: ListenerScope,
+): string {
+  return listenerNames(name, scope).find((full) => settingText(config, full) !== undefined) ?? name;
+}
+
+function settingText(config: BrokerConfig, name: string): string | undefined {
+  return config.overrides.get(name) ?? config.clusterDefaults.get(name) ?? staticText(config, name);
 }
 
 /**

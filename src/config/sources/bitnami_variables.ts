@@ -1,7 +1,7 @@
 /**
  * Reads the variables and the files with which Bitnami's image sets up SASL users and TLS. Unlike its `KAFKA_CFG_`
  * variables they are not configs: the configs follow from them and from the listeners. `loadConfig` calls this at
- * startup, after all other sources, and only if such a variable is set.
+ * startup, after all other sources, and only if a variable of that image is set.
  */
 
 import { UsageError } from "../../core/errors.ts";
@@ -33,17 +33,22 @@ export function bitnamiSettings(
   const controller = config.get("controller.listener.names")[0] ?? "CONTROLLER";
   const names = new Set([...config.get("listeners").map((text) => text.trim().split("://")[0]!), controller]);
   const set = new Set([...config.statics.keys()].map((name) => name.toLowerCase()));
-  const hasKey = [...set].some((name) => /ssl\.keystore\.(location|key)$/.test(name));
+  const has = (pattern: RegExp) => [...set].some((name) => pattern.test(name));
+  const stores = {
+    hasKey: has(/ssl\.keystore\.(location|key)$/),
+    hasTrust: has(/ssl\.truststore\.(location|certificates)$/),
+  };
   const entries: Entry[] = [];
   const warnings: string[] = [];
   for (const kind of ["SASL", "SSL"]) {
     const own = variables.filter((name) => /^KAFKA_(TLS|CERTIFICATE)_/.test(name) === (kind === "SSL"));
     const listeners = [...names].filter((name) => securityProtocolOf(config, name).includes(kind));
-    if (own.length === 0) continue;
     if (listeners.length === 0) {
-      warnings.push(`environment: ignored ${own.join(", ")}, because no listener uses ${kind}`);
-    } else if (kind === "SSL") entries.push(...tlsSettings(listeners, { hasKey, sources }));
-    else entries.push(...saslSettings(listeners, { config, controller, sources }));
+      if (own.length > 0) {
+        warnings.push(`environment: ignored ${own.join(", ")}, because no listener uses ${kind}`);
+      }
+    } else if (kind === "SSL") entries.push(...tlsSettings(listeners, { ...stores, sources }));
+    else if (own.length > 0) entries.push(...saslSettings(listeners, { config, controller, sources }));
   }
   return { entries: entries.filter(([name]) => !set.has(name)), warnings };
 }
@@ -132,7 +137,11 @@ function jaasLine(module: string, options: readonly Entry[]): string {
 
 function tlsSettings(
   listeners: readonly string[],
-  { hasKey, sources }: { readonly hasKey: boolean; readonly sources: BitnamiSources },
+  { hasKey, hasTrust, sources }: {
+    readonly hasKey: boolean;
+    readonly hasTrust: boolean;
+    readonly sources: BitnamiSources;
+  },
 ): Entry[] {
   const { environment, exists } = sources;
   const type = environment["KAFKA_TLS_TYPE"]?.toUpperCase() || "JKS";
@@ -142,12 +151,12 @@ function tlsSettings(
   const find = (name: string) => CERTIFICATE_FOLDERS.map((folder) => `${folder}/${name}`).find(exists);
   const keys = hasKey ? undefined : find(`kafka.keystore.${type.toLowerCase()}`);
   const trusted = environment["KAFKA_TLS_TRUSTSTORE_FILE"] ||
-    keys && find(`kafka.truststore.${type.toLowerCase()}`);
+    (hasKey && hasTrust ? undefined : find(`kafka.truststore.${type.toLowerCase()}`));
   const password = valueOf("KAFKA_CERTIFICATE_PASSWORD", sources);
   const isPem = type === "PEM";
   const all: Record<string, string | undefined> = {
     // The image requires a certificate of each client by default.
-    "ssl.client.auth": environment["KAFKA_TLS_CLIENT_AUTH"] || keys && "required",
+    "ssl.client.auth": environment["KAFKA_TLS_CLIENT_AUTH"] || "required",
     "ssl.keystore.location": isPem ? undefined : keys,
     "ssl.keystore.certificate.chain": isPem ? keys && textOf(keys, sources) : undefined,
     "ssl.keystore.key": isPem

@@ -1,5 +1,5 @@
 /**
- * Resolves variables in a config file, such as `${env:PASSWORD}`. The values come from the providers listed in
+ * Resolves variables in configs, such as `${env:PASSWORD}`. The values come from the providers listed in
  * `config.providers` (KIP-297, KIP-421). Only Kafka's built-in providers are supported, because Sluice cannot run
  * custom Java classes.
  */
@@ -36,19 +36,31 @@ const classes: ReadonlyMap<string, ValueOf> = new Map([
   ],
 ]);
 
+/** Whether `name` sets the class of a config provider. */
+export function isProviderClass(name: string): boolean {
+  return /^config\.providers\.[^.]+\.class$/.test(name);
+}
+
+/** Returns the first variable that is left in a value, or undefined. */
+export function unresolvedVariable(text: string): string | undefined {
+  return /\$\{[\w.-]+:[^}]+\}/.exec(text)?.[0];
+}
+
 /**
- * Resolves the variables in a file's settings. Throws {@link UsageError} for a variable that cannot be resolved.
+ * Resolves the variables in the settings of one source. `all` has the settings of every source, because one source may
+ * declare the providers of another. Throws {@link UsageError} for a variable that cannot be resolved.
  *
  * Only broker configs that have an effect are resolved; all other settings keep their text. They may be meant for other
  * programs, so their variables must not prevent the node from starting. A variable whose provider is not listed also
  * stays as it is. The providers' `.class` settings are removed.
  */
 export function withVariables(
-  entries: ReadonlyMap<string, string>,
+  entries: Iterable<readonly [string, string]>,
+  all: ReadonlyMap<string, string>,
   sources: VariableSources,
 ): ReadonlyMap<string, string> {
   const providers = new Map(
-    parseList(entries.get("config.providers") ?? "").map((name) => [name, `config.providers.${name}.class`]),
+    parseList(all.get("config.providers") ?? "").map((name) => [name, `config.providers.${name}.class`]),
   );
   const settings = new Map<string, string>();
   for (const [name, text] of entries) {
@@ -60,7 +72,7 @@ export function withVariables(
         if (setting === undefined) return whole;
         // Variables are not resolved in settings that have no effect.
         if (definitionIn(brokerTable, baseName(name))?.acts !== true && !isPluginStorage(name)) return whole;
-        const className = (entries.get(setting) ?? "").trim();
+        const className = (all.get(setting) ?? "").trim();
         const valueOf = classes.get(className);
         const value = valueOf?.({ path: path ?? "", key }, sources);
         if (value !== undefined) return value;

@@ -5,6 +5,8 @@
  */
 
 import { baseName } from "../listeners/listener_prefix.ts";
+import { isProviderClass } from "./file_variables.ts";
+import type { UnknownSetting } from "./other_inputs.ts";
 import { isPluginStorage } from "./plugin_storage.ts";
 import { brokerTable, definitionIn } from "../table.ts";
 
@@ -15,7 +17,11 @@ export interface ImageSettings {
   /** The variables that were used. */
   readonly taken: readonly string[];
   /** Variables that start with `KAFKA_` but match no known config. */
-  readonly unknown: readonly string[];
+  readonly unknown: readonly UnknownSetting[];
+  /** The classes of config providers, which are not configs of a node. */
+  readonly ofProviders: readonly (readonly [string, string])[];
+  /** Whether a variable is set that only Bitnami's image has. */
+  readonly isBitnami: boolean;
   /** The variables with which Bitnami's image sets up SASL users and TLS. */
   readonly ofBitnami: readonly string[];
 }
@@ -35,16 +41,19 @@ const serviceVariable = /^KAFKA_(.+_)?(SERVICE_(HOST|PORT)|PORT)(_.+)?$/;
 const clusterIdVariables = ["CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID", "KAFKA_CLUSTER_ID"];
 
 /**
- * Converts a variable name such as `LOG_RETENTION_HOURS` to a config name. One underscore becomes a dot, two become an
+ * Converts a variable name such as `KAFKA_LOG_RETENTION_HOURS` to a config name. One underscore becomes a dot, two become an
  * underscore, and three become a hyphen.
  */
-function configName(variable: string): string {
+export function configName(variable: string): string {
   const marks = ["", ".", "_", "-"];
-  return variable.toLowerCase().replace(/_{1,3}/g, (underscores) => marks[underscores.length]!);
+  return variable.replace(/^(KAFKA_(CFG_)?|SLUICE_)/, "").toLowerCase().replace(
+    /_{1,3}/g,
+    (underscores) => marks[underscores.length]!,
+  );
 }
 
 function knownName(variable: string): string | null {
-  const name = configName(variable.replace(/^KAFKA_(CFG_)?/, ""));
+  const name = configName(variable);
   // In Bitnami's image, the listeners SASL_SSL and SASL_PLAINTEXT keep their single underscore.
   return [name, name.replace(/^(listener\.name\.sasl)\.(ssl|plaintext)\./, "$1_$2.")].find((one) =>
     definitionIn(brokerTable, baseName(one)) !== undefined || isPluginStorage(one)
@@ -61,7 +70,8 @@ export function imageSettings(
 ): ImageSettings {
   const entries: [string, string][] = [];
   const taken: string[] = [];
-  const unknown: string[] = [];
+  const unknown: UnknownSetting[] = [];
+  const ofProviders: [string, string][] = [];
   const ofBitnami: string[] = [];
   for (const [variable, text] of Object.entries(environment)) {
     if (!variable.startsWith("KAFKA_") || text === undefined || text === "") continue;
@@ -71,7 +81,11 @@ export function imageSettings(
       entries.push([name, text]);
       taken.push(variable);
     } else if (bitnamiVariable.test(variable)) ofBitnami.push(variable);
-    else if (!forTheImage.test(variable) && !serviceVariable.test(variable)) unknown.push(variable);
+    else if (isProviderClass(configName(variable))) {
+      ofProviders.push([configName(variable), text]);
+    } else if (!forTheImage.test(variable) && !serviceVariable.test(variable)) {
+      unknown.push({ name: configName(variable), text, variable });
+    }
   }
   // Uses CLUSTER_ID only if some `KAFKA_` config variable is set too. Otherwise CLUSTER_ID may be meant for another
   // program, because the name is so generic.
@@ -80,7 +94,9 @@ export function imageSettings(
     entries.push(["cluster.id", environment[idVariable]!]);
     taken.push(idVariable);
   }
-  return { entries: hasListeners ? entries : withListeners(entries), taken, unknown, ofBitnami };
+  const isBitnami = ofBitnami.length > 0 || taken.some((variable) => variable.startsWith("KAFKA_CFG_"));
+  const all = hasListeners ? entries : withListeners(entries);
+  return { entries: all, taken, unknown, ofProviders, isBitnami, ofBitnami };
 }
 
 /**

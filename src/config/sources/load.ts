@@ -3,6 +3,8 @@
  * variables of Kafka's images, the config file, the defaults file (SLUICE_CONFIG), and the built-in defaults. AWS
  * variables, a JAAS file and Bitnami's security variables then fill in configs that are still unset. Invalid values and
  * unknown names are reported together, each with the expected form.
+ *
+ * The loader does not judge security. It returns what it could not turn into configs, and the plans of the ports decide.
  */
 
 import { UsageError } from "../../core/errors.ts";
@@ -12,8 +14,10 @@ import { type ConfigFile, readConfigFile } from "./config_file.ts";
 import type { Definition } from "../definition.ts";
 import { withVariables } from "./file_variables.ts";
 import { parseHumanValue } from "./human_values.ts";
-import { imageSettings } from "./image_variables.ts";
-import { jaasFileSettings } from "./jaas_file.ts";
+import { configName, imageSettings } from "./image_variables.ts";
+import { readJaasFile } from "./jaas_file.ts";
+import { javaProperties } from "./java_properties.ts";
+import type { OtherInputs, UnknownSetting } from "./other_inputs.ts";
 import { baseName } from "../listeners/listener_prefix.ts";
 import { withoutPluginStorage } from "./plugin_storage.ts";
 import { withoutQuotes } from "./properties_file.ts";
@@ -42,6 +46,7 @@ export interface ConfigSources {
 
 export interface LoadedConfig {
   readonly config: BrokerConfig;
+  readonly others: OtherInputs;
   /** Warnings about ignored settings. */
   readonly warnings: readonly string[];
   /** Log messages that say which files and environment variables the settings came from. */
@@ -81,6 +86,8 @@ class Layers {
   readonly settings = new Map<string, StaticSetting>();
   readonly problems: string[] = [];
   readonly warnings: string[] = [];
+  /** The unknown settings that only cause a warning here. */
+  readonly unknown: UnknownSetting[] = [];
   #advertisedByDefault: StaticSetting | undefined;
   #unknownNames = 0;
 
@@ -93,6 +100,7 @@ class Layers {
         (unknown === "warn" ? this.warnings : this.problems).push(
           unknownName(name, ++this.#unknownNames <= MAX_SUGGESTIONS),
         );
+        this.unknown.push({ name, text });
         continue;
       }
       const parsed = parseHumanValue(name, definition, text);
@@ -104,6 +112,15 @@ class Layers {
     }
     this.#removeOverriddenSynonyms(added);
     for (const [name, setting] of added) this.settings.set(name, setting);
+  }
+
+  config(): BrokerConfig {
+    return new BrokerConfig(new Map(this.settings));
+  }
+
+  /** Throws {@link UsageError} with all problems so far. */
+  mustBeValid(): void {
+    if (this.problems.length > 0) throw new UsageError(this.problems.join("\n"));
   }
 
   /** Adds the settings of the defaults file (SLUICE_CONFIG), which a container image or a machine provides. */
@@ -173,7 +190,10 @@ class Layers {
   }
 }
 
-function environmentEntries(environment: NonNullable<ConfigSources["environment"]>, warnings: string[]) {
+function environmentEntries(
+  environment: NonNullable<ConfigSources["environment"]>,
+  { warnings, unknown }: Pick<Layers, "warnings" | "unknown">,
+) {
   const entries: [string, string][] = [];
   const configNames = new Map(Object.keys(brokerTable).map((name) => [environmentName(name), name]));
   for (const [variable, text] of Object.entries(environment)) {
@@ -185,6 +205,7 @@ function environmentEntries(environment: NonNullable<ConfigSources["environment"
       const suggestion = nearest(variable, configNames.keys());
       const hint = suggestion === null ? "" : `; did you mean ${suggestion}?`;
       warnings.push(`environment variable ${variable}: unknown config${hint}`);
+      unknown.push({ name: configName(variable), text, variable });
     }
   }
   return entries;
@@ -197,54 +218,64 @@ function environmentEntries(environment: NonNullable<ConfigSources["environment"
 export async function loadConfig(sources: ConfigSources = {}): Promise<LoadedConfig> {
   const layers = new Layers();
   const notes: string[] = [];
-  const { defaults, file, environment, flags } = sources;
-  if (defaults !== undefined) layers.addDefaults((await readConfigFile(defaults)).entries);
-  let hasListeners = false;
-  if (file !== undefined) {
-    const { entries: written, isKafkas } = await readConfigFile(file);
-    const unquoted = isKafkas
-      ? withoutQuotes(written, mayHaveQuotes(sources))
-      : { entries: written, warnings: [] };
-    layers.warnings.push(...unquoted.warnings);
-    const entries = withVariables(unquoted.entries, sources);
-    hasListeners = entries.has("listeners");
-    refuseZooKeeper(file.name, entries);
-    layers.add("file", entries, isKafkas ? "warn" : "refuse");
-    notes.push(`loaded configs from ${file.name}`);
+  const { defaults, file, environment = {}, readFile, exists } = sources;
+  const ofDefaults = defaults === undefined ? [] : (await readConfigFile(defaults)).entries;
+  const ofFile = file && await fileEntries(file, sources);
+  layers.warnings.push(...ofFile?.warnings ?? []);
+  const image = imageSettings(environment, ofFile?.entries.has("listeners") === true);
+  const ofEnvironment = environmentEntries(environment, layers);
+  const flags = [...sources.flags ?? []];
+  const all = new Map(
+    [ofDefaults, ofFile?.entries ?? [], image.entries, image.ofProviders, ofEnvironment, flags]
+      .flatMap((entries) => [...entries]),
+  );
+  const resolved = (entries: Iterable<readonly [string, string]>) => withVariables(entries, all, sources);
+  layers.addDefaults(resolved(ofDefaults));
+  if (ofFile !== undefined) {
+    layers.add("file", resolved(ofFile.entries), ofFile.isKafkas ? "warn" : "refuse");
+    notes.push(`loaded configs from ${file!.name}`);
   }
-  const image = environment && imageSettings(environment, hasListeners);
-  if (environment !== undefined) {
-    const { entries, taken, unknown } = image!;
-    layers.add("environment", entries, "refuse");
-    if (taken.length > 0) {
-      notes.push(`loaded configs from the environment variables of Kafka's images: ${taken.join(", ")}`);
-    }
-    if (unknown.length > 0) {
-      layers.warnings.push(`environment: ignored unknown configs: ${unknown.join(", ")}`);
-    }
-    layers.add("environment", environmentEntries(environment, layers.warnings), "refuse");
+  layers.add("environment", resolved(image.entries), "refuse");
+  if (image.taken.length > 0) {
+    notes.push(`loaded configs from the environment variables of Kafka's images: ${image.taken.join(", ")}`);
   }
-  if (flags !== undefined) layers.add("flag", flags, "refuse");
+  if (image.unknown.length > 0) {
+    const variables = image.unknown.map(({ variable }) => variable);
+    layers.warnings.push(`environment: ignored unknown configs: ${variables.join(", ")}`);
+  }
+  layers.add("environment", resolved(ofEnvironment), "refuse");
+  layers.add("flag", resolved(flags), "refuse");
   layers.settleNodeId();
-  if (environment !== undefined) layers.addAwsVariables(environment);
+  if (sources.environment !== undefined) layers.addAwsVariables(environment);
   layers.checkRemoteStorage();
-  const options = environment?.["KAFKA_OPTS"];
-  if (options !== undefined && sources.readFile !== undefined && layers.problems.length === 0) {
-    const jaas = jaasFileSettings(options, new BrokerConfig(new Map(layers.settings)), sources.readFile);
-    layers.add("file", jaas.entries, "refuse");
-    layers.warnings.push(...jaas.warnings);
-    notes.push(...jaas.notes);
-  }
-  const { readFile, exists } = sources;
-  if (environment && image?.ofBitnami.length && readFile && exists && layers.problems.length === 0) {
+  layers.mustBeValid();
+  const properties = javaProperties(environment);
+  const jaas = readFile && readJaasFile(properties, layers.config(), readFile);
+  layers.add("file", jaas?.entries ?? [], "refuse");
+  layers.warnings.push(...jaas?.warnings ?? []);
+  notes.push(...jaas?.notes ?? []);
+  if (image.isBitnami && readFile && exists) {
     const { bitnamiSettings } = await import("./bitnami_variables.ts");
-    const config = new BrokerConfig(new Map(layers.settings));
-    const { entries, warnings } = bitnamiSettings(image.ofBitnami, config, { environment, readFile, exists });
-    layers.add("environment", entries, "refuse");
-    layers.warnings.push(...warnings);
+    const bitnami = bitnamiSettings(image.ofBitnami, layers.config(), { environment, readFile, exists });
+    layers.add("environment", bitnami.entries, "refuse");
+    layers.warnings.push(...bitnami.warnings);
   }
-  if (layers.problems.length > 0) throw new UsageError(layers.problems.join("\n"));
-  return { config: new BrokerConfig(layers.settings), warnings: layers.warnings, notes };
+  layers.mustBeValid();
+  const others = {
+    unknown: [...layers.unknown, ...image.unknown],
+    javaProperties: properties,
+    jaasFile: jaas?.file ?? null,
+  };
+  return { config: layers.config(), others, warnings: layers.warnings, notes };
+}
+
+async function fileEntries(file: ConfigFile, sources: ConfigSources) {
+  const { entries, isKafkas } = await readConfigFile(file);
+  refuseZooKeeper(file.name, entries);
+  return {
+    isKafkas,
+    ...isKafkas ? withoutQuotes(entries, mayHaveQuotes(sources)) : { entries, warnings: [] },
+  };
 }
 
 /**

@@ -1,5 +1,7 @@
 /** Reads and writes the Java .properties format, which Kafka's config files use. */
 
+import { UsageError } from "../../core/errors.ts";
+
 const escapes: Readonly<Record<string, string>> = { t: "\t", n: "\n", r: "\r", f: "\f" };
 
 function unescape(text: string): string {
@@ -41,12 +43,22 @@ export function formatProperties(settings: Iterable<readonly [string, string]>):
   return lines.join("");
 }
 
-/** Parses a .properties file. If a name occurs twice, its last value wins, as in Java. */
+/**
+ * Parses a .properties file. If a name occurs twice, its last value wins, as in Java. Throws {@link UsageError} for
+ * unfinished PEM text, because its remaining lines would become names, which messages quote.
+ */
 export function parseProperties(text: string): Map<string, string> {
   const found = new Map<string, string>();
   for (const line of logicalLines(text)) {
     const match = /^((?:\\.|[^\\=: \t\f])*)[ \t\f]*[=:]?[ \t\f]*(.*)$/s.exec(line);
-    if (match !== null) found.set(unescape(match[1] ?? ""), unescape(match[2] ?? ""));
+    if (match === null) continue;
+    const name = unescape(match[1] ?? "");
+    if (line.lastIndexOf("-----BEGIN ") > line.lastIndexOf("-----END ")) {
+      throw new UsageError(
+        `${name}: the PEM text is incomplete; end each of its lines but the last with a backslash`,
+      );
+    }
+    found.set(name, unescape(match[2] ?? ""));
   }
   return found;
 }

@@ -34,7 +34,8 @@ function flatten(path: string, value: unknown, found: Map<string, string>): void
       throw new UsageError(`${path}: a list in the config file may contain only strings`);
     }
     if (found.has(path)) throw new UsageError(`${path}: set twice in the config file`);
-    found.set(path, elements.join(","));
+    // A certificate's subject has commas, so Kafka separates super users with semicolons.
+    found.set(path, elements.join(path === "super.users" ? ";" : ","));
     return;
   }
   for (const [key, inner] of Object.entries(value as Record<string, unknown>)) {

@@ -1,6 +1,6 @@
 /** The identity of a node, and its broker's settings for topics, fetches and producers. */
 
-import { boolean, int, javaClass, list, text } from "../definition.ts";
+import { boolean, int, list, securityClass, text } from "../definition.ts";
 import { noneEmpty } from "../changes/rules.ts";
 
 export const nodeConfigs = {
@@ -73,14 +73,12 @@ export const nodeConfigs = {
       acts: true,
     },
   ),
-  "create.topic.policy.class.name": javaClass(
-    "A Java class that approves new topics; Sluice does not run Java.",
-    null,
-  ),
-  "alter.config.policy.class.name": javaClass(
-    "A Java class that approves config changes; Sluice does not run Java.",
-    null,
-  ),
+  "create.topic.policy.class.name": securityClass("A Java class that approves new topics.", {
+    instead: "limit who creates topics with ACLs",
+  }),
+  "alter.config.policy.class.name": securityClass("A Java class that approves config changes.", {
+    instead: "limit who changes configs with ACLs",
+  }),
   "config.providers": list(
     "The providers of variables in the config file, such as ${env:NAME}.",
     [],

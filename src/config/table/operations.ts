@@ -1,6 +1,6 @@
 /** Quotas, metrics and client telemetry. */
 
-import { int, javaClass, list, long, text } from "../definition.ts";
+import { int, list, long, securityClass, text } from "../definition.ts";
 
 export const operationsConfigs = {
   "quota.window.num": int("The number of sample windows for client quotas.", 11, { min: 1, acts: true }),
@@ -38,10 +38,9 @@ export const operationsConfigs = {
     1,
     { min: 1 },
   ),
-  "client.quota.callback.class": javaClass(
-    "A Java class that decides client quotas; Sluice does not run Java.",
-    null,
-  ),
+  "client.quota.callback.class": securityClass("A Java class that decides client quotas.", {
+    instead: 'set quotas with "sluice quota"',
+  }),
   "metric.reporters": list(
     "Java classes that report metrics. Sluice does not run Java; it serves its metrics over HTTP.",
     ["org.apache.kafka.common.metrics.JmxReporter"],

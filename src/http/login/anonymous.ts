@@ -1,6 +1,6 @@
 /**
  * Refuses HTTP requests that change users, quotas or broker configs. The node uses this check when all Kafka listeners
- * require authentication, and HTTP has neither authentication nor ACLs. Without the check, anyone could use HTTP to
+ * use SASL, `http.login` is false, and no authorizer denies by default. Without the check, anyone could use HTTP to
  * create a user or to change a listener's configs.
  */
 

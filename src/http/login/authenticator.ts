@@ -1,5 +1,5 @@
 /**
- * Authenticates HTTP requests, on a node with `http.login` and in `sluice dashboard`. It checks no permissions. People
+ * Authenticates HTTP requests, on a node whose plan requires it and in `sluice dashboard`. It checks no permissions. People
  * log in on a page and get a session cookie, which takes precedence over an Authorization header. Applications use
  * Basic authentication (RFC 7617) or a bearer token (RFC 6750). Both authenticate as users of the cluster.
  */
@@ -12,6 +12,7 @@ import type { Clock, Random, Timers } from "../../platform/platform.ts";
 import type { HttpRequest } from "../../platform/http_messages.ts";
 import type { Principal } from "../../security/principal.ts";
 import type { CheckToken } from "../../security/sasl/oauth/oauth_bearer.ts";
+import { KeysUnavailable } from "../../security/sasl/oauth/provider_keys.ts";
 import { pathOf } from "../origin/url.ts";
 import { refusal, relativePath, wantsPage } from "./responses.ts";
 import { loginPage } from "./page.ts";
@@ -31,16 +32,21 @@ export interface AuthenticatorParts {
   readonly cookieName?: string;
   /** Validates a bearer token; null if bearer tokens are not accepted. */
   readonly checkToken: CheckToken | null;
+  /** Returns a sentence to add to each refusal, or null. */
+  hint?(): string | null;
 }
 
-/** The maximum number of concurrent login checks; further logins are rejected. */
+/** The maximum number of concurrent login checks; further clients are told to try again. */
 const MAX_CHECKS = 100;
 const MAX_REFUSALS_PER_SECOND = 10;
 const MAX_FORM_BYTES = 8_192;
 const UTF8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** The result of authentication: the principal, an error message, or null if the request has no credentials. */
-type AuthenticationResult = Principal | string | null;
+/**
+ * The result of authentication: the principal, or why the credentials are wrong. It is an error if they cannot be
+ * checked now.
+ */
+type AuthenticationResult = Principal | string | Error;
 
 export class Authenticator {
   readonly #parts: AuthenticatorParts;
@@ -64,8 +70,13 @@ export class Authenticator {
     if (pathname === "/logout") return this.#onLogout(request);
     const found = this.#sessions.find(request) ?? await this.#byHeader(request);
     if (found === null) {
-      return unauthorized(request, pathname + new URL(request.url).search, "Authentication is required.");
+      return unauthorized(
+        request,
+        pathname + new URL(request.url).search,
+        this.#withHint("Authentication is required."),
+      );
     }
+    if (found instanceof Error) return unavailable(request, found);
     return typeof found === "string" ? await this.#refuse(request, info, found) : found;
   }
 
@@ -82,6 +93,7 @@ export class Authenticator {
       try {
         return (await checkToken(value)).principal;
       } catch (error) {
+        if (error instanceof KeysUnavailable) return new Error("the identity provider is unavailable");
         return `the token is invalid: ${messageOf(error)}`;
       }
     });
@@ -95,7 +107,7 @@ export class Authenticator {
   }
 
   async #withConcurrencyLimit(task: () => Promise<AuthenticationResult>): Promise<AuthenticationResult> {
-    if (this.#checks >= MAX_CHECKS) return "too many concurrent logins";
+    if (this.#checks >= MAX_CHECKS) return new Error("too many logins are in progress");
     this.#checks++;
     try {
       return await task();
@@ -106,7 +118,10 @@ export class Authenticator {
 
   async #onLogin(request: HttpRequest, info: HttpRequestInfo): Promise<Response> {
     if (request.method !== "POST") {
-      return loginPage(localPathOrRoot(new URL(request.url).searchParams.get("next")), null);
+      return loginPage(
+        localPathOrRoot(new URL(request.url).searchParams.get("next")),
+        this.#parts.hint?.() ?? null,
+      );
     }
     const length = Number(request.headers.get("content-length") ?? Infinity);
     if (!(length <= MAX_FORM_BYTES)) {
@@ -123,9 +138,10 @@ export class Authenticator {
     // two steps, the session then has the old digest and is invalid, as it should be.
     const digest = this.#parts.digestOf(name, form.get("password") ?? "");
     const found = await this.#withConcurrencyLimit(() => this.#byPassword(name, form.get("password") ?? ""));
-    if (found === null || typeof found === "string") {
-      await this.#logAndDelayFailure(info, found ?? "");
-      return loginPage(next, "Wrong name or password.");
+    if (found instanceof Error) return unavailable(request, found);
+    if (typeof found === "string") {
+      await this.#logAndDelayFailure(info, found);
+      return loginPage(next, this.#withHint("Wrong name or password."));
     }
     const headers = {
       location: relativePath(request, next),
@@ -147,7 +163,12 @@ export class Authenticator {
 
   async #refuse(request: HttpRequest, info: HttpRequestInfo, reason: string): Promise<Response> {
     await this.#logAndDelayFailure(info, reason);
-    return unauthorized(request, "/", "The login is not valid.");
+    return unauthorized(request, "/", this.#withHint("The login is not valid."));
+  }
+
+  #withHint(text: string): string {
+    const hint = this.#parts.hint?.();
+    return hint ? `${text} ${hint}` : text;
   }
 
   async #logAndDelayFailure({ remote }: HttpRequestInfo, reason: string): Promise<void> {
@@ -158,6 +179,13 @@ export class Authenticator {
     });
     await this.#parts.timers.sleep(this.#parts.refusalDelayMs());
   }
+}
+
+/** The credentials may be valid, so the response is not a 401, which clients would not retry. */
+function unavailable(request: HttpRequest, { message }: Error): Response {
+  const response = refusal(request, 503, `The credentials cannot be checked now, because ${message}.`);
+  response.headers.set("retry-after", "1");
+  return response;
 }
 
 /** Browsers are redirected to the login page, programs get a 401. */

@@ -2,8 +2,7 @@
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import { UsageError } from "../../core/errors.ts";
-import type { Logger } from "../../core/logger.ts";
-import { isLoopback, parseAddress } from "../../platform/network/address.ts";
+import { parseAddress } from "../../platform/network/address.ts";
 import type { HttpHandler } from "../../platform/http.ts";
 import type { Address } from "../../platform/network/network.ts";
 import type { HttpResponse } from "../../platform/http_messages.ts";
@@ -19,7 +18,7 @@ export interface RegistryListener {
 }
 
 /** Parses `schema.registry.listeners`. Throws `UsageError` for an invalid entry. */
-export function registryListeners(config: BrokerConfig, logger: Logger): RegistryListener[] {
+export function registryListeners(config: BrokerConfig): RegistryListener[] {
   return config.get(NAME).map((text) => {
     const match = /^(https?):\/\/([^/]+)\/?$/i.exec(text);
     if (match === null) {
@@ -34,12 +33,6 @@ export function registryListeners(config: BrokerConfig, logger: Logger): Registr
         `${NAME}: the HTTPS listener "${text}" requires TLS; set http.tls=true. The listener then uses ` +
           "the key and certificate of the HTTP server",
       );
-    }
-    if (!isLoopback(address.host) && !config.get("http.login")) {
-      logger.warn("the schema registry is reachable from other machines without authentication", {
-        address: text,
-        instead: "http.login=true",
-      });
     }
     return { address, isSecure };
   });

@@ -6,6 +6,7 @@ import { configuredListeners } from "../listeners/listeners.ts";
 import { formatAddress } from "../../platform/network/address.ts";
 import type { LocalRoute } from "../../platform/network/local_routes.ts";
 import type { Address } from "../../platform/network/network.ts";
+import { planPorts } from "../plans/plan_ports.ts";
 import { directoriesOf, memberDirectory } from "./member_data.ts";
 import type { MemberStatus } from "./member_status.ts";
 import type { Ports, PortWish } from "./ports.ts";
@@ -110,6 +111,8 @@ export function otherSettings(
     // An additional broker serves HTTP only on loopback, because only the first broker sends requests to it.
     "http.listen": httpWish(config) === null ? "off" : "127.0.0.1:0",
     "http.tls": "false",
+    // The first broker may check client certificates instead of passwords.
+    ...config.get("http.tls") && planPorts(config).http[0]?.login === null && { "http.login": "false" },
     "schema.registry.listeners": null,
   };
 }

@@ -20,7 +20,7 @@ type CheckedBroker = Pick<ShownBroker, "broker">;
 /** Names a partition, or hides the name if the requesting user may not see the topic. */
 type NameOf = (partition: Pick<Partition, "topic" | "index">) => string;
 
-interface CheckedNode extends Pick<ShownNode, "id" | "config" | "quorum" | "controller"> {
+interface CheckedNode extends Pick<ShownNode, "id" | "config" | "quorum" | "controller" | "tokens"> {
   readonly serving: CheckedBroker | null;
 }
 
@@ -57,6 +57,7 @@ export class NodeHealth implements HealthSource {
         ...mirrors(serving),
       ]),
       this.#quorum(),
+      ...providerKeys(this.#node.tokens?.problems() ?? []),
     ];
   }
 
@@ -133,6 +134,16 @@ export class NodeHealth implements HealthSource {
     const isRoutine = this.#clock.monotonicMs() - quorum.lastContactMs <= ROUTINE_DELAY_MS;
     return { ...check("quorum", leaderId >= 0 || isRoutine, detail), isNeededForReady: false };
   }
+}
+
+/** A node without keys is not ready, so a rolling restart stops before the other nodes lose theirs too. */
+function providerKeys(problems: readonly (string | null)[]): HealthCheck[] {
+  if (problems.length === 0) return [];
+  const problem = problems.find((one) => one !== null);
+  const detail = problem === undefined
+    ? "The keys of the identity provider are loaded."
+    : `No OAuth token can be verified: ${problem}.`;
+  return [check("oauth-keys", problem === undefined, detail)];
 }
 
 function isNotable(partition: Partition): boolean {

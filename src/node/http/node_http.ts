@@ -21,8 +21,8 @@ import { httpAddress, listenHttp, logKafkaClients } from "../../http/listen.ts";
 import { jsonResponse } from "../../http/json.ts";
 import { HttpLoad, limitsOf } from "../../http/load.ts";
 import { loadApp } from "../../http/load_app.ts";
-import { registryListeners, registryOnly } from "../../http/registry/listeners.ts";
-import { formatAddress } from "../../platform/network/address.ts";
+import { registryOnly } from "../../http/registry/listeners.ts";
+import { formatAddress, isLoopback } from "../../platform/network/address.ts";
 import type { HttpHandler, HttpServer } from "../../platform/http.ts";
 import type { Address } from "../../platform/network/network.ts";
 import type { Timer } from "../../platform/platform.ts";
@@ -32,7 +32,7 @@ import type { NodeContext } from "../node_context.ts";
 import { ConnectionRoom } from "./connection_room.ts";
 import { Trends } from "./findings/trends.ts";
 import { NodeHealth } from "./health.ts";
-import { withLogin } from "./http_login.ts";
+import { withAccessControl } from "./http_access.ts";
 import { HttpUsers } from "./http_users.ts";
 import { LoopDelay } from "./loop_delay.ts";
 import { MachineRoutes } from "./machine/machine_routes.ts";
@@ -88,10 +88,11 @@ export class NodeHttp {
   #server: HttpServer | null = null;
   /** Says what the starting node is waiting for, if that takes long. */
   waitReason: () => string | null = () => null;
-  #handler: HttpHandler = ({ url }) => starting(url, this.waitReason());
+  /** The handler of each port, in the order of their plans. It is empty while the node starts. */
+  #handlers: readonly HttpHandler[] = [];
+  readonly #starting: HttpHandler = ({ url }) => starting(url, this.waitReason());
   /** The listeners of the schema registry. */
   readonly #registries: HttpServer[] = [];
-  #registryHandler: HttpHandler = this.#handler;
   readonly #users: HttpUsers;
   readonly #room: ConnectionRoom;
   /** The work that must end before the broker stops. */
@@ -115,9 +116,8 @@ export class NodeHttp {
    */
   static async bind(context: NodeContext): Promise<NodeHttp | null> {
     const { platform, logger, options: { config } } = context;
-    const address = httpAddress(config);
-    const registries = registryListeners(config, logger);
-    if (platform.http === undefined || (address === null && registries.length === 0)) return null;
+    const plans = context.plans.now.http;
+    if (platform.http === undefined || plans.length === 0) return null;
     const http = new NodeHttp(context);
     context.onFailure(() => http.stop());
     const isChosen = (config.statics.get("http.listen")?.origin ?? "node") !== "node";
@@ -129,16 +129,27 @@ export class NodeHttp {
         return turn === null ? handle(request, info) : turn.then(() => handle(request, info));
       };
     };
-    if (address !== null) {
-      const at = { address, isChosen, tls: context.tls.http };
-      http.#server = await listenHttp(platform.http, at, throttled(() => http.#handler), logger);
-      logKafkaClients(http.#server, { clock: platform.clock, logger });
-    }
-    for (const { address, isSecure } of registries) {
-      const at = { address, isChosen: true, tls: isSecure ? context.tls.http : undefined };
-      const handler = throttled(() => http.#registryHandler);
-      http.#registries.push(await listenHttp(platform.http, at, handler, logger));
-      logKafkaClients(http.#registries.at(-1)!, { clock: platform.clock, logger });
+    for (const [index, { role, address, tls, login }] of plans.entries()) {
+      const at = {
+        address,
+        isChosen: isChosen || role === "registry",
+        tls: tls === null ? undefined : context.tls.http,
+      };
+      const server = await listenHttp(
+        platform.http,
+        at,
+        throttled(() => http.#handlers[index] ?? http.#starting),
+        logger,
+      );
+      logKafkaClients(server, { clock: platform.clock, logger });
+      if (role === "http") http.#server = server;
+      else http.#registries.push(server);
+      if (role === "registry" && login === null && !isLoopback(address.host)) {
+        logger.warn("the schema registry is reachable from other machines without authentication", {
+          address: formatAddress(address),
+          instead: "http.login=true",
+        });
+      }
     }
     return http;
   }
@@ -216,12 +227,15 @@ export class NodeHttp {
     const handle = neighbours === undefined || http === undefined || this.#isInternalOnly
       ? handler
       : new MachineRoutes(handler, { ownId: node.id, neighbours, http, clock, timers }).handle;
-    const authenticated = await withLogin(handle, this.#context, this.#users);
-    const isHidden = neighbours !== undefined && this.#isInternalOnly;
-    this.#handler = isHidden
-      ? onlyFromNeighbours(originCheck.before(authenticated), neighbours)
-      : originCheck.before(authenticated);
-    this.#registryHandler = originCheck.before(registryOnly(authenticated));
+    const access = { context: this.#context, users: this.#users };
+    this.#handlers = await Promise.all(this.#context.plans.now.http.map(async ({ role }, index) => {
+      const guarded = await withAccessControl(handle, index, access);
+      if (role === "registry") return originCheck.before(registryOnly(guarded));
+      const checked = originCheck.before(guarded);
+      return neighbours !== undefined && this.#isInternalOnly
+        ? onlyFromNeighbours(checked, neighbours)
+        : checked;
+    }));
     this.#sample();
     this.#timer = every(this.#context.platform, SAMPLE_INTERVAL_MS, () => this.#sample());
     if (this.#server === null) return;

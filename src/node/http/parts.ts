@@ -37,6 +37,8 @@ export interface ShownNode {
   /** Null on a node without the broker role. */
   readonly serving: ShownBroker | null;
   readonly tls: { expiries(): readonly CertificateSample[] };
+  /** For each identity provider, null if the node has its keys, and otherwise the reason. */
+  readonly tokens?: { problems(): readonly (string | null)[] };
   /** The gossip statistics; null if gossip is disabled. */
   readonly gossip: { readonly sample: GossipSample } | null;
   readonly schemas: { readonly helpers: SchemaHelperSample };

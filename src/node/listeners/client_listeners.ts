@@ -12,15 +12,17 @@ import { messageOf, UsageError } from "../../core/errors.ts";
 import type { Uuid } from "../../core/ids.ts";
 import type { EndpointImage } from "../../metadata/image.ts";
 import { formatAddress } from "../../platform/network/address.ts";
-import { type Address, NetworkError } from "../../platform/network/network.ts";
+import type { Address } from "../../platform/network/network.ts";
 import type { HandlerTable } from "../../server/handlers.ts";
 import type { Server } from "../../server/server.ts";
-import { type ConfiguredListener, configuredListeners, controllerListener } from "./listeners.ts";
+import { type ConfiguredListener, configuredListeners } from "./listeners.ts";
 import { endpointOf } from "./advertised.ts";
 import { type NodeContext, supportedFeatures } from "../node_context.ts";
 import { warnOfOpenListeners } from "./open_listeners.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
-import { checkListenerLogin, isSaslConfig } from "../login/listener_login.ts";
+import { lockoutProblem } from "../login/own_users.ts";
+import type { ListenerPlan } from "../plans/plan.ts";
+import { bindWithRetries } from "./rebind.ts";
 import { quorumVoters } from "../../quorum/raft_config.ts";
 
 /** The names of the configs that define a broker's listeners and their addresses. */
@@ -29,12 +31,6 @@ const SETTINGS: readonly BrokerConfigName[] = [
   "advertised.listeners",
   "listener.security.protocol.map",
 ];
-/**
- * The number of attempts to bind a port, and the pause between attempts. A port that was just released may not be free
- * yet.
- */
-const ATTEMPTS = 20;
-const PAUSE_MS = 50;
 
 export class ClientListeners {
   readonly server: Server;
@@ -47,12 +43,11 @@ export class ClientListeners {
   readonly machine: string | undefined;
   readonly features = supportedFeatures;
   readonly #context: NodeContext;
-  readonly #open = new Map<string, ConfiguredListener>();
+  readonly #open = new Map<string, ListenerPlan>();
   /** The name of the inter-broker listener. */
   readonly #interBrokerName: string;
   /** The request handlers of the listeners; undefined until they start serving. */
   #apis: HandlerTable | undefined;
-  #unsubscribe: () => void = () => {};
   /** A promise chain that applies listener changes one after the other. */
   #updates: Promise<void> = Promise.resolve();
   #isAccepting = false;
@@ -63,14 +58,12 @@ export class ClientListeners {
     this.#context = context;
     this.server = context.newServer();
     this.#interBrokerName = interBrokerListener(config);
-    const listeners = isBroker ? configuredListeners(config, "broker") : [];
+    const listeners = isBroker ? this.#planned() : [];
     if (isBroker && listeners.length === 0) {
       throw new UsageError(
         "listeners: a broker needs at least one listener that is not a controller listener",
       );
     }
-    // Validates the login configs now, so that errors are reported before the node joins its cluster.
-    for (const { name } of listeners) context.loginOf(config, name);
     for (const listener of listeners) this.#bind(listener);
     this.incarnationId = context.incarnationId;
     this.rack = config.get("broker.rack");
@@ -97,18 +90,21 @@ export class ClientListeners {
     onMoved: (endpoints: readonly EndpointImage[]) => void,
   ): Promise<void> {
     this.#isAccepting = true;
+    const { plans, tls } = this.#context;
+    await tls.settle(() => plans.follow(config));
+    for (const [name, bound] of this.#open) {
+      await this.#context.dropEarlyHandshakes(this.server, bound, this.addresses.get(name)!);
+    }
     const queueUpdate = () => {
       this.#updates = this.#updates.then(async () => {
-        if (await this.#applyConfig(config)) onMoved(this.endpoints);
+        if (await this.#applyPlans()) onMoved(this.endpoints);
       });
       return this.#updates;
     };
     await queueUpdate();
     this.#apis = apis;
-    for (const name of this.#open.keys()) this.#serveListener(name, config);
-    this.#unsubscribe = config.onChange((changed) => {
-      if (changed.some((name) => SETTINGS.includes(name))) void queueUpdate();
-    });
+    for (const name of this.#open.keys()) this.#serveListener(name);
+    plans.onChange(() => void queueUpdate());
   }
 
   /** Tells clients why the broker does not serve yet, whenever `reason` has a value. Does nothing once it serves. */
@@ -121,7 +117,6 @@ export class ClientListeners {
   /** Stops applying changes of the listener configs. */
   stop(): void {
     this.#isStopped = true;
-    this.#unsubscribe();
   }
 
   /**
@@ -131,26 +126,23 @@ export class ClientListeners {
   async check(config: BrokerConfig, settings: Overrides): Promise<string | null> {
     const proposed = config.withOverrides(settings);
     const changesListeners = SETTINGS.some((name) => String(proposed.get(name)) !== String(config.get(name)));
-    // A reset alone is not checked, so that invalid values can be removed one by one.
-    const setsSasl = [...settings].some(([name, text]) =>
-      isSaslConfig(name) && text !== config.overrides.get(name)
-    );
+    const { plans, tls, logins, hasPeers } = this.#context;
     try {
       if (changesListeners) {
         refuseFixed(config, proposed, this.#interBrokerName);
         this.#refuseUnusable(configuredListeners(proposed, "broker"), proposed);
       }
-      if (changesListeners || setsSasl) {
-        const names = configuredListeners(proposed, "broker").map(({ name }) => name);
-        if (proposed.get("process.roles").includes("controller")) {
-          names.push(controllerListener(proposed, 0).name);
-        }
-        for (const name of names) checkListenerLogin(proposed, name, this.#context);
-      }
+      const planned = plans.proposed(config, settings);
+      if (planned === null) return null;
+      return (hasPeers ? lockoutProblem(planned, { current: plans.now, logins }) : null) ??
+        await tls.check(planned);
     } catch (error) {
       return messageOf(error);
     }
-    return await this.#context.tls.check(proposed);
+  }
+
+  #planned(): ListenerPlan[] {
+    return this.#context.plans.now.listeners.filter(({ role }) => role === "broker");
   }
 
   /** Throws when a listener cannot be opened with these configs. */
@@ -176,18 +168,11 @@ export class ClientListeners {
     }
   }
 
-  /** Opens, moves and closes listeners to match the configs; returns whether any changed. */
-  async #applyConfig(config: BrokerConfig): Promise<boolean> {
+  /** Opens, moves and closes listeners to match their plans; returns whether any changed. */
+  async #applyPlans(): Promise<boolean> {
+    if (this.#isStopped) return false;
     const { logger } = this.#context;
-    let wanted: Map<string, ConfiguredListener>;
-    try {
-      wanted = new Map(configuredListeners(config, "broker").map((one) => [one.name, one]));
-    } catch (error) {
-      logger.error("failed to apply the new listener configs; keeping the current listeners", {
-        reason: messageOf(error),
-      });
-      return false;
-    }
+    const wanted = new Map(this.#planned().map((one) => [one.name, one]));
     const fixed = this.#open.get(this.#interBrokerName);
     if (fixed !== undefined) wanted.set(this.#interBrokerName, fixed);
     let hasChanged = false;
@@ -198,14 +183,17 @@ export class ClientListeners {
       logger.info("closed a listener", { listener: name, address: formatAddress(address) });
     }
     const others = [...wanted.values()].filter((one) => !isSame(this.#open.get(one.name), one));
-    const moved = others.filter((one) => !hasSameAddress(this.#open.get(one.name), one));
+    const moved = others.filter((one) => {
+      const before = this.#open.get(one.name);
+      return !hasSameAddress(before, one) || before!.protocol !== one.protocol;
+    });
     // Releases the old ports of all moving listeners before it binds any new port, because one listener may move to the
     // old port of another. Existing connections stay open.
     for (const { name } of moved) if (this.#open.has(name)) this.server.unbind(name, { ends: false });
     for (const listener of others) {
       if (this.#isStopped) break;
       if (!moved.includes(listener)) this.#register(listener);
-      else if (!await this.#move(listener, config)) continue;
+      else if (!await this.#move(listener)) continue;
       hasChanged = true;
     }
     return hasChanged;
@@ -215,14 +203,14 @@ export class ClientListeners {
    * Opens a listener, or moves it to another address; on failure, tries to reopen it at its old address. Returns
    * whether the endpoints changed, which is also the case if the listener ends up closed.
    */
-  async #move(listener: ConfiguredListener, config: BrokerConfig): Promise<boolean> {
+  async #move(listener: ListenerPlan): Promise<boolean> {
     const { tls, logger } = this.#context;
     const { name, protocol } = listener;
     const before = this.#open.get(name);
     try {
       await tls.secure(name);
       await this.#bindWithRetries(listener);
-      this.#serveListener(name, config);
+      this.#serveListener(name);
       const address = formatAddress(this.addresses.get(name)!);
       logger.info("opened a listener", { listener: name, address, protocol });
       warnOfOpenListeners([listener], this.#context.options);
@@ -230,33 +218,30 @@ export class ClientListeners {
     } catch (error) {
       logger.error("could not open a listener", { listener: name, reason: messageOf(error) });
       if (before === undefined) return false;
+      if (before.protocol !== protocol) {
+        this.#close(name);
+        return true;
+      }
       await this.#bindWithRetries(before).then(
-        () => this.#serveListener(name, config),
+        () => this.#serveListener(name),
         () => this.#close(name),
       );
       return !this.#open.has(name);
     }
   }
 
-  async #bindWithRetries(listener: ConfiguredListener): Promise<void> {
-    for (let attempt = 1;; attempt++) {
-      try {
-        return this.#bind(listener);
-      } catch (error) {
-        const isTaken = error instanceof NetworkError && error.code === "address-in-use";
-        if (!isTaken || attempt === ATTEMPTS || this.#isStopped) throw error;
-        await this.#context.platform.timers.sleep(PAUSE_MS);
-      }
-    }
+  #bindWithRetries(listener: ListenerPlan): Promise<void> {
+    const { timers } = this.#context.platform;
+    return bindWithRetries(() => this.#bind(listener), { timers, isStopped: () => this.#isStopped });
   }
 
-  #bind(listener: ConfiguredListener): void {
+  #bind(listener: ListenerPlan): void {
     const { name, address } = listener;
     this.addresses.set(name, this.server.bind(name, address, this.#context.tls.listenOptions(name)));
     this.#register(listener);
   }
 
-  #register(listener: ConfiguredListener): void {
+  #register(listener: ListenerPlan): void {
     const { name, advertised, protocol } = listener;
     const endpoint = endpointOf(listener, this.addresses.get(name)!, this.#context.hosts);
     this.#open.set(name, listener);
@@ -274,10 +259,8 @@ export class ClientListeners {
     } else this.advertised.delete(name);
   }
 
-  #serveListener(name: string, config: BrokerConfig): void {
-    if (this.#apis === undefined) return;
-    const login = this.#context.loginOf(config, name);
-    this.server.serve(name, this.#apis, { login, name: this.#context.tls.namesOf(name) });
+  #serveListener(name: string): void {
+    if (this.#apis !== undefined) this.#context.serve(this.server, name, this.#apis);
   }
 
   #close(name: string): void {
@@ -290,7 +273,8 @@ export class ClientListeners {
 }
 
 function isSame(one: ConfiguredListener | undefined, other: ConfiguredListener): boolean {
-  return JSON.stringify(one) === JSON.stringify(other);
+  return hasSameAddress(one, other) && one!.protocol === other.protocol &&
+    JSON.stringify(one!.advertised) === JSON.stringify(other.advertised);
 }
 
 function hasSameAddress(

@@ -68,7 +68,9 @@ export function configuredListeners(
   for (const name of advertised.keys()) {
     if (!names.has(name)) throw new UsageError(`advertised.listeners: "${name}" is not one of the listeners`);
   }
-  return found;
+  // Peers use the first of `controller.listener.names`.
+  const rankOf = ({ name }: ConfiguredListener) => [...controllerNames].indexOf(name);
+  return found.sort((a, b) => rankOf(a) - rankOf(b));
 }
 
 /** The address of a node in the configured list of voters; null if it is not listed. */

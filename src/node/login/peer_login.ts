@@ -4,17 +4,17 @@
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
-import { listenerSetting } from "../../config/listeners/listener_settings.ts";
+import { listenerSetting, listenerSettingName } from "../../config/listeners/listener_settings.ts";
 import { securityProtocolOf } from "../../config/listeners/security_protocol.ts";
 import { firstUsers } from "../../controller/first_users.ts";
 import { UsageError } from "../../core/errors.ts";
 import type { Platform } from "../../platform/platform.ts";
 import type { ClientLogin } from "../../security/sasl/client_login.ts";
+import { parseJaas } from "../../security/sasl/jaas.ts";
 import { configuredLogin, passwordLogin } from "../../security/sasl/login_choice.ts";
 import { SASL_MECHANISMS } from "../../security/sasl/mechanisms.ts";
 import type { NodeLogins } from "../../broker/broker.ts";
 import { configuredListeners } from "../listeners/listeners.ts";
-import { jaasOf } from "./listener_login.ts";
 
 /** Returns the logins that this node uses for its connections to controllers and to brokers. */
 export function nodeLogins(config: BrokerConfig, platform: Platform): NodeLogins {
@@ -76,8 +76,9 @@ function peerLogin(
     if (login !== null) return login;
   }
   const mechanism = config.get(use.mechanism);
-  const jaas = jaasOf(config, { listener, mechanism });
   const scope = { listener, mechanism };
+  const text = listenerSetting(config, "sasl.jaas.config", scope);
+  const jaas = text === null ? null : parseJaas(text, listenerSettingName(config, "sasl.jaas.config", scope));
   const tokens = {
     url: listenerSetting(config, "sasl.oauthbearer.token.endpoint.url", scope),
     clientId: listenerSetting(config, "sasl.oauthbearer.client.credentials.client.id", scope),

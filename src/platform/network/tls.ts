@@ -28,6 +28,8 @@ export interface TlsContext {
 
 /** Loads keys and certificates. */
 export interface Tls {
+  /** The cipher suites that the runtime offers with each version whatever `ciphers` says, by their OpenSSL names. */
+  readonly fixedCiphers?: Readonly<Partial<Record<TlsVersion, readonly string[]>>>;
   /**
    * Creates a TLS context. Rejects with `UsageError` if a key or certificate is invalid. The error message contains no
    * part of the key.

@@ -3,7 +3,19 @@
  * ApiVersions advertises this API only to Sluice's own clients.
  */
 
-import { api, array, bool, float64, int16, int32, int64, message, string, struct } from "../schema.ts";
+import {
+  api,
+  array,
+  bool,
+  type Decoded,
+  float64,
+  int16,
+  int32,
+  int64,
+  message,
+  string,
+  struct,
+} from "../schema.ts";
 
 const listConnectionsRequest = message("ListConnectionsRequest", {
   versions: "0",
@@ -54,10 +66,21 @@ const listConnectionsResponse = message("ListConnectionsResponse", {
         tag: 2,
       }),
     }),
+    /** The users that this broker authenticates as to other nodes. Empty if it is the only node. */
+    nodeUsers: array("0+", {
+      name: string("0+"),
+      /** Whether the broker depends on the user's SCRAM credentials. */
+      needsPassword: bool("0+"),
+      /** Whether the broker depends on ACLs, and its `allow.everyone.if.no.acl.found`. */
+      needsAcls: bool("0+"),
+      allowsUnruled: bool("0+"),
+    }, { tag: 0 }),
   },
 });
 
 export const listConnections = api(1001, "ListConnections", listConnectionsRequest, listConnectionsResponse);
+
+export type NodeUser = Decoded<typeof listConnectionsResponse>["nodeUsers"][number];
 
 /** The log and `sluice doctor` report a client id with this many connections from one host to one broker. */
 export const MANY_OPEN_CONNECTIONS = 100;

@@ -10,6 +10,7 @@ import {
   hmac,
   isSameKey,
   MAX_ITERATIONS,
+  MIN_ITERATIONS,
   saltPassword,
   type ScramMechanism,
   scramMechanism,
@@ -129,6 +130,13 @@ export function scramLogin(
         const first = parseServerFirst(text);
         if (first === null || !first.nonce.startsWith(nonce) || first.iterations > MAX_CLIENT_ITERATIONS) {
           throw new Error("cannot authenticate with SCRAM: invalid first message from the server");
+        }
+        // With few iterations, the server could guess the password from the client's proof.
+        if (first.iterations < MIN_ITERATIONS) {
+          throw new Error(
+            `cannot authenticate with SCRAM: the server asks for an iteration count of ${first.iterations}; ` +
+              `expected at least ${MIN_ITERATIONS}`,
+          );
         }
         const password = login.currentPassword ? await login.currentPassword() : login.password;
         const salted = await keys.of(password, first);

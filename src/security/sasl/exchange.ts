@@ -17,6 +17,8 @@ export type SaslStep =
   /** The client must respond to `token`. If `failure` is set, the login fails for that reason after the response. */
   | { readonly type: "challenge"; readonly token: Uint8Array; readonly failure?: string }
   | { readonly type: "accepted"; readonly token: Uint8Array; readonly login: SaslLogin }
+  /** The credentials cannot be checked now. The connection closes without an error, which clients would not retry. */
+  | { readonly type: "undecided"; readonly reason: string }
   /**
    * The login failed. `message` is sent to the client, so it must not contain secrets or reveal whether the user
    * exists.

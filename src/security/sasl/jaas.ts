@@ -3,11 +3,12 @@
  * password="...";`. Errors never quote the text, because it contains passwords.
  */
 
+import { moduleName } from "../../config/sources/jaas_file.ts";
 import { UsageError } from "../../core/errors.ts";
 
 /** One login module with its options. */
 export interface JaasEntry {
-  /** The class name without its package, such as "PlainLoginModule". */
+  /** The class name. Kafka's own modules have no package, as in "PlainLoginModule". */
   readonly module: string;
   readonly options: ReadonlyMap<string, string>;
   /**
@@ -54,7 +55,7 @@ export function parseJaas(text: string, config: string): JaasEntry {
   }
   if (rest[at] === undefined) return fail("the final semicolon is missing");
   if (rest.length > at + 1) return fail("unexpected text after the first semicolon");
-  return { module: module.text.slice(module.text.lastIndexOf(".") + 1), options };
+  return { module: moduleName(module.text), options };
 }
 
 function isPunctuation(token: Token | undefined, sign: string): boolean {

@@ -90,7 +90,9 @@ export type LoginEffect =
   | { readonly type: "mechanisms"; readonly reason: string }
   /** Respond with the error `message` and close the connection. `reason` is only logged. */
   | { readonly type: "refuse"; readonly message: string; readonly reason: string }
-  /** Close without a response. */
+  /** Close without a response, so that the client tries again later. */
+  | { readonly type: "postpone"; readonly reason: string }
+  /** Close without a response, because the client has broken the protocol. */
   | { readonly type: "close"; readonly reason: string };
 
 export interface LoginOutcome {
@@ -178,6 +180,9 @@ function onStep(
 ): LoginOutcome {
   if (state.phase !== "exchange") return close(state, "unexpected SASL token");
   if (step.type === "refused") return refuse(state, step.message, step.reason);
+  if (step.type === "undecided") {
+    return { state: { ...state, phase: "closed" }, effect: { type: "postpone", reason: step.reason } };
+  }
   if (step.type === "challenge") {
     return { state, effect: { type: "respond", token: step.token, sessionMs: 0 } };
   }

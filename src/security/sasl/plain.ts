@@ -49,8 +49,8 @@ export function plainExchange(check: CheckPassword): SaslExchange {
   };
 }
 
-export function hasPlainUsers({ options }: JaasEntry): boolean {
-  return [...options.keys()].some((name) => name.startsWith(USER_PREFIX));
+export function plainUserCount({ options }: JaasEntry): number {
+  return [...options.keys()].filter((name) => name.startsWith(USER_PREFIX)).length;
 }
 
 /** Whether `entry` has this password for this user, compared in constant time. */

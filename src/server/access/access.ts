@@ -45,7 +45,7 @@ const CLUSTER_REFUSAL: RequestError = {
  * Reads the authorizer's settings from the config. Returns null if no authorizer is configured, which allows
  * everything.
  */
-function rulesOf(config: BrokerConfig): AuthorizerRules | null {
+export function authorizerRules(config: BrokerConfig): AuthorizerRules | null {
   if (config.get("authorizer.class.name") === "") return null;
   return { superUsers: superUsersOf(config), allowsUnruled: config.get("allow.everyone.if.no.acl.found") };
 }
@@ -71,7 +71,7 @@ export class Access {
     config: BrokerConfig,
     { logger, clock }: { readonly logger: Logger; readonly clock: Pick<Clock, "monotonicMs"> },
   ) {
-    const rules = rulesOf(config);
+    const rules = authorizerRules(config);
     this.#authorizer = rules === null ? null : new Authorizer(rules);
     this.#refusals = new WarningLimiter({ clock, logger }, perSecond(MAX_REFUSALS_PER_SECOND));
   }

@@ -132,8 +132,12 @@ export class LoginGate {
   }
 
   /** Handles SaslAuthenticate. */
-  async authenticate(token: Uint8Array, nowMs: number): Promise<SaslAuthenticateResponse> {
+  async authenticate(
+    token: Uint8Array,
+    nowMs: number,
+  ): Promise<SaslAuthenticateResponse | typeof NO_RESPONSE> {
     const effect = await this.#evaluate(token, nowMs);
+    if (effect.type === "postpone") return this.#rejectAndClose(NO_RESPONSE, effect.reason);
     if (effect.type === "respond") {
       const { token, sessionMs } = effect;
       return {
@@ -165,7 +169,7 @@ export class LoginGate {
       if (effect.type === "respond") return { errorCode: ErrorCode.NONE, authBytes: effect.token };
       return this.#rejectAndClose(
         NO_RESPONSE,
-        effect.type === "refuse" ? effect.reason : "the request is out of sequence",
+        "reason" in effect ? effect.reason : "the request is out of sequence",
       );
     };
     return { handler, version: WITHOUT_HEADER, correlationId: 0, result: respond() };

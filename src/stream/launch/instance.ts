@@ -17,7 +17,7 @@ import { StateDirectory } from "../runtime/state/state_directory.ts";
 import { checkedTopic } from "../steps/topics.ts";
 import { DEFAULT_LIMIT_BYTES } from "../stores/rows/memory.ts";
 import { hasStores, type Topology } from "../graph/topology.ts";
-import { clientSettings } from "../../access/access.ts";
+import { clientSettings } from "../../access/settings.ts";
 import { withClientConfig, withCluster } from "../../access/connect.ts";
 import { stderrLogger } from "../../access/loggers.ts";
 import { registryOf } from "./schemas.ts";

@@ -7,7 +7,8 @@ import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
 import { createAcls } from "../../../src/protocol/messages/30_create_acls.ts";
 import type { Address } from "../../../src/platform/network/network.ts";
 import { batch } from "../../harness/batches.ts";
-import { temporaryDirectory } from "../../harness/broker.ts";
+import { programs } from "../../harness/runtimes.ts";
+import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { TestAuthority } from "../../harness/certificates.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { startNode } from "../../harness/node.ts";
@@ -187,10 +188,12 @@ Deno.test("TLS uses the versions and ciphers of ssl.enabled.protocols and ssl.ci
     assert.match(await agreed(node.address, {}) ?? "", /^TLSv1\.3 /);
   }
   const cipher = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384";
-  await using node = await startNode({
+  const configs = {
     ...listen,
     "ssl.enabled.protocols": "TLSv1.2",
     "ssl.cipher.suites": `${cipher},TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384`,
-  });
-  assert.match(await agreed(node.address, {}) ?? "", /^TLSv1\.2 .*AES.*256.*GCM.*384/);
+  };
+  await assert.rejects(startNode(configs), /ssl\.cipher\.suites: this runtime cannot turn off/);
+  await using broker = await startBroker({ configs, listensAsConfigured: true, program: programs["bun"]! });
+  assert.match(await agreed(broker.address, {}) ?? "", /^TLSv1\.2 .*AES.*256.*GCM.*384/);
 });

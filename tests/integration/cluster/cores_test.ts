@@ -367,7 +367,7 @@ Deno.test("cores: brokers connect over TLS with a certificate for only the adver
       "--advertise",
       `localhost:${port}`,
     ],
-    configs: { "min.insync.replicas": 2 },
+    configs: { "min.insync.replicas": 2, "http.login": false },
   });
   await assertAllAlive(broker);
 });

@@ -61,7 +61,7 @@ Deno.test("http permissions: a super user needs no ACL, and http.open=metrics ma
   assert.equal((await asker(other.httpUrl)("GET", "/metrics")).status, 200);
 });
 
-Deno.test("http permissions: an anonymous HTTP user gets 403 for changing credentials if all Kafka listeners require authentication", async () => {
+Deno.test("http permissions: with http.login=false, an anonymous user gets 403 for changing credentials if all Kafka listeners require authentication", async () => {
   await using broker = await startBroker({
     http: "127.0.0.1:0",
     listensAsConfigured: true,
@@ -69,6 +69,7 @@ Deno.test("http permissions: an anonymous HTTP user gets 403 for changing creden
       "listeners": "SASL_PLAINTEXT://127.0.0.1:0",
       "inter.broker.listener.name": "SASL_PLAINTEXT",
       "cluster.first.users": "admin:a",
+      "http.login": false,
     },
   });
   const ask = asker(broker.httpUrl);

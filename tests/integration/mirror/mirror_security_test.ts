@@ -125,6 +125,11 @@ Deno.test("a mirror sends its credentials only to the source and registry addres
     await mirror(`create m --source old --source-registry ${second.url}`),
     /registry credentials of context "old" belong to/,
   );
+  const file = `${env.XDG_CONFIG_HOME}/sluice/old.properties`;
+  assert.match(
+    await mirror(`create m --source ${address} --source-config ${file} --source-registry ${second.url}`),
+    /registry credentials of .*old\.properties belong to/,
+  );
   assert.match(
     await mirror(`create m --source old --source-set bootstrap.servers=${env.SLUICE_BOOTSTRAP}`),
     /with other bootstrap.servers/,

@@ -22,12 +22,12 @@ function saveContexts(contexts: Readonly<Record<string, string>>) {
 }
 
 /** Starts a registry that requires authentication, and records the credentials that it receives. */
-function startRegistry() {
+function startRegistry(realm = "sluice") {
   const received: string[] = [];
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, ({ headers }) => {
     const encoded = headers.get("authorization")?.split(" ")[1];
     if (encoded === undefined) {
-      return new Response("", { status: 401, headers: { "www-authenticate": 'Basic realm="sluice"' } });
+      return new Response("", { status: 401, headers: { "www-authenticate": `Basic realm="${realm}"` } });
     }
     received.push(atob(encoded));
     return Response.json([]);
@@ -86,6 +86,20 @@ Deno.test("a context's saved registry credentials are not sent to a schema regis
   await list("own");
   await list("external", "--user", "bob");
   assert.deepEqual(new Set(registry.received), new Set(["ann:of-own", "bob:given"]));
+});
+
+Deno.test("the password for the brokers goes to another vendor's registry only with SASL_INHERIT", async () => {
+  await using registry = startRegistry("other");
+  const list = (...configs: string[]) => {
+    const saved = saveContexts({
+      prod: [asUser("ann", "secret"), `schema.registry.url=${registry.url}`, ...configs].join("\n"),
+    });
+    return runCommand(["schema", "list", "--context", "prod", "--timeout", "2s"], { env: saved });
+  };
+  assert.match((await list()).stderr, /needs its own credentials/);
+  assert.deepEqual(registry.received, []);
+  await list("basic.auth.credentials.source=SASL_INHERIT");
+  assert.deepEqual(new Set(registry.received), new Set(["ann:secret"]));
 });
 
 Deno.test("the CLI falls back to a context's cached broker address with SCRAM, but not with an unencrypted PLAIN password", async () => {

@@ -6,6 +6,7 @@ import { nodeId } from "../../../src/core/ids.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
 import { keepsControllerLocal } from "../../../src/node/listeners/local_controller.ts";
 import { findCluster } from "../../../src/node/membership/cluster_search.ts";
+import { planPorts } from "../../../src/node/plans/plan_ports.ts";
 import { Node } from "../../../src/node/node.ts";
 import { type Network, NetworkError } from "../../../src/platform/network/network.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
@@ -68,7 +69,11 @@ Deno.test("controller listener: the listener binds to loopback if the client lis
   for (const [settings, isLocal] of cases) {
     const place = { directory: "", platform: testPlatform(), logger: silentLogger };
     const config = BrokerConfig.of(settings);
-    assert.equal(await keepsControllerLocal(first, { ...place, config }), isLocal, JSON.stringify(settings));
+    assert.equal(
+      await keepsControllerLocal(first, { ...place, config, plans: planPorts(config) }),
+      isLocal,
+      JSON.stringify(settings),
+    );
   }
 });
 

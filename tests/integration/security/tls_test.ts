@@ -108,7 +108,8 @@ Deno.test("TLS files from sluice certificate let three nodes form a cluster that
 
 Deno.test("after the broker's certificate is replaced, new connections get the new certificate and existing connections stay open", async () => {
   const path = await write("renewed");
-  await using broker = await startBroker({ configs: secured({ "ssl.keystore.location": path }) });
+  const configs = secured({ "ssl.keystore.location": path, "ssl.allow.dn.changes": "true" });
+  await using broker = await startBroker({ configs });
   const options = {
     host: "127.0.0.1",
     port: broker.address.port,

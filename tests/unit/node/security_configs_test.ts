@@ -5,7 +5,9 @@ import { exportJWK, generateKeyPair, SignJWT } from "jose";
 import { BrokerConfig } from "../../../src/config/broker_config.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
 import { NodeTls } from "../../../src/node/listeners/node_tls.ts";
-import { tokenCheck } from "../../../src/node/login/oauth_tokens.ts";
+import { TokenChecks } from "../../../src/node/login/token_checks.ts";
+import { CurrentPlans } from "../../../src/node/plans/current_plans.ts";
+import { planPorts } from "../../../src/node/plans/plan_ports.ts";
 import { interBrokerListener, nodeLogins } from "../../../src/node/login/peer_login.ts";
 import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
 import type { Platform } from "../../../src/platform/platform.ts";
@@ -15,7 +17,6 @@ import { TestAuthority } from "../../harness/certificates.ts";
 import { NO_JITTER } from "../../harness/no_jitter.ts";
 
 const platform = denoPlatform();
-const listener = "SASL_PLAINTEXT";
 
 /** An identity provider whose keys are in a file; `now` moves on, and `state` says what the file is like. */
 async function provider() {
@@ -28,21 +29,29 @@ async function provider() {
     return new TextEncoder().encode(keys);
   };
   const clock = { wallMs: () => state.nowMs, monotonicMs: () => state.nowMs };
-  const checkWith = (settings: Record<string, string | number | boolean>) =>
-    tokenCheck(
-      BrokerConfig.of({ "sasl.oauthbearer.jwks.endpoint.url": "file:///keys", ...settings }),
-      { listener, mechanism: "OAUTHBEARER" },
-      {
-        platform: { ...platform, clock, random: NO_JITTER, disk: { readFile } } as unknown as Platform,
-        jaas: null,
-      },
-    );
+  /** The delays of the background fetches, and the one that is due next. */
+  const refresh = { delaysMs: [] as number[], run: () => {} };
+  const after = (delayMs: number, task: () => void) => {
+    refresh.delaysMs.push(delayMs);
+    refresh.run = task;
+    return { cancel() {} };
+  };
+  const checkWith = (settings: Record<string, string | number | boolean>) => {
+    const { listeners } = planPorts(BrokerConfig.of({
+      "listeners": "SASL_PLAINTEXT://127.0.0.1:0",
+      "sasl.enabled.mechanisms": "OAUTHBEARER",
+      "sasl.oauthbearer.jwks.endpoint.url": "file:///keys",
+      ...settings,
+    }));
+    const own = { clock, timers: { after }, random: NO_JITTER, disk: { readFile } } as unknown as Platform;
+    return new TokenChecks({ platform: own, logger: silentLogger }).checkOf(listeners[0]!.sasl!.tokens!);
+  };
   const sign = (claims: Record<string, unknown> = {}) => {
     const seconds = state.nowMs / 1000;
     return new SignJWT({ sub: "alice", iat: seconds, exp: seconds + 60, ...claims })
       .setProtectedHeader({ alg: "ES256", kid: "k" }).sign(privateKey);
   };
-  return { state, checkWith, sign };
+  return { state, refresh, checkWith, sign };
 }
 
 const anybodys = {
@@ -64,29 +73,22 @@ Deno.test("tokens: the accepted issuers, the principal claim and the clock skew 
   );
 });
 
-Deno.test("tokens: JWKS keys are refetched after the refresh interval, and with increasing backoff after a failed fetch", async () => {
-  const { state, checkWith, sign } = await provider();
-  const settings = {
+Deno.test("tokens: JWKS keys are fetched at once, again after the refresh interval, and with increasing backoff after a failure", async () => {
+  const { state, refresh, checkWith, sign } = await provider();
+  const check = checkWith({
     ...anybodys,
     "sasl.oauthbearer.jwks.endpoint.refresh.ms": 5_000,
     "sasl.oauthbearer.jwks.endpoint.retry.backoff.ms": 1_000,
     "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms": 1_500,
-  };
-  /** Whether each of several logins, after these pauses, had the keys fetched. */
-  const readsAfter = async (pauses: readonly number[]) => {
-    const check = checkWith(settings);
-    const reads: number[] = [];
-    for (const pause of pauses) {
-      state.nowMs += pause;
-      const before = state.reads;
-      await check(await sign()).catch(() => {});
-      reads.push(state.reads - before);
-    }
-    return reads;
-  };
-  assert.deepEqual(await readsAfter([0, 4_900, 200]), [1, 0, 1]);
-  state.isThere = false;
-  assert.deepEqual(await readsAfter([0, 900, 200, 1_400, 200, 1_400, 200]), [1, 0, 1, 0, 1, 0, 1]);
+  });
+  assert.equal(state.reads, 1);
+  for (const isThere of [false, false, false, true]) {
+    assert.equal((await check(await sign())).principal.name, "alice");
+    state.isThere = isThere;
+    refresh.run();
+  }
+  await check(await sign());
+  assert.deepEqual([state.reads, refresh.delaysMs], [5, [5_000, 1_000, 1_500, 1_500, 5_000]]);
 });
 
 Deno.test("a node requests its OAuth token with the configured client credentials and scope", async () => {
@@ -124,7 +126,8 @@ Deno.test("certificates map to users by ssl.principal.mapping.rules, and ssl.end
       "ssl.principal.mapping.rules": "RULE:^CN=(.*)$/the-$1/",
       "ssl.endpoint.identification.algorithm": algorithm,
     });
-    const tls = await NodeTls.open({ platform, config, logger: silentLogger });
+    const parts = { platform, config, logger: silentLogger };
+    const tls = await NodeTls.open(new CurrentPlans(parts), parts);
     let checksHost: boolean | undefined;
     const network = {
       ...platform.network,

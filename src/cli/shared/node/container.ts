@@ -50,7 +50,7 @@ export interface Container {
 
 /** Chooses the data directory and the addresses, where the user has not. */
 export function withImageDefaults(
-  { config, notes, warnings }: LoadedConfig,
+  { config, others, notes, warnings }: LoadedConfig,
   { disk, environment, file, isMounted }: Container,
 ): LoadedConfig {
   const statics = new Map(config.statics);
@@ -107,7 +107,7 @@ export function withImageDefaults(
       );
     }
   }
-  return { config: new BrokerConfig(statics), ...messages };
+  return { config: new BrokerConfig(statics), others, ...messages };
 }
 
 /** Returns the first of Kafka's folders that is on a volume. */

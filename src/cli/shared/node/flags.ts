@@ -78,6 +78,13 @@ export const nodeFlags = {
   logFormat: optional(option("--log-format", choice(["text", "json"], { metavar: "FORMAT" }), {
     description: message`The format of log messages and of the startup line (default: text).`,
   })),
+  check: toggle(
+    "--check",
+    message`Check the configs and certificates, print how each port would be protected, and exit without starting.`,
+  ),
+  output: optional(option("-o", "--output", choice(["table", "json"], { metavar: "FORMAT" }), {
+    description: message`The output format of --check.`,
+  })),
 };
 
 export const brokerFlags = {

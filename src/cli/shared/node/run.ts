@@ -7,6 +7,7 @@
 import type { Planner } from "../../../admin/cluster_file/section.ts";
 import type { BrokerConfig } from "../../../config/broker_config.ts";
 import type { LoadedConfig } from "../../../config/sources/load.ts";
+import type { OtherInputs } from "../../../config/sources/other_inputs.ts";
 import { debugging } from "../../../core/debugging.ts";
 import { messageOf } from "../../../core/errors.ts";
 import type { Logger } from "../../../core/logger.ts";
@@ -26,6 +27,7 @@ import { isService, Reload } from "./reload.ts";
 /** The dependencies of a node, apart from its config. */
 export interface Run {
   readonly logger: Logger;
+  readonly others: OtherInputs;
   /** The node's data directories. */
   readonly directories: readonly string[];
   /** Resolves with the signal's name when the node must stop, which includes a restart after a reload. */
@@ -112,6 +114,7 @@ async function runWith(
   });
   const run: Run = {
     logger,
+    others: loaded.others,
     directories,
     stopped: reload === null ? stop.requested : Promise.race([stop.requested, reload.requested]),
     onReady(ready) {

@@ -57,7 +57,12 @@ async function serve(config: BrokerConfig, run: Run, context: CliContext): Promi
   const failed = Promise.withResolvers<never>();
   failed.promise.catch(() => {});
   const neighbours = supervised === null ? {} : { neighbours: supervised.neighbours };
-  const starting = startNode(config, context, { logger, onFailure: failed.reject, ...neighbours });
+  const starting = startNode(config, context, {
+    logger,
+    others: run.others,
+    onFailure: failed.reject,
+    ...neighbours,
+  });
   const node = await Promise.race([starting, failed.promise, stoppedAtStart(run.stopped, context)]);
   const apply = async () => {
     if (run.clusterFile === undefined) return;
@@ -125,7 +130,7 @@ async function serve(config: BrokerConfig, run: Run, context: CliContext): Promi
 async function startNode(
   config: BrokerConfig,
   { platform, process }: CliContext,
-  more: Pick<NodeOptions, "logger" | "onFailure" | "neighbours">,
+  more: Pick<NodeOptions, "logger" | "others" | "onFailure" | "neighbours">,
 ): Promise<Node> {
   const isContained = Boolean(process.env("SLUICE_IMAGE")) &&
     (await import("./container.ts")).hasOwnNetwork(platform.disk);

@@ -3,11 +3,11 @@
  * Expands --tls and --users to broker configs, and rejects them if they would protect no client listener.
  */
 
-import type { BrokerConfig } from "../../../config/broker_config.ts";
 import { withImageSecrets } from "../../../config/sources/image_secrets.ts";
 import { loadConfig, type LoadedConfig } from "../../../config/sources/load.ts";
 import { UsageError } from "../../../core/errors.ts";
-import { configuredListeners } from "../../../node/listeners/listeners.ts";
+import type { PortPlans } from "../../../node/plans/plan.ts";
+import { planPorts } from "../../../node/plans/plan_ports.ts";
 import { formatAddress } from "../../../platform/network/address.ts";
 import type { CliContext } from "../../context.ts";
 import type { NodeOptions } from "./flags.ts";
@@ -62,11 +62,8 @@ function loginSettings(options: NodeOptions, file: string): [string, string][] {
       "CONTROLLER:SASL_PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT",
     ]);
   } else {
-    // Does not require client certificates on the SASL and HTTP listeners, where users log in with a password. The
-    // controller listener still requires them.
-    for (const listener of ["sasl_ssl", "http"]) {
-      settings.push([`listener.name.${listener}.ssl.client.auth`, "none"]);
-    }
+    // HTTP users log in with a password, and need no certificate. The controller listener still requires one.
+    settings.push(["listener.name.http.ssl.client.auth", "none"]);
   }
   if (options.config === undefined && options.listen === undefined) {
     settings.push(["listeners", `${protocol}://127.0.0.1:9092`]);
@@ -93,13 +90,12 @@ function tlsSettings({ config, listen, http }: NodeOptions, file: string): [stri
   return settings;
 }
 
-/** Loads the config of a node. Throws `UsageError` for wrong values. */
+/** Loads the config of a node. Throws `UsageError` for wrong values, and if its ports cannot be planned. */
 export async function loadSettings(options: NodeOptions, context: CliContext): Promise<LoadedConfig> {
   const loaded = await loadWithDefaults(options, context);
-  if (options.users !== undefined) {
-    refuseUnprotected(loaded.config, { flag: "--users", part: "SASL", options });
-  }
-  if (options.tls !== undefined) refuseUnprotected(loaded.config, { flag: "--tls", part: "SSL", options });
+  const plans = planPorts(loaded.config, { others: loaded.others, runtime: context.platform.tls });
+  if (options.users !== undefined) refuseUnprotected(plans, { flag: "--users", part: "SASL", options });
+  if (options.tls !== undefined) refuseUnprotected(plans, { flag: "--tls", part: "SSL", options });
   return loaded;
 }
 
@@ -108,11 +104,10 @@ export async function loadSettings(options: NodeOptions, context: CliContext): P
  * deliberate, for example during a migration. `part` is the part of a protocol's name that the flag stands for.
  */
 function refuseUnprotected(
-  config: BrokerConfig,
+  plans: PortPlans,
   { flag, part, options }: { readonly flag: string; readonly part: string; readonly options: NodeOptions },
 ): void {
-  if (!config.get("process.roles").includes("broker")) return;
-  const listeners = configuredListeners(config, "broker");
+  const listeners = plans.listeners.filter(({ role }) => role === "broker");
   const [first] = listeners;
   if (first === undefined || listeners.some(({ protocol }) => protocol.includes(part))) return;
   const address = formatAddress(first.address);

@@ -27,7 +27,8 @@ export const httpConfigs = {
     { acts: true, own: true },
   ),
   "http.login": boolean(
-    "Whether REST, metrics and the dashboard require a login as a user of the cluster. Otherwise every client is User:ANONYMOUS, and an authorizer checks the permissions of that user.",
+    "Whether REST, metrics and the dashboard require a login as a user of the cluster. If it is not set and every " +
+      "client listener authenticates, all but health checks and metrics do. Otherwise every client is User:ANONYMOUS.",
     false,
     { acts: true, own: true },
   ),

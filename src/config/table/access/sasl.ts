@@ -5,13 +5,15 @@ import {
   choice,
   double,
   int,
-  javaClass,
   list,
   long,
   secret,
+  securityClass,
   short,
   text,
 } from "../../definition.ts";
+
+const OWN_CREDENTIALS = "put the credentials in sasl.jaas.config, or set sasl.oauthbearer.token.endpoint.url";
 
 export const saslConfigs = {
   "cluster.first.users": secret(
@@ -27,10 +29,13 @@ export const saslConfigs = {
       own: true,
     },
   ),
-  "sasl.client.callback.handler.class": javaClass(
-    "The Java callback handler class of a SASL client; Sluice does not run Java.",
-    null,
-  ),
+  "sasl.client.callback.handler.class": securityClass("The Java callback handler class of a SASL client.", {
+    classes: [
+      "authenticator.SaslClientCallbackHandler",
+      "oauthbearer.internals.OAuthBearerSaslClientCallbackHandler",
+    ],
+    instead: OWN_CREDENTIALS,
+  }),
   "sasl.enabled.mechanisms": list("The SASL mechanisms that a listener offers.", ["GSSAPI"], {
     update: "per-broker",
     acts: true,
@@ -58,11 +63,18 @@ export const saslConfigs = {
     0.8,
     { update: "per-broker" },
   ),
-  "sasl.login.callback.handler.class": javaClass(
-    "The Java callback handler class for logins; Sluice does not run Java.",
-    null,
-  ),
-  "sasl.login.class": javaClass("The Java class that logs in; Sluice does not run Java.", null),
+  "sasl.login.callback.handler.class": securityClass("The Java callback handler class for logins.", {
+    classes: [
+      "oauthbearer.OAuthBearerLoginCallbackHandler",
+      "oauthbearer.secured.OAuthBearerLoginCallbackHandler",
+      "oauthbearer.internals.unsecured.OAuthBearerUnsecuredLoginCallbackHandler",
+    ],
+    instead: OWN_CREDENTIALS,
+  }),
+  "sasl.login.class": securityClass("The Java class that logs in.", {
+    classes: ["authenticator.DefaultLogin", "oauthbearer.internals.OAuthBearerRefreshingLogin"],
+    instead: OWN_CREDENTIALS,
+  }),
   "sasl.login.connect.timeout.ms": int(
     "The connect timeout for the identity provider.",
     null,
@@ -177,24 +189,41 @@ export const saslConfigs = {
   "sasl.oauthbearer.jwks.endpoint.url": text("The URL of the identity provider's keys (JWKS).", null, {
     acts: true,
   }),
-  "sasl.oauthbearer.jwt.retriever.class": javaClass(
-    "The Java class that fetches tokens; Sluice does not run Java.",
-    "org.apache.kafka.common.security.oauthbearer.DefaultJwtRetriever",
-  ),
-  "sasl.oauthbearer.jwt.validator.class": javaClass(
-    "The Java class that checks tokens; Sluice does not run Java.",
-    "org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator",
-  ),
+  "sasl.oauthbearer.jwt.retriever.class": securityClass("The Java class that fetches tokens.", {
+    classes: [
+      "oauthbearer.DefaultJwtRetriever",
+      "oauthbearer.ClientCredentialsJwtRetriever",
+      "oauthbearer.FileJwtRetriever",
+    ],
+    hasDefault: true,
+    instead: "set sasl.oauthbearer.token.endpoint.url with a client id and secret, or to a file",
+  }),
+  "sasl.oauthbearer.jwt.validator.class": securityClass("The Java class that checks tokens.", {
+    classes: [
+      "oauthbearer.DefaultJwtValidator",
+      "oauthbearer.BrokerJwtValidator",
+      "oauthbearer.ClientJwtValidator",
+    ],
+    hasDefault: true,
+    instead: "check tokens with sasl.oauthbearer.jwks.endpoint.url",
+  }),
   "sasl.oauthbearer.scope": text("The scope requested from the identity provider.", null, { acts: true }),
   "sasl.oauthbearer.scope.claim.name": text("The claim with a token's scope.", "scope"),
   "sasl.oauthbearer.sub.claim.name": text("The claim with a token's user.", "sub", { acts: true }),
   "sasl.oauthbearer.token.endpoint.url": text("The URL of the identity provider's token endpoint.", null, {
     acts: true,
   }),
-  "sasl.server.callback.handler.class": javaClass(
-    "The Java callback handler class of a SASL server; Sluice does not run Java.",
-    null,
-  ),
+  "sasl.server.callback.handler.class": securityClass("The Java callback handler class of a SASL server.", {
+    classes: [
+      "oauthbearer.OAuthBearerValidatorCallbackHandler",
+      "oauthbearer.secured.OAuthBearerValidatorCallbackHandler",
+      "oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler",
+      "plain.internals.PlainServerCallbackHandler",
+      "scram.internals.ScramServerCallbackHandler",
+    ],
+    instead: 'create users with "sluice user", or check tokens with sasl.oauthbearer.jwks.endpoint.url',
+    acts: true,
+  }),
   "sasl.server.max.receive.size": int(
     "The longest SASL message that is accepted before authentication.",
     524_288,

@@ -1,13 +1,23 @@
 /** Authorization, delegation tokens and TLS. */
 
 import { authorizer, principals } from "../../changes/rules.ts";
-import { boolean, choice, javaClass, list, long, secret, text } from "../../definition.ts";
+import { boolean, choice, list, long, secret, securityClass, text } from "../../definition.ts";
 
 const STORE_TYPE =
   "Sluice detects whether a file is PEM, PKCS12 or JKS; the type PEM is rejected for a file in another " +
   "format.";
 
+const OWN_TLS = "set ssl.keystore.location and ssl.truststore.location for the built-in TLS";
+
+const ownTls = (...values: readonly string[]) => ({ values, instead: OWN_TLS });
+
 export const securityConfigs = {
+  "security.ignored.inputs": list(
+    "The unsupported security inputs to go on without, by name: configs, environment variables and Java system " +
+      "properties. Their protection is lost.",
+    [],
+    { acts: true, own: true },
+  ),
   "authorizer.class.name": text(
     "The authorizer that enforces ACLs: Kafka's StandardAuthorizer, or none when it is empty.",
     "",
@@ -23,12 +33,13 @@ export const securityConfigs = {
     false,
     { acts: true, own: true },
   ),
-  "principal.builder.class": javaClass(
-    "The Java class that builds the principal of a connection; Sluice does not run Java.",
-    "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder",
-    { update: "per-broker" },
-  ),
-  "security.providers": text("Java classes that add security algorithms; Sluice does not run Java.", null),
+  "principal.builder.class": securityClass("The Java class that builds the principal of a connection.", {
+    classes: ["authenticator.DefaultKafkaPrincipalBuilder"],
+    hasDefault: true,
+    instead: "name users with ssl.principal.mapping.rules or sasl.oauthbearer.sub.claim.name",
+    update: "per-broker",
+  }),
+  "security.providers": text("Java classes that add security algorithms.", null, { builtIn: ownTls() }),
   "connections.max.reauth.ms": long(
     "The lifetime of a SASL session before the client must re-authenticate; 0 sets no limit.",
     0,
@@ -54,10 +65,13 @@ export const securityConfigs = {
     min: 1,
     acts: true,
   }),
-  "ssl.allow.dn.changes": boolean("Whether a reloaded certificate may have a different subject.", false),
+  "ssl.allow.dn.changes": boolean("Whether a reloaded certificate may have a different subject.", false, {
+    acts: true,
+  }),
   "ssl.allow.san.changes": boolean(
     "Whether a reloaded certificate may omit subject alternative names of the old one.",
     false,
+    { acts: true },
   ),
   "ssl.cipher.suites": list("The allowed cipher suites; empty uses the runtime's defaults.", [], {
     update: "per-broker",
@@ -77,15 +91,14 @@ export const securityConfigs = {
     "https",
     { update: "per-broker", acts: true },
   ),
-  "ssl.engine.factory.class": javaClass(
-    "The Java class that makes TLS engines; Sluice does not run Java.",
-    null,
-    {
-      update: "per-broker",
-    },
-  ),
+  "ssl.engine.factory.class": securityClass("The Java class that makes TLS engines.", {
+    classes: ["ssl.DefaultSslEngineFactory"],
+    instead: OWN_TLS,
+    update: "per-broker",
+  }),
   "ssl.key.password": secret("The password of the private key.", { update: "per-broker", acts: true }),
   "ssl.keymanager.algorithm": text("The Java algorithm that picks keys.", "SunX509", {
+    builtIn: ownTls("SunX509", "NewSunX509", "PKIX"),
     update: "per-broker",
   }),
   "ssl.keystore.certificate.chain": secret("The certificate chain as PEM text.", {
@@ -115,9 +128,13 @@ export const securityConfigs = {
     update: "per-broker",
     acts: true,
   }),
-  "ssl.provider": text("The Java security provider of TLS.", null, { update: "per-broker" }),
+  "ssl.provider": text("The Java security provider of TLS.", null, {
+    builtIn: ownTls("SunJSSE"),
+    update: "per-broker",
+  }),
   "ssl.secure.random.implementation": text("The Java random source of TLS.", null, { update: "per-broker" }),
   "ssl.trustmanager.algorithm": text("The Java algorithm that checks certificates.", "PKIX", {
+    builtIn: ownTls("PKIX", "SunPKIX", "SunX509", "X509", "X.509"),
     update: "per-broker",
   }),
   "ssl.truststore.certificates": secret("The trusted certificates as PEM text.", {

@@ -16,7 +16,7 @@ import { nodeLockDirectory } from "../node/node_lock.ts";
 import { systemLookUp } from "../network/system_lookup.ts";
 import { systemRandom } from "../system_random.ts";
 import { systemClock, systemTimers } from "../system_time.ts";
-import { systemTls } from "../network/system_tls.ts";
+import { bunTls } from "../network/system_tls.ts";
 
 /** The platform implementation for Bun. */
 export function bunPlatform(): Platform {
@@ -36,7 +36,7 @@ export function bunPlatform(): Platform {
     datagrams: {
       open: async (...args) => (await import("./bun_datagrams.ts")).bunDatagrams.open(...args),
     },
-    tls: systemTls,
+    tls: bunTls,
     startHelper: startNodeHelper,
     http: http1(network),
     aws: awsProviders,

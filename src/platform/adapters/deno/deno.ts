@@ -15,7 +15,7 @@ import { nodeDatagrams } from "../node/node_datagrams.ts";
 import { systemLookUp } from "../network/system_lookup.ts";
 import { systemRandom } from "../system_random.ts";
 import { systemClock, systemTimers } from "../system_time.ts";
-import { systemTls } from "../network/system_tls.ts";
+import { denoTls } from "../network/system_tls.ts";
 import { TurnQueue } from "./turn_queue.ts";
 
 const turnQueue = new TurnQueue({
@@ -34,7 +34,7 @@ export function denoPlatform(): Platform {
     network: withAllInterfaces(withExclusivePorts(denoNetwork)),
     lookUp: systemLookUp,
     datagrams: nodeDatagrams,
-    tls: systemTls,
+    tls: denoTls,
     ...(Deno.permissions.querySync({ name: "run" }).state === "granted"
       ? { startHelper: startDenoHelper }
       : {}),

@@ -8,7 +8,7 @@ import { SilenceTimer } from "../../../platform/time/silence_timer.ts";
 import type { JaasEntry } from "../jaas.ts";
 
 const RESPONSE_TIMEOUT_MS = 10_000;
-/** How long an authentication waits for the provider while it can still use cached keys or a cached token. */
+/** How long an authentication waits for the provider while it can still use a cached token. */
 export const REFRESH_WAIT_MS = 1_000;
 
 export interface ProviderQuestion {

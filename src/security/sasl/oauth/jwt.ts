@@ -1,18 +1,14 @@
 /**
  * Verifies the JSON Web Tokens of an identity provider: signature, issuer, audience and times (KIP-768, KIP-1258). The
- * keys come from the provider's JWKS. There is no timer: a verification fetches them again if they are older than
- * `refreshMs`, or if the token names an unknown key. `unsecuredTokens` is the alternative for tests, which checks no
- * signature.
+ * keys come from the provider's JWKS, which is fetched again if the token needs an unknown key. `unsecuredTokens` is
+ * the alternative for tests, which checks no signature.
  */
 
 import type { JSONWebKeySet, JWTPayload, JWTVerifyOptions } from "jose";
-import { messageOf } from "../../../core/errors.ts";
-import type { Clock, Random, Timers } from "../../../platform/platform.ts";
-import { backoffMs } from "../../../platform/time/backoff.ts";
-import { within } from "../../../platform/time/within.ts";
+import type { Clock } from "../../../platform/platform.ts";
 import type { SaslLogin } from "../exchange.ts";
-import { REFRESH_WAIT_MS } from "./identity_provider.ts";
 import type { CheckToken } from "./oauth_bearer.ts";
+import type { ProviderKeys } from "./provider_keys.ts";
 
 /** The rules that the claims of a JWT must satisfy. */
 export interface TokenRules {
@@ -25,20 +21,9 @@ export interface TokenRules {
   readonly subjectClaim: string;
 }
 
-/** The source of the keys, and how often they are fetched. */
-export interface KeySource {
-  /** Resolves with the text of the JWKS. */
-  readonly fetch: () => Promise<string>;
-  readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
-  readonly timers: Timers;
-  readonly random: Random;
-  readonly refreshMs: number;
-  /**
-   * The back-off after the first failed fetch of the keys, in milliseconds. It doubles with each failure, up to
-   * `maxBackoffMs`.
-   */
-  readonly backoffMs: number;
-  readonly maxBackoffMs: number;
+export interface UnsignedTokenRules {
+  readonly subjectClaim: string;
+  readonly allowedSkewMs: number;
 }
 
 /**
@@ -51,14 +36,16 @@ const ALGORITHMS = [
 ];
 
 /** Verifies tokens with the keys of their issuer. */
-export function signedTokens(rules: TokenRules, source: KeySource): CheckToken {
-  const keys = new Keys(source);
+export function signedTokens(
+  rules: TokenRules,
+  { keys, clock }: { readonly keys: ProviderKeys; readonly clock: Pick<Clock, "wallMs"> },
+): CheckToken {
   return async (token) => {
     const { errors } = await import("jose");
     const options: JWTVerifyOptions = {
       algorithms: ALGORITHMS,
       clockTolerance: rules.clockSkewSeconds,
-      currentDate: new Date(source.clock.wallMs()),
+      currentDate: new Date(clock.wallMs()),
       requiredClaims: ["exp", "iat", rules.subjectClaim],
       ...(rules.audiences.length === 0 ? {} : { audience: [...rules.audiences] }),
       ...(rules.issuer === null ? {} : { issuer: rules.issuer }),
@@ -67,7 +54,7 @@ export function signedTokens(rules: TokenRules, source: KeySource): CheckToken {
       return loginOf(await claimsOf(token, set, options), rules.subjectClaim);
     };
     const fetchesBefore = keys.fetches;
-    let set = await keys.get();
+    let set = await keys.current();
     while (true) {
       try {
         return await verify(set.keys);
@@ -105,12 +92,9 @@ async function claimsOf(token: string, set: JSONWebKeySet, options: JWTVerifyOpt
   }
 }
 
-/**
- * Accepts unsigned tokens, as Kafka does for tests (KIP-255). Anyone can create such a token. `allowedSkewMs` is the
- * accepted clock skew.
- */
+/** Accepts unsigned tokens, as Kafka does for tests (KIP-255). Anyone can create such a token. */
 export function unsecuredTokens(
-  rules: { readonly subjectClaim: string; readonly allowedSkewMs: number },
+  rules: UnsignedTokenRules,
   clock: Pick<Clock, "wallMs">,
 ): CheckToken {
   return async (token) => {
@@ -133,81 +117,4 @@ function loginOf(payload: JWTPayload, subjectClaim: string): SaslLogin {
     throw new Error(`the token's claim "${subjectClaim}" is missing or empty`);
   }
   return { principal: { type: "User", name }, expiresAtMs: Math.floor(payload.exp! * 1000) };
-}
-
-interface FetchedKeys {
-  readonly keys: JSONWebKeySet;
-  /** Counts the fetches from 1. */
-  readonly number: number;
-  readonly fetchedMs: number;
-}
-
-/** The minimum time between two fetches, so that tokens with unknown keys cannot flood the provider. */
-const FETCH_PAUSE_MS = 1_000;
-
-/**
- * Caches the identity provider's public keys (JWKS), and limits how often they are fetched. The remote key set of jose
- * would refuse a new key during its cooldown, and all tokens if a refresh fails.
- */
-class Keys {
-  /** The number of fetches that have started. */
-  fetches = 0;
-  readonly #source: KeySource;
-  #known: FetchedKeys | null = null;
-  #failure: { readonly error: Error; readonly count: number; readonly backoffMs: number } | null = null;
-  #nextFetchMs = -Infinity;
-  #fetching: Promise<FetchedKeys> | null = null;
-
-  constructor(source: KeySource) {
-    this.#source = source;
-  }
-
-  /** Returns the keys, after a refresh if one is due. The cached keys stay in use while the provider fails or is slow. */
-  async get(): Promise<FetchedKeys> {
-    const { clock, timers, refreshMs } = this.#source;
-    const known = this.#known;
-    if (known === null) return await this.#fetch();
-    if (clock.monotonicMs() - known.fetchedMs < refreshMs) return known;
-    const refreshed = this.#fetch().catch(() => known);
-    return this.#failure === null ? await within(timers, REFRESH_WAIT_MS, refreshed) ?? known : known;
-  }
-
-  async newerThan(outdated: FetchedKeys): Promise<FetchedKeys> {
-    return this.#known === outdated ? await this.#fetch() : this.#known!;
-  }
-
-  /** Concurrent callers share one fetch. */
-  #fetch(): Promise<FetchedKeys> {
-    return this.#fetching ??= this.#fetchAfterPause().finally(() => this.#fetching = null);
-  }
-
-  async #fetchAfterPause(): Promise<FetchedKeys> {
-    const { clock, timers, random, fetch, backoffMs: firstMs, maxBackoffMs: maxMs } = this.#source;
-    const pauseMs = this.#nextFetchMs - clock.monotonicMs();
-    if (pauseMs > 0) {
-      // A login waits for the end of a short pause, and is refused during a long one.
-      if (this.#failure !== null && this.#failure.backoffMs >= FETCH_PAUSE_MS) throw this.#failure.error;
-      await timers.sleep(pauseMs);
-    }
-    const number = ++this.fetches;
-    const fetchedMs = clock.monotonicMs();
-    try {
-      this.#known = { keys: parseKeys(await fetch()), number, fetchedMs };
-      this.#failure = null;
-      return this.#known;
-    } catch (cause) {
-      const error = new Error(`cannot fetch the identity provider's keys: ${messageOf(cause)}`);
-      const count = (this.#failure?.count ?? 0) + 1;
-      this.#failure = { error, count, backoffMs: backoffMs(count, { firstMs, maxMs }, random) };
-      throw error;
-    } finally {
-      this.#nextFetchMs = fetchedMs + (this.#failure?.backoffMs ?? FETCH_PAUSE_MS);
-    }
-  }
-}
-
-function parseKeys(text: string): JSONWebKeySet {
-  const set = JSON.parse(text);
-  if (!Array.isArray(set?.keys)) throw new Error('the response has no "keys"');
-  return set;
 }

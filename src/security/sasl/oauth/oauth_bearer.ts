@@ -8,8 +8,12 @@
 import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
 import { messageOf } from "../../../core/errors.ts";
 import { refused, type SaslExchange, type SaslLogin } from "../exchange.ts";
+import { KeysUnavailable } from "./provider_keys.ts";
 
-/** Verifies a token and resolves with its login. Rejects with the reason, which is for the log only. */
+/**
+ * Verifies a token and resolves with its login. Rejects with the reason, which is for the log only, or with
+ * {@link KeysUnavailable}.
+ */
 export type CheckToken = (token: string) => Promise<SaslLogin>;
 
 const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
@@ -38,6 +42,7 @@ export function oauthBearerExchange(check: CheckToken): SaslExchange {
         }
         return { type: "accepted", token: new Uint8Array(0), login };
       } catch (error) {
+        if (error instanceof KeysUnavailable) return { type: "undecided", reason: error.message };
         reason = `its token is invalid: ${messageOf(error)}`;
         return { type: "challenge", token: encodeUtf8(INVALID_TOKEN), failure: reason };
       }

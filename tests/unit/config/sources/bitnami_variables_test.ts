@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { listenerSetting } from "../../../../src/config/listeners/listener_settings.ts";
 import { loadConfig } from "../../../../src/config/sources/load.ts";
 import { encodeUtf8 } from "../../../../src/core/bytes/utf8.ts";
-import { jaasOf } from "../../../../src/node/login/listener_login.ts";
+import { parseJaas } from "../../../../src/security/sasl/jaas.ts";
 
 function load(environment: Record<string, string>, files: Readonly<Record<string, string>> = {}) {
   return loadConfig({
@@ -34,7 +34,10 @@ Deno.test("Bitnami's user and password variables set the SASL users of the clien
     { "/c": "c\n" },
   );
   const plain = (listener: string) =>
-    Object.fromEntries(jaasOf(config, { listener, mechanism: "PLAIN" })!.options);
+    Object.fromEntries(
+      parseJaas(listenerSetting(config, "sasl.jaas.config", { listener, mechanism: "PLAIN" })!, listener)
+        .options,
+    );
   const client = { username: "node", password: "n", user_ann: 'a"1', user_bob: "b:2" };
   assert.deepEqual(plain("CLIENT"), client);
   assert.deepEqual(plain("INTERNAL"), { ...client, user_node: "n" });

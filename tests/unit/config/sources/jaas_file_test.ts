@@ -12,7 +12,7 @@ const LISTENERS = [
 ] as const;
 
 async function load(file: Uint8Array | string, flags: readonly (readonly [string, string])[] = LISTENERS) {
-  const { config, warnings } = await loadConfig({
+  const { config, warnings, others } = await loadConfig({
     flags,
     environment: { KAFKA_OPTS: "-Xmx1G -Djava.security.auth.login.config=/etc/logins.conf -Dx=y" },
     readFile(path) {
@@ -22,7 +22,7 @@ async function load(file: Uint8Array | string, flags: readonly (readonly [string
   });
   const logins = [...config.statics].filter(([name]) => name.endsWith(".sasl.jaas.config"))
     .map(([name, { text }]) => `${name.split(".").slice(2, 4).join(" ")}: ${text}`);
-  return { logins, warnings };
+  return { logins, warnings, problem: others.jaasFile?.problem };
 }
 
 Deno.test("each SASL listener uses its own JAAS section or else KafkaServer, unless its sasl.jaas.config is set", async () => {
@@ -38,25 +38,21 @@ Deno.test("each SASL listener uses its own JAAS section or else KafkaServer, unl
         `out plain: ${PLAIN} user_b="b";`,
       ],
       warnings: [],
+      problem: null,
     });
   }
 });
 
-Deno.test("a malformed or unsupported JAAS file gives a warning that states the reason and contains no password", async () => {
+Deno.test("a malformed JAAS file gives no credentials, and a reason that contains no password", async () => {
   for (
     const [text, reason] of [
-      [`KafkaServer { ${PLAIN} user_a="secret" };`, /logins\.conf: unexpected "}" in section number 1$/],
-      [`KafkaServer { ${PLAIN} user_a="secret";`, /logins\.conf: the last JAAS section is not closed$/],
-      [`KafkaClient { ${PLAIN}; };`, /has no section KafkaServer for listener in$/],
+      [`KafkaServer { ${PLAIN} user_a="secret" };`, 'unexpected "}" in section number 1'],
+      [`KafkaServer { ${PLAIN} user_a="secret";`, "the last JAAS section is not closed"],
       [
-        "KafkaServer { com.sun.security.auth.module.Krb5LoginModule required; };",
-        /unsupported .* Krb5LoginModule/,
+        `KafkaServer { ${PLAIN} user_a="secret"; ${PLAIN}; };`,
+        "a section has PlainLoginModule twice; merge the two entries",
       ],
     ] as const
-  ) {
-    const { logins, warnings } = await load(text);
-    assert.deepEqual(logins, []);
-    assert.match(warnings[0]!, reason);
-  }
+  ) assert.deepEqual(await load(text), { logins: [], warnings: [], problem: reason });
   assert.match((await load("", [])).warnings[0]!, /logins\.conf, because no listener uses SASL/);
 });

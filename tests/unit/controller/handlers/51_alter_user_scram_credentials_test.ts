@@ -52,8 +52,10 @@ Deno.test("SCRAM credentials are created, described and deleted, and an invalid 
     const { results } = await world.ask(describeUserScramCredentials, { users });
     return results.map(({ user, errorCode, credentialInfos }) => [user, errorCode, credentialInfos]);
   };
-  const alice = ["alice", 0, [{ mechanism: 1, iterations: 4096 }]];
-  assert.deepEqual(await describe(null), [alice, ["bob", 0, [{ mechanism: 2, iterations: 16_384 }]]]);
+  const unasked = { salt: null, hasKey: false };
+  const alice = ["alice", 0, [{ mechanism: 1, iterations: 4096, ...unasked }]];
+  const bob = ["bob", 0, [{ mechanism: 2, iterations: 16_384, ...unasked }]];
+  assert.deepEqual(await describe(null), [alice, bob]);
   assert.deepEqual(await describe(["carol", "alice", "bob", "bob"]), [
     ["carol", ErrorCode.RESOURCE_NOT_FOUND, []],
     alice,

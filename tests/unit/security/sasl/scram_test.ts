@@ -63,7 +63,7 @@ async function meet(login: ClientLogin, server: SaslExchange): Promise<SaslStep>
   let said: Uint8Array | null = null;
   for (;;) {
     const step = await server.step((await client.step(said))!);
-    if (step.type === "refused") return step;
+    if (step.type === "refused" || step.type === "undecided") return step;
     said = step.token;
     if (step.type !== "accepted") continue;
     assert.equal(await client.step(said), null);

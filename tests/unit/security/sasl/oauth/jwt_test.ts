@@ -2,10 +2,11 @@
 
 import assert from "node:assert/strict";
 import { exportJWK, generateKeyPair, SignJWT, UnsecuredJWT } from "jose";
-import { denoPlatform } from "../../../../../src/platform/adapters/deno/deno.ts";
+import { silentLogger } from "../../../../../src/core/logger.ts";
 import type { Timers } from "../../../../../src/platform/platform.ts";
 import { signedTokens, unsecuredTokens } from "../../../../../src/security/sasl/oauth/jwt.ts";
 import { oauthBearerExchange } from "../../../../../src/security/sasl/oauth/oauth_bearer.ts";
+import { KeysUnavailable, ProviderKeys } from "../../../../../src/security/sasl/oauth/provider_keys.ts";
 import { NO_JITTER } from "../../../../harness/no_jitter.ts";
 
 const now = { wallMs: 1_800_000_000_000, monotonicMs: 0 };
@@ -40,23 +41,23 @@ const rules = {
   subjectClaim: "sub",
 };
 
-/** A sleep advances the clock, and a timeout expires in the next event-loop iteration. */
+/** The background refresh that is scheduled; the tests run it by hand. */
+let scheduled: { readonly delayMs: number; readonly task: () => void } | null = null;
+
+/** A sleep advances the clock. */
 const timers: Timers = {
-  after: (_, task) => denoPlatform().timers.after(0, task),
+  after(delayMs, task) {
+    scheduled = { delayMs, task };
+    return { cancel: () => void (scheduled = null) };
+  },
   sleep: (delayMs) => Promise.resolve(void (now.monotonicMs += delayMs)),
   yield: () => Promise.resolve(),
 };
 
 function checkWith(fetch: () => Promise<string>) {
-  return signedTokens(rules, {
-    random: NO_JITTER,
-    fetch,
-    clock,
-    timers,
-    refreshMs: 3_600_000,
-    backoffMs: 100,
-    maxBackoffMs: 10_000,
-  });
+  const pace = { refreshMs: 3_600_000, backoffMs: 100, maxBackoffMs: 10_000 };
+  const keys = new ProviderKeys({ ...pace, random: NO_JITTER, fetch, clock, timers, logger: silentLogger });
+  return signedTokens(rules, { keys, clock });
 }
 
 Deno.test("a signed token authenticates its user until it expires", async () => {
@@ -121,10 +122,32 @@ Deno.test("the cached keys stay in use while the provider fails or does not resp
     let fetches = 0;
     const check = checkWith(() => fetches++ === 0 ? published(1) : outage());
     await check(await sign());
-    now.monotonicMs += 3_600_000;
+    assert.equal(scheduled?.delayMs, 3_600_000);
+    scheduled.task();
     assert.equal((await check(await sign())).principal.name, "alice");
     assert.equal(fetches, 2);
   }
+});
+
+Deno.test("a token that cannot be verified during an outage is neither accepted nor called invalid", async () => {
+  let fetches = 0;
+  const down = () => Promise.reject(new Error("down"));
+  const withoutKeys = checkWith(down);
+  const withOldKeys = checkWith(() => fetches++ === 0 ? published(1) : down());
+  const token = await sign({}, keys[1]);
+  for (const check of [withoutKeys, withOldKeys]) {
+    await assert.rejects(check(token), KeysUnavailable);
+    const message = new TextEncoder().encode(`n,,\x01auth=Bearer ${token}\x01\x01`);
+    assert.equal((await oauthBearerExchange(check).step(message)).type, "undecided");
+  }
+});
+
+Deno.test("a key verifies tokens only if its key_ops include verify, whatever else they include", async () => {
+  const [key] = JSON.parse(await published(1)).keys;
+  const checkFor = (operations: string[]) =>
+    checkWith(() => Promise.resolve(JSON.stringify({ keys: [{ ...key, key_ops: operations }] })));
+  assert.equal((await checkFor(["sign", "verify"])(await sign())).principal.name, "alice");
+  await assert.rejects(checkFor(["encrypt"])(await sign()), /no applicable key/);
 });
 
 Deno.test("the unsecured token validator accepts an unsigned token, and rejects signed and expired ones", async () => {

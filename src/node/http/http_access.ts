@@ -1,0 +1,96 @@
+/** Puts the plan of an HTTP port into effect: authentication and authorization, with the users and ACLs of listeners. */
+
+import type { Identify } from "../../http/login/authorization.ts";
+import { pathOf } from "../../http/origin/url.ts";
+import type { SentHandler } from "../../http/sender.ts";
+import type { HttpHandler } from "../../platform/http.ts";
+import { ANONYMOUS } from "../../security/principal.ts";
+import type { NodeContext } from "../node_context.ts";
+import { type HttpLoginPlan, type HttpPlan, planKey } from "../plans/plan.ts";
+import type { HttpUsers } from "./http_users.ts";
+import { forwardedUser } from "./neighbours.ts";
+
+const MONITORING_PATH = /^\/(health|metrics)(\/|$)/;
+const NO_USER_HINT =
+  'No user has a password yet: add one with "sluice user create NAME", or set http.login=false to let anyone in.';
+
+interface AccessParts {
+  readonly context: NodeContext;
+  readonly users: HttpUsers;
+}
+
+/**
+ * Wraps `handler` for the port whose plan is `plans.http[index]`. The plan can change, because it depends on the
+ * listeners.
+ */
+export async function withAccessControl(
+  handler: SentHandler,
+  index: number,
+  parts: AccessParts,
+): Promise<HttpHandler> {
+  const { plans } = parts.context;
+  let key: string | null = null;
+  let current: HttpHandler;
+  const update = () => {
+    const { tls: _, ...plan } = plans.now.http[index]!;
+    if (planKey(plan) === key) return null;
+    const ownKey = key = planKey(plan);
+    const making = handlerOf(handler, plan, parts);
+    current = async (request, info) => await (await making)(request, info);
+    return making.then((made) => {
+      if (key === ownKey) current = made;
+    });
+  };
+  plans.onChange(() => void update());
+  await update();
+  return (request, info) => current(request, info);
+}
+
+async function handlerOf(
+  unguarded: SentHandler,
+  { login, open, allowsAccessChanges }: Omit<HttpPlan, "tls">,
+  { context, users }: AccessParts,
+): Promise<HttpHandler> {
+  const handler = allowsAccessChanges
+    ? unguarded
+    : (await import("../../http/login/anonymous.ts")).withoutAccessChanges(unguarded);
+  if (login === null && context.plans.now.authorizer === null) return handler;
+  const { Authorization } = await import("../../http/login/authorization.ts");
+  const authorization = new Authorization({
+    open,
+    metadata: () => context.image(),
+    digestOf: (name) => context.accounts.digestOf(name),
+    watchDeletions: () => context.accounts.watchDeletions(),
+    allows: (client, need) => users.check("allows", client, need),
+    has: (client, need) => users.check("has", client, need),
+    onSchemaChange: (connection, method, path) => users.audit.note({ connection }, method, [path]),
+  });
+  const identify: Identify = login === null ? () => ANONYMOUS : await identifierOf(login, context);
+  return authorization.before(
+    handler,
+    (request, info) => forwardedUser(request, context.options.neighbours) ?? identify(request, info),
+  );
+}
+
+async function identifierOf(
+  { tokens, admitsMonitoring }: HttpLoginPlan,
+  context: NodeContext,
+): Promise<Identify> {
+  const { platform, logger, accounts } = context;
+  const { Authenticator } = await import("../../http/login/authenticator.ts");
+  const authenticator = new Authenticator({
+    ...platform,
+    logger,
+    refusalDelayMs: () => context.config.get("connection.failed.authentication.delay.ms"),
+    checkPassword: (name, password) => accounts.check(name, password),
+    digestOf: (name) => accounts.digestOf(name),
+    checkToken: tokens && context.tokens.checkOf(tokens),
+    hint: () => context.image().scramCredentials.size === 0 ? NO_USER_HINT : null,
+  });
+  return async (request, info) => {
+    const found = await authenticator.identify(request, info);
+    const isMonitoring = admitsMonitoring && found instanceof Response &&
+      !request.headers.has("authorization") && MONITORING_PATH.test(pathOf(request.url));
+    return isMonitoring ? ANONYMOUS : found;
+  };
+}

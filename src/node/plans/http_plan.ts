@@ -1,0 +1,73 @@
+/** The plans of the HTTP port, and of the ports that serve only the schema registry. */
+
+import { ownListenerSetting } from "../../config/listeners/listener_settings.ts";
+import { httpAddress } from "../../http/listen.ts";
+import { registryListeners } from "../../http/registry/listeners.ts";
+import { isLoopback } from "../../platform/network/address.ts";
+import {
+  authenticates,
+  HTTP_LISTENER,
+  type HttpLoginPlan,
+  type HttpPlan,
+  type ListenerPlan,
+  type PortPlans,
+  type TlsPlan,
+} from "./plan.ts";
+import type { Planning } from "./planning.ts";
+import { signedTokenPlan } from "./sasl_plan.ts";
+import { tlsPlan } from "./tls_plan.ts";
+
+export function httpPlans(
+  planning: Planning,
+  { listeners, authorizer }: Pick<PortPlans, "listeners" | "authorizer">,
+): HttpPlan[] {
+  const { config, mistakes } = planning;
+  // A node without a broker has no clients, but its HTTP port reaches the cluster with the node's credentials.
+  const entrances = listeners.filter(({ role }) => role === listeners[0]!.role);
+  const needsSasl = entrances.length > 0 && entrances.every(({ sasl }) => sasl !== null);
+  const planOf = (role: HttpPlan["role"], address: HttpPlan["address"], isSecure: boolean): HttpPlan => {
+    const tls = isSecure ? tlsPlan(planning, HTTP_LISTENER) : null;
+    const login = loginPlan(planning, { tls, entrances });
+    const allowsAccessChanges = login !== null || !needsSasl || authorizer?.allowsUnruled === false;
+    return { role, address, tls, login, open: config.get("http.open"), allowsAccessChanges };
+  };
+  const registries = registryListeners(config).map(({ address, isSecure }) =>
+    planOf("registry", address, isSecure)
+  );
+  const address = httpAddress(config);
+  if (address === null) return registries;
+  const main = planOf("http", address, config.get("http.tls"));
+  const isProtected = main.tls !== null && (main.login !== null || main.tls.clientAuth === "required");
+  if (!isLoopback(address.host) && !isProtected && !config.get("http.allow.remote")) {
+    mistakes.push(
+      `http.listen: "${
+        config.get("http.listen").trim()
+      }" is reachable from other machines, but HTTP lacks TLS or ` +
+        "authentication. Do one of these: (1) use a loopback address such as 127.0.0.1:8080; (2) set " +
+        "http.tls=true and http.login=true; (3) set http.tls=true and ssl.client.auth=required; (4) set " +
+        "http.allow.remote=true to accept the risk",
+    );
+  }
+  return [main, ...registries];
+}
+
+/** Without `http.login`, HTTP must not be the only way in that needs no credentials. */
+function loginPlan(
+  planning: Planning,
+  { tls, entrances }: { readonly tls: TlsPlan | null; readonly entrances: readonly ListenerPlan[] },
+): HttpLoginPlan | null {
+  const { config } = planning;
+  if (config.statics.has("http.login")) {
+    return config.get("http.login")
+      ? { tokens: signedTokenPlan(planning, HTTP_LISTENER), admitsMonitoring: false }
+      : null;
+  }
+  if (entrances.length === 0 || !entrances.every(authenticates) || tls?.clientAuth === "required") {
+    return null;
+  }
+  const scope = { listener: HTTP_LISTENER, mechanism: "OAUTHBEARER" };
+  const tokens = ownListenerSetting(config, "sasl.oauthbearer.jwks.endpoint.url", scope)
+    ? signedTokenPlan(planning, HTTP_LISTENER)
+    : entrances.map(({ sasl }) => sasl?.tokens).find((one) => one?.isSigned) ?? null;
+  return { tokens, admitsMonitoring: !config.statics.has("http.open") };
+}
